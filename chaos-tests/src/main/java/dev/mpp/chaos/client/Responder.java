@@ -17,6 +17,11 @@ import org.xbill.DNS.Type;
 
 /** One DNS server that answers for the global name. Thread-safe. */
 public final class Responder {
+  static {
+    // Its hook closes what is still asked while a lab is taken down; its threads are daemons.
+    System.setProperty("dnsjava.nio.register_shutdown_hook", "false");
+  }
+
   private final String address;
   private final SimpleResolver resolver;
 

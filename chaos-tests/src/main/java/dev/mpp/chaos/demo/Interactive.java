@@ -21,7 +21,8 @@ import java.util.concurrent.CountDownLatch;
 
 /** {@code ./mpp demo}: everything up, then obey other terminals until told to stop. */
 public final class Interactive {
-  private static final Duration FIRST_ACTIVE_LIMIT = Duration.ofSeconds(60);
+  /** On a busy machine the first ACTIVE site takes longer, and one wants to know why. */
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
 
   private final Lab demo;
   private final CountDownLatch stopAsked = new CountDownLatch(1);
@@ -48,23 +49,25 @@ public final class Interactive {
         Control ignored =
             new Control(
                 Demo.controlSocket(new Folder(demo.folder())), line -> obey(line, narrator))) {
-      Deadline.await(
-          FIRST_ACTIVE_LIMIT,
+      while (!Deadline.await(
+          PATIENCE,
           Duration.ofMillis(100),
-          () -> stopAsked.getCount() == 0 || demo.ended().isPresent() || demo.active().isPresent());
+          () ->
+              stopAsked.getCount() == 0 || demo.ended().isPresent() || demo.active().isPresent())) {
+        demo.console()
+            .say("still waiting for the first ACTIVE site; what it waits for: ./mpp status");
+      }
       demo.ended()
           .ifPresent(
               what -> {
                 throw new Trouble(what, "its log is in " + demo.folder() + "/<site>/node.log");
               });
-      Optional<Site> active = demo.active();
-      if (active.isPresent()) {
-        demo.confirmBootstrap();
-        demo.console().plain(Guide.text(demo, active.get()));
-      } else if (stopAsked.getCount() > 0) {
-        demo.console()
-            .say("no site became ACTIVE within a minute; see the logs in the demo folder");
-      }
+      demo.active()
+          .ifPresent(
+              active -> {
+                demo.confirmBootstrap();
+                demo.console().plain(Guide.text(demo, active));
+              });
       stopAsked.await();
     }
   }

@@ -11,7 +11,6 @@ import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.Decision.Ask;
 import dev.mpp.core.service.Decision.Turn;
@@ -394,13 +393,16 @@ public final class RoleDecider {
   }
 
   private Turn ranked(long since, LeaseEntry entry, Eligibility own, StepContext turn) {
+    // The first epoch of all decides nothing but where the service starts: no hurry, and a better
+    // site that is still starting gets its time.
+    boolean first = entry.epoch() == 0;
     List<Candidate> eligible = new ArrayList<>();
     eligible.add(candidate(state.config.self(), own.advance(), entry));
     for (SiteId peer : state.service.pools().keySet()) {
       if (!peer.equals(state.config.self())) {
         state
             .shown(peer, turn)
-            .filter(PoolView::eligible)
+            .filter(p -> p.eligible() || first)
             .ifPresent(p -> eligible.add(candidate(peer, p.advance(), entry)));
       }
     }
@@ -412,8 +414,7 @@ public final class RoleDecider {
     }
     String reason =
         ranked.getFirst() + " is ahead; claiming in its place after " + rank + " staggers";
-    // The first epoch of all decides nothing but where the service starts: no hurry.
-    long stagger = state.config.timing().stagger() * (entry.epoch() == 0 ? 10 : 1);
+    long stagger = state.config.timing().stagger() * (first ? 10 : 1);
     Guard waits = new Guard(Guard.Kind.RANK, reason, "wait: whoever claims first gets the role");
     return new Turn(turn.now() - since >= rank * stagger, since, reason, Optional.of(waits));
   }

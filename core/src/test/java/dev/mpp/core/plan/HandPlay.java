@@ -62,7 +62,7 @@ public abstract class HandPlay {
   /**
    * @param local the nodes of A, the PRIMARY first
    */
-  HandPlay(NodeAddress... local) {
+  public HandPlay(NodeAddress... local) {
     this(false, local);
   }
 
@@ -214,7 +214,7 @@ public abstract class HandPlay {
   }
 
   /** How many of the commands that were not committed yet are of that kind. */
-  int proposals(Class<? extends LedgerCommand> kind) {
+  public int proposals(Class<? extends LedgerCommand> kind) {
     return (int)
         commands.stream()
             .filter(c -> c instanceof SiteCommand.Propose p && kind.isInstance(p.command()))

@@ -7,14 +7,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LedgerCommand;
+import dev.mpp.core.lease.LedgerState;
 import dev.mpp.core.lease.Origin;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
+import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.core.plan.Former;
 import dev.mpp.core.plan.HandPlay;
 import dev.mpp.core.pool.PoolState;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** After a power loss: what never answered has not failed, and nobody waits for a hold-down. */
@@ -83,6 +86,34 @@ final class ColdStartTest extends HandPlay {
     assertFalse(node(this, NODE).state().failed(), controller.pool(S).nodes().toString());
   }
 
+  /** On a busy machine the preferred site may be ready some seconds later than the other one. */
+  @Test
+  void theFirstActiveSiteOfAllIsThePreferredOneThoughItStartsLater() {
+    long best = firstClaim(A);
+    long other = firstClaim(B);
+    assertTrue(other - best >= 3000 * MS && other - best < 4000 * MS, best + ", " + other);
+  }
+
+  /** When A asks for the first epoch of all; B is heard and not ready. */
+  private static long firstClaim(SiteId preferred) {
+    HandPlay play = new HandPlay(NODE) {};
+    play.ledger = LedgerState.EMPTY;
+    play.event(new SiteEvent.LedgerRestored(play.ledger));
+    play.commit();
+    Origin operator = new Origin(B, "b1", 1);
+    play.apply(new LedgerCommand.Prefer(operator, S, Optional.of(preferred), "test", "test"));
+    play.fenced(true);
+    while (play.proposals(LedgerCommand.Claim.class) == 0) {
+      play.now += 200 * MS;
+      assertTrue(play.now < 20_000 * MS, () -> play.controller.sentence(S, play.now));
+      play.viewOfWitness(play.now);
+      play.viewOfB(play.now, false, "0-1-10");
+      play.poll(facts(true, true, false));
+      play.event(new SiteEvent.Tick());
+    }
+    return play.now;
+  }
+
   private void failAndRelease() {
     silent(this, NODE, 4);
     assertEquals(State.FAILED_OFFLINE, node(this, NODE).state());
@@ -112,8 +143,7 @@ final class ColdStartTest extends HandPlay {
       two.poll(SECOND, facts(true, true, false));
       for (SiteCommand.Prepare p : two.take(SiteCommand.Prepare.class)) {
         two.event(
-            new SiteEvent.PrepareDone(
-                S, p.node(), p.commandId(), true, java.util.Optional.empty(), ""));
+            new SiteEvent.PrepareDone(S, p.node(), p.commandId(), true, Optional.empty(), ""));
       }
       for (SiteCommand.MakeWritable w : two.take(SiteCommand.MakeWritable.class)) {
         two.event(new SiteEvent.WritableDone(S, w.node(), w.commandId(), true, ""));

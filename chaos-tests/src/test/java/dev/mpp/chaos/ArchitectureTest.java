@@ -52,7 +52,7 @@ class ArchitectureTest {
           "core", 19_260,
           "checkpoints", 2_770,
           "dns-responder", 8_300,
-          "node", 58_660,
+          "node", 59_260,
           "deploy", 3_070,
           "chaos-tests", 19_560,
           "lab", 1_050,

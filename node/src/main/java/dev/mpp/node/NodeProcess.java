@@ -53,6 +53,7 @@ import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.node.wiring.CertificateWatch;
 import dev.mpp.node.wiring.CheckpointWiring;
 import dev.mpp.node.wiring.ConfiguredCheckpoints;
+import dev.mpp.node.wiring.FollowerWatch;
 import dev.mpp.node.wiring.NotifyWiring;
 import dev.mpp.node.wiring.PeerLook;
 import dev.mpp.node.wiring.PeerVersions;
@@ -323,6 +324,11 @@ final class NodeProcess implements AutoCloseable {
     awaitSnapshot();
     open(new StaleClients(() -> live.now().config(), snapshot::get, time::nanos, store, acting))
         .start();
+    FollowerWatch followers =
+        open(
+            new FollowerWatch(
+                () -> live.now().config(), snapshot::get, time::nanos, this::journal));
+    followers.start();
     if (dns != null) {
       open(dns).start();
     }
@@ -350,7 +356,7 @@ final class NodeProcess implements AutoCloseable {
             () -> live.now().config(),
             new ConfiguredCheckpoints(checkpoints::desk),
             times,
-            () -> alarms(agreement, tls, dns, reloading, notifier),
+            () -> alarms(agreement, tls, dns, reloading, notifier, followers),
             () -> dns == null ? List.of() : dns.lines(),
             ledger.membership(agreement, versions, shell::snapshot),
             end,
@@ -509,8 +515,10 @@ final class NodeProcess implements AutoCloseable {
       Optional<SiteTls> tls,
       @Nullable NodeDns dns,
       ConfigReload reloading,
-      Notifier notifier) {
+      Notifier notifier,
+      FollowerWatch followers) {
     List<String> all = new ArrayList<>(agreement.alarms());
+    all.addAll(followers.alarms());
     all.addAll(notifier.alarms());
     reloading.alarm().ifPresent(all::add);
     if (dns != null) {

@@ -172,7 +172,7 @@ public final class DrillCommand implements Callable<Integer> {
       String secret = Files.readString(file).lines().findFirst().orElse("");
       List<ConfiguredServers.Server> all =
           servers.all(cli.terminal().err()).values().stream()
-              .filter(s -> s.service().name().name().equals(name))
+              .filter(s -> s.service().name().name().equals(name) && !s.follower())
               .toList();
       if (all.isEmpty()) {
         throw CliFailure.usage("--config has no service " + name);

@@ -137,7 +137,9 @@ public final class MySqlCheckCommand implements Callable<Integer> {
                   .filter(o -> o.server().service().name().equals(l.server().service().name()))
                   .forEach(o -> service.put(o.server().address(), o.identity()));
               List<Finding> all = new ArrayList<>(l.findings());
-              all.addAll(ServerCheck.among(l.server().address(), service));
+              all.addAll(
+                  ServerCheck.among(
+                      l.server().address(), service, l.server().service().followers()));
               return new Looked(l.server(), l.version(), l.identity(), all, l.problem());
             })
         .toList();

@@ -180,6 +180,7 @@ public final class MySqlRotatePasswordCommand implements Callable<Integer> {
         ? server
             .service()
             .replication()
+            .filter(r -> !server.follower()) // Its node gives it the password when it is refused.
             .map(r -> new Account(r.user(), r.password(), new ArrayList<>()))
         : Optional.of(
             new Account(

@@ -157,9 +157,11 @@ public final class ReleaseCommand implements Callable<Integer> {
       if (!problem.isEmpty()) {
         left.add(server.address() + ": " + problem);
       }
-      out.println("  in its configuration, section " + session.section() + ":");
-      Removal.inFiles(session.mariaDb(), Comparing.writable(session))
-          .forEach(l -> out.println("    " + l));
+      if (!server.follower()) {
+        out.println("  in its configuration, section " + session.section() + ":");
+        Removal.inFiles(session.mariaDb(), Comparing.writable(session))
+            .forEach(l -> out.println("    " + l));
+      }
     }
     out.flush();
     return left.isEmpty()

@@ -135,6 +135,7 @@ public final class Schema {
       services[].sites[].pool.primary | text | required | pair | the server that is preferred, HOST[:PORT]
       services[].sites[].pool.secondary | list of text | none | pair | the others by falling priority, HOST[:PORT]
       services[].sites[].pool.read-only | list of text | none | pair | servers that follow and are never ACTIVE, for backups and reports, HOST[:PORT]
+      services[].sites[].followers | list of HOST:PORT | none | no | replicas outside of the pool that may be writable, filtered or delayed: MPP only has them follow the ACTIVE server (docs/topologies.md)
       checkpoints | list | none | pair | what a site probes, to tell the loss of the others from its own
       checkpoints[].site | site | once | pair | who probes
       checkpoints[].interval | 100ms..10m | 2s | pair | between two probes of one checkpoint

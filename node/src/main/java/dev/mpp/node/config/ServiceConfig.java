@@ -2,6 +2,7 @@ package dev.mpp.node.config;
 
 import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.model.Ladder;
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -50,6 +51,11 @@ public record ServiceConfig(
   /** The part of one site; empty when the service has no pool there. */
   public Optional<ServiceSite> at(SiteId id) {
     return sites.stream().filter(s -> s.site().equals(id)).findFirst();
+  }
+
+  /** The replicas outside of its pools, at every site. */
+  public List<NodeAddress> followers() {
+    return sites.stream().flatMap(s -> s.followers().stream()).toList();
   }
 
   /** Which acknowledged writes a failover between sites may lose. */
@@ -107,8 +113,10 @@ public record ServiceConfig(
   /**
    * @param addresses service addresses (IP literals) that DNS hands out while the site is ACTIVE;
    *     empty: those of the servers themselves, of which it names the ACTIVE one
+   * @param followers replicas outside of the pool, which this site keeps at the ACTIVE server
    */
-  public record ServiceSite(SiteId site, List<String> addresses, PoolConfig pool) {
+  public record ServiceSite(
+      SiteId site, List<String> addresses, PoolConfig pool, List<NodeAddress> followers) {
     /** Whether clients connect to the servers' own addresses. */
     public boolean byServer() {
       return addresses.isEmpty();

@@ -57,6 +57,7 @@ final class Policy {
         false,
         alone
             ? Set.of()
-            : tree.members().stream().map(Member::address).collect(Collectors.toSet()));
+            : tree.members().stream().map(Member::address).collect(Collectors.toSet()),
+        ServerCheck.Use.CANDIDATE);
   }
 }

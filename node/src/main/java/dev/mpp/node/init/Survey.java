@@ -189,7 +189,7 @@ public final class Survey {
     reports.forEach(
         (m, report) -> {
           List<Finding> all = new ArrayList<>(report.findings());
-          all.addAll(ServerCheck.among(m.address(), identities));
+          all.addAll(ServerCheck.among(m.address(), identities, List.of()));
           all.stream()
               .filter(f -> f.level() != Level.OK && !(primary(tree, m) && ofReplicas(f)))
               .forEach(f -> changes.add(Change.of(f, m)));

@@ -1,5 +1,6 @@
 package dev.mpp.node.reload;
 
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.node.config.ConfigKeys;
@@ -160,7 +161,16 @@ final class RunningConfig {
             servers.roles(),
             pool.ladder(),
             pool.failAt(),
-            pool.provenRecovery()));
+            pool.provenRecovery()),
+        // One that is to leave a pool becomes a follower when it has.
+        now.followers().stream().filter(f -> same || !isInPool(f)).toList());
+  }
+
+  private boolean isInPool(NodeAddress server) {
+    return runs.services().stream()
+        .flatMap(s -> servers(s).values().stream())
+        .flatMap(List::stream)
+        .anyMatch(m -> m.address().equals(server));
   }
 
   private Optional<DnsConfig> dns() {

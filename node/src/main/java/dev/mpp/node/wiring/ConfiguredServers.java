@@ -2,6 +2,7 @@ package dev.mpp.node.wiring;
 
 import dev.mpp.core.model.HostText;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.NodeType;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.RoleRule;
 import dev.mpp.node.config.MppConfig;
@@ -30,6 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 
 /** Which servers {@code mpp.yml} names, for the commands that talk to servers themselves. */
@@ -86,7 +88,22 @@ public final class ConfiguredServers {
 
     /** Where the servers of the service connect from to each other, as in account names. */
     public List<String> replicas() {
-      return ConfiguredServers.hosts(nodes(service).stream().map(n -> n.host()).toList());
+      return ConfiguredServers.hosts(every(service).stream().map(n -> n.host()).toList());
+    }
+
+    /** Whether it is outside of the pools. */
+    public boolean follower() {
+      return service.followers().contains(address);
+    }
+
+    private ServerCheck.Use use() {
+      boolean readOnly =
+          service.sites().stream()
+              .flatMap(s -> s.pool().nodes().stream())
+              .anyMatch(m -> m.address().equals(address) && m.type() == NodeType.READ_ONLY);
+      return follower()
+          ? ServerCheck.Use.FOLLOWER
+          : readOnly ? ServerCheck.Use.READ_ONLY : ServerCheck.Use.CANDIDATE;
     }
 
     /** The service's other servers, at every site. */
@@ -110,12 +127,14 @@ public final class ConfiguredServers {
           service.rpo() == ServiceConfig.Rpo.ZERO,
           !service.fence().blockAccounts().isEmpty(),
           replication()
+              .filter(r -> !follower())
               .map(
                   r ->
                       new ServerCheck.ReplicationLogin(
                           r.credentials().with(encryption()), replicas)),
           service.roles() instanceof RoleRule.Cluster,
-          Set.copyOf(nodes(service)));
+          Set.copyOf(nodes(service)),
+          use());
     }
   }
 
@@ -137,6 +156,10 @@ public final class ConfiguredServers {
         .flatMap(s -> s.pool().nodes().stream())
         .map(PoolConfig.Member::address)
         .toList();
+  }
+
+  private static List<NodeAddress> every(ServiceConfig service) {
+    return Stream.concat(nodes(service).stream(), service.followers().stream()).toList();
   }
 
   /** A node on the server's own host connects from the server's address. */
@@ -170,7 +193,7 @@ public final class ConfiguredServers {
     return List.copyOf(hosts);
   }
 
-  /** Every server of the deployment, in the order of the file; once each. */
+  /** Every server of the deployment, followers too, in the order of the file; once each. */
   public Map<NodeAddress, Server> all(PrintWriter err) throws Unusable {
     MppConfig config;
     try {
@@ -181,15 +204,20 @@ public final class ConfiguredServers {
     }
     Map<NodeAddress, Server> servers = new LinkedHashMap<>();
     for (ServiceConfig service : config.services()) {
-      for (NodeAddress node : nodes(service)) {
+      for (NodeAddress node : every(service)) {
         servers.putIfAbsent(node, new Server(node, service, nodes(config, node)));
       }
     }
     return servers;
   }
 
+  /** One of a pool. */
   public Server one(String node, PrintWriter err) throws Unusable {
-    return chosen(List.of(node), err).getFirst();
+    Server server = chosen(List.of(node), err).getFirst();
+    if (server.follower()) {
+      throw new Unusable(node + " is a follower outside of the pools: MPP leaves its data to you");
+    }
+    return server;
   }
 
   /** The named ones; all when none is named. */

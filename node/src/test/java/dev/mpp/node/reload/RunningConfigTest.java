@@ -120,6 +120,18 @@ final class RunningConfigTest {
   }
 
   @Test
+  void aServerBecomesAFollowerWhenItHasLeftItsPool() throws Exception {
+    String service = FILE.substring(FILE.indexOf("rpo:"), FILE.indexOf("- {site: b"));
+    String moved = service.replace(";secondary:127.0.1.2\"", "\", followers: [127.0.1.2]");
+    String key = "services[db.example.com].sites[a].followers none > 127.0.1.2:3306";
+    assertEquals("now " + key, changes(service, moved).getLast());
+    assertEquals(
+        "later " + key,
+        changes(service, moved.replace("availability", "availability\n    semi-sync: false"))
+            .getLast());
+  }
+
+  @Test
   void wordsOfCommandsAreNotShown() throws Exception {
     assertEquals(
         List.of(

@@ -94,6 +94,7 @@ final class Samples {
           List.of(
               new NotifyConfig.Command(List.of("/one")), new NotifyConfig.Command(List.of("/two")));
       case "PoolConfig" -> List.of(pool("10.0.0.1"), pool("10.0.0.2"));
+      case "NodeAddress" -> List.of(NodeAddress.parse("10.0.1.1"), NodeAddress.parse("10.0.1.2"));
       // By these an entry of a list is found again: another one is another entry.
       case "SiteId" -> List.of(new SiteId("site1"));
       case "ServiceName" -> List.of(new ServiceName("db.example.com"));

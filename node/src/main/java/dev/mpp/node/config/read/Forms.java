@@ -3,6 +3,7 @@ package dev.mpp.node.config.read;
 import static java.util.Map.entry;
 
 import dev.mpp.core.model.Ladder;
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.RoleRule;
@@ -53,6 +54,7 @@ final class Forms {
       service name | not a valid name | use a fully qualified name such as db.example.com | .*
       domain | not a valid name | use a name such as example.com, without a final dot | (?=.{1,253}$)[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*
       IP | not an IP address | write a literal such as 192.0.2.10 or "2001:db8::10" | .*
+      HOST:PORT | no server: | write 192.0.2.10:3306 | .*
       network | not a network: | write 192.0.2.0/24 | .*
       URL | no address of a web server | write it whole: https://alerts.example.com/mpp | .*
       issuer | no provider's address | write what its .well-known/openid-configuration has as "issuer", beginning with https:// | [^?#]*
@@ -80,6 +82,7 @@ final class Forms {
           entry("site name", SiteId::new),
           entry("service name", ServiceName::new),
           entry("IP", same(text -> Addresses.literal(text).orElseThrow())),
+          entry("HOST:PORT", NodeAddress::parse),
           entry("network", same(text -> AccessList.of(List.of(text)))),
           entry("URL", text -> Addresses.web(text).orElseThrow()),
           entry("issuer", Forms::issuer),

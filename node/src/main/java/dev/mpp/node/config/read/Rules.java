@@ -87,6 +87,8 @@ final class Rules {
       same-account | block-accounts[%s] | @ is %2$s again | keep one of the two
       witness-pool | site | @ is "%s", a witness: it votes and has no pool | remove this entry, or "witness: true" from the site
       server-twice | pool | @ has %s, as has %s.pool | put each server into one pool: two pools would fight over its role
+      follower-twice | followers | @ has %s, which is in a pool or a follower already | list each server once: a follower is outside of every pool
+      cluster-followers | followers | @ belongs to "logic: failover" | leave it out: a cluster has no one server to follow
       server-port | pool | @ has %s, which is the %s port of %s | move one of the two
       servers-alone | addresses | @ has "servers" beside other addresses | write "addresses: servers" alone, or list the addresses
       servers-names | addresses | @ is "servers", and the pool has host names: %s | write the servers' IP addresses into the pool: DNS answers with them
@@ -198,6 +200,7 @@ final class Rules {
     ports(ports, ports.as(SiteConfig.Ports.class).orElseThrow());
     sites();
     config.services().forEach(this::service);
+    config.services().forEach(this::followers);
     config.profiles().forEach(this::profile);
     config.dns().ifPresent(this::dns);
     for (NotifyConfig.Target target : config.messages().targets()) {
@@ -429,6 +432,18 @@ final class Rules {
       for (String address : here.addresses()) {
         Block other = owners.putIfAbsent(Addresses.canonical(address), at);
         when(other != null, at, "service-address", address, other == null ? "" : other.name);
+      }
+    }
+  }
+
+  /** Once every pool is known. */
+  private void followers(ServiceConfig s) {
+    for (ServiceSite here : s.sites()) {
+      Block at = block(here);
+      when(s.roles() instanceof RoleRule.Cluster && at.has("followers"), at, "cluster-followers");
+      for (NodeAddress f : here.followers()) {
+        NodeAddress address = new NodeAddress(Addresses.canonical(f.host()), f.port());
+        when(pools.putIfAbsent(address, at) != null, at, "follower-twice", address);
       }
     }
   }

@@ -72,15 +72,21 @@ record ObjectCheck(
     return PrepareSql.same(Rows.text(event, "body"), sql.bodies().getOrDefault(EVENT, ""));
   }
 
+  /** A follower outside of the pools has none. */
+  private boolean guarded() {
+    return sql.bodies().containsKey(EVENT);
+  }
+
   /** Whether the prepare SQL would make nothing otherwise than it is. */
   boolean current() {
     return outdated.isEmpty()
         && sources.equals(sql.sources())
         && changed.isEmpty()
-        && deadMan()
-        && Rows.text(event, "definer").equals(DEFINER)
-        && Rows.text(event, "zone").equals(ZONE)
-        && Rows.text(event, "status").equals("ENABLED");
+        && (!guarded()
+            || (deadMan()
+                && Rows.text(event, "definer").equals(DEFINER)
+                && Rows.text(event, "zone").equals(ZONE)
+                && Rows.text(event, "status").equals("ENABLED")));
   }
 
   List<Finding> findings() {
@@ -89,22 +95,7 @@ record ObjectCheck(
         outdated.isEmpty()
             ? Finding.of("OK PREPARED | by this version of MPP")
             : Finding.of("ERROR PREPARED | it was not prepared by this version of MPP" + PREPARE));
-    String wrong = wrong();
-    findings.add(
-        wrong.isEmpty()
-            ? Finding.of(
-                "OK DEAD_MAN | mpp.dead_man is %s",
-                !Rows.on(event, "scheduler")
-                    ? "as it should be; see EVENT_SCHEDULER"
-                    : Rows.on(event, "closed")
-                        ? "enabled; it sleeps while super_read_only is on"
-                        : "enabled and runs")
-            : Finding.of(
-                "ERROR DEAD_MAN | %s: MPP makes no such server writable | %s",
-                wrong,
-                wrong.endsWith("not run for 5 s")
-                    ? "look at the server's error log for messages of the event scheduler"
-                    : "mpp mysql prepare --all"));
+    findings.add(guarded() ? guard() : unguarded());
     if (!changed.isEmpty()) {
       findings.add(
           Finding.of(
@@ -124,6 +115,32 @@ record ObjectCheck(
                     sources.isEmpty() ? "nobody" : sources,
                     sql.sources()));
     return findings;
+  }
+
+  private Finding unguarded() {
+    return Finding.of(
+        event.isEmpty()
+            ? "OK DEAD_MAN | a follower has none"
+            : "ERROR DEAD_MAN | a follower has mpp.dead_man, which may make it read-only"
+                + PREPARE);
+  }
+
+  private Finding guard() {
+    String wrong = wrong();
+    return wrong.isEmpty()
+        ? Finding.of(
+            "OK DEAD_MAN | mpp.dead_man is %s",
+            !Rows.on(event, "scheduler")
+                ? "as it should be; see EVENT_SCHEDULER"
+                : Rows.on(event, "closed")
+                    ? "enabled; it sleeps while super_read_only is on"
+                    : "enabled and runs")
+        : Finding.of(
+            "ERROR DEAD_MAN | %s: MPP makes no such server writable | %s",
+            wrong,
+            wrong.endsWith("not run for 5 s")
+                ? "look at the server's error log for messages of the event scheduler"
+                : "mpp mysql prepare --all");
   }
 
   /** What is the matter with the dead-man; empty when nothing is. */

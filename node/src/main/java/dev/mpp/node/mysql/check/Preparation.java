@@ -137,7 +137,10 @@ public final class Preparation {
       Credentials manager, ServerCheck.Wanted wanted, Set<String> works, Choices choices)
       throws SQLException, IOException {
     Connection c = server.connection();
-    requireScheduler(server, c);
+    boolean follower = wanted.use() == ServerCheck.Use.FOLLOWER;
+    if (!follower) {
+      requireScheduler(server, c);
+    }
     if (!wanted.cluster()) {
       requireAlone(server, c);
     }
@@ -164,6 +167,14 @@ public final class Preparation {
         }
       }
     }
+    if (follower) {
+      accounts(accounts, hosts, choices);
+      follower(c);
+      return;
+    }
+    for (String host : hosts) {
+      checking.grants(c, accounts.user(), host, choices).forEach(this::make);
+    }
     accounts(accounts, hosts, choices);
     checking.plugins(c, wanted.semiSync()).forEach(this::make);
     for (SettingCheck.Other o : SettingCheck.others(c, checking, wanted.settings(checking, c))) {
@@ -171,6 +182,21 @@ public final class Preparation {
     }
     reconnect(c);
     checking.atManaged(wanted.semiSync()).forEach(l -> lines.add(new Line(When.MANAGED, l, "")));
+  }
+
+  /**
+   * It may have been in a pool, or be a copy of a server that is. No setting is changed: until MPP
+   * acts, commits may wait for this very replica.
+   */
+  private void follower(Connection c) throws SQLException {
+    if (!checking.deadMan(c).isEmpty()) {
+      make("DROP EVENT IF EXISTS mpp.dead_man");
+      make("DROP TABLE IF EXISTS mpp.armed");
+    }
+    String line = FollowerCheck.silence(c);
+    if (!line.isEmpty()) {
+      lines.add(new Line(When.NEXT, line, "it confirms commits until MPP has seen that it runs"));
+    }
   }
 
   /** Accounts for replication that are there stay; what they do not cover gets one more. */
@@ -191,9 +217,6 @@ public final class Preparation {
 
   private void accounts(ManagerAccounts accounts, List<String> hosts, Choices choices)
       throws SQLException {
-    for (String host : hosts) {
-      checking.grants(server.connection(), accounts.user(), host, choices).forEach(this::make);
-    }
     if (server.encrypted()) {
       accounts.encrypted(hosts, choices.narrow()).forEach(this::make);
     }

@@ -144,7 +144,7 @@ final class ReplicationCheck {
     if (delay > 0) {
       say(
           "ERROR DELAY | it applies what it receives %d s late on purpose: its site is not in sync,"
-              + " and a takeover would wait | %s%s%s. Or leave it out of mpp.yml",
+              + " and a takeover would wait | %s%s%s. Or list it under followers: in mpp.yml",
           delay, change("MASTER_DELAY=0; ", "SOURCE_DELAY=0; "), start(), WHILE_IT_ANSWERS);
     }
   }

@@ -29,6 +29,9 @@ public final class ServerCheck {
 
   private static final int NAMED = 5;
 
+  /** What matters only where a server is fenced. */
+  private static final Set<String> OF_FENCES = Set.of("BYPASS", "LOCK");
+
   /** A unique index without NULL does as well, and has the same mark. */
   private static final String TABLES =
       """
@@ -44,6 +47,15 @@ public final class ServerCheck {
 
   private ServerCheck() {}
 
+  /** Under which key of {@code mpp.yml} a server stands. */
+  public enum Use {
+    /** It may become ACTIVE. */
+    CANDIDATE,
+    READ_ONLY,
+    /** Outside of the pools. */
+    FOLLOWER
+  }
+
   /**
    * What a server of a service has to be like.
    *
@@ -53,7 +65,7 @@ public final class ServerCheck {
    * @param blocking whether a fence locks accounts
    * @param replication with which the servers follow each other where MPP gives them their source
    * @param cluster whether its pool is one whose servers keep themselves in step
-   * @param servers all of the service
+   * @param servers all in the pools of the service
    */
   public record Wanted(
       String manager,
@@ -62,7 +74,8 @@ public final class ServerCheck {
       boolean blocking,
       Optional<ReplicationLogin> replication,
       boolean cluster,
-      Set<NodeAddress> servers) {
+      Set<NodeAddress> servers,
+      Use use) {
     public Wanted {
       servers = Set.copyOf(servers);
     }
@@ -72,7 +85,8 @@ public final class ServerCheck {
     }
 
     Wanted with(ReplicationLogin other) {
-      return new Wanted(manager, semiSync, zero, blocking, Optional.of(other), cluster, servers);
+      return new Wanted(
+          manager, semiSync, zero, blocking, Optional.of(other), cluster, servers, use);
     }
 
     /** The same, with passwords that may be seen. */
@@ -84,7 +98,8 @@ public final class ServerCheck {
           blocking,
           replication.map(ReplicationLogin::masked),
           cluster,
-          servers);
+          servers,
+          use);
     }
 
     PrepareSql sql(Checking checking) {
@@ -93,6 +108,9 @@ public final class ServerCheck {
 
     PrepareSql sql(Checking checking, Credentials account, List<String> hosts) {
       PrepareSql plain = PrepareSql.of(checking.mariaDb(), account, hosts).withSources(servers);
+      if (use == Use.FOLLOWER) {
+        return plain.forFollower();
+      }
       PrepareSql sql = blocking ? plain.withAccountBlocking() : plain;
       return replication.map(r -> sql.withReplicationAccount(r.account(), r.hosts())).orElse(sql);
     }
@@ -148,6 +166,12 @@ public final class ServerCheck {
     Checking checking = new Checking(d);
     PrepareSql sql = wanted.sql(checking);
     List<Finding> findings = new ArrayList<>();
+    if (wanted.use() == Use.FOLLOWER) {
+      findings.addAll(Denied.unless(c, "SOURCE", () -> FollowerCheck.of(c, d)));
+      findings.addAll(objects(c, checking, sql, wanted.manager(), Optional.empty()));
+      findings.removeIf(f -> OF_FENCES.contains(f.check()));
+      return new Report(identity(c, checking), findings);
+    }
     if (!wanted.cluster()) {
       ServerPortrait.cluster(c, checking.mariaDb())
           .ifPresent(
@@ -162,17 +186,12 @@ public final class ServerCheck {
     findings.addAll(SettingCheck.of(c, checking, wanted.settings(checking, c)));
     findings.add(names(c, checking.accounts().table()));
     findings.addAll(Denied.unless(c, "EVENTS", () -> List.of(events(c, d, wanted.manager()))));
-    findings.addAll(
-        Denied.unless(c, "DEAD_MAN", () -> ObjectCheck.of(c, checking, sql).findings()));
     Optional<String> replication = wanted.replication().map(r -> r.account().user());
-    findings.addAll(
-        Denied.unless(
-            c,
-            "ACCOUNTS",
-            () -> AccountCheck.of(c, checking.accounts(), wanted.manager(), replication, sql)));
+    findings.addAll(objects(c, checking, sql, wanted.manager(), replication));
     findings.addAll(
         Denied.unless(
             c, "SOURCE", () -> ReplicationCheck.of(c, d, wanted.others(server.address()))));
+    findings.removeIf(f -> wanted.use() == Use.READ_ONLY && f.check().equals("DELAY"));
     findings.addAll(HiddenSql.of(c));
     findings.addAll(tables(c, d));
     findings.addAll(checking.more(c, wanted.semiSync()));
@@ -184,6 +203,21 @@ public final class ServerCheck {
                 "WARNING TLS | this session is not encrypted, nor are MPP's: passwords and"
                     + " positions can be read | ssl_cert and ssl_key in the configuration"));
     return new Report(identity(c, checking), findings);
+  }
+
+  /** What the prepare SQL makes: procedures, the dead-man, accounts. */
+  private static List<Finding> objects(
+      Connection c, Checking checking, PrepareSql sql, String manager, Optional<String> replication)
+      throws SQLException {
+    List<Finding> findings =
+        new ArrayList<>(
+            Denied.unless(c, "DEAD_MAN", () -> ObjectCheck.of(c, checking, sql).findings()));
+    findings.addAll(
+        Denied.unless(
+            c,
+            "ACCOUNTS",
+            () -> AccountCheck.of(c, checking.accounts(), manager, replication, sql)));
+    return findings;
   }
 
   /**
@@ -344,8 +378,13 @@ public final class ServerCheck {
     return address.host().startsWith("127.") || address.host().equals("::1");
   }
 
-  /** What several servers of one service have in common and must not, or the other way round. */
-  public static List<Finding> among(NodeAddress self, Map<NodeAddress, Identity> servers) {
+  /**
+   * What several servers of one service have in common and must not, or the other way round.
+   *
+   * @param followers those outside of the pools, which may write in a domain of their own
+   */
+  public static List<Finding> among(
+      NodeAddress self, Map<NodeAddress, Identity> servers, List<NodeAddress> followers) {
     Identity own = servers.get(self);
     if (own == null) {
       return List.of();
@@ -371,7 +410,9 @@ public final class ServerCheck {
                         + " the data directory was copied: remove auto.cnf from it and restart",
                     other));
           }
-          if (identity.domain() != own.domain()) {
+          if (identity.domain() != own.domain()
+              && !followers.contains(self)
+              && !followers.contains(other)) {
             findings.add(
                 Finding.of(
                     "WARNING GTID_DOMAIN_ID | is %d, and %d on %s: only servers of one domain are"

@@ -180,7 +180,8 @@ final class SettingCheck {
             : Finding.of(
                 "ERROR REPLICATION_FILTER | it leaves out or changes what it receives: %s. It"
                     + " acknowledges writes that it does not have: its site is not in sync | take"
-                    + " these settings away, and give it the data that it lacks (mpp rejoin)",
+                    + " these settings away, and give it the data that it lacks (mpp rejoin); or list it"
+                    + " under followers: in mpp.yml",
                 replicate));
   }
 

@@ -36,6 +36,12 @@ public final class PrepareSql {
   private static final String HOST = "${manager.host}";
   private static final String SOURCES = "REPLACE INTO mpp.sources (id, servers) VALUES (1, '";
 
+  /** By their first line: the statements that make or allow what a follower is never told. */
+  private static final Pattern OF_POOLS =
+      Pattern.compile(
+          "mpp\\.(?!(version|canary|sources|replicate|follow|acknowledge|look)\\b)\\w"
+              + "|^GRANT .*(mpp\\.canary|mysql\\.\\*|error_log|SHOW|SET USER|XA_RECOVER)");
+
   private final boolean mariaDb;
   private final String text;
   private final Credentials manager;
@@ -84,6 +90,21 @@ public final class PrepareSql {
         mariaDb,
         text.replace(
             SOURCES + Sources.ANY + "'", SOURCES + SqlText.inner(Sources.text(servers)) + "'"),
+        manager,
+        hosts);
+  }
+
+  /**
+   * The part for a follower outside of the pools: its source can be changed. It has no dead-man,
+   * and nothing that makes it read-only or ends its sessions. The canary's table is there for the
+   * rows that it receives.
+   */
+  public PrepareSql forFollower() {
+    return new PrepareSql(
+        mariaDb,
+        parsed().stream()
+            .filter(sql -> !OF_POOLS.matcher(sql.lines().findFirst().orElse("")).find())
+            .collect(Collectors.joining(";;\n", "DELIMITER ;;\n", ";;\n")),
         manager,
         hosts);
   }

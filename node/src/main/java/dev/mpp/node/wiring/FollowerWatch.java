@@ -1,0 +1,154 @@
+package dev.mpp.node.wiring;
+
+import dev.mpp.core.event.SiteCommand.Journal;
+import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.ready.Standby;
+import dev.mpp.node.config.MppConfig;
+import dev.mpp.node.config.ServiceConfig;
+import dev.mpp.node.mysql.admin.Follower;
+import dev.mpp.node.snapshot.NodeSnapshot;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Looks every second at each {@link Follower} of this site, in a thread and a session of its own.
+ * The controller does not know of them, so nothing waits for one, counts on one or names one.
+ */
+public final class FollowerWatch implements AutoCloseable {
+  private static final Duration EVERY = Duration.ofSeconds(1);
+
+  /** After a look that failed: each is a login. */
+  private static final Duration LATER = Duration.ofSeconds(3);
+
+  private record Place(ServiceName service, NodeAddress server) {}
+
+  private final Supplier<MppConfig> config;
+  private final Supplier<@Nullable NodeSnapshot> snapshot;
+  private final LongSupplier nanos;
+  private final Consumer<Journal> journal;
+  private final Map<Place, Follower> followers = new ConcurrentHashMap<>();
+  private final Thread thread = Thread.ofVirtual().name("followers").unstarted(this::run);
+
+  /**
+   * @param config asked each time, so that a reload adds and removes followers
+   */
+  public FollowerWatch(
+      Supplier<MppConfig> config,
+      Supplier<@Nullable NodeSnapshot> snapshot,
+      LongSupplier nanos,
+      Consumer<Journal> journal) {
+    this.config = config;
+    this.snapshot = snapshot;
+    this.nanos = nanos;
+    this.journal = journal;
+  }
+
+  public void start() {
+    thread.start();
+  }
+
+  /** For {@code mpp status}: who does not follow, and the remedy. */
+  public List<String> alarms() {
+    return followers.entrySet().stream()
+        .map(e -> Map.entry(e.getKey(), e.getValue().warning()))
+        .filter(e -> !e.getValue().isEmpty())
+        .map(
+            e ->
+                "%s: follower %s: %s"
+                    .formatted(e.getKey().service(), e.getKey().server(), e.getValue()))
+        .sorted()
+        .toList();
+  }
+
+  private void run() {
+    do {
+      MppConfig now = config.get();
+      Set<Place> wanted = new HashSet<>();
+      for (ServiceConfig service : now.services()) {
+        for (NodeAddress server :
+            service.at(now.site()).map(s -> s.followers()).orElse(List.of())) {
+          Place place = new Place(service.name(), server);
+          if (managed(snapshot.get(), place).isPresent()) {
+            wanted.add(place);
+            if (!followers.containsKey(place)) {
+              begin(service, place);
+            }
+          }
+        }
+      }
+      followers.keySet().retainAll(wanted);
+    } while (rested(EVERY));
+    followers.clear();
+  }
+
+  /** Empty while the service is only observed, and at an instance that does not act. */
+  private static Optional<NodeSnapshot.Service> managed(@Nullable NodeSnapshot now, Place place) {
+    return now == null || now.local().passive()
+        ? Optional.empty()
+        : now.services().stream()
+            .filter(s -> s.name().equals(place.service()) && !now.observes(s))
+            .findFirst();
+  }
+
+  private void begin(ServiceConfig service, Place place) {
+    String server = place.server().toString();
+    Follower follower =
+        new Follower(
+            place.server(),
+            ServiceWiring.manager(service.mysql()),
+            service.replication().map(r -> ServiceWiring.replication(r).credentials()),
+            (to, why) -> {
+              long epoch = managed(snapshot.get(), place).map(s -> s.entry().epoch()).orElse(0L);
+              journal.accept(
+                  new Journal(service.name().name(), "follow", server, "", to, epoch, why, ""));
+            });
+    followers.put(place, follower);
+    Thread.ofVirtual().name("follower-" + server).start(() -> keep(place, follower));
+  }
+
+  private void keep(Place place, Follower follower) {
+    try (follower) {
+      boolean goes = true;
+      while (goes && followers.get(place) == follower) {
+        goes = rested(follower.look(active(place)) ? EVERY : LATER);
+      }
+    }
+  }
+
+  /** Whoever paused the service may be working on its servers. */
+  private Optional<NodeAddress> active(Place place) {
+    NodeSnapshot now = snapshot.get();
+    long at = nanos.getAsLong();
+    return now == null
+        ? Optional.empty()
+        : managed(now, place)
+            .filter(s -> s.entry().serving() && s.entry().paused().isEmpty())
+            .filter(s -> s.active(at).isPresent())
+            .flatMap(s -> now.activeServer(s.name(), at))
+            .map(Standby.Active::server);
+  }
+
+  private static boolean rested(Duration time) {
+    try {
+      Thread.sleep(time);
+      return true;
+    } catch (InterruptedException e) {
+      return false;
+    }
+  }
+
+  @Override
+  public void close() {
+    thread.interrupt();
+  }
+}

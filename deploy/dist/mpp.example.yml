@@ -17,6 +17,7 @@ services:
   - name: db.example.com # what applications connect to
     rpo: zero # a failover loses no acknowledged write; or: availability
     mysql: {user: mpp, password-file: secrets/mpp}
+    replication-account: {user: repl, password-file: secrets/repl} # with it MPP says who follows whom
     sites:
       - {site: site1, addresses: [10.1.0.1], pool: "name:site1;primary:10.1.0.1:3306"}
       - {site: site2, addresses: [10.2.0.1], pool: "name:site2;primary:10.2.0.1:3306"}

@@ -11,6 +11,7 @@ election: {min: 1s, max: 2s}
 dead-man: {timeout: 2s, period: 1s, kill-budget: 1s}
 services:
   - name: db.example.com
+    replication: circular
     rpo: availability
     poll: {interval: 1s, retry-interval: 250ms, timeout: 700ms}
     recovery: proven

@@ -236,6 +236,7 @@ class LargestMessagesTest extends LoopbackSites {
                   - {name: w, address: 127.0.3.1, witness: true}
                 services:
                   - name: mysql.eraser.test
+                    replication: circular
                     rpo: availability
                     semi-sync: false
                     mysql: {user: mpp, password-file: secret}

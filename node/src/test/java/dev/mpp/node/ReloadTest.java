@@ -89,6 +89,7 @@ final class ReloadTest {
             ports: {exchange: %d, ledger: %d, operator: %d, http: %d, dns: %d}
         services:
           - name: db.shop.test
+            replication: circular
             rpo: availability
             semi-sync: false
             hold-down: 60s
@@ -283,6 +284,7 @@ final class ReloadTest {
     String second =
         """
           - name: log.shop.test
+            replication: circular
             rpo: availability
             semi-sync: false
             poll: {interval: 200ms, retry-interval: 50ms}

@@ -106,8 +106,8 @@ public final class Schema {
       services[].checkpoint-policy | one of reach, classic | reach | pair | when the checkpoints fail the pool
       services[].semi-sync | flag | (true; false with logic: cluster) | yes | commits wait for a replica (semi-synchronous replication)
       services[].observe | flag | false | yes | MPP only watches the service, until `mpp observe end` (docs/install.md)
-      services[].replication | one of circular, managed | circular | yes | who decides which server follows which: you, once, or MPP after every change of roles (docs/topologies.md)
-      services[].replication-account | block | none | yes | the account with which servers log in at their source, for `replication: managed`
+      services[].replication | one of managed, circular | (managed; circular with logic: cluster, and for one or two servers without replication-account) | yes | who decides which server follows which: MPP after every change of roles, or you, once (docs/topologies.md)
+      services[].replication-account | block | none | yes | the account with which servers log in at their source; `replication: managed` needs it
       services[].replication-account.user | replication user | required | yes | has REPLICATION SLAVE on every server of the service; `mpp mysql prepare` makes it
       services[].replication-account.password | secret | required | yes | the same on every server of the service
       services[].replication-account.tls | flag | true | yes | demands an encrypted session between the servers

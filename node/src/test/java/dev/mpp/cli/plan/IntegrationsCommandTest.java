@@ -42,6 +42,7 @@ final class IntegrationsCommandTest {
       ports: {http: 8480}
       services:
         - name: orders.sql.shop.test
+          replication: circular
           rpo: availability
           mysql: {user: mpp, password-file: secrets/mpp}
           sites:
@@ -76,6 +77,7 @@ final class IntegrationsCommandTest {
     Files.writeString(folder.resolve("secrets/mpp"), "secret\n");
     folder.resolve("secrets/mpp").toFile().setReadable(false, false);
     folder.resolve("secrets/mpp").toFile().setReadable(true, true);
+    Files.createLink(folder.resolve("secrets/repl"), folder.resolve("secrets/mpp"));
     String tls =
         "tls: {certificate: \"tls/{site}.crt\", key: \"tls/{site}.key\", authority: tls/authority.crt}";
     example = folder.resolve("example.yml");

@@ -32,6 +32,7 @@ class TimingPlanTest {
           - {name: site3, address: 127.0.3.1}
         services:
           - name: mysql.eraser.test
+            replication: circular
             rpo: availability
         %s
             mysql: {user: mpp, password-env: PATH}

@@ -33,7 +33,8 @@ class ConfigDocumentTest {
   /** What the packages bring as {@code mpp.example.yml}, with the files that it names. */
   @Test
   void thePackagedExampleIsUsable() throws Exception {
-    ConfigFixtures.secret(dir, "s3cret", "rw-------");
+    Path secret = ConfigFixtures.secret(dir, "s3cret", "rw-------");
+    Files.createLink(secret.resolveSibling("repl"), secret);
     Files.createDirectory(dir.resolve("tls"));
     for (String name : List.of("site1.crt", "site1.key", "authority.crt")) {
       Path file = Files.createFile(dir.resolve("tls").resolve(name));

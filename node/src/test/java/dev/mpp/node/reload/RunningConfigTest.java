@@ -33,6 +33,7 @@ final class RunningConfigTest {
         - {name: w, address: 127.0.3.1, witness: true}
       services:
         - name: db.example.com
+          replication: circular
           rpo: availability
           fence: {hooks: [{command: [/bin/power, "-p", hunter2]}]}
           mysql: {user: mpp, password-file: secrets/mpp}

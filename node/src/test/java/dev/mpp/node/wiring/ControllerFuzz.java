@@ -44,6 +44,7 @@ public final class ControllerFuzz {
         - {name: witness, address: 127.0.3.1, witness: true}
       services:
         - name: mysql.eraser.com
+          replication: circular
           rpo: availability
           mysql: {user: mpp, password-env: PATH}
           sites:

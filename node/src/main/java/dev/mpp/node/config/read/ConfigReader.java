@@ -206,6 +206,10 @@ final class ConfigReader {
         service.entries("sites").stream().flatMap(at -> site(at, service, rule).stream()).toList();
     service.used = sites.stream().anyMatch(at -> isHere(at.site().name()));
 
+    // Two servers that follow each other need nobody to configure them, and no account here.
+    boolean few = sites.stream().mapToInt(at -> at.pool().nodes().size()).sum() <= 2;
+    boolean byHand = cluster || (few && !service.has("replication-account"));
+    service.standard("replication", byHand ? "circular" : "managed");
     boolean managed = service.get(String.class, "replication").equals("managed");
     Optional<MySqlConfig.Replication> account = Optional.empty();
     if (service.has("replication-account")) {

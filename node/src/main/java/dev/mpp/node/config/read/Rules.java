@@ -71,12 +71,13 @@ final class Rules {
       twin-mode | | site %s has two instances, and %s mode knows none | give it one address; or add %3$s, which makes quorum mode
       unbounded | rpo | @ is "bounded" without a bound | write rpo: {bounded: {seconds: 10, transactions: 1000}}, one of the two or both
       bounded-cluster | rpo | @ bounds what a cluster may lose, whose servers keep themselves in step | set "rpo: availability"
-      zero-servers | sites | @ has more than two servers under "rpo: zero", and which of them acknowledges writes is not MPP's to say | set "replication: managed", or list one server at each of two sites
+      zero-servers | sites | @ has more than two servers under "rpo: zero", and with circular replication MPP cannot say which of them acknowledges writes | set "replication: managed", with a replication-account
       active | active | @ belongs to "logic: cluster" | a failover pool has one ACTIVE server
       node-failback | node-failback | @ belongs to "logic: failover" | leave it out: the servers of a cluster are equals
       cluster-semi-sync | semi-sync | @ is on for a cluster | the servers of a cluster replicate among themselves: leave it out or set it to false
       cluster-managed | replication | @ is managed for a cluster | the servers of a cluster replicate among themselves: leave it out
       managed | replication | @ is managed, and there is no replication-account | add replication-account: {user: …, password-file: …}, an account with REPLICATION SLAVE on every server of the service
+      several | sites | @ has more than two servers, so MPP says who follows whom, and there is no replication-account | add replication-account: {user: repl, password-file: FILE}, which mpp mysql prepare makes; or, unless rpo is zero, write "replication: circular" and configure the servers yourself
       retry | retry-interval | unsafe timing: poll.retry-interval <= poll.interval does not hold: %s > %s | remove retry-interval (a quarter of the interval) or shorten it
       heartbeat | interval | @ is %s | write 500ms to 60s, or 0ms for no heartbeats
       outside | name | service %s is not within the zone %s | rename the service or set dns.zone to a domain that contains it
@@ -356,7 +357,8 @@ final class Rules {
     when(cluster && at.has("node-failback"), at, "node-failback");
     when(cluster && s.semiSync(), at, "cluster-semi-sync");
     when(cluster && s.replication().isPresent(), at, "cluster-managed");
-    when(managed && !at.has("replication-account"), at, "managed");
+    String needs = at.has("replication") ? "managed" : "several";
+    when(managed && !at.has("replication-account"), at, needs);
     Duration retry = s.poll().retryInterval();
     Duration interval = s.poll().interval();
     when(retry.compareTo(interval) > 0, at.block("poll"), "retry", retry, interval);

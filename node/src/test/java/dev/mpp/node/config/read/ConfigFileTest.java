@@ -45,6 +45,18 @@ class ConfigFileTest {
   }
 
   @Test
+  void twoServersAreManagedOnceTheyHaveAnAccountForIt() throws Exception {
+    String pair = ConfigFixtures.resource("minimal.yml");
+    String account = "    replication-account: {user: repl, password-env: PATH}\n    mysql: ";
+    for (String text : List.of(pair, ConfigFixtures.edit(pair, "    mysql: ", account))) {
+      ConfigFile.Loaded loaded = ConfigFixtures.load(dir, text);
+      assertEquals(List.of(), loaded.warnings());
+      assertEquals(
+          !text.equals(pair), loaded.config().services().getFirst().replication().isPresent());
+    }
+  }
+
+  @Test
   void aSiteMayHaveTwoInstances() throws Exception {
     String text =
         ConfigFixtures.resource("minimal.yml")

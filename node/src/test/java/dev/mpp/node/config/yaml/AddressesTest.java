@@ -22,7 +22,9 @@ class AddressesTest {
 
   private ConfigFile.Loaded load(String addresses, String pool) throws Exception {
     String text = ConfigFixtures.resource("minimal.yml");
-    text = ConfigFixtures.edit(text, "    mysql: ", "    rpo: availability\n    mysql: ");
+    text =
+        ConfigFixtures.edit(
+            text, "    mysql: ", "    rpo: availability\n    replication: circular\n    mysql: ");
     text = ConfigFixtures.edit(text, A, "{site: a, addresses: " + addresses);
     return ConfigFixtures.load(dir, ConfigFixtures.edit(text, ONE, pool));
   }

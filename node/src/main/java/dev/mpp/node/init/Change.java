@@ -29,7 +29,6 @@ record Change(
   private static final List<String> WEIGHT =
       List.of(
           "UNREACHABLE",
-          "CLUSTER",
           "FAMILY",
           "TWO_WRITERS",
           "SERVER_ID",

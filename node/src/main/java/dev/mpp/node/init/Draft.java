@@ -7,7 +7,9 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** The text of a first {@code mpp.yml}. Not thread-safe. */
 final class Draft {
@@ -128,13 +130,13 @@ final class Draft {
         "    ",
         tree.primary().name()
             + (tree.primary().writable() ? " takes the writes today" : " is the primary today")
-            + (tree.replicas().isEmpty()
+            + (tree.all().size() == 1
                 ? "; nobody follows it."
                 : ", followed by "
-                    + String.join(", ", tree.replicas().stream().map(Member::name).toList())
+                    + String.join(", ", tree.all().stream().skip(1).map(Member::name).toList())
                     + "."));
     policy(tree);
-    replication(tree);
+    Policy.account(tree).ifPresent(account -> replication(tree, account));
     say("    ", "MPP's own account on the servers; mpp mysql prepare makes it.");
     line(
         "    mysql: {user: mpp, password-file: "
@@ -163,11 +165,23 @@ final class Draft {
       }
       line("        pool:");
       line("          name: " + (number == 1 ? "" : "service" + number + "_") + site);
-      line("          primary: " + server(here.getFirst()));
-      if (here.size() > 1) {
-        line("          secondary:");
-        here.subList(1, here.size()).forEach(m -> line("            - " + server(m)));
-      }
+      List<Member> able = here.stream().filter(m -> !tree.readOnly().contains(m)).toList();
+      line("          primary: " + server(able.getFirst()));
+      list("          ", "secondary", able.stream().skip(1));
+      list("          ", "read-only", here.stream().filter(tree.readOnly()::contains));
+      list(
+          "        ",
+          "followers",
+          tree.followers().keySet().stream().filter(m -> sites.of(m, tree).equals(site)));
+    }
+  }
+
+  /** Nothing where there is no server. */
+  private void list(String indent, String key, Stream<Member> servers) {
+    List<String> lines = servers.map(m -> indent + "  - " + server(m)).toList();
+    if (!lines.isEmpty()) {
+      line(indent + key + ":");
+      lines.forEach(this::line);
     }
   }
 
@@ -181,45 +195,40 @@ final class Draft {
   }
 
   private void policy(Tree tree) {
-    boolean waits = Policy.waits(tree);
     boolean zero = Policy.zero(tree, sites);
-    if (zero) {
+    if (!zero) {
+      say("    ", "A failover may lose what had not arrived: rpo: zero needs a second site.");
+    } else if (Policy.waits(tree)) {
       say(
           "    ",
-          "Commits wait for a replica today (semi-sync), so a failover may be held to losing"
-              + " nothing.");
-    } else if (waits) {
-      say(
-          "    ",
-          "Commits wait for a replica today (semi-sync). rpo: zero would be sure that no"
-              + " acknowledged write is lost; it needs servers at two sites or more, and"
-              + " replication: managed where there are more than two.");
+          "A failover loses no confirmed write. Commits wait for a replica today (semi-sync); MPP"
+              + " has them wait for one at another site.");
     } else {
       say(
           "    ",
-          "Commits do not wait for a replica today: a failover may lose what had not arrived. With"
-              + " rpo: zero and semi-sync: true it loses nothing; each commit then takes a round"
-              + " trip to the other site longer.");
+          "A failover loses no confirmed write. For that each commit takes a round trip to another"
+              + " site longer than today. With rpo: availability and semi-sync: false it does not,"
+              + " and a failover may lose what had not arrived.");
     }
     line("    rpo: " + (zero ? "zero" : "availability"));
-    line("    semi-sync: " + waits);
+    line("    semi-sync: " + Policy.semiSync(tree, sites));
   }
 
-  private void replication(Tree tree) {
-    if (!Policy.managed(tree)) {
-      return;
-    }
-    Portrait.Source login = tree.login().orElseThrow();
+  private void replication(Tree tree, String account) {
+    Optional<Portrait.Source> today = tree.login().filter(s -> s.account().equals(account));
     say(
         "    ",
-        "MPP has each server follow the ACTIVE one, with the account that is in use for it today.");
+        "MPP says who follows whom, with "
+            + (today.isPresent()
+                ? "the account that is in use for it today."
+                : "a new account; mpp mysql prepare makes it."));
     line("    replication: managed");
     line(
         "    replication-account: {user: %s, password-file: %s, tls: %s}"
             .formatted(
-                Yaml.scalar(login.account()),
+                Yaml.scalar(account),
                 Question.REPLICATION_PASSWORD_FILE.token(),
-                login.tls()));
+                tree.login().map(Portrait.Source::tls).orElse(true)));
   }
 
   private void checkpoints() {

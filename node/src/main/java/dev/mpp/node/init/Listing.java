@@ -19,10 +19,11 @@ final class Listing {
   List<String> text() {
     List<String> lines = new ArrayList<>();
     for (Tree tree : survey.trees()) {
-      for (Member m : tree.members()) {
+      for (Member m : tree.all()) {
         lines.add(
             Text.clean(
-                "%s  %s  %s: %s".formatted(m.name(), version(m), site(m, tree), role(m, tree))));
+                "%s  %s  %s: %s"
+                    .formatted(m.name(), version(m), survey.sites().of(m, tree), role(m, tree))));
       }
     }
     lines.add("");
@@ -68,13 +69,6 @@ final class Listing {
         .orElse("not looked at");
   }
 
-  private String site(Member m, Tree tree) {
-    return survey.sites().names().stream()
-        .filter(s -> survey.sites().at(s, tree).contains(m))
-        .findFirst()
-        .orElse("");
-  }
-
   private static String role(Member m, Tree tree) {
     Member source = tree.sources().get(m);
     if (m.equals(tree.primary())) {
@@ -91,12 +85,12 @@ final class Listing {
     int service = 0;
     for (Tree tree : survey.trees()) {
       service++;
-      for (Member m : tree.members()) {
+      for (Member m : tree.all()) {
         Map<String, Object> one = new LinkedHashMap<>();
         one.put("node", m.name());
         one.put("names", m.names().stream().map(Object::toString).toList());
         one.put("service", service);
-        one.put("site", site(m, tree));
+        one.put("site", survey.sites().of(m, tree));
         one.put("version", m.portrait().map(Portrait::version).orElse(""));
         one.put("primary", m.equals(tree.primary()));
         one.put("writable", m.writable());

@@ -60,6 +60,11 @@ final class Member {
     return portrait != null && portrait.writable();
   }
 
+  /** Of the source that MPP would know: the default one, else the first. */
+  Optional<Portrait.Source> source() {
+    return portrait().flatMap(p -> p.sources().stream().findFirst());
+  }
+
   /** Whether it committed something of its own while it was looked at. */
   boolean wrote() {
     return wrote;

@@ -94,6 +94,12 @@ record Sites(Map<String, List<Member>> servers, boolean guessed) {
     return List.copyOf(servers.keySet());
   }
 
+  /** Of a member or a follower. */
+  String of(Member server, Tree tree) {
+    Member member = tree.followers().getOrDefault(server, server);
+    return names().stream().filter(s -> at(s, tree).contains(member)).findFirst().orElse("");
+  }
+
   /** Those of one service at one site, its primary first. */
   List<Member> at(String site, Tree tree) {
     List<Member> here = servers.getOrDefault(site, List.of());

@@ -2,6 +2,7 @@ package dev.mpp.node.init;
 
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.config.yaml.Question;
+import dev.mpp.node.mysql.check.Portrait;
 import dev.mpp.node.mysql.check.ServerCheck;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Finding;
@@ -73,7 +74,7 @@ public final class Survey {
   /**
    * Follows the replication from the given servers and looks at each. Blocks for seconds.
    *
-   * @throws IllegalArgumentException if a site is written wrongly
+   * @throws IllegalArgumentException if a site is written wrongly, or a server is in a cluster
    * @throws IOException if no server could be looked at; the message says why, for each
    */
   public static Survey of(Wish wish, Opener opener) throws IOException, InterruptedException {
@@ -84,11 +85,14 @@ public final class Survey {
         throw new IOException(
             String.join("; ", found.members().stream().map(Member::problem).toList()));
       }
+      found.members().forEach(Survey::requireAlone);
       List<Tree> trees = new ArrayList<>(Tree.of(found));
       List<Change> changes = new ArrayList<>(found.changes());
       trees.removeIf(tree -> strangers(tree, changes));
-      Sites sites = Sites.of(trees, said);
       unused(said, trees, changes);
+      Sites ofAll = Sites.of(trees, said);
+      trees.replaceAll(tree -> Policy.sorted(tree, ofAll));
+      Sites sites = Sites.of(trees, said);
       boolean prepared = true;
       for (Tree tree : trees) {
         changes.addAll(TreeCheck.of(found, tree));
@@ -121,6 +125,15 @@ public final class Survey {
               wish.asksForKey()),
           Change.merged(changes),
           prepared);
+    }
+  }
+
+  private static void requireAlone(Member m) {
+    Optional<String> cluster = m.portrait().flatMap(Portrait::cluster);
+    if (cluster.isPresent()) {
+      throw new IllegalArgumentException(
+          "%s is a member of %s, whose servers decide among themselves who may write: MPP fails over between servers with ordinary replication (to have it watch a cluster, see logic: cluster in docs/configuration.md)"
+              .formatted(m.name(), cluster.get()));
     }
   }
 
@@ -170,7 +183,7 @@ public final class Survey {
   private static List<Change> servers(Tree tree, Sites sites) {
     Map<Member, ServerCheck.Report> reports = new LinkedHashMap<>();
     List<Change> changes = new ArrayList<>();
-    for (Member m : tree.members()) {
+    for (Member m : tree.all()) {
       if (m.session().isPresent()) {
         try {
           reports.put(m, ServerCheck.of(m.session().get(), Policy.wanted(tree, sites, m)));
@@ -186,10 +199,11 @@ public final class Survey {
     }
     Map<NodeAddress, ServerCheck.Identity> identities = new LinkedHashMap<>();
     reports.forEach((m, r) -> identities.put(m.address(), r.identity()));
+    List<NodeAddress> followers = tree.followers().keySet().stream().map(Member::address).toList();
     reports.forEach(
         (m, report) -> {
           List<Finding> all = new ArrayList<>(report.findings());
-          all.addAll(ServerCheck.among(m.address(), identities, List.of()));
+          all.addAll(ServerCheck.among(m.address(), identities, followers));
           all.stream()
               .filter(f -> f.level() != Level.OK && !(primary(tree, m) && ofReplicas(f)))
               .forEach(f -> changes.add(Change.of(f, m)));

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Servers that have their data from one another: one service. Who of them is primary:
@@ -20,11 +21,18 @@ import java.util.Set;
  * or all do (a circle)                          most replicas; else who was given first
  * </pre>
  *
- * @param members the primary first
+ * @param members of the pools, the primary first
  * @param sources whom each one follows, or is configured to
  * @param circular the primary is configured to follow one of the others
+ * @param readOnly those of the members that are never to be ACTIVE
+ * @param followers outside of the pools, each with a member of the site that is to move it
  */
-record Tree(List<Member> members, Map<Member, Member> sources, boolean circular) {
+record Tree(
+    List<Member> members,
+    Map<Member, Member> sources,
+    boolean circular,
+    Set<Member> readOnly,
+    Map<Member, Member> followers) {
 
   Tree {
     members = List.copyOf(members);
@@ -33,6 +41,11 @@ record Tree(List<Member> members, Map<Member, Member> sources, boolean circular)
 
   Member primary() {
     return members.getFirst();
+  }
+
+  /** The members, then the followers. */
+  List<Member> all() {
+    return Stream.concat(members.stream(), followers.keySet().stream()).toList();
   }
 
   List<Member> replicas() {
@@ -52,9 +65,7 @@ record Tree(List<Member> members, Map<Member, Member> sources, boolean circular)
     Map<Member, Member> sources = new HashMap<>();
     Set<Member> replicating = new HashSet<>();
     for (Member m : found.members()) {
-      // MPP knows one source: the default connection, else the first.
-      m.portrait()
-          .flatMap(p -> p.sources().stream().findFirst())
+      m.source()
           .ifPresent(
               s ->
                   found
@@ -117,7 +128,7 @@ record Tree(List<Member> members, Map<Member, Member> sources, boolean circular)
     own.keySet().retainAll(together);
     List<Member> members =
         together.stream().sorted(Comparator.comparingInt(m -> behind(m, primary, own))).toList();
-    return new Tree(members, own, own.containsKey(primary));
+    return new Tree(members, own, own.containsKey(primary), Set.of(), Map.of());
   }
 
   /** How many sources lie between: who is nearer is listed, and promoted, first. */

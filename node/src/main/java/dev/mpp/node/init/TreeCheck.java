@@ -26,7 +26,6 @@ final class TreeCheck {
     TreeCheck check = new TreeCheck(found, tree);
     for (Member m : tree.members()) {
       check.unseen(m);
-      check.clustered(m);
       m.portrait().ifPresent(p -> check.names(m, p));
     }
     check.loopback();
@@ -34,6 +33,10 @@ final class TreeCheck {
     check.writers();
     tree.replicas().forEach(check::writableReplica);
     check.shape();
+    tree.members().stream()
+        .filter(tree.readOnly()::contains)
+        .forEach(m -> check.aside(m, "read-only"));
+    tree.followers().keySet().forEach(m -> check.aside(m, "followers"));
     return List.copyOf(check.changes);
   }
 
@@ -53,20 +56,13 @@ final class TreeCheck {
     }
   }
 
-  private void clustered(Member m) {
-    m.portrait()
-        .flatMap(Portrait::cluster)
-        .ifPresent(
-            cluster ->
-                changes.add(
-                    Change.error(
-                        "CLUSTER",
-                        "it is a member of "
-                            + cluster
-                            + ", whose servers decide among themselves who may write: MPP can watch"
-                            + " them, and must not open or close them",
-                        "logic: cluster in docs/configuration.md, with every member in the pool",
-                        m)));
+  private void aside(Member m, String key) {
+    changes.add(
+        Change.note(
+            "NEVER_ACTIVE",
+            "%s, so the file has it under %s: it follows the ACTIVE server and never takes over. If it is meant to, change that and run this again"
+                .formatted(Policy.unfit(m), key),
+            m));
   }
 
   /** A name that means one server here and another one there. */
@@ -177,7 +173,7 @@ final class TreeCheck {
               "CIRCULAR",
               "it follows "
                   + source(tree.primary())
-                  + " although it is the primary: MPP stops that receiver and starts it again when"
+                  + " although it is the primary: MPP stops that receiver, and gives it a source when"
                   + " the roles change",
               tree.primary()));
     }
@@ -189,7 +185,7 @@ final class TreeCheck {
                 "CHAIN",
                 "it follows the replica "
                     + source.name()
-                    + ": with replication: managed MPP has it follow the primary, or the acting"
+                    + ": MPP has it follow the primary, or the acting"
                     + " server of its own site",
                 m));
       }

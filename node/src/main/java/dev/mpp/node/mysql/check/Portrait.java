@@ -56,6 +56,8 @@ public record Portrait(
    * @param tls whether it demands an encrypted session
    * @param byGtid otherwise by file and position
    * @param started whether its receiver runs or tries to
+   * @param filters by which it leaves something out, with their values; empty without any
+   * @param delay seconds by which it applies later on purpose
    */
   public record Source(
       String channel,
@@ -65,7 +67,9 @@ public record Portrait(
       String account,
       boolean tls,
       boolean byGtid,
-      boolean started) {}
+      boolean started,
+      String filters,
+      long delay) {}
 
   /**
    * A server that follows it, as it introduced itself.

@@ -7,6 +7,7 @@ import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.statements.Channel;
+import dev.mpp.node.mysql.statements.CopyingWatch;
 import dev.mpp.node.mysql.statements.Dialect;
 import java.io.IOException;
 import java.sql.Connection;
@@ -137,7 +138,9 @@ public final class ServerPortrait {
                 channel.source("User"),
                 channel.source("SSL_Allowed").equals("Yes") && encrypts(),
                 channel.byGtid(),
-                channel.receives()));
+                channel.receives(),
+                CopyingWatch.leavesOut(Map.of(), channel.row()),
+                Rows.number(channel.row(), "SQL_Delay")));
       }
     }
     found.sort(Comparator.comparing(Portrait.Source::channel));

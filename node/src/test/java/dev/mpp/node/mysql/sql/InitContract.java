@@ -7,8 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.mpp.cli.Screen;
+import dev.mpp.core.model.NodeType;
 import dev.mpp.node.Main;
 import dev.mpp.node.config.MppConfig;
+import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.config.yaml.ConfigException;
 import dev.mpp.node.mysql.Eventually;
@@ -209,6 +211,7 @@ public abstract class InitContract {
     MppConfig config = filledIn();
     assertEquals(List.of("paris[" + at(primary) + "]", "rome[" + at(replica) + "]"), pools(config));
     assertEquals(MppConfig.Mode.QUORUM, config.mode());
+    assertEquals(ServiceConfig.Rpo.ZERO, config.services().getFirst().rpo());
 
     Result again = init(sites);
     assertEquals(2, again.exit(), again.out());
@@ -260,7 +263,7 @@ public abstract class InitContract {
     follow(primary, other, true);
     Result r = init("--from", at(other));
     assertTrue(r.out().contains("CIRCULAR  " + at(primary)), r.out() + r.err());
-    assertFalse(Files.readString(file).contains("managed"), "they are configured");
+    assertTrue(filledIn().services().getFirst().replication().isPresent(), "MPP configures them");
     assertEquals(List.of("site1[" + at(primary) + ", " + at(other) + "]"), pools(filledIn()));
     primary.run(primary.dialect("STOP SLAVE"));
     r = init("--from", at(other), "--force");
@@ -386,6 +389,37 @@ public abstract class InitContract {
         r.out().indexOf("SERVER_ID") < r.out().indexOf("READ_ONLY_AT_BOOT"),
         "the weightiest first");
     assertEquals("a.example", filledIn().services().getFirst().name().name());
+  }
+
+  @Test
+  void aReplicaThatIsNotMeantToTakeOverIsSetAside() throws Exception {
+    ServerProcess last = chain(3, true).getLast();
+    String[] from = {"--from", at(last), "--force"};
+    last.run(
+        last.dialect("STOP SLAVE; CHANGE MASTER TO MASTER_DELAY=10; START SLAVE")
+            .replace("CHANGE SOURCE", "CHANGE REPLICATION SOURCE"));
+    Result r = init(from);
+    assertTrue(
+        r.out().contains("10 s late on purpose, so the file has it under read-only"), r.out());
+    assertFalse(r.out().contains("DELAY  "), r.out());
+    ServiceConfig.ServiceSite site = filledIn().services().getFirst().sites().getFirst();
+    assertEquals(NodeType.READ_ONLY, site.pool().nodes().getLast().type());
+
+    last.run("SET GLOBAL read_only = 0");
+    r = init(from);
+    assertTrue(r.out().contains("it is writable, so the file has it under followers"), r.out());
+    assertFalse(r.out().contains("WRITABLE_REPLICA"), r.out());
+
+    // Its own site would have no pool.
+    last.run(spoil());
+    r =
+        init(
+            "--from", at(last), "--force", "--site", "far=" + at(last), "--site", "near=127.0.0.1");
+    assertTrue(r.out().contains("NEVER_ACTIVE  " + at(last) + ": it has filters"), r.out());
+    MppConfig config = filledIn();
+    assertEquals(
+        List.of("near[" + at(servers.get(0)) + ", " + at(servers.get(1)) + "]"), pools(config));
+    assertEquals(List.of(last.address()), config.services().getFirst().followers());
   }
 
   /** A B C, and what an account sees that exists in two shapes. */

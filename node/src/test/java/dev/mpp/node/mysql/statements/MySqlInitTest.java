@@ -44,6 +44,17 @@ class MySqlInitTest extends InitContract {
     assertTrue(written.contains("insecure-server-key: true"), written);
   }
 
+  /** A member of a Galera cluster takes the same way. */
+  @Test
+  void aMemberOfAClusterIsRefused() throws Exception {
+    ServerProcess member = chain(1, true).getFirst();
+    member.run("INSTALL PLUGIN group_replication SONAME 'group_replication.so'");
+    Result refused = init("--from", member.address().toString());
+    assertEquals(2, refused.exit(), refused.out());
+    assertTrue(refused.err().contains("is a member of a Group Replication cluster"), refused.err());
+    assertTrue(Files.notExists(dir.resolve("mpp.yml")));
+  }
+
   @Override
   public void follow(ServerProcess replica, ServerProcess source, boolean gtid) throws Exception {
     if (gtid) {

@@ -562,6 +562,39 @@ BEGIN
 END */;;
 /*!80000 GRANT EXECUTE ON PROCEDURE mpp.acknowledge TO '${manager.user}'@'${manager.host}'*/;;
 
+-- Receives and applies up to these GTIDs, and stops.
+/*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.fetch_until(
+  IN gtids VARCHAR(4096) CHARACTER SET latin1)
+SQL SECURITY DEFINER
+COMMENT 'MPP: starts and stops receiving and applying'
+BEGIN
+  IF gtids REGEXP '[^0-9,-]' THEN
+    SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'mpp.fetch_until: these are no GTIDs';
+  END IF;
+  STOP SLAVE;
+  CHANGE MASTER TO MASTER_DEMOTE_TO_SLAVE = 1;
+  EXECUTE IMMEDIATE CONCAT('START SLAVE UNTIL master_gtid_pos = ', QUOTE(gtids));
+END */;;
+/*M! GRANT EXECUTE ON PROCEDURE mpp.fetch_until TO '${manager.user}'@'${manager.host}'*/;;
+
+-- Ends the sessions of all replicas: one that acknowledged on its connection does so no longer.
+/*!80000 DROP PROCEDURE IF EXISTS mpp.end_replicas*/;;
+CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.end_replicas()
+SQL SECURITY DEFINER
+COMMENT 'MPP: semi-synchronous replication'
+BEGIN
+  DECLARE victim BIGINT UNSIGNED DEFAULT 18446744073709551615;
+  DECLARE CONTINUE HANDLER FOR 1094 BEGIN END; -- it has ended by itself
+  WHILE victim IS NOT NULL DO
+    SET victim = (SELECT MAX(ID) FROM information_schema.PROCESSLIST
+      WHERE COMMAND IN ('Binlog Dump', 'Binlog Dump GTID') AND ID < victim);
+    IF victim IS NOT NULL THEN
+      KILL victim;
+    END IF;
+  END WHILE;
+END;;
+GRANT EXECUTE ON PROCEDURE mpp.end_replicas TO '${manager.user}'@'${manager.host}';;
+
 -- What only replicas and their sources are told otherwise; no rows, and no statement.
 /*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.look(IN at_what VARCHAR(16))
 SQL SECURITY DEFINER

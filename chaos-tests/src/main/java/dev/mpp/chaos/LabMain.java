@@ -120,20 +120,25 @@ public final class LabMain implements Callable<Integer> {
                 + " servers or more",
             "the first ones: ./mpp chaos servers");
       }
-      return play(usual.withDataSites(dataSites).withServers(servers), chosen);
+      // Hundreds of runs: nodes start with their archive of classes, and servers return sooner.
+      Production several = usual.withDataSites(dataSites).withServers(servers);
+      return play(several.with("hold-down", "2s"), Program.installed(Mpp.SMALL), chosen);
     }
     if (resolvers) {
       resolversFit(chosen);
     }
     // With the longest TTL that is allowed nothing but the lease bounds what resolvers keep.
     Production production = resolvers ? usual.with("ttl", "" + Production.LEASE) : usual;
-    return play(Cases.needSmallDisks(chosen) ? production.withSmallDisks() : production, chosen);
+    return play(
+        Cases.needSmallDisks(chosen) ? production.withSmallDisks() : production,
+        Program.small(),
+        chosen);
   }
 
-  private int play(Production production, List<Case> chosen) {
+  private int play(Production production, Program node, List<Case> chosen) {
     return options.within(
         production,
-        Program.small(),
+        node,
         lab ->
             options.play(
                 lab, chosen.stream().map(one -> Cases.runs(one, writers, resolvers)).toList()));

@@ -49,12 +49,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_260,
+          "core", 19_780,
           "checkpoints", 2_770,
           "dns-responder", 8_300,
-          "node", 59_260,
-          "deploy", 3_070,
-          "chaos-tests", 19_560,
+          "node", 59_560,
+          "deploy", 3_100,
+          "chaos-tests", 20_070,
           "lab", 1_050,
           "testkit", 600);
 

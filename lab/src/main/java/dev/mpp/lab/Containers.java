@@ -291,11 +291,11 @@ final class Containers implements Deployment, AutoCloseable {
   }
 
   @Override
-  public boolean repair() {
+  public int repair() {
     if (diverged()) {
       throw new Trouble("a server in a container gets no new data", "start new ones");
     }
-    return false;
+    return 0;
   }
 
   @Override

@@ -109,7 +109,7 @@ public final class OperatorQuestionsTest {
                 p.nodes(),
                 "",
                 List.of(guards),
-                p.acknowledges())),
+                p.call())),
         v.links());
   }
 

@@ -45,6 +45,8 @@ import picocli.CommandLine.Parameters;
       "fence  how long a fence lets clients write, with 20 hard writers and everything that",
       "       holds it up at once; exit status 1 if a write was acknowledged after it, or one",
       "       in a hundred more than 300 ms after its start",
+      "commits how long one client waits for a commit, by who acknowledges it, with 0, 10 and 50 ms",
+      "       between the sites",
       "nodes  measures nothing: runs the nodes of --config in this process, and restarts the one",
       "       whose file a line of the input names (bench/dns/truth.py --warm)",
       "",
@@ -57,6 +59,7 @@ public final class BenchMain implements Callable<Integer> {
     polls,
     polled,
     fence,
+    commits,
     nodes
   }
 
@@ -64,7 +67,7 @@ public final class BenchMain implements Callable<Integer> {
 
   @Parameters(
       arity = "0..*",
-      paramLabel = "pool|decide|polls|polled|fence|nodes",
+      paramLabel = "pool|decide|polls|polled|fence|commits|nodes",
       description = "What to measure.")
   private List<Suite> suites = new ArrayList<>();
 
@@ -78,7 +81,7 @@ public final class BenchMain implements Callable<Integer> {
       names = "--server",
       paramLabel = "DIR",
       description =
-          "fence, polled: folder of another server, with bin/mariadbd or bin/mysqld;"
+          "fence, polled, commits: folder of another server, with bin/mariadbd or bin/mysqld;"
               + " default: the installed MariaDB.")
   private @Nullable Path server;
 
@@ -112,6 +115,7 @@ public final class BenchMain implements Callable<Integer> {
         case polls -> polls();
         case polled -> polled();
         case fence -> fence();
+        case commits -> CommitBenchmark.run(server, quick ? 1 : 5).forEach(this::print);
         case nodes ->
             new RestartedNodes(
                     new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)),

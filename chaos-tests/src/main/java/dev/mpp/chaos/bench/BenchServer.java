@@ -96,6 +96,10 @@ final class BenchServer implements AutoCloseable {
     return this;
   }
 
+  DatabaseServer server() {
+    return server;
+  }
+
   Path folder() {
     return folder.root();
   }

@@ -206,6 +206,7 @@ final class BenchSite {
           answers.add(new SiteEvent.ChangeDone(a.service(), a.node(), a.commandId(), true, ""));
       case SiteCommand.SetReadOnly r -> changed(r.service(), r.node(), r.commandId());
       case SiteCommand.StartReplication r -> changed(r.service(), r.node(), r.commandId());
+      case SiteCommand.StopReceiver r -> changed(r.service(), r.node(), r.commandId());
       case SiteCommand.StopReplication r -> changed(r.service(), r.node(), r.commandId());
       case SiteCommand.LeaveOpen r -> changed(r.service(), r.node(), r.commandId());
       case SiteCommand.FollowSource r -> changed(r.service(), r.node(), r.commandId());

@@ -1,5 +1,6 @@
 package dev.mpp.chaos.bench;
 
+import dev.mpp.core.event.SiteCommand.SemiSync.Waiting;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServerFacts;
@@ -79,8 +80,9 @@ final class StandInServer implements MySqlServer {
       }
       case ServerCommand.Open _ -> readOnly = false;
       case ServerCommand.StartReplication _, ServerCommand.Follow _ -> receives = true;
-      case ServerCommand.StopReplication _ -> receives = false;
-      case ServerCommand.Acknowledged a -> waits = a.on();
+      case ServerCommand.StopReplication _, ServerCommand.StopReceiver _ -> receives = false;
+      case ServerCommand.Acknowledged a ->
+          waits = a.what() == Waiting.ON || (waits && a.what() != Waiting.OFF);
       default -> {}
     }
     return Done.of(true, "stand-in");

@@ -210,6 +210,15 @@ final class CaseTrial extends Trial {
   }
 
   @Override
+  protected void awaitStep() {
+    if (lab instanceof Lab own && own.several()) {
+      awaitAllAlike(new Rejoins(own));
+    } else {
+      super.awaitStep();
+    }
+  }
+
+  @Override
   protected Expectation expectation() {
     return one.expectation(then, fencedFrom);
   }

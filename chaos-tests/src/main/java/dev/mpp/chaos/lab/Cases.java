@@ -220,10 +220,19 @@ public final class Cases {
               .target(CaseTrial.NEW_ACTIVE, 1_200, 3_000),
           new Case(
                   "neighbour-frozen",
-                  "SIGSTOP to the ACTIVE server; SIGCONT after 14 s",
+                  "SIGSTOP to the ACTIVE server; SIGCONT once the one beside it takes writes",
                   s -> s.freeze(s.active(), MYSQL))
               .stopped()
-              .lasts(14),
+              .neighbour(0),
+          new Case(
+                  "acknowledger-killed",
+                  "SIGKILL to the server that acknowledges: another one does",
+                  s ->
+                      new Injury(
+                          "kill who acknowledges",
+                          () -> s.own().acknowledging().orElseThrow().kill()))
+              .lasts(4)
+              .kept(),
           new Case(
                   "site-dark",
                   "SIGKILL to everything that the ACTIVE site has",
@@ -235,13 +244,13 @@ public final class Cases {
                   "acknowledger-first",
                   "SIGKILL to the server that acknowledges, and up to 4 s later to the ACTIVE one",
                   Cases::acknowledgerFirst)
-              .lasts(12),
+              .lasts(8),
           new Case(
                   "slow-line",
                   "the way to the other site is slower than the writes, for 15 s; then SIGKILL to"
                       + " everything that the ACTIVE site has",
                   Cases::slowLine)
-              .lasts(15),
+              .takeover(0),
           new Case(
                   "all-servers",
                   "SIGKILL to every server of every site at once",

@@ -48,9 +48,9 @@ public interface Deployment {
   /**
    * Does what an operator does with a server that diverged: it gets a copy of the ACTIVE's data.
    *
-   * @return false when there was none
+   * @return how many there were
    */
-  boolean repair();
+  int repair();
 
   /** For logs, and what is kept of failed runs. */
   Path folder();

@@ -21,13 +21,17 @@ public record Gauges(Map<String, Double> samples) {
 
   /** Empty when it does not answer. By the thread's own network. */
   public static Optional<Gauges> read(String address, int port) {
+    return page(address, port, "/metrics").map(Gauges::parse);
+  }
+
+  static Optional<String> page(String address, int port, String path) {
     try {
-      URI uri = URI.create("http://" + address + ":" + port + "/metrics");
+      URI uri = URI.create("http://" + address + ":" + port + path);
       HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();
       connection.setConnectTimeout(TIMEOUT_MILLIS);
       connection.setReadTimeout(TIMEOUT_MILLIS);
       try (InputStream in = connection.getInputStream()) {
-        return Optional.of(parse(new String(in.readAllBytes(), StandardCharsets.UTF_8)));
+        return Optional.of(new String(in.readAllBytes(), StandardCharsets.UTF_8));
       }
     } catch (IOException e) {
       return Optional.empty();

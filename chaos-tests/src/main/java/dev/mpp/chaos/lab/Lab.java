@@ -104,6 +104,7 @@ public final class Lab implements Deployment, AutoCloseable {
                             site.serverId() + i,
                             installed,
                             children))
+                .map(s -> places.size() * data().size() > 2 ? s.amongSeveral() : s)
                 .toList());
       }
     }
@@ -146,7 +147,8 @@ public final class Lab implements Deployment, AutoCloseable {
                       s.label(), s.servers(production.servers()).subList(1, production.servers())));
       network.namespace(Network.CLIENTS).enter();
       production.sites().forEach(site -> Folder.wipe(folder.root().resolve(site.label())));
-      Io.get(() -> Files.deleteIfExists(folder.root().resolve("bootstrapped")));
+      // Certificates of an earlier lab's MySQL servers would have MPP demand TLS of MariaDB.
+      List.of("bootstrapped", "known-servers").forEach(f -> Folder.wipe(folder.root().resolve(f)));
       Lab lab = new Lab(folder, console, production, Optional.of(network), installed, programs);
       // Ctrl-C and SIGTERM arrive as a shutdown of this JVM.
       Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(lab::close));
@@ -203,7 +205,18 @@ public final class Lab implements Deployment, AutoCloseable {
         disks.put(site, new SmallDisk(server(site).data()));
       }
       start(Part.MYSQL, site);
+      if (several()) {
+        String account =
+            "CREATE USER IF NOT EXISTS %s IDENTIFIED BY '%s';\nGRANT ALL ON *.* TO %1$s;"
+                .formatted(Rejoins.ADMIN, folder.secret("root"));
+        servers(site).forEach(server -> server.locally(account));
+      }
     }
+  }
+
+  /** It has more servers than a pair. */
+  boolean several() {
+    return data().size() * production.servers() > 2;
   }
 
   private Path bootstrapped() {
@@ -239,7 +252,7 @@ public final class Lab implements Deployment, AutoCloseable {
         .orElse(all.getFirst());
   }
 
-  private List<DatabaseServer> servers(Site site) {
+  List<DatabaseServer> servers(Site site) {
     return Optional.ofNullable(servers.get(site))
         .orElseThrow(() -> new Trouble(site.label() + " has no MySQL server", ""));
   }
@@ -393,13 +406,16 @@ public final class Lab implements Deployment, AutoCloseable {
   public void heal() {
     network.ifPresent(Network::heal);
     for (Part part : Part.values()) {
-      for (Site site : part == Part.MYSQL ? List.copyOf(servers.keySet()) : sites()) {
-        for (Daemon daemon : daemons(part, site)) {
-          daemon.newest().filter(Child::frozen).ifPresent(Child::thaw);
-          if (daemon.newest().filter(Child::killed).isPresent()) {
-            started(part, site, daemon, daemon.start());
-          }
-        }
+      together(
+          part == Part.MYSQL ? List.copyOf(servers.keySet()) : sites(), site -> heal(part, site));
+    }
+  }
+
+  private void heal(Part part, Site site) {
+    for (Daemon daemon : daemons(part, site)) {
+      daemon.newest().filter(Child::frozen).ifPresent(Child::thaw);
+      if (daemon.newest().filter(Child::killed).isPresent()) {
+        started(part, site, daemon, daemon.start());
       }
     }
   }
@@ -430,25 +446,36 @@ public final class Lab implements Deployment, AutoCloseable {
                     describe() + "\nlook: ./mpp status; the logs are in " + folder.root()));
   }
 
+  /**
+   * Before the clients come: what they write while nodes start, replicas would have to catch up
+   * with. A new binary log is short: a crash recovery and {@code mpp rejoin} read all of it.
+   */
+  void awaitQuietStart() {
+    Deadline.await(Duration.ofMinutes(1), LOOK, () -> ended().isPresent() || missing().isEmpty());
+    servers.values().stream()
+        .flatMap(List::stream)
+        .forEach(server -> Io.quietly(() -> server.run("FLUSH LOCAL BINARY LOGS")));
+  }
+
   /** As {@link #heal}; a server that kept writes which nobody confirmed gets a copy of the data. */
   public Site restore() {
     heal();
     Deadline.await(PATIENCE, LOOK, () -> missing().isEmpty() || diverged());
-    boolean unused = repair();
+    int unused = repair();
     return ready();
   }
 
   @Override
-  public boolean repair() {
+  public int repair() {
     // A node may be too busy to answer at once.
     Deadline.await(
         Duration.ofSeconds(20), () -> data().stream().allMatch(s -> gauges(s).isPresent()));
-    boolean repaired = false;
+    int repaired = 0;
     for (Site site : data()) {
       for (DatabaseServer server : servers(site)) {
         if (gauges(site).filter(g -> g.diverged(server.address())).isPresent()) {
-          copyData(writable().orElseGet(() -> server(peer(site))), site, server);
-          repaired = true;
+          copyData(site, server);
+          repaired++;
         }
       }
     }
@@ -488,6 +515,10 @@ public final class Lab implements Deployment, AutoCloseable {
    */
   void copyData(Site from, Site to) {
     copyData(server(from), to, server(to));
+  }
+
+  void copyData(Site site, DatabaseServer to) {
+    copyData(writable().orElseGet(() -> server(peer(site))), site, to);
   }
 
   private void copyData(DatabaseServer from, Site site, DatabaseServer to) {
@@ -575,6 +606,11 @@ public final class Lab implements Deployment, AutoCloseable {
   @Override
   public Optional<Gauges> gauges(Site site) {
     return place(site).entrance().inside(() -> Gauges.read(site.address(), ports().http()));
+  }
+
+  /** What its node answers on its own host; empty when nothing. */
+  Optional<String> page(Site site, String path) {
+    return place(site).entrance().inside(() -> Gauges.page(site.address(), ports().http(), path));
   }
 
   @Override

@@ -102,6 +102,10 @@ public record Report(
     return Spread.of(runs.stream().map(run -> run.figure(figure)).toList());
   }
 
+  private Run.Repairs repairs() {
+    return runs.stream().map(Run::repairs).reduce(Run.Repairs.NONE, Run.Repairs::and);
+  }
+
   /** How often each reason occurred, without what differs each time. */
   private Map<String, Long> reasons() {
     return runs.stream()
@@ -139,6 +143,7 @@ public record Report(
     ObjectNode root = new ObjectMapper().createObjectNode();
     root.put("script", script).put("server", server).put("sites", sites);
     root.put("verdict", passed() ? "pass" : "fail");
+    root.put("takenBack", repairs().takenBack()).put("copied", repairs().copied());
     ObjectNode spreads = root.putObject("figures");
     for (String name : figures()) {
       spread(name)
@@ -171,7 +176,7 @@ public record Report(
     node.put("ackedRowsLost", found.ackedRowsLost());
     node.put("dualWritableMs", found.dualWritableMs());
     node.put("roleChanges", found.roleChanges());
-    node.put("rebuilt", run.rebuilt());
+    node.put("takenBack", run.repairs().takenBack()).put("copied", run.repairs().copied());
     found.violations().forEach(node.putArray("violations")::add);
   }
 
@@ -201,9 +206,8 @@ public record Report(
                           s.count)));
     }
     reasons().forEach((what, count) -> text.append("%5d  %s%n".formatted(count, what)));
-    long rebuilt = runs.stream().filter(Run::rebuilt).count();
-    if (rebuilt > 0) {
-      text.append("runs after which a server needed a new copy of the data: " + rebuilt + "\n");
+    if (!repairs().equals(Run.Repairs.NONE)) {
+      text.append(repairs().text()).append('\n');
     }
     missed().forEach(target -> text.append("missed target: ").append(target).append('\n'));
     String verdict = passed() ? "pass" : "FAIL";

@@ -13,8 +13,6 @@ import java.util.stream.Collectors;
  *
  * @param words by name, in the order of the report: what was done, and what came of it
  * @param figures by name, in milliseconds and in the order of the report; empty: it never happened
- * @param rebuilt a server had transactions of its own that nobody acknowledged: never a loss, and
- *     an operator had to make its data anew
  * @param played false: it never came to its fault
  */
 public record Run(
@@ -22,7 +20,7 @@ public record Run(
     Map<String, String> words,
     Map<String, OptionalLong> figures,
     Findings findings,
-    boolean rebuilt,
+    Repairs repairs,
     boolean played) {
   /** The longest wait of a client that keeps its connection, as connection pools do. */
   static final String POOLED = "pooledMs";
@@ -33,6 +31,26 @@ public record Run(
   /** A word that differs little from run to run: how often each occurred is told below them. */
   static final String WHY = "why";
 
+  /**
+   * Servers that kept transactions which nobody had confirmed: never a loss, but an operator's
+   * work.
+   *
+   * @param takenBack had them taken back, row by row
+   * @param copied needed a new copy of the data
+   */
+  public record Repairs(int takenBack, int copied) {
+    static final Repairs NONE = new Repairs(0, 0);
+
+    Repairs and(Repairs more) {
+      return new Repairs(takenBack + more.takenBack, copied + more.copied);
+    }
+
+    String text() {
+      return "servers that had unconfirmed transactions taken back: %d, that needed a copy: %d"
+          .formatted(takenBack, copied);
+    }
+  }
+
   public Run {
     words = Collections.unmodifiableMap(new LinkedHashMap<>(words));
     figures = Collections.unmodifiableMap(new LinkedHashMap<>(figures));
@@ -40,11 +58,11 @@ public record Run(
 
   /** One that never came to its fault. */
   public static Run notRun(long seed, String why) {
-    return new Run(seed, Map.of(), Map.of(), Findings.notRun(why), false, false);
+    return new Run(seed, Map.of(), Map.of(), Findings.notRun(why), Repairs.NONE, false);
   }
 
-  Run rebuilt(boolean now) {
-    return new Run(seed, words, figures, findings, rebuilt || now, played);
+  Run and(Repairs more) {
+    return new Run(seed, words, figures, findings, repairs.and(more), played);
   }
 
   /** The same with what else was wrong. */
@@ -53,7 +71,7 @@ public record Run(
     for (String violation : violations) {
       all = all.with(violation);
     }
-    return new Run(seed, words, figures, all, rebuilt, played);
+    return new Run(seed, words, figures, all, repairs, played);
   }
 
   public String word(String name) {
@@ -73,7 +91,7 @@ public record Run(
             .filter(figure -> figure.getValue().isPresent())
             .map(figure -> figure.getKey() + " " + figure.getValue().getAsLong())
             .collect(Collectors.joining(", "));
-    return "%s: %s%n       %s%s%d rows acknowledged, %d lost, %d ms two writable, %d role changes"
+    return "%s: %s%n       %s%s%d rows acknowledged, %d lost, %d ms two writable, %d role changes%s"
         .formatted(
             said,
             findings.passed() ? "pass" : "FAIL",
@@ -82,6 +100,7 @@ public record Run(
             findings.ackedRows(),
             findings.ackedRowsLost(),
             findings.dualWritableMs(),
-            findings.roleChanges());
+            findings.roleChanges(),
+            repairs.equals(Repairs.NONE) ? "" : "; " + repairs.text());
   }
 }

@@ -40,6 +40,9 @@ public record Runner(Deployment lab, Script script, long firstSeed) {
 
   private Run one(int turn, long seed) {
     Stage stage = script.fromOutside() ? lab.stage().fromOutside() : lab.stage();
+    if (lab instanceof Lab own && own.several()) {
+      own.awaitQuietStart();
+    }
     Run result;
     try (Load load = new Load(stage, seed, script.clients());
         Trial trial = script.trial(Scene.begin(lab, load, turn, seed))) {
@@ -47,9 +50,12 @@ public record Runner(Deployment lab, Script script, long firstSeed) {
         own.confirmBootstrap(); // it is whole: the next start must not make its ledger anew
       }
       result = trial.run();
+      if (trial.alike) {
+        return result;
+      }
     }
     try {
-      return script.needsNewServers(result) ? result : result.rebuilt(lab.repair());
+      return script.needsNewServers(result) ? result : result.and(new Run.Repairs(0, lab.repair()));
     } catch (Trouble e) {
       return result.with(List.of("a server got no new copy of the data: " + message(e)));
     }

@@ -9,6 +9,7 @@ import dev.mpp.chaos.check.Judge;
 import dev.mpp.chaos.check.Row;
 import dev.mpp.chaos.process.Deadline;
 import dev.mpp.chaos.process.Place;
+import dev.mpp.chaos.process.Trouble;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,6 +22,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -54,6 +56,11 @@ public abstract class Trial implements AutoCloseable {
   public final Map<String, String> words = new LinkedHashMap<>();
 
   public final Map<String, OptionalLong> figures = new LinkedHashMap<>();
+
+  /** In the end every server was seen to have the same rows: none needs a repair. */
+  boolean alike;
+
+  private Run.Repairs repairs = Run.Repairs.NONE;
   private final String label;
   private final List<String> troubles = new ArrayList<>();
 
@@ -112,7 +119,7 @@ public abstract class Trial implements AutoCloseable {
     Expectation expected = expectation();
     Set<Row> present = rows(expected.takeover() ? other : before);
     if (played && healed) {
-      awaitStep();
+      boolean unused = succeeds(this::awaitStep);
     }
     History history = history(expected, present);
     Findings findings = Judge.judge(history, expected);
@@ -121,7 +128,7 @@ public abstract class Trial implements AutoCloseable {
     if (pooled.isPresent()) {
       figures.put(Run.POOLED, pooled);
     }
-    Run run = new Run(scene.seed(), words, figures, findings, false, true).with(troubles);
+    Run run = new Run(scene.seed(), words, figures, findings, repairs, true).with(troubles);
     lab.console().plain(timeline.text());
     if (!run.findings().passed()) {
       String name = "%s-%d-seed%d".formatted(label, load.run(), scene.seed());
@@ -195,6 +202,35 @@ public abstract class Trial implements AutoCloseable {
       trouble("the sites did not get in step again: " + load.complaint());
     }
     timeline.add("in step again");
+  }
+
+  /**
+   * The same with an operator who does what the status tells him, until every server follows. Then
+   * all of them must have the same rows, and none may have needed a copy.
+   */
+  final void awaitAllAlike(Rejoins operator) {
+    boolean inStep =
+        Deadline.await(
+            STEP_LIMIT,
+            LOOK,
+            () -> {
+              operator.look();
+              repairs = operator.done();
+              return load.active().filter(load::inSync).isPresent();
+            });
+    if (repairs.copied() > 0) {
+      trouble(repairs.copied() + " of the servers needed a new copy of the data");
+    }
+    if (!inStep) {
+      throw new Trouble("the servers did not get in step again: " + load.complaint(), "");
+    }
+    timeline.add("in step again");
+    Map<String, Set<Row>> rows = new TreeMap<>();
+    lab.stage().servers().forEach(server -> rows.put(server.address(), load.rows(server)));
+    alike = Set.copyOf(rows.values()).size() == 1;
+    if (!alike) {
+      rows.forEach((server, has) -> trouble("rows differ: " + server + " has " + has.size()));
+    }
   }
 
   /** What the clients saw, for the judge. */

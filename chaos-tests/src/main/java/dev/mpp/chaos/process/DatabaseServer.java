@@ -48,6 +48,7 @@ public final class DatabaseServer extends Daemon {
   private final int id;
   private final InstalledServer installed;
   private final Recipe recipe;
+  private boolean several;
   private final Children children;
   private volatile boolean rootHasPassword = true;
 
@@ -188,6 +189,12 @@ public final class DatabaseServer extends Daemon {
     Folder.write(configuration(), Template.fill(recipe.configuration(), settings()));
   }
 
+  /** One of more than two: it acknowledges only when MPP has it do so. */
+  public DatabaseServer amongSeveral() {
+    several = true;
+    return this;
+  }
+
   /** Adds lines to its own file; they hold from the next start on. */
   public void settings(List<String> lines) {
     Io.get(() -> Files.write(configuration(), lines, StandardOpenOption.APPEND));
@@ -203,6 +210,7 @@ public final class DatabaseServer extends Daemon {
     settings.put("peer.address", peer);
     settings.put("port", port);
     settings.put("server.id", id);
+    settings.put("acknowledges", several ? 0 : 1);
     settings.putAll(accounts(folder));
     return settings;
   }

@@ -3,15 +3,20 @@ package dev.mpp.chaos.process;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** Passes connections on, each to the server that is chosen for it then. */
 public final class Forwarder implements AutoCloseable {
   private final ServerSocket listener;
+  private final Duration delay;
   private final Supplier<Optional<InetSocketAddress>> choice;
   private final Map<Socket, InetSocketAddress> open = new ConcurrentHashMap<>();
 
@@ -19,6 +24,15 @@ public final class Forwarder implements AutoCloseable {
    * @param choice empty: the connection ends at once
    */
   public Forwarder(ServerSocket listener, Supplier<Optional<InetSocketAddress>> choice) {
+    this(listener, choice, Duration.ZERO);
+  }
+
+  /**
+   * @param delay of everything that is sent, each way
+   */
+  public Forwarder(
+      ServerSocket listener, Supplier<Optional<InetSocketAddress>> choice, Duration delay) {
+    this.delay = delay;
     this.listener = listener;
     this.choice = choice;
     start(this::accept);
@@ -56,10 +70,20 @@ public final class Forwarder implements AutoCloseable {
   }
 
   /** Whoever is left notices that the other one is gone. */
-  private static void copy(Socket from, Socket to) throws Exception {
+  private void copy(Socket from, Socket to) throws Exception {
     try (from;
-        to) {
-      long unused = from.getInputStream().transferTo(to.getOutputStream());
+        to;
+        var line = Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().factory())) {
+      if (delay.isZero()) {
+        long unused = from.getInputStream().transferTo(to.getOutputStream());
+        return;
+      }
+      byte[] buffer = new byte[1 << 16];
+      for (int n; (n = from.getInputStream().read(buffer)) >= 0; ) {
+        byte[] sent = Arrays.copyOf(buffer, n);
+        Runnable arrives = () -> Io.quietly(() -> to.getOutputStream().write(sent));
+        var unused = line.schedule(arrives, delay.toNanos(), TimeUnit.NANOSECONDS);
+      }
     }
   }
 

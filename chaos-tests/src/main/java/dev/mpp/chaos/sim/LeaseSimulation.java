@@ -87,7 +87,8 @@ public final class LeaseSimulation {
     Chance chance = new Chance(seed);
     List<String> story = new ArrayList<>();
     Chance own = new Chance(seed ^ REPLICATION);
-    boolean siblings = plan.siblings() || plan.broken().is(Break.SIBLINGS_ACKNOWLEDGE);
+    Break bug = plan.broken().bug();
+    boolean siblings = plan.siblings() || (bug != null && bug.ofSiblings());
     Shape shape = Shape.of(plan.sites(), siblings, chance, own, plan.broken());
     SimWorld world =
         new SimWorld(shape, chance, plan.broken(), telling ? story : null, skipping, decided);
@@ -97,7 +98,6 @@ public final class LeaseSimulation {
     pass(world, START);
     boolean reloads =
         seed % 4 == 2 && shape.nodes() > 1 && world.pair == null && plan.broken().bug() == null;
-    Break bug = plan.broken().bug();
     if (seed % 4 == 1 && (bug == null || bug.ofInjuries())) {
       world.injuries = new SimInjuries(world, own);
     }

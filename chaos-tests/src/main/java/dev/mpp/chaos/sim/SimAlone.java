@@ -285,6 +285,7 @@ final class SimAlone {
                   new SiteEvent.PrepareDone(
                       SERVICE, p.node(), p.commandId(), ok, Optional.of(DATA), ""));
       case SiteCommand.MakeWritable w -> makeWritable(w);
+      case SiteCommand.StopReceiver r -> {} // nobody acknowledges
       case SiteCommand.StopReplication r -> change(r.node(), r.commandId(), s -> s.source = null);
       case SiteCommand.FollowSource r ->
           change(r.node(), r.commandId(), s -> s.source = server(r.source()));

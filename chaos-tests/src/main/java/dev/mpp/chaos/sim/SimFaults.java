@@ -4,6 +4,7 @@ import dev.mpp.chaos.sim.base.Break;
 import dev.mpp.chaos.sim.base.Chance;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
 
 /** What goes wrong, at random: storms of faults that overlap, each of which ends by itself. */
 final class SimFaults {
@@ -42,6 +43,12 @@ final class SimFaults {
     kinds = new ArrayList<>(everywhere);
     if (world.pair != null) {
       kinds.addAll(new SimPairFaults(world, this, world.pair).kinds());
+    }
+    if (world.shape.rpoZero() && world.shape.data() * world.shape.nodes() > 2) {
+      List<Runnable> several =
+          List.of(this::acknowledgerFirst, this::acknowledgerReturns, this::activeSleeps);
+      kinds.addAll(several);
+      kinds.addAll(several);
     }
   }
 
@@ -149,6 +156,71 @@ final class SimFaults {
         });
   }
 
+  // ---- more than two servers ----------------------------------------------------------------
+
+  private void withActive(BiConsumer<SimServer, SimServer> andAcknowledger) {
+    List<SimServer> all = chance.of(world.services).servers;
+    for (SimServer active : all) {
+      all.stream()
+          .filter(s -> active.writable() && s.acknowledges(active))
+          .findFirst()
+          .ifPresent(s -> andAcknowledger.accept(active, s));
+    }
+  }
+
+  private void acknowledgerFirst() {
+    withActive(
+        (active, acknowledger) -> {
+          told("kill who acknowledges, and then the ACTIVE:", acknowledger.address);
+          crash(acknowledger);
+          world.time.after(chance.ms(0, 5_000), () -> crash(active));
+          world.time.after(5_000 * MS + duration(), () -> boot(active));
+          world.time.after(duration(), () -> boot(acknowledger));
+        });
+  }
+
+  /**
+   * Without its MPP, when another one is listed and has a slow way; then the ACTIVE site is lost.
+   */
+  private void acknowledgerReturns() {
+    withActive(
+        (active, first) -> {
+          told("freeze who acknowledges, until another one does:", first.address);
+          first.freeze();
+          long back = chance.ms(4_000, 14_000);
+          world.time.after(back, () -> returns(active, first));
+        });
+  }
+
+  private void returns(SimServer active, SimServer first) {
+    SimSite its = world.sites[first.site];
+    boolean unwatched = first.site != active.site && chance.oneIn(2);
+    if (unwatched) {
+      its.freeze();
+      world.time.after(3_000 * MS, its::thaw);
+    }
+    withActive(
+        (writer, listed) -> {
+          if (listed.site != first.site && listed.site != writer.site) {
+            world.net.trouble(listed.site, 1_000, 0);
+            world.time.after(3_000 * MS, () -> world.net.trouble(listed.site, 0, 0));
+          }
+        });
+    thaw(first);
+    world.time.after(chance.ms(0, 2_500), () -> blackOut(world.sites[active.site]));
+  }
+
+  /** It wakes about when a server beside it is opened. */
+  private void activeSleeps() {
+    withActive(
+        (active, acknowledger) -> {
+          told("freeze server", active.address);
+          active.freeze();
+          long fenced = 3_500 * MS + world.shape.timing().deadMan();
+          world.time.after(fenced + chance.ms(-1_000, 1_000), () -> thaw(active));
+        });
+  }
+
   // ---- processes ----------------------------------------------------------------------------
 
   private void killNode() {
@@ -215,7 +287,10 @@ final class SimFaults {
 
   /** Site, servers and all. */
   private void blackOut() {
-    SimSite s = site();
+    blackOut(site());
+  }
+
+  private void blackOut(SimSite s) {
     told("power lost at", s.id);
     s.kill(true);
     everyServer(

@@ -90,12 +90,9 @@ final class SimHands {
               r.service(),
               r.node(),
               r.commandId(),
-              s -> {
-                s.acknowledge(
-                    world.broken.is(Break.SIBLINGS_ACKNOWLEDGE)
-                        || r.acknowledges().orElse(s.acknowledges()));
-                world.follow(site, s);
-              });
+              s -> s.start(r.acknowledges(), () -> world.follow(site, s)));
+      case SiteCommand.StopReceiver r ->
+          change(r.service(), r.node(), r.commandId(), SimServer::calledToStop);
       case SiteCommand.StopReplication r ->
           change(
               r.service(),
@@ -114,14 +111,9 @@ final class SimHands {
               r.service(),
               r.node(),
               r.commandId(),
-              s -> {
-                s.acknowledge(
-                    world.broken.is(Break.SIBLINGS_ACKNOWLEDGE)
-                        || r.acknowledges().orElse(s.acknowledges()));
-                s.follow(world.server(r.source()));
-              });
+              s -> s.start(r.acknowledges(), () -> s.follow(world.server(r.source()))));
       case SiteCommand.SemiSync c ->
-          change(c.service(), c.node(), c.commandId(), s -> s.waitForReplicas(c.on()));
+          change(c.service(), c.node(), c.commandId(), s -> s.waitForReplicas(c.what()));
       case SiteCommand.PreferLeadership p -> world.ledger.prefer(site);
       case SiteCommand.YieldLeadership y -> world.ledger.giveWay(site, y.to());
       case SiteCommand.Journal j -> {

@@ -6,6 +6,7 @@ import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.ServerFacts;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Polls one server of its own site: never two at a time, each bounded. */
@@ -18,6 +19,10 @@ final class SimPoller {
   private final NodeAddress address;
   private final SiteSettings.Service service;
   private @Nullable ServerFacts last;
+
+  /** The last answer with a connection to its source, or as the source. */
+  private @Nullable ServerFacts connected;
+
   private boolean asking;
   private boolean denied;
 
@@ -87,10 +92,30 @@ final class SimPoller {
       ServerFacts before = last;
       last = facts;
       news = before == null || !same(before, facts);
-      answer = new SiteEvent.NodeAnswered(service.name(), address, facts, site.now(), 0);
+      connected = facts.connected() || !facts.readOnly() ? facts : connected;
+      ServerFacts then = world.broken.is(Break.READ_BEFORE_STOP) ? connected : null;
+      ServerFacts told =
+          then == null || facts == then || !then.readOnly() ? facts : at(then, facts);
+      answer = new SiteEvent.NodeAnswered(service.name(), address, told, site.now(), 0);
     }
     boolean changed = news;
     world.time.after(delay, () -> done(run, answer, changed));
+  }
+
+  /** As it is now, at the position that it had before. */
+  private static ServerFacts at(ServerFacts before, ServerFacts now) {
+    ServerFacts.Replication r = now.replication().orElseThrow();
+    ServerFacts.Replication then =
+        new ServerFacts.Replication(
+            r.source(),
+            r.receiverStarted(),
+            r.receiverRunning(),
+            r.applierRunning(),
+            r.error(),
+            r.lagSeconds(),
+            before.replication().orElseThrow().received());
+    return new ServerFacts("sim", true, before.executed(), Optional.of(then), now.semiSync(), true)
+        .with(now.copying());
   }
 
   private SiteEvent denied(SimServer s) {

@@ -4,7 +4,9 @@ import dev.mpp.chaos.sim.base.Break;
 import dev.mpp.chaos.sim.base.History;
 import dev.mpp.chaos.sim.base.SimClock;
 import dev.mpp.chaos.sim.base.Stint;
+import dev.mpp.core.event.SiteCommand.SemiSync.Waiting;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.model.Acknowledge;
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
@@ -25,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class SimServer {
   private static final long MS = SimWorld.MS;
   private static final long EVENT_PERIOD = 1_000 * MS;
+  private static final long NET_TIMEOUT = 8_000 * MS;
   private static final int CLIENTS = 8;
   private static final long JUMP = 1_000_000;
 
@@ -63,6 +66,18 @@ final class SimServer {
 
   /** The same, when its present connection was made: that is what its source goes by. */
   private boolean acknowledgesNow;
+
+  /**
+   * Where it has the one session on which it acknowledges though the variable is off, and since
+   * which start of that server. It outlives a freeze, and a cut link for a while.
+   */
+  private @Nullable SimServer session;
+
+  private long sessionBoot;
+  private long sessionHeard;
+
+  /** It says that its receiver has stopped, and that has not. */
+  private boolean goesOn;
 
   /** On the way from its source until then; and how much of that one's log is there already. */
   private long arrivesAt;
@@ -143,6 +158,11 @@ final class SimServer {
   /** By opening: the first transaction whose rows it lacks, though its log counts them. */
   private final Map<Integer, Long> passedOver = new HashMap<>();
 
+  /** Of those, what is missing in its binary log, too; and in that of its present source. */
+  private final Map<Integer, Long> leftOut = new HashMap<>();
+
+  private final Map<Integer, Long> inherits = new HashMap<>();
+
   /** Opened or adopted by MPP: its event fences it while nobody holds the lock. */
   private boolean armed;
 
@@ -190,6 +210,8 @@ final class SimServer {
     frozen = false;
     thawed = false;
     boots++;
+    session = null;
+    goesOn = false;
     receiverStarted = false;
     receiverConnected = false;
     applierRunning = false;
@@ -369,6 +391,15 @@ final class SimServer {
     }
   }
 
+  /** Its site has seen that it left rows out: from now on its followers' count (assumption A13). */
+  void noticed() {
+    for (SimServer s : service.servers) {
+      if (s.source == this && s.site == site) {
+        s.inherits.forEach((opening, first) -> s.passedOver.merge(opening, first, Math::min));
+      }
+    }
+  }
+
   /** Whether only a new copy of the data makes a standby of it again. */
   boolean lacksRows() {
     return !passedOver.isEmpty() || numbersTwice;
@@ -382,6 +413,8 @@ final class SimServer {
     applied = log.total();
     acked = applied;
     passedOver.clear();
+    leftOut.clear();
+    inherits.clear();
     skipsNext = false;
     skipped = false;
     filters = false;
@@ -601,6 +634,9 @@ final class SimServer {
   void follow(SimServer from) {
     service.settle();
     threads++;
+    inherits.clear();
+    session = null;
+    goesOn = false;
     source = from;
     receiverStarted = true;
     receiverConnected = false;
@@ -626,10 +662,33 @@ final class SimServer {
     applierRunning = false;
   }
 
+  void calledToStop() {
+    goesOn = world.broken.is(Break.RECEIVERS_GO_ON);
+    if (!goesOn) {
+      stopReceiver();
+    }
+  }
+
   void stopReceiver() {
     service.settle();
+    session = null;
+    goesOn = false;
     receiverStarted = false;
     receiverConnected = false;
+  }
+
+  void waitForReplicas(Waiting what) {
+    switch (what) {
+      case ON, OFF -> waitForReplicas(what == Waiting.ON);
+      case ANEW -> {
+        waitForReplicas(false);
+        waitForReplicas(true);
+      }
+      case FOR_NOBODY -> {
+        service.settle();
+        service.servers.stream().filter(s -> s.session == this).forEach(s -> s.session = null);
+      }
+    }
   }
 
   void waitForReplicas(boolean on) {
@@ -708,6 +767,12 @@ final class SimServer {
   void connect() {
     boolean before = receiverConnected;
     receiverConnected = connected();
+    SimServer s = session;
+    if (s != null) {
+      long now = world.time.now();
+      sessionHeard = frozen || receiverConnected && before ? now : sessionHeard;
+      session = s.boots == sessionBoot && now - sessionHeard < NET_TIMEOUT ? s : null;
+    }
     if (receiverConnected && !before) {
       acknowledgesNow = acknowledges;
       arrivesAt = Long.MIN_VALUE;
@@ -716,8 +781,26 @@ final class SimServer {
     }
   }
 
-  /** {@code rpl_semi_sync_slave_enabled}: it connects anew, and has that until it restarts. */
-  void acknowledge(boolean on) {
+  /** Its receiver is started, or connects anew, with {@code rpl_semi_sync_slave_enabled} so. */
+  void start(Acknowledge how, Runnable starts) {
+    boolean always =
+        world.broken.is(Break.SIBLINGS_ACKNOWLEDGE)
+            || (how == Acknowledge.ONCE && world.broken.is(Break.UNLISTED_ACKNOWLEDGES));
+    acknowledge(always || (how == Acknowledge.AS_IT_IS ? acknowledges : how == Acknowledge.ALWAYS));
+    session = how == Acknowledge.AS_IT_IS ? session : null;
+    starts.run();
+    SimServer from = source;
+    if (how == Acknowledge.ONCE && from != null && connected()) {
+      session = from;
+      sessionBoot = from.boots;
+      sessionHeard = world.time.now();
+    } else if (how == Acknowledge.ONCE) {
+      stopReceiver();
+    }
+  }
+
+  /** It has that until it restarts. */
+  private void acknowledge(boolean on) {
     service.settle();
     if (on != acknowledges) {
       acknowledges = on;
@@ -726,13 +809,21 @@ final class SimServer {
     }
   }
 
-  boolean acknowledges() {
-    return acknowledges;
+  /** Whether that one counts it among those that acknowledge, heard or not. */
+  boolean countedBy(SimServer other) {
+    return session == other || (acknowledges(other) && !hides());
+  }
+
+  /** With these bugs nothing shows that it acknowledges on every connection. */
+  private boolean hides() {
+    return service.servers.size() > 2
+        && (world.broken.is(Break.SIBLINGS_ACKNOWLEDGE)
+            || world.broken.is(Break.UNLISTED_ACKNOWLEDGES));
   }
 
   /** Whether that one's clients may go on as soon as this one has received what they wrote. */
   boolean acknowledges(SimServer other) {
-    return receiverConnected && acknowledgesNow && source == other;
+    return receiverConnected && (acknowledgesNow || session == other) && source == other;
   }
 
   /** Whether nothing is slow between it and its source. */
@@ -761,11 +852,20 @@ final class SimServer {
   void replicate() {
     SimServer s = source;
     if (!receiverConnected || s == null || s.frozen || diskHangs()) {
+      // Somebody may wait to fetch it here.
+      if (service.servers.size() > 2 && answers() && !diskHangs() && applied < log.total()) {
+        apply();
+      }
       return;
     }
     long from = s.log.positionOf(log);
     long to = arrived(s) - (world.chance.oneIn(4) ? world.chance.below(3) : 0);
     if (from >= 0 && to > from) {
+      for (Map.Entry<Integer, Long> hole : s.leftOut.entrySet()) {
+        if (log.of(hole.getKey(), log.total()) <= hole.getValue()) {
+          inherits.merge(hole.getKey(), hole.getValue(), Math::min);
+        }
+      }
       log.append(s.log, from, to);
       received = to;
     } else {
@@ -774,6 +874,10 @@ final class SimServer {
     if (acknowledges(s) && s.semiSync && s.writable()) {
       s.acknowledge(Math.min(received - (world.chance.oneIn(4) ? 1 : 0), s.log.total()));
     }
+    apply();
+  }
+
+  private void apply() {
     long behind = log.total() - applied;
     if (applierRunning && behind > 0 && !delayed) {
       if (skipsNext || filters) {
@@ -781,6 +885,7 @@ final class SimServer {
         skipsNext = false;
         int opening = log.stintAt(applied);
         passedOver.merge(opening, log.of(opening, applied), Math::min);
+        leftOut.merge(opening, log.of(opening, applied), Math::min);
       }
       applied += world.chance.below(3) > 0 ? behind : world.chance.below((int) Math.min(behind, 9));
     }
@@ -824,21 +929,22 @@ final class SimServer {
             Optional.of(
                 new ServerFacts.Replication(
                     source == null ? "" : source.name,
-                    receiverStarted,
-                    receiverConnected,
+                    receiverStarted && !goesOn,
+                    receiverConnected && !goesOn,
                     applierRunning,
                     refused(),
                     OptionalLong.of(0),
                     log.gtids(log.total()))),
             new ServerFacts.SemiSync(
                 semiSync,
-                world.broken.is(Break.SIBLINGS_ACKNOWLEDGE)
-                    ? Math.min(1, service.acknowledgersOf(this))
-                    : service.acknowledgersOf(this)
-                        + (hasStranger() && !world.broken.is(Break.STRANGER_UNSEEN) ? 1 : 0),
+                service.acknowledgersOf(this)
+                    + (hasStranger() && !world.broken.is(Break.STRANGER_UNSEEN) ? 1 : 0),
                 waiting > 0 ? 1 : 0,
                 semiSync,
-                acknowledges),
+                acknowledges && !hides(),
+                0,
+                "",
+                (acknowledges && !hides()) || session != null),
             true)
         .with(
             new Copying(

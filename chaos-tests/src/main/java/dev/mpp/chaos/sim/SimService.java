@@ -48,7 +48,7 @@ final class SimService {
   int acknowledgersOf(SimServer source) {
     int n = 0;
     for (SimServer s : servers) {
-      if (s.acknowledges(source)) {
+      if (s.countedBy(source)) {
         n++;
       }
     }

@@ -13,6 +13,7 @@ import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerState;
 import dev.mpp.core.lease.Origin;
+import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.Kept;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
@@ -351,6 +352,9 @@ final class SimSite {
       disk.remove(r.node());
     } else {
       disk.put(r.node(), new SiteEvent.Remembered(r.service(), r.node(), r.what()));
+      if (r.what().doubts().containsKey(Doubt.LEFT_ROWS_OUT)) {
+        world.server(r.node()).noticed();
+      }
     }
   }
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.openjdk.jmh.infra.Blackhole;
@@ -75,6 +76,16 @@ class BenchSmokeTest {
       assertTrue(row.connections() >= 5 && row.connections() <= 7 + row.logins(), row.toString());
       assertTrue(row.polls() > 0 && row.statements() >= row.polls(), row.toString());
     }
+  }
+
+  @Test
+  @Tag("nightly")
+  void aCommitWaitsForTheLineOnlyWhereAnotherSiteAcknowledges() throws Exception {
+    List<Boolean> waits =
+        CommitBenchmark.run(null, 1).stream()
+            .map(line -> line.get("msAtRoundTrip50") instanceof Double ms && ms >= 50)
+            .toList();
+    assertEquals(List.of(false, false, true, true, true), waits);
   }
 
   @Test

@@ -29,7 +29,7 @@ class ReportTest {
     assertEquals("pass", json.path("verdict").asText());
     assertEquals(
         "{\"seed\":7,\"fault\":\"kill\",\"newActiveMs\":null,\"ackedRows\":3000,"
-            + "\"ackedRowsLost\":0,\"dualWritableMs\":0,\"roleChanges\":1,\"rebuilt\":false,"
+            + "\"ackedRowsLost\":0,\"dualWritableMs\":0,\"roleChanges\":1,\"takenBack\":0,\"copied\":0,"
             + "\"violations\":[]}",
         json.path("runs").path(0).toString());
   }
@@ -70,7 +70,7 @@ class ReportTest {
   }
 
   private static Run waited(String why) {
-    return new Run(1, Map.of("plan", "kill", "why", why), Map.of(), GOOD, false, true);
+    return new Run(1, Map.of("plan", "kill", "why", why), Map.of(), GOOD, Run.Repairs.NONE, true);
   }
 
   /** A run may spoil the servers, and later there may be no new ones. */
@@ -96,7 +96,12 @@ class ReportTest {
 
   private static Run run(long seed, Findings findings) {
     return new Run(
-        seed, Map.of("fault", "kill"), Map.of("newActiveMs", NEVER), findings, false, true);
+        seed,
+        Map.of("fault", "kill"),
+        Map.of("newActiveMs", NEVER),
+        findings,
+        Run.Repairs.NONE,
+        true);
   }
 
   private static Report report(int wanted, Run... runs) {
@@ -122,14 +127,14 @@ class ReportTest {
 
   private static Report killed(long newActive) {
     OptionalLong some = OptionalLong.of(newActive);
-    Run run = new Run(1, Map.of(), Map.of("newActiveMs", some), GOOD, false, true);
+    Run run = new Run(1, Map.of(), Map.of("newActiveMs", some), GOOD, Run.Repairs.NONE, true);
     List<Report.Target> targets = Cases.named(Cases.SITES, "kill-active-mysql").targets;
     return new Report("kill-active-mysql", "11.4.5-MariaDB", 3, 1, targets, List.of(run));
   }
 
   @Test
   void aTableHasARowForEachCase() {
-    Run told = new Run(1, Map.of("told", "a | b"), Map.of(), GOOD, false, true);
+    Run told = new Run(1, Map.of("told", "a | b"), Map.of(), GOOD, Run.Repairs.NONE, true);
     Report one = new Report("stalled", "8.0.33", 3, 1, List.of(), List.of(told));
     Report two = report(1, run(2, GOOD.with("a row lost")));
     String table = Report.markdown(List.of(one, two));

@@ -105,8 +105,8 @@ class TrialTest {
     }
 
     @Override
-    public boolean repair() {
-      return false;
+    public int repair() {
+      return 0;
     }
 
     @Override

@@ -32,8 +32,18 @@ final class LeaseSimulationTest {
     areSafe(sites, FROM + SEEDS, 500);
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3, 5})
+  void norWithSeveralServersASite(int sites) throws InterruptedException {
+    areSafe(new LeaseSimulation.Plan(sites, 1, Broken.NOTHING, true), FROM, 12);
+  }
+
   private static void areSafe(int sites, long from, int count) throws InterruptedException {
-    LeaseSimulation.Plan plan = new LeaseSimulation.Plan(sites, 2, Broken.NOTHING);
+    areSafe(new LeaseSimulation.Plan(sites, 2, Broken.NOTHING), from, count);
+  }
+
+  private static void areSafe(LeaseSimulation.Plan plan, long from, int count)
+      throws InterruptedException {
     Seeds seeds = new Seeds(plan, 1);
     seeds.play(from, count, r -> LeaseSimulation.run(plan, r.seed(), true).print(System.out));
     assertEquals(

@@ -23,6 +23,7 @@ public final class PeerTrack {
 
   public final SiteId site;
   private long heardAt = LeaseClock.NEVER;
+  private Object last = new Object();
   private boolean up;
   private long rttMicros = -1;
   private @Nullable SiteView view;
@@ -48,6 +49,7 @@ public final class PeerTrack {
       return Optional.empty();
     }
     heardAt = now;
+    last = new Object();
     boolean same = view != null && view.incarnation().equals(next.incarnation());
     if (same && view != null && next.sequence() < view.sequence()) {
       return Optional.empty();
@@ -88,6 +90,7 @@ public final class PeerTrack {
   public void link(boolean isUp, long rtt, long now) {
     if (isUp && !up) {
       heardAt = now;
+      last = new Object();
     }
     up = isUp;
     rttMicros = rtt;
@@ -113,6 +116,11 @@ public final class PeerTrack {
 
   public Optional<SiteView> view() {
     return Optional.ofNullable(view);
+  }
+
+  /** Another object each time that it is heard. */
+  public Object last() {
+    return last;
   }
 
   public boolean up() {

@@ -1,8 +1,10 @@
 package dev.mpp.core.event;
 
 import dev.mpp.core.lease.LedgerCommand;
+import dev.mpp.core.model.Acknowledge;
 import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.Gap;
+import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Kept;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
@@ -94,29 +96,40 @@ public sealed interface SiteCommand {
   /**
    * Receive and apply from the source that is configured.
    *
-   * @param acknowledges whether the source may count on what is received from now on; empty: as the
-   *     server has it
+   * @param acknowledges whether the source may count on what is received from now on
+   * @param active what the ACTIVE server has, where one is seen
    */
   record StartReplication(
-      ServiceName service, NodeAddress node, long commandId, Optional<Boolean> acknowledges)
+      ServiceName service,
+      NodeAddress node,
+      long commandId,
+      Acknowledge acknowledges,
+      Optional<GtidSet> active,
+      long budget)
       implements SiteCommand {}
 
   /**
    * Follow that server from where the node's own data is: its source and account are configured,
    * and both threads started. What it received and did not apply is thrown away.
    *
-   * @param acknowledges as for {@link StartReplication}
+   * @param acknowledges as for {@link StartReplication}, and so is {@code active}
    */
   record FollowSource(
       ServiceName service,
       NodeAddress node,
       long commandId,
       NodeAddress source,
-      Optional<Boolean> acknowledges)
+      Acknowledge acknowledges,
+      Optional<GtidSet> active,
+      long budget)
       implements SiteCommand {}
 
   /** Its data are not those of its source: nothing more is received or applied. */
   record StopReplication(ServiceName service, NodeAddress node, long commandId)
+      implements SiteCommand {}
+
+  /** Nothing more is received; what was is applied, and its relay log stays. */
+  record StopReceiver(ServiceName service, NodeAddress node, long commandId)
       implements SiteCommand {}
 
   /**
@@ -131,8 +144,22 @@ public sealed interface SiteCommand {
     }
   }
 
-  record SemiSync(ServiceName service, NodeAddress node, long commandId, boolean on)
-      implements SiteCommand {}
+  /** How a server waits for acknowledgements. */
+  record SemiSync(ServiceName service, NodeAddress node, long commandId, Waiting what)
+      implements SiteCommand {
+    public enum Waiting {
+      ON,
+      OFF,
+      /** Off and on again: the commits that wait now go on. */
+      ANEW,
+      /** It waits or not as before, and no replica keeps a session on which it acknowledges. */
+      FOR_NOBODY
+    }
+
+    public boolean on() {
+      return what == Waiting.ON;
+    }
+  }
 
   /** The dead-man lock may be held until that instant. */
   record HoldDeadMan(ServiceName service, NodeAddress node, long until) implements SiteCommand {}

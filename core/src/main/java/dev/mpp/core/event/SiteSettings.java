@@ -6,6 +6,7 @@ import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolConfig;
+import dev.mpp.core.pool.RoleRule;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -161,6 +162,25 @@ public record SiteSettings(
       boolean managed) {
     public Service {
       pools = ordered(pools);
+    }
+
+    /**
+     * Whether a server of another site can be relied on to have what is confirmed here: of the only
+     * one, or of that which MPP has acknowledge.
+     */
+    public boolean acknowledged() {
+      return semiSync
+          && !(pool.roles() instanceof RoleRule.Cluster)
+          && (pools.size() == 2 || (pools.size() > 2 && rpoZero && managed));
+    }
+
+    /** Whether it has more than two servers, over all sites. */
+    public boolean several() {
+      int servers = 0;
+      for (List<NodeAddress> site : pools.values()) {
+        servers += site.size();
+      }
+      return servers > 2;
     }
 
     /** What stays as it is while the process runs. */

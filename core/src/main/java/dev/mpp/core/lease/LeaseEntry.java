@@ -68,7 +68,7 @@ public record LeaseEntry(
 
   /** Whose server has every acknowledged write even after a restart; empty when that is unknown. */
   public Optional<SiteId> written() {
-    return openedBy.or(() -> servedBy);
+    return openedBy.isPresent() ? openedBy : servedBy;
   }
 
   /**
@@ -105,7 +105,7 @@ public record LeaseEntry(
 
   /** Whether that site executed every acknowledged write itself. */
   public boolean wroteLast(SiteId site) {
-    return written().equals(Optional.of(site)) || inSync.equals(Set.of(site));
+    return written().equals(Optional.of(site)) || (inSync.size() == 1 && inSync.contains(site));
   }
 
   public boolean heldBy(SiteId site, String byIncarnation) {

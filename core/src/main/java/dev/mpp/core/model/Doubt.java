@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
  * LEAVES_ROWS_OUT     its poll ({@code CopyingWatch}): a filter, a       a poll without it; then
  *                     skipped transaction
  *                                                                         rows were left out
- * LEFT_ROWS_OUT       an earlier poll                                     mpp recover, or ACTIVE
+ * LEFT_ROWS_OUT       an earlier poll, or one of the replica it follows   mpp recover, or ACTIVE
  * NUMBERS_USED_TWICE  the ACTIVE has far fewer transactions than before   mpp recover, or ACTIVE
  * LATE_ON_PURPOSE     its poll: a delay is configured                     a poll without it
  * DAMAGED             its poll: InnoDB's recovery was forced              mpp recover, or ACTIVE

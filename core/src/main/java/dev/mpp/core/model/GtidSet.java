@@ -41,7 +41,7 @@ public sealed interface GtidSet permits MariaDbGtidSet, MySqlGtidSet {
 
   /** The transactions of both; those of another family are left out. */
   default GtidSet and(GtidSet more) {
-    if (more.isEmpty() || !comparable(more)) {
+    if (!comparable(more) || contains(more)) {
       return this;
     }
     GtidSet both = parse(this + (isEmpty() ? "" : ",") + more);

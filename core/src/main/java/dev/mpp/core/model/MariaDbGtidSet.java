@@ -2,7 +2,6 @@ package dev.mpp.core.model;
 
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -101,11 +100,13 @@ public record MariaDbGtidSet(Map<Stream, Long> last, List<GtidGap> gaps) impleme
     if (!(other instanceof MariaDbGtidSet m)) {
       return false;
     }
-    return m.last.entrySet().stream()
-        .allMatch(
-            e ->
-                last.getOrDefault(e.getKey(), 0L) >= e.getValue()
-                    && gap(e.getKey(), e.getValue()) == null);
+    for (Map.Entry<Stream, Long> e : m.last.entrySet()) {
+      if (last.getOrDefault(e.getKey(), 0L) < e.getValue()
+          || gap(e.getKey(), e.getValue()) != null) {
+        return false;
+      }
+    }
+    return true;
   }
 
   @Override
@@ -129,9 +130,18 @@ public record MariaDbGtidSet(Map<Stream, Long> last, List<GtidGap> gaps) impleme
   /** The highest number of each domain counts. */
   @Override
   public long advance() {
-    Map<Long, Long> highest = new HashMap<>();
-    last.forEach((stream, number) -> highest.merge(stream.domain(), number, Math::max));
-    return highest.values().stream().reduce(0L, GtidSet::sum);
+    long sum = 0;
+    long highest = 0;
+    long domain = 0;
+    for (Map.Entry<Stream, Long> e : last.entrySet()) { // in the order of their domains
+      if (e.getKey().domain() != domain) {
+        domain = e.getKey().domain();
+        sum = GtidSet.sum(sum, highest);
+        highest = 0;
+      }
+      highest = Math.max(highest, e.getValue());
+    }
+    return GtidSet.sum(sum, highest);
   }
 
   @Override

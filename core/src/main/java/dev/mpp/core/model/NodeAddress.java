@@ -72,6 +72,11 @@ public record NodeAddress(String host, int port) implements Comparable<NodeAddre
     return byHost != 0 ? byHost : Integer.compare(port, other.port);
   }
 
+  /** Whether {@link #toString} is that text; asked for several times an event. */
+  public boolean is(String text) {
+    return text.startsWith(host, text.startsWith("[") ? 1 : 0) && text.equals(toString());
+  }
+
   /** {@code host:port}, with brackets around an IPv6 literal. */
   @Override
   public String toString() {

@@ -1,5 +1,7 @@
 package dev.mpp.core.model;
 
+import java.util.List;
+
 /**
  * Which relay log a replica fills. A server throws what it received and did not apply away when it
  * is restarted, or when its replication is started after both of its threads were stopped (MariaDB
@@ -26,7 +28,7 @@ public record RelayLog(String server, long boot, String receivers, String applie
   }
 
   public boolean isOf(NodeAddress node) {
-    return server.equals(node.toString());
+    return node.is(server);
   }
 
   public boolean known() {
@@ -41,8 +43,11 @@ public record RelayLog(String server, long boot, String receivers, String applie
         && (same(receivers, earlier.receivers) || same(appliers, earlier.appliers));
   }
 
+  /** More may have come: a worker of MySQL's applier shows once it has had work. */
   private static boolean same(String now, String earlier) {
-    return !now.isEmpty() && now.equals(earlier);
+    return !earlier.isEmpty()
+        && (now.equals(earlier)
+            || List.of(now.split(",", -1)).containsAll(List.of(earlier.split(",", -1))));
   }
 
   /** As {@link #toString} writes it; unknown when the text is empty. */

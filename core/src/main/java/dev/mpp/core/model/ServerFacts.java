@@ -144,12 +144,13 @@ public record ServerFacts(
 
   /** Whether that is its source, reached or not. */
   public boolean hasSource(NodeAddress node) {
-    return replication.filter(r -> r.source().equals(node.toString())).isPresent();
+    return replication.isPresent() && node.is(replication.get().source());
   }
 
   /** How far its data has advanced, with what it received and did not apply. */
   public long advance() {
-    return Math.max(executed.advance(), replication.map(r -> r.received().advance()).orElse(0L));
+    return Math.max(
+        executed.advance(), replication.isEmpty() ? 0 : replication.get().received().advance());
   }
 
   /** Whether it has executed or received that. */
@@ -259,11 +260,12 @@ public record ServerFacts(
    * @param clients semi-synchronous replicas connected
    * @param waitingSessions commits waiting for an acknowledgement now
    * @param operational the server's own word that commits are acknowledged, not degraded
-   * @param replicaEnabled this server acknowledges what it receives
+   * @param replicaEnabled this server acknowledges what it receives, on every new connection
    * @param givenUp how often it has stopped waiting by itself since it started: commits were
    *     confirmed that nobody had acknowledged
    * @param loose settings by which it waits, and would stop waiting by itself or confirm too early,
    *     as {@code name=value}; empty when none
+   * @param acknowledging {@code replicaEnabled}, or it was when the present connection was made
    */
   public record SemiSync(
       boolean sourceEnabled,
@@ -272,7 +274,8 @@ public record ServerFacts(
       boolean operational,
       boolean replicaEnabled,
       int givenUp,
-      String loose) {
+      String loose,
+      boolean acknowledging) {
     public static final SemiSync OFF = new SemiSync(false, 0, 0, false, false);
 
     /** One that waits for as long as it takes. */
@@ -283,7 +286,15 @@ public record ServerFacts(
         boolean operational,
         boolean replicaEnabled,
         int givenUp) {
-      this(sourceEnabled, clients, waitingSessions, operational, replicaEnabled, givenUp, "");
+      this(
+          sourceEnabled,
+          clients,
+          waitingSessions,
+          operational,
+          replicaEnabled,
+          givenUp,
+          "",
+          replicaEnabled);
     }
 
     /** One that never stopped waiting by itself. */

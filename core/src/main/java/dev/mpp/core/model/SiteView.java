@@ -117,6 +117,22 @@ public record SiteView(
     public static final Name NONE = new Name("", 0);
   }
 
+  /**
+   * What the site with the role asks of one server, whose own site tells it.
+   *
+   * @param acknowledges it shall acknowledge the writes of the ACTIVE server, on one connection;
+   *     otherwise it shall stop receiving
+   * @param after the newest view of that server's site that was heard when this was asked: it is
+   *     obeyed once, and only shortly after that view was made
+   * @param budget nanoseconds that the server is given for it
+   */
+  public record Call(NodeAddress server, boolean acknowledges, Name after, long budget) {
+    /** Whether that server is to acknowledge. */
+    public boolean asks(NodeAddress node) {
+      return acknowledges && server.equals(node);
+    }
+  }
+
   public Optional<PoolView> pool(ServiceName service) {
     return pools.stream().filter(p -> p.service().equals(service)).findFirst();
   }
@@ -147,8 +163,7 @@ public record SiteView(
    * @param phase of a switchover in which this site takes part, empty without one
    * @param guards everything that keeps this site from being ACTIVE, the weightiest first, at most
    *     {@link #GUARDS}; empty when nothing does, or it is
-   * @param acknowledges by the word of the ACTIVE site: another one, whose server shall acknowledge
-   *     its writes as long as the ledger names none
+   * @param call what the site with the role asks of a server
    */
   public record PoolView(
       ServiceName service,
@@ -161,7 +176,7 @@ public record SiteView(
       List<NodeView> nodes,
       String phase,
       List<Guard> guards,
-      Optional<SiteId> acknowledges) {
+      Optional<Call> call) {
     /** More are counted, not told. */
     public static final int GUARDS = 16;
 

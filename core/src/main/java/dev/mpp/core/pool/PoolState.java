@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -47,11 +48,14 @@ public record PoolState(
 
   /** Why the pool as a whole is FAIL by what its nodes are; a failover pool never is. */
   public Optional<String> unfit() {
+    if (!(config.roles() instanceof RoleRule.Cluster c)) {
+      return Optional.empty();
+    }
     long usable =
         nodes.stream()
             .filter(n -> !n.state().failed() && !n.missing() && n.override().held().isEmpty())
             .count();
-    return !(config.roles() instanceof RoleRule.Cluster c) || usable >= c.min()
+    return usable >= c.min()
         ? Optional.empty()
         : Optional.of(
             "Only %d of %d servers can serve (not FAILED, not held by an override), %d must."
@@ -152,7 +156,7 @@ public record PoolState(
 
   /** In the order in which they are promoted: the PRIMARY, then by falling weight, as listed. */
   public List<Node> byPriority() {
-    return nodes.stream().allMatch(n -> n.override().isNone())
+    return first(n -> !n.override().isNone()).isEmpty()
         ? nodes
         : nodes.stream()
             .sorted(
@@ -163,12 +167,18 @@ public record PoolState(
 
   /** Whether an operator pinned the role to one of the nodes. */
   public boolean pinned() {
-    return nodes.stream().anyMatch(n -> n.override().pins());
+    return first(n -> n.override().pins()).isPresent();
   }
 
   public Optional<Node> node(NodeAddress address) {
-    for (Node node : nodes) {
-      if (node.address().equals(address)) {
+    return first(n -> n.address().equals(address));
+  }
+
+  /** In configured order. Asked many times an event, for which a stream is too dear. */
+  public Optional<Node> first(Predicate<Node> is) {
+    for (int i = 0; i < nodes.size(); i++) {
+      Node node = nodes.get(i);
+      if (is.test(node)) {
         return Optional.of(node);
       }
     }
@@ -177,7 +187,7 @@ public record PoolState(
 
   /** The ACTIVE node; of a cluster, the first. */
   public Optional<Node> active() {
-    return nodes.stream().filter(n -> n.state() == State.ACTIVE).findFirst();
+    return first(n -> n.state() == State.ACTIVE);
   }
 
   /**

@@ -6,7 +6,7 @@ import dev.mpp.core.model.ServerFacts;
 import java.util.Optional;
 
 /**
- * What one read-only node is told so that it follows the source that the {@link Topology} gives it.
+ * What one read-only node is told so that it follows the source that the {@link Wanted} gives it.
  *
  * <pre>
  *   its receiver            its source   what is done
@@ -99,7 +99,7 @@ public final class ChannelRule {
     if (r == null) {
       return s.managed() ? compared(s, new Follow("it had no source")) : LEAVE;
     }
-    boolean right = !s.managed() || r.source().equals(s.source().toString());
+    boolean right = !s.managed() || s.source().is(r.source());
     if (!r.receiverStarted()) {
       return off(s, r, right);
     }

@@ -238,7 +238,10 @@ public final class EligibilityRule {
     }
     if (!listed) {
       // It acknowledges nothing: waiting will not help.
-      boolean deaf = candidate != null && !known(candidate).semiSync().replicaEnabled();
+      boolean deaf =
+          candidate != null
+              && !v.service().several()
+              && !known(candidate).semiSync().acknowledging();
       String node = candidate == null ? "" : candidate.node().toString();
       String why =
           deaf

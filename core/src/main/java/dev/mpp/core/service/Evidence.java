@@ -15,12 +15,14 @@ import dev.mpp.core.model.Transactions;
 import dev.mpp.core.pool.PoolConfig;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,14 +40,24 @@ import org.jspecify.annotations.Nullable;
  * which candidate lacks what others have?   {@link #behind}      polls since the ACTIVE was well
  * has it what the ACTIVE lacks?             {@link Comparison}   polls of both, one after the other
  * may rows be missing all the same?         {@link Memory}       polls of any time ({@code Doubt})
- * has it all that clients were told is       {@link #lacks}       polls that began after the server
- * saved?                                                         that told them was closed
+ * has it all that clients were told is      {@link #lacks}       polls that began after the server
+ * saved, and who has the rest?              {@link #donor}       that told them was closed, or that
+ *                                                                show its acknowledger stopped
  * </pre>
  *
- * <p>Of a server that is fenced and receives nothing the last sighting is all it ever had. Times
- * are those at which this process heard: the way of a view from site to site is not in them. The
- * former ACTIVE could write until its role was given up, or until its lease had lapsed as seen from
- * here, whichever this site goes by when it claims.
+ * <p>Under {@code rpo: zero} {@link EligibilityRule} opens no server by itself that lacks a
+ * confirmed write, may lack one, is an older copy, or has a doubt; {@code mpp takeover --force}
+ * overrules that. Another site takes over only with the server that the ledger lists, whose relay
+ * log goes on. A poll shows a skipped transaction or a filter within seconds (docs/safety.md, A13).
+ * That server is then listed no more, and it and those that followed it have a doubt until they
+ * were repaired ({@code mpp rejoin}, {@code mpp recover}). A backup that lacks no more than a crash
+ * may take is not told from a crash.
+ *
+ * <p>A server is <i>closed</i> when its fence was read back or nothing listens there; it starts
+ * read-only. Of a server that is fenced and receives nothing the last sighting is all it ever had.
+ * Times are those at which this process heard: the way of a view from site to site is not in them.
+ * The former ACTIVE could write until its role was given up, or until its lease had lapsed as seen
+ * from here, whichever this site goes by when it claims.
  */
 public final class Evidence {
   /** Of as many different sets: ten minutes of a busy server that is polled every second. */
@@ -73,13 +85,13 @@ public final class Evidence {
   private final Memory memory;
 
   /**
-   * Positions that each have everything that clients were told is saved, once the server here that
-   * told them was closed.
+   * Servers that each had everything that clients were told is saved, when they were seen: the one
+   * here that told them was closed before, or could confirm nothing more.
    */
-  private List<GtidSet> confirmed = List.of();
+  private List<Sighting> confirmed = List.of();
 
   /** Why there is none. */
-  private String unknown = "which server here took the last writes is not known";
+  private Supplier<String> unknown = () -> "which server here took the last writes is not known";
 
   /** One for every set that was seen. */
   private final Deque<ActivePosition> seen = new ArrayDeque<>();
@@ -106,17 +118,19 @@ public final class Evidence {
    */
   public Optional<Sighting> active(NodeAddress node, StepContext turn) {
     SiteId self = state.config.self();
-    Optional<Sighting> own =
-        state.servers(self, turn).stream()
-            .filter(s -> s.state() == State.ACTIVE && !s.node().equals(node))
-            .findFirst();
+    for (Sighting s : state.servers(self, turn)) {
+      if (s.state() == State.ACTIVE && !s.node().equals(node)) {
+        return Optional.of(s).filter(own -> own.facts().isPresent());
+      }
+    }
     LeaseEntry g = lease.entry();
     SiteId holder = g.serving() ? g.holder().orElse(self) : self;
-    return own.isPresent() || holder.equals(self)
-        ? own.filter(s -> s.facts().isPresent())
-        : state.servers(holder, turn).stream()
-            .filter(s -> s.state() == State.ACTIVE && s.req() <= 1 && s.facts().isPresent())
-            .findFirst();
+    for (Sighting s : holder.equals(self) ? List.<Sighting>of() : state.servers(holder, turn)) {
+      if (s.state() == State.ACTIVE && s.req() <= 1 && s.facts().isPresent()) {
+        return Optional.of(s);
+      }
+    }
+    return Optional.empty();
   }
 
   // ---- what the last one had ------------------------------------------------------------------
@@ -149,10 +163,8 @@ public final class Evidence {
         memory.overtaken(Optional.empty(), turn);
       }
     }
-    List<Sighting> looks =
-        state.servers(site, turn).stream()
-            .filter(s -> own ? s.answers() : s.facts().isPresent())
-            .toList();
+    List<Sighting> looks = new ArrayList<>(state.servers(site, turn));
+    looks.removeIf(s -> own ? !s.answers() : s.facts().isEmpty());
     older = null;
     for (Sighting s : looks) {
       look(s, own, turn);
@@ -161,7 +173,7 @@ public final class Evidence {
     if (older == null && (last == null || !last.site().equals(site))) {
       fenced(looks).ifPresent(s -> add(s, true));
     }
-    heard = last != null && looks.stream().anyMatch(s -> s.node().equals(last.node()));
+    heard = last != null && looks.removeIf(s -> s.node().equals(last.node()));
   }
 
   private void look(Sighting s, boolean own, StepContext turn) {
@@ -425,18 +437,55 @@ public final class Evidence {
       return Gap.NOTHING;
     }
     if (confirmed.isEmpty()) {
-      return new Gap.Unknown(unknown);
+      return new Gap.Unknown(unknown.get());
     }
-    GtidSet has = facts.map(Evidence::all).orElse(GtidSet.parse(""));
-    if (confirmed.stream().anyMatch(has::contains)) {
+    GtidSet has = facts.map(Evidence::all).orElseGet(() -> GtidSet.parse(""));
+    if (confirmed.stream().anyMatch(s -> has.contains(all(s.known())))) {
       return Gap.NOTHING;
     }
-    return new Gap.Exactly(confirmed.getFirst().beyond(has));
+    return new Gap.Exactly(all(confirmed.getFirst().known()).beyond(has));
+  }
+
+  /** The position by which a server here {@linkplain #lacks lacks} nothing; empty without one. */
+  Optional<GtidSet> needed(NodeTrack t) {
+    GtidSet has = t.facts().filter(f -> !wrote(t.address)).map(Evidence::all).orElse(null);
+    return confirmed.stream()
+        .map(s -> all(s.known()))
+        .filter(p -> has != null && has.contains(p))
+        .findFirst();
+  }
+
+  /** Who has what a server here {@linkplain #lacks lacks}, and could be its source for that. */
+  Optional<NodeAddress> donor(ServerFacts lacking) {
+    return confirmed.stream()
+        .filter(s -> s.answers() && s.known().executed().contains(lacking.executed()))
+        .filter(s -> s.known().copying().doubts().isEmpty())
+        .map(Sighting::node)
+        .min(Comparator.comparing(s -> !lacking.hasSource(s)));
+  }
+
+  /** Whether the server here that took the last writes did not answer its fence, and may go on. */
+  boolean silent() {
+    return silentSince() != LeaseClock.NEVER;
+  }
+
+  private long silentSince() {
+    NodeTrack t = lease.entry().writer().map(state::trackOrNull).orElse(null);
+    return t != null
+            && state.service.rpoZero()
+            && state.tracks().size() > 1
+            && wroteLast()
+            && t.closedAt == LeaseClock.NEVER
+            && t.fence.isPending()
+            && !t.fence.lastFailure().isEmpty()
+        ? t.fence.startedAt()
+        : LeaseClock.NEVER;
   }
 
   /**
    * Whether somebody who knows what clients were told may say so in a moment: the server here that
-   * told them was lost just now.
+   * told them was lost just now, or is not closed. A server here is preferred, and waited for from
+   * when its promotion is due for {@link #ASKED_FOR}.
    */
   public boolean asks(long now) {
     long closed = closedAt(lease.entry().writer().orElse(null));
@@ -456,14 +505,12 @@ public final class Evidence {
 
   /** Whether that server took the last writes that were taken here. */
   public boolean wrote(NodeAddress node) {
-    return lease
-        .entry()
-        .writer()
-        .map(node::equals)
-        .orElse(state.service.pool().nodes().size() == 1);
+    NodeAddress writer = lease.entry().writer().orElse(null);
+    return writer == null ? state.tracks().size() == 1 : writer.equals(node);
   }
 
-  private static GtidSet all(ServerFacts f) {
+  /** What it executed or received. */
+  static GtidSet all(ServerFacts f) {
     return f.replication().map(r -> f.executed().and(r.received())).orElse(f.executed());
   }
 
@@ -479,38 +526,48 @@ public final class Evidence {
     }
     if (here.stream().noneMatch(n -> n.address().equals(writer))) {
       unknown =
-          writer
-              + ", which took the last writes, is not in mpp.yml any more"
-              + (here.size() == 1
-                  ? " (if this is the same server with another address, mpp takeover --force loses"
-                      + " nothing)"
-                  : "");
+          () ->
+              writer
+                  + ", which took the last writes, is not in mpp.yml any more"
+                  + (here.size() == 1
+                      ? " (if this is the same server with another address, mpp takeover --force loses"
+                          + " nothing)"
+                      : "");
       return;
     }
     long closed = closedAt(writer);
-    if (closed == LeaseClock.NEVER) {
-      unknown = writer + " may take writes still";
+    long silent = silentSince();
+    if (closed == LeaseClock.NEVER && silent == LeaseClock.NEVER) {
+      unknown = () -> writer + " may take writes still";
       return;
     }
     RelayLog listed = lease.entry().relayLog();
     Optional<GtidSet> had = memory.of(writer).active();
-    List<GtidSet> all = new ArrayList<>();
-    for (SiteId site : state.service.pools().keySet()) {
-      for (Sighting s : state.servers(site, turn)) {
-        boolean knows =
-            s.node().equals(writer)
-                ? s.answers() && s.known().readOnly() && has(s, had)
-                : s.facts().filter(f -> f.copying().relayLog().continues(listed)).isPresent();
-        if (knows && s.asked() >= closed) {
-          all.add(all(s.known()));
-        }
+    List<Sighting> all = new ArrayList<>();
+    for (Sighting s : state.everywhere(turn)) {
+      boolean acknowledged =
+          s.facts().filter(f -> f.copying().relayLog().continues(listed)).isPresent();
+      boolean knows =
+          closed == LeaseClock.NEVER
+              // Nobody else was called, and it does not begin again by itself.
+              ? acknowledged
+                  && s.asked() >= silent
+                  && !s.follows()
+                  && !s.known().semiSync().replicaEnabled()
+              : s.asked() >= closed
+                  && (s.node().equals(writer)
+                      ? s.answers() && s.known().readOnly() && has(s, had)
+                      : acknowledged);
+      if (knows) {
+        all.add(s);
       }
     }
     confirmed = all;
     unknown =
-        listed.known()
-            ? listed.server() + ", which acknowledged the last writes, has not answered since"
-            : "only " + writer + " has the last writes for certain";
+        () ->
+            listed.known()
+                ? listed.server() + ", which acknowledged the last writes, has not answered since"
+                : "only " + writer + " has the last writes for certain";
   }
 
   /** After a restore of its data, or a reset of its binary log, it knows no more what it had. */

@@ -36,7 +36,7 @@ final class Fences {
     ServiceView v = state.view(turn.now());
     boolean active = v.pool().active().isPresent();
     lost &= active;
-    String stop = stop(v);
+    String stop = Wanted.closed(v, lost);
     boolean writer = active || state.openings.current() != null || state.openings.waits();
     boolean allowed = stop.isEmpty() && (writer || state.role.ready(v, turn.now()));
     if (allowed == v.pool().allowed() && (allowed || !writer)) {
@@ -56,26 +56,6 @@ final class Fences {
         }
       }
     }
-  }
-
-  /** Why nothing here may take writes now; empty when nothing speaks against it. */
-  private String stop(ServiceView v) {
-    if (lost) {
-      return "the ACTIVE server was found read-only";
-    }
-    if (!v.verdict().ok()) {
-      return v.verdict().reason();
-    }
-    if (v.releasing()) {
-      return "the role is being released";
-    }
-    if (v.switchover().fences()) {
-      return "a switchover hands the role over";
-    }
-    if (!v.lease().mayAct()) {
-      return v.lease().holds() ? "the lease is about to end without a renewal" : "no lease";
-    }
-    return "";
   }
 
   // ---- until it is verified ------------------------------------------------------------------

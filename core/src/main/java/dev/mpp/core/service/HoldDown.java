@@ -73,7 +73,7 @@ public final class HoldDown {
       return raw;
     }
     if (!failed || !began) {
-      began |= began();
+      began = began || began();
       failed = false;
       return raw;
     }

@@ -174,7 +174,7 @@ public final class Memory {
    * @param by empty when it is one of another site
    */
   public void overtaken(Optional<NodeAddress> by, StepContext turn) {
-    for (NodeAddress node : List.copyOf(all.keySet())) {
+    for (NodeAddress node : all.isEmpty() ? List.<NodeAddress>of() : List.copyOf(all.keySet())) {
       if (of(node).active().isPresent() && !by.equals(Optional.of(node))) {
         change(node, doubts -> doubts.remove(Doubt.OLDER_COPY));
         all.put(node, of(node).active(Optional.empty(), false, 0));

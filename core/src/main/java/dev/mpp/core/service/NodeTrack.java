@@ -1,6 +1,8 @@
 package dev.mpp.core.service;
 
 import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.model.Doubt;
+import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.ServerFacts;
@@ -99,6 +101,9 @@ public final class NodeTrack {
   /** When it was last told to acknowledge what it receives, or not to, as that was not so. */
   public long countsToldAt = LeaseClock.NEVER;
 
+  /** It follows the ACTIVE, and not the acting server here, until it has that. */
+  Optional<GtidSet> detourUntil = Optional.empty();
+
   public long followCommand;
   public long followCommandAt = LeaseClock.NEVER;
 
@@ -171,6 +176,7 @@ public final class NodeTrack {
         site,
         address,
         true,
+        n.type(),
         n.state(),
         n.req(),
         answer,
@@ -187,7 +193,11 @@ public final class NodeTrack {
 
   /** Whether its last answer showed another state of its receiver than the one before. */
   public boolean receiverChanged() {
-    return connected() != (factsBefore != null && factsBefore.connected());
+    return facts != null
+        && (factsBefore == null
+            ? facts.connected()
+            : facts.connected() != factsBefore.connected()
+                || facts.semiSync().acknowledging() != factsBefore.semiSync().acknowledging());
   }
 
   /**
@@ -209,6 +219,20 @@ public final class NodeTrack {
     stopped = r != null && (!r.receiverStarted() || (!r.applierRunning() && r.error().isEmpty()));
     receives = next.receives();
     waits = next.semiSync().sourceEnabled();
+  }
+
+  /** The same answer, with what is known of the server since. */
+  void completed(ServerFacts same) {
+    facts = same;
+    answer = Optional.of(same);
+  }
+
+  /** As a replica: what it passes on is not all that it received. */
+  boolean leftRowsOut() {
+    return facts != null
+        && facts.readOnly()
+        && (facts.copying().doubts().containsKey(Doubt.LEAVES_ROWS_OUT)
+            || facts.copying().doubts().containsKey(Doubt.LEFT_ROWS_OUT));
   }
 
   /** By its last poll, which it answered. */

@@ -5,9 +5,11 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LedgerOutcome;
+import dev.mpp.core.model.Acknowledge;
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.Gap;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.State;
 import dev.mpp.core.pool.PoolCommand;
 import dev.mpp.core.pool.PoolEvent;
@@ -44,6 +46,9 @@ public final class Openings {
 
   /** Since when the next one is held back, as its server may lack confirmed writes. */
   private long lacksSince = LeaseClock.NEVER;
+
+  /** The next one was given another source for that. */
+  private boolean fetches;
 
   /** The server that was ACTIVE until it was fenced, while nobody else has become it since. */
   private @Nullable NodeAddress stoodDown;
@@ -173,9 +178,27 @@ public final class Openings {
     return true;
   }
 
+  /** What it lacks of the confirmed writes it gets from the server that has them. */
+  private void fetch(NodeTrack t, StepContext turn) {
+    ServerFacts f = t.facts().orElse(null);
+    if (f == null
+        || fetches
+        || t.followCommand != 0
+        || !state.managed()
+        || !(state.evidence.lacks(t.address, t.facts()) instanceof Gap.Exactly gap)) {
+      return;
+    }
+    NodeAddress donor = state.evidence.donor(f).orElse(null);
+    if (donor != null && !(f.hasSource(donor) && f.replicates())) {
+      fetches = true;
+      String why = "before it is opened it fetches " + gap.missing();
+      state.replication.follow(t, donor, Acknowledge.NEVER, 0, why, turn);
+    }
+  }
+
   /** Whether one is held back. */
   boolean waits() {
-    return lacksSince != LeaseClock.NEVER;
+    return lacksSince != LeaseClock.NEVER || fetches;
   }
 
   void begin(StepContext turn) {
@@ -183,24 +206,28 @@ public final class Openings {
       PoolCommand.Promote next = waiting.poll();
       if (!state.pending(next.node(), PoolState.Pending.PROMOTING)) {
         waits("", turn);
+        fetches = false;
         continue;
       }
       String lacks = lacks(next.node(), turn);
-      if (waits(lacks, turn)) {
+      NodeTrack t = Objects.requireNonNull(state.trackOrNull(next.node()));
+      if (waits(lacks, turn) || (lacks.isEmpty() && fetches && t.followCommand != 0)) {
+        fetch(t, turn);
         waiting.addFirst(next);
         return;
       }
+      fetches = false;
       ServiceView v = state.view(turn.now());
       ServiceView.Server s = v.server(next.node());
       boolean everything = v.everything(s);
       boolean own = everything && v.wroteLast() && s.wrote();
-      NodeTrack t = Objects.requireNonNull(state.trackOrNull(next.node()));
       promotion =
           new Promotion(state, t, next.reason(), false, everything, own, lastFailed, turn.now());
       if (!lacks.isEmpty()) {
         promotion.refuse("it " + lacks);
       } else {
-        promotion.begin(turn);
+        promotion.begin(
+            state.lossAccepted(turn.now()) ? Optional.empty() : state.evidence.needed(t), turn);
       }
     }
   }
@@ -258,6 +285,7 @@ public final class Openings {
     boolean told = !p.applies().isEmpty();
     if (p.prepareDone(e, turn)) {
       state.losses.weigh(p, turn);
+
       if (!e.ok()) {
         String why =
             "it was ACTIVE last itself, and needs nothing that another server sent it since: ";
@@ -311,7 +339,7 @@ public final class Openings {
   private void isActive(NodeTrack t, PoolEvent event, StepContext turn) {
     t.pollsSincePromoted = 0;
     if (state.sync != null) {
-      state.sync.reset();
+      state.sync = state.sync.next();
     }
     state.step(event, turn);
   }

@@ -163,7 +163,9 @@ public final class PoolChange {
               + " without it");
     }
     // One acknowledgement is enough for the ACTIVE server, whoever sends it.
-    return goesOn && state.service.rpoZero() && t.trouble == null && t.receives
+    boolean acknowledges =
+        !state.several() || t.followCommand != 0 || (f != null && f.semiSync().acknowledging());
+    return goesOn && state.service.rpoZero() && t.trouble == null && t.receives && acknowledges
         ? Answer.refused(
             t.address
                 + " receives, and would acknowledge writes that no server of the pool has (rpo:"

@@ -1,6 +1,7 @@
 package dev.mpp.core.service;
 
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteCommand.SemiSync.Waiting;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
@@ -38,8 +39,13 @@ import org.jspecify.annotations.Nullable;
  * WRITABLE  hold the dead-man lock and un-fence in one statement conditional on it
  * </pre>
  *
- * A node whose last poll found no working dead-man does not get that far, whoever chose it: the
- * pool's rules, which do not know of it, or an operator.
+ * From STATE until {@link SyncKeeper} lists another server, confirmed writes are on this one alone.
+ *
+ * <p>The dead-man is an event in the server that makes it read-only within seconds once this
+ * process's lock there is gone, also after a freeze. The former ACTIVE has had that time before a
+ * promotion begins, unless its fence was verified. A node whose last poll found no working dead-man
+ * does not get that far, whoever chose it: the pool's rules, which do not know of it, or an
+ * operator.
  *
  * <p>A server that takes writes, from the first grant on, is adopted as it is:
  *
@@ -129,6 +135,7 @@ public final class Promotion {
   private final long writableBudget;
   final long startedAt;
   private Stage stage;
+  private Optional<GtidSet> needed = Optional.empty();
   private final Set<Long> others = new HashSet<>();
   private long prepareId;
   private boolean prepared;
@@ -178,7 +185,9 @@ public final class Promotion {
     this.stage = adopts ? Stage.STATE : Stage.OTHERS;
     // It was fenced with every acknowledged write, and stays in sync if it acknowledges what comes.
     boolean possible =
-        required.isPresent() && state.acknowledged() && now >= track.semiSyncCommandAt + UNSETTLED;
+        required.isPresent()
+            && state.service.acknowledged()
+            && now >= track.semiSyncCommandAt + UNSETTLED;
     this.partner = g.servedBy().filter(s -> possible && !s.equals(self) && g.inSync().contains(s));
   }
 
@@ -223,9 +232,18 @@ public final class Promotion {
     return Optional.ofNullable(risk);
   }
 
-  void begin(StepContext turn) {
+  /**
+   * @param confirmed what clients were told by another server here: it was chosen for having
+   *     received that, and its relay log may be gone since
+   */
+  void begin(Optional<GtidSet> confirmed, StepContext turn) {
+    needed = required.or(() -> confirmed);
     LeaseEntry g = state.lease.entry();
     boolean released = state.lease.afterRelease();
+    if (required.isPresent() && state.sync != null) {
+      // The server that handed over is told to acknowledge without being called.
+      state.sync.calls.unanswered(g.writer().orElse(null), turn.now());
+    }
     startFences(g.servedBy().orElse(self), released, turn);
     prepare(turn);
   }
@@ -267,7 +285,7 @@ public final class Promotion {
     if (done.ok() || (own && done.executed().isPresent())) {
       prepared = true;
       executed = done.executed();
-      required
+      needed
           .filter(r -> executed.filter(e -> e.contains(r)).isEmpty())
           .ifPresent(
               r ->
@@ -436,7 +454,7 @@ public final class Promotion {
   private void semiSync(boolean on, StepContext turn) {
     commandId = state.ids.next();
     track.semiSyncCommandAt = turn.now();
-    turn.add(new SiteCommand.SemiSync(service, node(), commandId, on));
+    turn.add(new SiteCommand.SemiSync(service, node(), commandId, on ? Waiting.ON : Waiting.OFF));
   }
 
   /** The server waits for acknowledgements, and its partner is there to give them, or is not. */
@@ -446,9 +464,10 @@ public final class Promotion {
       semiSync(true, turn);
     }
     state.pollWithin(node(), JOIN_POLL, turn);
+    SyncKeeper sync = state.sync;
     Optional<RelayLog> log =
-        commandId == 0
-            ? partner.flatMap(p -> SyncKeeper.acknowledges(p, service, track, turn))
+        commandId == 0 && sync != null
+            ? partner.flatMap(p -> sync.acknowledges(p, track, turn))
             : Optional.empty();
     partnerLog = log.orElse(partnerLog);
     if (log.isEmpty() && turn.now() - startedAt >= JOIN_WITHIN) {

@@ -1,18 +1,19 @@
 package dev.mpp.core.service;
 
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteCommand.SemiSync.Waiting;
 import dev.mpp.core.event.StepContext;
-import dev.mpp.core.lease.LeaseEntry;
+import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.model.Acknowledge;
+import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
-import dev.mpp.core.model.NodeType;
-import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts;
-import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
+import dev.mpp.core.model.SiteView.Call;
 import dev.mpp.core.model.State;
 import dev.mpp.core.pool.PoolState;
-import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Has the servers here replicate as they should: compares what their polls show with what is wanted
@@ -23,13 +24,13 @@ import java.util.Optional;
  * ---------------------------------------------  -----------------------------------------------
  * is being fenced or opened                      stay as it is
  * is ACTIVE                                      receive from nobody
+ * is called to stop                              receive nothing more, and apply what it has
  * has transactions that the ACTIVE lacks         receive from nobody, unless that one counts on it
- * stands by, {@code replication: managed}        follow whom {@link Topology} says
- * stands by, otherwise                           follow the source that it has
+ * stands by                                      be as {@link Wanted} says, by {@link ChannelRule}
  * </pre>
  *
- * <p>Nobody is told anything while the service is paused, or while no server takes writes. A
- * replica waits for no acknowledgements itself, and gives them only if the ledger names it.
+ * <p>Only calls are obeyed while the service is paused, and nothing is told while no server takes
+ * writes. A replica waits for no acknowledgements itself.
  */
 public final class Reconciler {
   private static final long RETRY = 2_000_000_000L;
@@ -37,7 +38,16 @@ public final class Reconciler {
   /** One without the plugin goes on as it is. */
   private static final long COUNTS_RETRY = 10_000_000_000L;
 
+  /** For a server to start its replication. */
+  private static final long START = 2_000_000_000L;
+
+  /** Two threads are stopped and started, and a connection is made. */
+  static final long FOLLOW = 4_000_000_000L;
+
   private final ServiceController state;
+
+  /** The last call that was obeyed: none is obeyed twice. */
+  private @Nullable Call obeyed;
 
   Reconciler(ServiceController state) {
     this.state = state;
@@ -45,10 +55,14 @@ public final class Reconciler {
 
   /** Called after every event. */
   public void pursue(StepContext turn) {
+    Optional<Call> call = state.several() ? state.call(turn) : Optional.empty();
+    call.filter(c -> !c.acknowledges() && open(c, turn)).ifPresent(c -> stopReceiver(c, turn));
+    call.filter(c -> c.acknowledges() && open(c, turn)).ifPresent(c -> resume(c, turn));
     if (state.paused() || state.cluster()) {
       return; // whoever paused may be working on it; a cluster replicates by itself
     }
-    boolean pair = !state.managed() && state.servers() < 3;
+    boolean pair = !state.managed() && !state.several();
+    ServiceView v = pair ? null : state.view(turn.now());
     for (NodeTrack t : state.tracks()) {
       if (state.isActive(t.address)) {
         alone(t, turn);
@@ -59,11 +73,12 @@ public final class Reconciler {
           && !t.waits
           && !t.errant) {
         t.channel.shown(true, turn.now()); // nearly always: this is asked after every event
-      } else if (!t.fence.isPending()
-          && !t.writableInFlight
-          && t.followCommand == 0
-          && !state.openings.promoting(t.address)) {
-        state.evidence.active(t.address, turn).ifPresent(active -> replica(t, active, turn));
+      } else if (idle(t)) {
+        state
+            .evidence
+            .active(t.address, turn)
+            .ifPresent(
+                active -> replica(t, v == null ? state.view(turn.now()) : v, active, call, turn));
       }
     }
   }
@@ -79,15 +94,59 @@ public final class Reconciler {
     }
   }
 
-  private void replica(NodeTrack t, Sighting active, StepContext turn) {
+  /** Whether it is new, and young by this site's own clock. */
+  private boolean open(Call call, StepContext turn) {
+    boolean own = state.ownCall().isPresent() && !call.after().equals(SiteView.Name.NONE);
+    return !call.equals(obeyed)
+        && (own || turn.now() - Calls.valid(call.budget()) < turn.madeAt(call.after()));
+  }
+
+  private void stopReceiver(Call call, StepContext turn) {
+    NodeTrack t = state.trackOrNull(call.server());
+    if (t != null && t.followCommand == 0 && !state.openings.promoting(t.address)) {
+      obeyed = call;
+      turn.add(new SiteCommand.StopReceiver(state.service.name(), t.address, told(t, turn)));
+      String why = "the ACTIVE server does not answer, and shall confirm nothing more";
+      state.journal(turn, "follow", t.address, "STOPPED", why);
+    }
+  }
+
+  /** Commits may wait for it: nothing is compared, as nothing is thrown away. */
+  private void resume(Call call, StepContext turn) {
+    NodeTrack t = state.trackOrNull(call.server());
+    Sighting active = state.evidence.active(call.server(), turn).orElse(null);
+    if (t != null
+        && active != null
+        && idle(t)
+        && !t.errant
+        && !t.waits
+        && t.facts().filter(f -> f.readOnly() && Wanted.resumes(f, active.node())).isPresent()) {
+      obeyed = call;
+      String why = "it acknowledges the writes of the ACTIVE from now on";
+      start(t, Acknowledge.ONCE, call.budget(), why, turn);
+    }
+  }
+
+  private boolean idle(NodeTrack t) {
+    return !t.fence.isPending()
+        && !t.writableInFlight
+        && t.followCommand == 0
+        && !state.openings.promoting(t.address);
+  }
+
+  private void replica(
+      NodeTrack t, ServiceView v, Sighting active, Optional<Call> call, StepContext turn) {
     ServerFacts f = t.facts().filter(ServerFacts::readOnly).orElse(null);
-    NodeAddress source =
-        state.managed() ? topology(active).source(t.address).orElse(null) : active.node();
+    boolean open = call.isPresent() && open(call.get(), turn);
+    Wanted wanted = Wanted.of(t.address, v, active, call, open);
+    NodeAddress source = wanted.source().map(s -> detours(t, s) ? active.node() : s).orElse(null);
     if (t.trouble != null) {
       t.channel.forget(); // it may come back with other data
       t.purged = "";
     }
-    if (f == null || source == null || !recent(t, turn)) {
+    // What it was like in the middle of its last command is no reason for the next one.
+    boolean stale = state.several() && (t.askedAt < t.followCommandAt || t.trouble != null);
+    if (f == null || source == null || stale || !recent(t, turn)) {
       return;
     }
     t.channel.toFollow(source);
@@ -98,14 +157,56 @@ public final class Reconciler {
       }
       return;
     }
-    ChannelRule.Step step = ChannelRule.judge(sight(t, f, active, source, turn));
+    Optional<ServerFacts> relay =
+        Optional.ofNullable(state.trackOrNull(source))
+            .filter(r -> recent(r, turn))
+            .flatMap(NodeTrack::facts);
+    boolean called = wanted.acknowledges() == Acknowledge.ONCE;
+    long budget = called ? call.orElseThrow().budget() : 0;
+    ChannelRule.Step step =
+        ChannelRule.judge(
+            new ChannelRule.Sight(
+                f,
+                active,
+                source,
+                relay,
+                state.managed(),
+                wanted.counted(),
+                t.channel.attempts(),
+                t.channel.downFor(turn.now())));
     if (t.waits && (starts(step) || !t.stopped) && later(t.semiSyncCommandAt, turn)) {
       stopWaiting(t, turn);
     }
-    perform(held(t.address) ? onlyStart(step, f) : step, t, source, turn);
-    if (step instanceof ChannelRule.Leave && later(t.followCommandAt, turn)) {
-      counts(t, active, turn);
+    perform(
+        held(t.address) ? onlyStart(step, f) : step,
+        t,
+        source,
+        wanted.acknowledges(),
+        budget,
+        turn);
+    if (step instanceof ChannelRule.Leave && (called || later(t.followCommandAt, turn))) {
+      counts(t, f.semiSync(), wanted.acknowledges(), budget, turn);
     }
+    if (called && t.followCommand != 0 && !(step instanceof ChannelRule.Stop)) {
+      obeyed = call.orElseThrow();
+    }
+  }
+
+  /**
+   * A server here whose data were repaired has a new binary log: who is further behind than that
+   * begins follows the ACTIVE, until it has what that server had.
+   */
+  private boolean detours(NodeTrack t, NodeAddress relay) {
+    ServerFacts f = t.facts().orElse(null);
+    NodeTrack its = state.isActive(relay) ? null : state.trackOrNull(relay);
+    if (f == null || its == null) {
+      return false;
+    }
+    if (f.hasSource(relay) && f.replication().orElseThrow().purged()) {
+      t.detourUntil = its.facts().map(ServerFacts::executed);
+    }
+    t.detourUntil = t.detourUntil.filter(until -> !f.executed().contains(until));
+    return t.detourUntil.isPresent();
   }
 
   private boolean recent(NodeTrack t, StepContext turn) {
@@ -114,41 +215,6 @@ public final class Reconciler {
 
   private static boolean later(long at, StepContext turn) {
     return turn.now() >= at + RETRY;
-  }
-
-  private Topology topology(Sighting active) {
-    List<Topology.Member> members =
-        state.pool().byPriority().stream().map(n -> member(n, state.track(n))).toList();
-    return Topology.of(state.config.self(), active.site(), active.node(), members);
-  }
-
-  private static Topology.Member member(PoolState.Node n, NodeTrack t) {
-    boolean settled = !t.fence.isPending() && n.pending() == PoolState.Pending.NONE;
-    return new Topology.Member(n.address(), n.state(), !t.errant, settled);
-  }
-
-  private ChannelRule.Sight sight(
-      NodeTrack t, ServerFacts f, Sighting active, NodeAddress source, StepContext turn) {
-    Optional<ServerFacts> relay =
-        Optional.ofNullable(state.trackOrNull(source))
-            .filter(r -> recent(r, turn))
-            .flatMap(NodeTrack::facts);
-    RelayLog listed = state.lease.entry().relayLog();
-    boolean acknowledges =
-        !listed.server().isEmpty()
-            ? listed.isOf(t.address)
-            : !state.managed()
-                || (source.equals(active.node())
-                    && (f.replication().isEmpty() || f.hasSource(source)));
-    return new ChannelRule.Sight(
-        f,
-        active,
-        source,
-        relay,
-        state.managed(),
-        acknowledges && state.countedOn(),
-        t.channel.attempts(),
-        t.channel.downFor(turn.now()));
   }
 
   private boolean follows(ServerFacts f, NodeAddress source) {
@@ -172,19 +238,29 @@ public final class Reconciler {
     return step instanceof ChannelRule.Start || step instanceof ChannelRule.Follow;
   }
 
-  private void perform(ChannelRule.Step step, NodeTrack t, NodeAddress source, StepContext turn) {
-    if (starts(step) && !t.channel.due(turn.now())) {
+  /** Commits may wait for one that is called: it is told at once, whatever was tried before. */
+  private void perform(
+      ChannelRule.Step step,
+      NodeTrack t,
+      NodeAddress source,
+      Acknowledge how,
+      long budget,
+      StepContext turn) {
+    if (starts(step) && !t.channel.due(turn.now()) && how != Acknowledge.ONCE) {
       return;
     }
     switch (step) {
       case ChannelRule.Leave _ -> t.channel.note("");
       case ChannelRule.Wait w -> waits(w.why(), t, turn);
-      case ChannelRule.Stop s -> stop(t, s.why(), turn);
+      case ChannelRule.Stop s -> {
+        t.followCommandAt = how == Acknowledge.ONCE ? LeaseClock.NEVER : t.followCommandAt;
+        stop(t, s.why(), turn);
+      }
       case ChannelRule.Start s -> {
         t.channel.attempted(turn.now());
-        start(t, s.why() + "; started", turn);
+        start(t, how, budget, s.why() + "; started", turn);
       }
-      case ChannelRule.Follow s -> follow(t, source, s.why(), turn);
+      case ChannelRule.Follow s -> follow(t, source, how, budget, s.why(), turn);
     }
   }
 
@@ -196,108 +272,70 @@ public final class Reconciler {
     }
   }
 
-  // ---- who acknowledges ---------------------------------------------------------------------
-
   /** One that follows connects anew where it acknowledges and should not, or the reverse. */
-  private void counts(NodeTrack t, Sighting active, StepContext turn) {
-    Optional<Boolean> wanted = acknowledges(t, turn);
+  private void counts(
+      NodeTrack t, ServerFacts.SemiSync is, Acknowledge wanted, long budget, StepContext turn) {
     boolean wrong =
-        t.connected()
-            && !t.stopped
-            && wanted.isPresent()
-            && wanted.get() != t.facts().orElseThrow().semiSync().replicaEnabled()
-            && (t.sourceIs(active.node()) || !state.lease.entry().relayLog().isOf(t.address));
-    if (wrong && turn.now() >= t.countsToldAt + COUNTS_RETRY) {
-      t.countsToldAt = turn.now();
+        switch (wanted) {
+          case AS_IT_IS -> false;
+          case NEVER -> is.acknowledging();
+          case ONCE -> true;
+          case ALWAYS -> !is.acknowledging();
+        };
+    boolean due = wanted == Acknowledge.ONCE || turn.now() >= t.countsToldAt + COUNTS_RETRY;
+    if (wrong && due && t.receives && !t.stopped) {
+      t.countsToldAt = wanted == Acknowledge.ONCE ? LeaseClock.NEVER : turn.now();
       start(
           t,
-          wanted.get()
-              ? "it acknowledges the writes of the ACTIVE from now on"
-              : "another server acknowledges the writes of the ACTIVE; it only follows",
+          wanted,
+          budget,
+          wanted == Acknowledge.NEVER
+              ? "it was not called to acknowledge the writes of the ACTIVE; it only follows"
+              : "it is told to acknowledge the writes of the ACTIVE",
           turn);
     }
   }
 
-  /**
-   * Whether the ACTIVE may count on what the node receives. It confirms a commit as soon as anybody
-   * has acknowledged it, so one server does, and the ledger says which:
-   *
-   * <pre>
-   * the ledger lists        acknowledges
-   * ----------------------  ------------------------------------------------------------------
-   * a server                that one
-   * nobody                  of another site the first that stands by; of several sites that which
-   *                         the ACTIVE one names; otherwise one beside the ACTIVE
-   * </pre>
-   *
-   * <p>Never one that is read-only for good: it could not be opened with what only it has.
-   *
-   * @return empty where there is nobody else who could, and for a service that waits for nobody
-   */
-  private Optional<Boolean> acknowledges(NodeTrack t, StepContext turn) {
-    if (!state.acknowledged() || state.servers() < 3) {
-      return Optional.empty();
-    }
-    LeaseEntry g = state.lease.entry();
-    SiteId self = state.config.self();
-    SiteId active = g.holder().or(g::servedBy).orElse(self);
-    if (active.equals(self)) {
-      return Optional.of(state.beside.equals(Optional.of(t.address)));
-    }
-    boolean listed = g.inSync().contains(self);
-    boolean anotherFirst =
-        !listed && (g.inSync().size() > 1 || g.relayLog().known() || !named(active, turn));
-    boolean able = g.relayLog().isOf(t.address) || whole(t);
-    return Optional.of(able && !anotherFirst && t.address.equals(first(g.relayLog())));
-  }
-
-  /** Whether it is this site's turn, by the word of the ACTIVE one; of two there is no other. */
-  private boolean named(SiteId active, StepContext turn) {
-    return state.service.pools().size() == 2
-        || state
-            .shown(active, turn)
-            .flatMap(SiteView.PoolView::acknowledges)
-            .filter(state.config.self()::equals)
-            .isPresent();
-  }
-
-  private static boolean whole(NodeTrack t) {
-    return t.facts().filter(f -> !f.copying().doubts().isEmpty()).isEmpty();
-  }
-
-  private NodeAddress first(RelayLog listed) {
-    List<PoolState.Node> all =
-        state.pool().byPriority().stream().filter(n -> n.type() != NodeType.READ_ONLY).toList();
-    List<PoolState.Node> well = all.stream().filter(n -> !n.state().failed()).toList();
-    return well.stream()
-        .filter(n -> listed.isOf(n.address()))
-        .findFirst()
-        .or(() -> well.stream().filter(n -> whole(state.track(n))).findFirst())
-        .or(() -> well.stream().findFirst())
-        .orElse(all.getFirst())
-        .address();
-  }
-
   // ---- what a server is told ----------------------------------------------------------------
 
-  /** Its replication is off, and nothing is lost by starting it. */
-  public void start(NodeTrack t, String why, StepContext turn) {
+  /**
+   * Its replication is off, and nothing is lost by starting it.
+   *
+   * @param budget that it is given, where that is more than usual
+   */
+  public void start(NodeTrack t, Acknowledge how, long budget, String why, StepContext turn) {
     turn.add(
         new SiteCommand.StartReplication(
-            state.service.name(), t.address, told(t, turn), acknowledges(t, turn)));
+            state.service.name(),
+            t.address,
+            told(t, turn),
+            how,
+            active(t, turn),
+            Math.max(budget, START)));
     state.journal(turn, "follow", t.address, "", why);
   }
 
   /** It gets another source, or the same one anew, and is started. */
-  public void follow(NodeTrack t, NodeAddress source, String why, StepContext turn) {
+  public void follow(
+      NodeTrack t, NodeAddress source, Acknowledge how, long budget, String why, StepContext turn) {
     t.channel.toFollow(source);
     t.channel.attempted(turn.now());
     turn.add(
         new SiteCommand.FollowSource(
-            state.service.name(), t.address, told(t, turn), source, acknowledges(t, turn)));
+            state.service.name(),
+            t.address,
+            told(t, turn),
+            source,
+            how,
+            active(t, turn),
+            Math.max(budget, FOLLOW)));
     String former =
         t.facts().flatMap(ServerFacts::replication).map(ServerFacts.Replication::source).orElse("");
     state.journal(turn, "follow", t.address.toString(), former, source.toString(), why, "");
+  }
+
+  private Optional<GtidSet> active(NodeTrack t, StepContext turn) {
+    return state.evidence.active(t.address, turn).map(s -> s.known().executed());
   }
 
   /** What it receives would be mixed with what only it has; nothing while it is told already. */
@@ -311,7 +349,8 @@ public final class Reconciler {
   /** Left on by an earlier role: nobody acknowledges here, its applier would wait for ever. */
   public void stopWaiting(NodeTrack t, StepContext turn) {
     t.semiSyncCommandAt = turn.now();
-    turn.add(new SiteCommand.SemiSync(state.service.name(), t.address, state.ids.next(), false));
+    turn.add(
+        new SiteCommand.SemiSync(state.service.name(), t.address, state.ids.next(), Waiting.OFF));
   }
 
   /** It counts as busy until it has answered. */

@@ -56,7 +56,7 @@ public sealed interface Role {
       SwitchingOver  SteppingDown   the lease is about to end, or the server was opened by somebody
       SteppingDown   Choosing       the lease was renewed after all
       SteppingDown   SwitchingOver  the same, and a planned switchover goes on
-      SteppingDown   Promoting      the fence is verified, and a server can
+      SteppingDown   Promoting      the fence is verified, or its dead-man had the time; a server can
       SteppingDown   Claiming       the fence is verified, and the role is free
       SteppingDown   Standby        the fence is verified, and the role another one's or nobody's
       """

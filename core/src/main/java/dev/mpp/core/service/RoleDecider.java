@@ -403,7 +403,8 @@ public final class RoleDecider {
         state
             .shown(peer, turn)
             .filter(p -> p.eligible() || first)
-            .ifPresent(p -> eligible.add(candidate(peer, p.advance(), entry)));
+            .map(p -> p.eligible() ? p.advance() : own.advance()) // it does not say yet
+            .ifPresent(advance -> eligible.add(candidate(peer, advance, entry)));
       }
     }
     List<SiteId> ranked = Ranking.order(eligible);

@@ -66,12 +66,12 @@ final class ServerPolls {
         state.memory.complete(
             e.node(),
             // Of a pair there is nobody else whose it could be.
-            state.servers() > 2 ? answer.with(answer.copying().of(e.node())) : answer);
+            state.several() ? answer.with(answer.copying().of(e.node())) : answer);
     t.answered(facts, e.askedAt(), heard(e.askedAt(), turn), turn.now(), e.wallMillis());
     if (t.closedAt == LeaseClock.NEVER && facts.readOnly() && !mayWrite && !t.fence.isPending()) {
       t.closedAt = turn.now(); // whoever closed it
     }
-    boolean counted = active && state.acknowledged();
+    boolean counted = active && state.service.acknowledged();
     t.acknowledgers(counted ? 1 : Integer.MAX_VALUE, turn.now());
     if (!mayWrite) {
       t.caughtUp = state.candidates.hasWhatActiveHad(t);
@@ -101,6 +101,7 @@ final class ServerPolls {
       state.memory.trust(t.address); // from here on the others have to have what it has
     }
     remember(t.address, turn);
+    passOn(t, turn);
     boolean lost = active && watchActiveReadOnly(t, e.facts(), turn);
     PollResult result =
         lost && state.cluster()
@@ -110,6 +111,21 @@ final class ServerPolls {
     t.healthySince =
         LeaseClock.since(result instanceof PollResult.Healthy, t.healthySince, turn.now());
     polled(e.node(), result, turn);
+  }
+
+  /** Rows that a replica left out are missing in its binary log, and so at whoever follows it. */
+  private void passOn(NodeTrack source, StepContext turn) {
+    if (source.leftRowsOut()) {
+      for (NodeTrack t : state.tracks()) {
+        if (t.receives && t.sourceIs(source.address) && !state.isActive(t.address)) {
+          String by = "it received from " + source.address + ", which did";
+          state.memory.doubt(t.address, Doubt.LEFT_ROWS_OUT, by);
+          remember(t.address, turn);
+          t.completed(state.memory.complete(t.address, t.facts().orElseThrow()));
+          state.polled();
+        }
+      }
+    }
   }
 
   /** The newest view of the site with the role that had come by then. */
@@ -140,7 +156,8 @@ final class ServerPolls {
    * The journal has the exact set that only this node has, when it is found and when it changes.
    */
   private void errant(NodeTrack t, Optional<Sighting> seen, StepContext turn) {
-    String its = t.lacking.replaceAll(" \\(the last since \\d+\\)", ""); // the ACTIVE goes on
+    // The ACTIVE goes on.
+    String its = t.lacking.isEmpty() ? "" : t.lacking.replaceAll(" \\(the last since \\d+\\)", "");
     if (its.isEmpty() || its.equals(t.lackingTold) || seen.isEmpty()) {
       return;
     }
@@ -156,6 +173,7 @@ final class ServerPolls {
 
   /** The journal has when a node's polls began to fail, of what, and when that was over. */
   private void trouble(NodeTrack t, @Nullable PollTrouble now, String error, StepContext turn) {
+    state.polled();
     PollTrouble before = t.trouble;
     if (now != before) {
       t.trouble = now;
@@ -226,26 +244,32 @@ final class ServerPolls {
   }
 
   /**
-   * The site with the role may wait to hear what a server here has: as soon as its ACTIVE is gone
-   * they are asked, for a while.
+   * The site with the role may wait to hear what a server here has: one that it has called and not
+   * listed yet, and the listed one as soon as its ACTIVE is gone. They are asked, for a while.
    */
   void ask(StepContext turn) {
     LeaseEntry g = state.lease.entry();
     boolean vacant =
         state.service.rpoZero()
-            && state.servers() > 2
+            && state.several()
             && g.inSync().contains(state.config.self())
             && g.servedBy()
                 .filter(s -> !s.equals(state.config.self()))
                 .flatMap(s -> state.shown(s, turn))
                 .filter(p -> p.nodes().stream().noneMatch(ServerPolls::serves))
                 .isPresent();
-    vacantSince = LeaseClock.since(vacant, vacantSince, turn.now());
-    state.asked = vacant && turn.now() - vacantSince < ASKED_FOR;
-    if (state.asked) {
-      state.tracks().stream()
-          .filter(t -> g.relayLog().isOf(t.address))
-          .forEach(t -> state.pollWithin(t.address, ASKED_EVERY, turn));
+    Optional<NodeAddress> called =
+        state.call(turn).map(SiteView.Call::server).filter(s -> !g.relayLog().isOf(s));
+    vacantSince = LeaseClock.since(vacant || called.isPresent(), vacantSince, turn.now());
+    state.asked = false;
+    if (vacantSince == LeaseClock.NEVER || turn.now() - vacantSince >= ASKED_FOR) {
+      return;
+    }
+    for (NodeTrack t : state.tracks()) {
+      if (vacant ? g.relayLog().isOf(t.address) : called.equals(Optional.of(t.address))) {
+        state.asked = true;
+        state.pollWithin(t.address, vacant ? ASKED_EVERY : 2 * ASKED_EVERY, turn);
+      }
     }
   }
 

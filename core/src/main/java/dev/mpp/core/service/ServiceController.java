@@ -2,6 +2,7 @@ package dev.mpp.core.service;
 
 import dev.mpp.core.event.CommandIds;
 import dev.mpp.core.event.Overrides;
+import dev.mpp.core.event.PeerTrack;
 import dev.mpp.core.event.PoolVerdict;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
@@ -37,6 +38,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,6 +84,11 @@ public final class ServiceController {
   private @Nullable ServiceView view;
   private PoolState pool;
 
+  /** The servers of a site, made once for as long as {@code by} is the same object. */
+  private record Seen(Object by, List<Sighting> servers) {}
+
+  private final Map<SiteId, Seen> seen = new HashMap<>();
+
   /** Pair mode: what is known of the peer. */
   public Optional<PairSnapshot> pair = Optional.empty();
 
@@ -96,12 +103,6 @@ public final class ServiceController {
 
   /** Has the servers here replicate as they should. */
   public final Reconciler replication = new Reconciler(this);
-
-  /** The standby here that acknowledges the writes of the ACTIVE beside it. */
-  public Optional<NodeAddress> beside = Optional.empty();
-
-  /** The other site whose server shall acknowledge, while this one is ACTIVE. */
-  public Optional<SiteId> acknowledger = Optional.empty();
 
   /** Another site waits to hear what the servers here have. */
   public boolean asked;
@@ -162,7 +163,7 @@ public final class ServiceController {
   public final PeerSilence peer = new PeerSilence(this);
 
   /** How this process begins and ends with the servers. */
-  public final ProcessChange process = new ProcessChange(this);
+  public final Succession succession = new Succession(this);
 
   /** What the service does in its role. */
   final RoleDecider role;
@@ -171,7 +172,7 @@ public final class ServiceController {
   final LossRecord losses = new LossRecord(this);
 
   /** Who acknowledges the writes of an ACTIVE server here; null where nobody shall. */
-  @Nullable final SyncKeeper sync;
+  @Nullable SyncKeeper sync;
 
   public final EligibilityRule eligibility = new EligibilityRule(this);
 
@@ -205,7 +206,7 @@ public final class ServiceController {
     this.evidence = new Evidence(this);
     this.candidates = new Candidates(this);
     this.leftOpen = new LeftOpen(this, restored.keepers());
-    this.sync = acknowledged() ? new SyncKeeper(this) : null;
+    this.sync = service.acknowledged() ? new SyncKeeper(this, new Calls(this)) : null;
     track();
     this.role = new RoleDecider(this);
   }
@@ -243,6 +244,7 @@ public final class ServiceController {
     List<PoolConfig.Member> members = service.pool().nodes();
     List<NodeAddress> before = List.copyOf(tracks.keySet());
     config = next;
+    seen.clear();
     service = next.service(service.name());
     pool = pool.with(service.pool());
     if (!members.equals(service.pool().nodes())) {
@@ -287,6 +289,7 @@ public final class ServiceController {
               t.changingSince(),
               t.facts(),
               t.factsAt,
+              t.errant || t.leftRowsOut(),
               evidence.gone(t.address),
               evidence.wrote(t.address),
               evidence.lacks(t.address, t.facts())));
@@ -365,21 +368,56 @@ public final class ServiceController {
     return turn.fresh(site).flatMap(p -> p.pool(service.name()));
   }
 
+  /** Those of all sites as they were seen last. */
+  List<Sighting> everywhere(StepContext turn) {
+    List<Sighting> all = new ArrayList<>();
+    service.pools().keySet().forEach(site -> all.addAll(servers(site, turn)));
+    return all;
+  }
+
+  /** Of those, the first that is like that. */
+  Optional<Sighting> first(Predicate<Sighting> like, StepContext turn) {
+    for (SiteId site : service.pools().keySet()) {
+      for (Sighting s : servers(site, turn)) {
+        if (like.test(s)) {
+          return Optional.of(s);
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** What the site with the role asks of a server: this site, or another one by its fresh view. */
+  Optional<SiteView.Call> call(StepContext turn) {
+    SiteId holder = lease.entry().holder().orElse(config.self());
+    return holder.equals(config.self()) ? ownCall() : shown(holder, turn).flatMap(PoolView::call);
+  }
+
+  Optional<SiteView.Call> ownCall() {
+    return sync == null ? Optional.empty() : sync.calls.current();
+  }
+
   /** Those of a site as they were seen last. */
   public List<Sighting> servers(SiteId site, StepContext turn) {
-    if (!site.equals(config.self())) {
-      return Sighting.of(
-          site,
-          service.pools().getOrDefault(site, List.of()),
-          turn.fresh(site).orElse(null),
-          service.name(),
-          turn::madeAt);
+    PeerTrack peer = turn.fresh(site).orElse(null);
+    Object by = site.equals(config.self()) ? pool.nodes() : peer == null ? site : peer.last();
+    Seen last = seen.get(site);
+    if (last == null || last.by() != by) {
+      List<NodeAddress> configured = service.pools().getOrDefault(site, List.of());
+      last =
+          new Seen(
+              by,
+              site.equals(config.self())
+                  ? pool.nodes().stream().map(n -> track(n).sighting(site, n)).toList()
+                  : Sighting.of(site, configured, peer, service.name(), turn::madeAt));
+      seen.put(site, last);
     }
-    List<Sighting> own = new ArrayList<>(pool.nodes().size());
-    for (PoolState.Node n : pool.nodes()) {
-      own.add(track(n).sighting(site, n));
-    }
-    return own;
+    return last.servers();
+  }
+
+  /** A poll here has ended. */
+  void polled() {
+    seen.remove(config.self());
   }
 
   @Nullable
@@ -453,20 +491,20 @@ public final class ServiceController {
     return step;
   }
 
-  /**
-   * Whether a server of another site can be relied on to have what is confirmed here: of the only
-   * one, or of that which MPP has acknowledge.
-   */
-  public boolean acknowledged() {
-    return service.semiSync()
-        && !cluster
-        && (service.pools().size() == 2
-            || (service.pools().size() > 2 && service.rpoZero() && managed()));
+  /** Whether there are more than two servers, over all sites. */
+  boolean several() {
+    return service.several();
   }
 
-  /** How many there are, over all sites. */
-  public int servers() {
-    return service.pools().values().stream().mapToInt(List::size).sum();
+  /** Whether that server receives from the other one itself, or would. */
+  boolean sendsTo(NodeAddress source, Sighting replica) {
+    // An administrator may have given the source another address there.
+    return replica.known().hasSource(source)
+        || (!managed()
+            && !(several()
+                && service.pools().values().stream()
+                    .flatMap(List::stream)
+                    .anyMatch(replica.known()::hasSource)));
   }
 
   /** Whether MPP decides who follows whom. */
@@ -524,12 +562,9 @@ public final class ServiceController {
     return dueAt;
   }
 
-  /** Goes on where the process before this one ended for a restart: it left everything settled. */
-  public void goOn(StepContext turn) {
-    if (lease.entry().serving()) {
-      servingSince = turn.now();
-    }
-    process.goOn(turn);
+  /** It is {@linkplain #settled settled} a while after that, if the ledger says that it serves. */
+  void serves(long now) {
+    servingSince = lease.entry().serving() ? now : servingSince;
   }
 
   /** The role that a former instance held was taken over only to be given up. */
@@ -566,7 +601,7 @@ public final class ServiceController {
     if (sync != null) {
       sync.changeDone(e, turn.now());
     }
-    process.changeDone(e, turn);
+    succession.changeDone(e, turn);
     unmanage.changeDone(e, turn);
     leftOpen.changeDone(e, turn);
     NodeTrack t = trackOrNull(e.node());
@@ -626,7 +661,7 @@ public final class ServiceController {
    */
   public void evaluate(PoolVerdict raw, StepContext turn) {
     orders.watch(turn);
-    process.fence(turn);
+    succession.fence(turn);
     lookAtFirst(turn);
     evidence.watch(turn);
     losses.watch(turn);
@@ -644,7 +679,7 @@ public final class ServiceController {
     if (pool().paused() != paused()) {
       step(new PoolEvent.Paused(paused()), turn);
     }
-    if (process.mayRelease(turn.now())) {
+    if (succession.mayRelease(turn.now())) {
       moves.pursue(turn);
     }
 
@@ -655,11 +690,11 @@ public final class ServiceController {
     openings.promote(turn);
     openings.adopt(turn);
     if (openings.goOnOpen(turn)) {
-      process.wentOn();
+      succession.wentOn();
     }
     openings.hold(turn);
-    process.pursue(turn);
-    role.pursue(process.mayRelease(turn.now()), turn);
+    succession.pursue(turn);
+    role.pursue(succession.mayRelease(turn.now()), turn);
 
     leftOpen.tell(turn);
     if (sync != null) {
@@ -683,7 +718,7 @@ public final class ServiceController {
             || openings.waits()
             || v.switchover() != SwitchoverPhase.NONE
             || back.waiting()
-            || process.busy()
+            || succession.busy()
             || leftOpen.looks();
     if (busy) {
       return now + BUSY;

@@ -102,7 +102,7 @@ public final class ServiceStatus {
         nodes,
         state.switchover == SwitchoverPhase.NONE ? "" : state.switchover.name(),
         guards(decided, site, now),
-        state.acknowledger);
+        state.ownCall());
   }
 
   // ---- why it is not ACTIVE here (mpp why-not) -------------------------------------------------

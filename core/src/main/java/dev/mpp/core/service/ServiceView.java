@@ -17,12 +17,12 @@ import dev.mpp.core.model.State;
 import dev.mpp.core.pair.PairSnapshot;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.pool.RoleRule;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * Everything that decides what a service does at this site, at one instant. It does not change with
@@ -77,6 +77,8 @@ public record ServiceView(
    *     {@link LeaseClock#NEVER} when there is no such command
    * @param facts of its last answered poll
    * @param factsAt when that was
+   * @param differs it has transactions that the ACTIVE lacks, or left rows out: nobody shall follow
+   *     it
    * @param gone how many transactions that it had as ACTIVE are not in its data any more
    * @param wrote it took the last writes that this site took, or nobody knows which one here did
    * @param lacks of the writes that clients were told are saved by another server here
@@ -92,6 +94,7 @@ public record ServiceView(
       long changingSince,
       Optional<ServerFacts> facts,
       long factsAt,
+      boolean differs,
       long gone,
       boolean wrote,
       Gap lacks) {
@@ -190,31 +193,38 @@ public record ServiceView(
   }
 
   public Server server(NodeAddress node) {
-    return servers.stream().filter(s -> s.node().equals(node)).findFirst().orElseThrow();
+    return any(s -> s.node().equals(node)).orElseThrow();
+  }
+
+  private Optional<Server> any(Predicate<Server> is) {
+    for (int i = 0; i < servers.size(); i++) {
+      if (is.test(servers.get(i))) {
+        return Optional.of(servers.get(i));
+      }
+    }
+    return Optional.empty();
   }
 
   /** Whether something here may be writable that must not be, as far as is known. */
   public boolean fencing() {
-    return servers.stream().anyMatch(s -> s.fencing() || s.inFlight());
+    return any(s -> s.fencing() || s.inFlight()).isPresent();
   }
 
   /** Whether a server here must be fenced and may be writable: not one that has had its time. */
   boolean mayWrite() {
-    return servers.stream().anyMatch(s -> (s.fencing() && !s.closed()) || s.open() || s.inFlight());
+    return any(s -> (s.fencing() && !s.closed()) || s.open() || s.inFlight()).isPresent();
   }
 
   /** A server that takes writes, must not, and cannot be fenced. */
   public Optional<Server> open() {
-    return servers.stream().filter(s -> s.open() && !cluster()).findFirst();
+    return any(s -> s.open() && !cluster());
   }
 
   /** The server that takes writes as it may; of a cluster, the first one. */
   public Optional<NodeAddress> writer() {
-    return pool.nodes().stream()
+    return pool.first(n -> n.state() == State.ACTIVE && n.pending() == PoolState.Pending.NONE)
         .filter(n -> pool.allowed())
-        .filter(n -> n.state() == State.ACTIVE && n.pending() == PoolState.Pending.NONE)
-        .map(PoolState.Node::address)
-        .findFirst();
+        .map(PoolState.Node::address);
   }
 
   /** No server here can be writable, by everything that was commanded and answered. */
@@ -240,15 +250,20 @@ public record ServiceView(
   /** The server that would be opened first now, by its own last poll. */
   public Optional<Server> candidate() {
     boolean onlyPinned = !cluster() && pool.pinned();
-    return pool.byPriority().stream()
-        .filter(n -> pinned(n) || (!onlyPinned && n.candidate()))
-        .filter(
-            n -> {
-              Server s = server(n.address());
-              return !s.fencing() && s.facts().isPresent() && !s.changing();
-            })
-        .min(Comparator.comparing(n -> !pinned(n) && pool.behind().contains(n.address())))
-        .map(n -> server(n.address()));
+    Server behind = null;
+    for (PoolState.Node n : pool.byPriority()) {
+      Server s = server(n.address());
+      if ((pinned(n) || (!onlyPinned && n.candidate()))
+          && !s.fencing()
+          && s.facts().isPresent()
+          && !s.changing()) {
+        if (pinned(n) || !pool.behind().contains(n.address())) {
+          return Optional.of(s);
+        }
+        behind = behind == null ? s : behind;
+      }
+    }
+    return Optional.ofNullable(behind);
   }
 
   private static boolean pinned(PoolState.Node n) {
@@ -263,13 +278,14 @@ public record ServiceView(
 
   /** One that takes writes though nobody was ever ACTIVE: it shall go on as the first. */
   public Optional<Server> adoptable() {
-    return first.stream()
-        .flatMap(v -> v.adopt().stream())
-        .filter(s -> s.site().equals(self))
-        .flatMap(s -> pool.node(s.node()).stream())
-        .filter(n -> n.state() != State.ACTIVE && n.allowsPromotion())
-        .map(n -> server(n.address()))
-        .findFirst();
+    return first.isEmpty()
+        ? Optional.empty()
+        : first.get().adopt().stream()
+            .filter(s -> s.site().equals(self))
+            .flatMap(s -> pool.node(s.node()).stream())
+            .filter(n -> n.state() != State.ACTIVE && n.allowsPromotion())
+            .map(n -> server(n.address()))
+            .findFirst();
   }
 
   // ---- what they have -----------------------------------------------------------------------

@@ -4,6 +4,7 @@ import dev.mpp.core.event.PeerTrack;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServiceName;
@@ -36,6 +37,7 @@ public record Sighting(
     SiteId site,
     NodeAddress node,
     boolean heard,
+    NodeType type,
     State state,
     int req,
     Optional<ServerFacts> facts,
@@ -50,7 +52,18 @@ public record Sighting(
       boolean heard,
       Optional<ServerFacts> facts,
       Optional<PollTrouble> trouble) {
-    this(site, node, heard, State.UNKNOWN, 0, facts, trouble, 0, 0, LeaseClock.NEVER);
+    this(
+        site,
+        node,
+        heard,
+        NodeType.SECONDARY,
+        State.UNKNOWN,
+        0,
+        facts,
+        trouble,
+        0,
+        0,
+        LeaseClock.NEVER);
   }
 
   /** One that takes the writes of the service. */
@@ -59,6 +72,7 @@ public record Sighting(
         site,
         node,
         true,
+        NodeType.PRIMARY,
         State.ACTIVE,
         0,
         Optional.of(facts),
@@ -90,6 +104,7 @@ public record Sighting(
               site,
               n.address(),
               true,
+              n.type(),
               n.state(),
               n.req(),
               n.facts(),
@@ -109,6 +124,11 @@ public record Sighting(
   /** Whether it answered its last poll. */
   public boolean answers() {
     return heard && trouble.isEmpty() && facts.isPresent();
+  }
+
+  /** Whether it could be opened with what only it has: it was seen, and has not failed. */
+  boolean usable() {
+    return facts.isPresent() && type != NodeType.READ_ONLY && !state.failed();
   }
 
   public boolean takesWrites() {

@@ -11,6 +11,7 @@ import dev.mpp.core.lease.LedgerOutcome;
 import dev.mpp.core.lease.SiteOrder;
 import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.lease.SwitchoverPhase;
+import dev.mpp.core.model.Acknowledge;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServerFacts;
@@ -132,10 +133,18 @@ public final class SwitchoverController {
     if (t.waits) {
       state.replication.stopWaiting(t, turn);
     }
+    // As if it had been called when it was fenced: nobody else is listed while that may be obeyed.
+    Acknowledge acknowledges = Wanted.acknowledges(state.service, false);
+    long budget = 0;
+    if (acknowledges == Acknowledge.NEVER && turn.now() - fencedSince < Calls.VALID) {
+      acknowledges = Acknowledge.ONCE;
+      budget = Calls.budget(m.target(), turn);
+    }
     if (next != null) {
-      state.replication.follow(t, next, "handed over to " + m.target(), turn);
+      state.replication.follow(t, next, acknowledges, budget, "handed over to " + m.target(), turn);
     } else {
-      state.replication.start(t, "handed over: replication from " + m.target() + " started", turn);
+      String why = "handed over: replication from " + m.target() + " started";
+      state.replication.start(t, acknowledges, budget, why, turn);
     }
   }
 
@@ -144,7 +153,7 @@ public final class SwitchoverController {
         .flatMap(p -> p.nodes().stream())
         .filter(n -> n.state() == State.STANDBY && n.facts().isPresent())
         .map(NodeView::address)
-        .findFirst();
+        .min(Comparator.comparing(n -> !state.lease.entry().relayLog().isOf(n)));
   }
 
   private void over(StepContext turn) {

@@ -1,6 +1,7 @@
 package dev.mpp.core.service;
 
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteCommand.SemiSync.Waiting;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
@@ -10,40 +11,33 @@ import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.NodeAddress;
-import dev.mpp.core.model.NodeType;
+import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts;
-import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.model.SiteView.NodeView;
-import dev.mpp.core.model.SiteView.PoolView;
-import dev.mpp.core.model.State;
-import dev.mpp.core.model.Status;
-import dev.mpp.core.pool.PoolState;
-import java.util.Comparator;
+import dev.mpp.core.model.SiteView.Call;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps semi-synchronous replication and the ledger's in-sync sites in step while a local node is
- * ACTIVE. The order is what makes it safe:
+ * Keeps semi-synchronous replication and the ledger's list in step while a server here is ACTIVE.
+ * One other server acknowledges: of two the other one, of more the one that {@link Calls} names.
+ * The order is what makes it safe:
  *
  * <pre>
- * peer follows closely        -> server waits for acknowledgements -> peer has all from before
- *                             -> ledger: the peer is in sync
- * peer lost, commits stalling -> ledger: the peer is not in sync   -> server stops waiting
+ * it follows closely  -> the ACTIVE waits for it -> it has all from before -> ledger: it is listed
+ * it is lost          -> ledger: nobody is listed -> the ACTIVE stops waiting
+ * another one can     -> ledger: nobody is listed -> its session at the ACTIVE is ended
+ *                     -> the next one is called, while commits wait for 3 s at most -> as above
  * </pre>
  *
- * so that the ledger never calls a site in sync that may lack an acknowledged write. It also says
- * by which relay log, and so by which server: a replica whose replication was started anew has to
- * show again that it has everything from before.
- *
- * <p>One server acknowledges at a time: of another site, so that the loss of this one loses
- * nothing; while no other site has one, one beside the ACTIVE. It is listed with its relay log, and
- * its site alone. Of several other sites the one that is listed stays it while it works.
+ * so that the ledger never lists a server that may lack a confirmed write. It lists it with its
+ * relay log: a replica whose replication was started anew has to show again that it has everything
+ * from before. A server beside the ACTIVE is listed with its site alone.
  */
 public final class SyncKeeper {
   private static final long STALL = 1_500_000_000L;
@@ -56,32 +50,23 @@ public final class SyncKeeper {
   private static final long UNKNOWN_PAUSE = 5_000_000_000L;
   private static final long QUICK_POLL = 200_000_000L;
 
-  /** Waiting that lasted longer than this was no failure. */
-  private static final long STEADY = 30_000_000_000L;
+  /** Commits wait that long for the next server to acknowledge; then they go on without one. */
+  private static final long HOLD = 3_000_000_000L;
 
-  private static final long LONGEST_PAUSE = 60_000_000_000L;
+  /** MySQL counts a session that was ended for a second or two yet. */
+  private static final long COUNTED = 3_000_000_000L;
 
-  /** A server of the peer is waited for that long before one beside the ACTIVE acknowledges. */
-  private static final long AWAY = 4_000_000_000L;
+  /** Transactions. */
+  static final long CLOSE_ENOUGH = 5_000;
 
-  private static final long CLOSE_ENOUGH = 5_000;
-  private static final String ACKNOWLEDGES = " acknowledges every commit";
+  private static final String STALLS = " commits wait for an acknowledgement that does not come";
+  private static final String ANOTHER = "another server acknowledges from now on";
+
   private final ServiceController state;
-  private final ServiceName service;
   private final SiteId self;
+  final Calls calls;
 
-  /** Sites with servers, the best first. */
-  private final List<SiteId> others;
-
-  /**
-   * A server of the peer counts only while it has this site's ACTIVE as its source; otherwise an
-   * administrator may have given that another address there.
-   */
-  private final boolean managed;
-
-  /** Of the others: whose server acknowledges, or shall. */
-  private SiteId peer;
-
+  /** What the server has to have before it is listed. */
   private @Nullable GtidSet waitingFor;
 
   /** Of the replica, when it was last seen. */
@@ -93,12 +78,28 @@ public final class SyncKeeper {
   /** Since when the replica has no connection, and lacks something. */
   private long apartSince = LeaseClock.NEVER;
 
+  /** Since when something speaks against the server that was called. */
+  private long troubledSince = LeaseClock.NEVER;
+
+  /** Since when nobody is listed, and no commit was acknowledged by who was called. */
+  private long vacantSince = LeaseClock.NEVER;
+
   /** The last command to the server, 0 once it was answered. */
   private long commandId;
 
-  private boolean commandedOn;
+  private Waiting commanded = Waiting.OFF;
   private long commandedAt = LeaseClock.NEVER;
-  private long nextCommand = LeaseClock.NEVER;
+
+  /** It has waited by this site's word since it became ACTIVE. */
+  private boolean on;
+
+  /** No replica has a session on which it acknowledges: the next one may be called. */
+  private boolean cleared;
+
+  private long clearedAt = LeaseClock.NEVER;
+
+  /** Commits that waited during the last call may wait for what the server had already. */
+  private boolean held;
 
   /** Facts of polls before this many were answered may be older than the last command. */
   private int trustFrom;
@@ -108,7 +109,7 @@ public final class SyncKeeper {
   private long listedAt = LeaseClock.NEVER;
   private long nextDelisting = LeaseClock.NEVER;
 
-  /** Sequence of a proposal to list the peer that may still be committed, 0 when none may. */
+  /** Sequence of a proposal to list a server that may still be committed, 0 when none may. */
   private long listing;
 
   /** How often the server had given up waiting by the last poll that showed it waiting; or -1. */
@@ -117,94 +118,39 @@ public final class SyncKeeper {
   /** It gave up by itself, and has not been switched off since. */
   private boolean fellBack;
 
-  /** Since when the server waits by this site's word. */
-  private long onSince = LeaseClock.NEVER;
-
-  /** Why waiting was ended last, without its figures, and how often in a row. */
+  /** Why waiting was ended last, without its figures, and when it may begin again. */
   private String endedFor = "";
 
-  private int ended;
-  private long pausedUntil = LeaseClock.NEVER;
+  private Backoff again = new Backoff();
   private String said = "";
 
   /** Something of it is measured in less than a poll interval now. */
   boolean busy;
 
-  /** Since when no server of the peer could acknowledge. */
-  private long awaySince = LeaseClock.NEVER;
-
-  /** Who acknowledges, or shall, stands beside the ACTIVE. */
-  private boolean beside;
-
-  /** The same of the proposal that may still be committed. */
-  private boolean listingBeside;
-
-  SyncKeeper(ServiceController state) {
+  SyncKeeper(ServiceController state, Calls calls) {
     this.state = state;
-    this.service = state.service.name();
     this.self = state.config.self();
-    this.others =
-        state.service.pools().keySet().stream()
-            .filter(s -> !s.equals(self))
-            .sorted(
-                Comparator.comparingInt((SiteId s) -> -state.config.priority(s))
-                    .thenComparing(Comparator.naturalOrder()))
-            .toList();
-    this.peer = others.getFirst();
-    this.managed = state.managed();
+    this.calls = calls;
+  }
+
+  /** The same for a server that has just become ACTIVE. */
+  SyncKeeper next() {
+    calls.withdraw();
+    SyncKeeper next = new SyncKeeper(state, calls);
+    next.notBefore = notBefore;
+    next.listedAt = listedAt;
+    next.nextDelisting = nextDelisting;
+    return next;
   }
 
   /**
-   * Another one has its turn when the present one cannot acknowledge, once nobody is listed, nor
-   * can be any more, and the server waits for nobody.
+   * The process before this one may have called a server a moment ago.
+   *
+   * @param unsettled what it told the ACTIVE server may be on its way, too
    */
-  private void choose(NodeAddress node, ServerFacts facts, StepContext turn) {
-    if (others.size() == 1) {
-      return;
-    }
-    Optional<SiteId> listed = others.stream().filter(entry().inSync()::contains).findFirst();
-    SiteId next =
-        listed.isPresent()
-            ? listed.get()
-            : listing != 0 || facts.semiSync().sourceEnabled() || able(peer, node, facts, turn)
-                ? peer
-                : others.stream().filter(s -> able(s, node, facts, turn)).findFirst().orElse(peer);
-    if (!next.equals(peer)) {
-      peer = next;
-      relayLog = RelayLog.UNKNOWN;
-      waitingFor = null;
-      awaySince = LeaseClock.NEVER;
-    }
-  }
-
-  private boolean able(SiteId site, NodeAddress source, ServerFacts facts, StepContext turn) {
-    return replica(site, service, source, turn)
-        .filter(r -> known(r).hasSource(source) && keepsUp(r, facts))
-        .isPresent();
-  }
-
-  public void reset() {
-    waitingFor = null;
-    relayLog = RelayLog.UNKNOWN;
-    stalledSince = LeaseClock.NEVER;
-    apartSince = LeaseClock.NEVER;
-    commandId = 0;
-    commandedOn = false;
-    trustFrom = 0;
-    listing = 0;
-    givenUp = -1;
-    fellBack = false;
-    onSince = LeaseClock.NEVER;
-    endedFor = "";
-    ended = 0;
-    pausedUntil = LeaseClock.NEVER;
-    said = "";
-    busy = false;
-  }
-
-  /** Another process may have told the server something a moment ago that is still on its way. */
-  public void inherit(long now) {
-    notBefore = now + UNKNOWN_PAUSE;
+  void inherit(boolean unsettled, long now) {
+    notBefore = unsettled ? now + UNKNOWN_PAUSE : notBefore;
+    calls.unanswered(null, now);
   }
 
   /** Whether a command to the server may still take effect. */
@@ -214,9 +160,7 @@ public final class SyncKeeper {
 
   /** An own statement was accepted: every earlier one is refused from here on. */
   public void stated(LedgerCommand.SetInSyncSites own) {
-    if (own.origin().sequence() > listing
-        && !own.sites().contains(peer)
-        && !own.relayLog().known()) {
+    if (own.origin().sequence() > listing && own.sites().size() == 1 && !own.relayLog().known()) {
       listing = 0;
     }
   }
@@ -224,177 +168,232 @@ public final class SyncKeeper {
   public void changeDone(SiteEvent.ChangeDone done, long now) {
     if (done.commandId() == commandId) {
       commandId = 0;
+      cleared = commanded == Waiting.FOR_NOBODY && done.ok();
+      clearedAt = cleared ? now : clearedAt;
       // The poll that is under way may have been read before; the one after it was not.
       trustFrom = polls + 2;
-      if (!done.ok()) {
-        // It may still take effect.
-        notBefore = now + UNKNOWN_PAUSE;
+      if (!done.ok() && commanded != Waiting.FOR_NOBODY) {
+        notBefore = now + UNKNOWN_PAUSE; // it may still take effect
       }
     }
   }
 
   /** Called after every event. */
   void pursue(StepContext turn) {
-    PoolState.Node node = state.pool().active().orElse(null);
-    NodeTrack active = node == null ? null : state.track(node);
-    if (active == null
-        || !state.lease.mayAct(turn.now())
-        || active.pollsSincePromoted < 1
-        || active.fence.isPending()
-        || active.facts().isEmpty()) {
-      return;
+    NodeTrack active = state.pool().active().map(state::track).orElse(null);
+    boolean acts = state.lease.mayAct(turn.now());
+    if (acts && active != null && !active.fence.isPending()) {
+      if (active.pollsSincePromoted >= 1 && active.facts().isPresent()) {
+        keep(active, active.facts().get(), turn);
+        active.semiSyncCommandAt = Math.max(active.semiSyncCommandAt, commandedAt);
+      }
+    } else if (acts && state.pool().allowed() && !state.paused() && state.evidence.silent()) {
+      state
+          .first(s -> entry().relayLog().isOf(s.node()) && s.facts().isPresent(), turn)
+          .ifPresent(s -> calls.stop(s, turn));
+    } else {
+      calls.withdraw();
     }
-    // The first here that has it as its source; the listed one before others.
-    Optional<NodeView> standby =
-        state.pool().byPriority().stream()
-            .filter(n -> n.state() == State.STANDBY && n.type() != NodeType.READ_ONLY)
-            .filter(n -> state.track(n).trouble == null)
-            .filter(n -> state.track(n).sourceIs(active.address))
-            .min(Comparator.comparing(n -> !entry().relayLog().isOf(n.address())))
-            .map(n -> state.track(n).view(n, 0, Optional.empty()));
-    keep(active, active.facts().get(), standby, turn);
-    state.beside = standby.filter(s -> beside).map(NodeView::address);
-    state.acknowledger = Optional.of(peer);
-    active.semiSyncCommandAt = Math.max(active.semiSyncCommandAt, commandedAt);
   }
 
   private LeaseEntry entry() {
     return state.lease.entry();
   }
 
-  private void keep(
-      NodeTrack active, ServerFacts facts, Optional<NodeView> standby, StepContext turn) {
+  private void keep(NodeTrack active, ServerFacts facts, StepContext turn) {
     NodeAddress node = active.address;
+    long now = turn.now();
     polls = active.pollsSincePromoted;
-    choose(node, facts, turn);
-    Optional<NodeView> shown = replica(peer, service, node, turn);
-    Optional<NodeView> there = shown.filter(r -> !managed || known(r).hasSource(node));
-    boolean back = there.filter(r -> keepsUp(r, facts)).isPresent();
-    boolean listedBeside = listedBeside();
-    awaySince = LeaseClock.since(!back, awaySince, turn.now());
-    beside =
-        standby.isPresent()
-            && !entry().inSync().contains(peer)
-            && (listedBeside || (!back && turn.now() - awaySince >= AWAY));
-    Optional<NodeView> replica = beside ? standby : there;
-    boolean maybeListed = entry().inSync().contains(peer) || listedBeside || listing != 0;
-    boolean anew = startedAnew(replica);
+    boolean several = state.several();
+    boolean listed = entry().inSync().size() > 1 || entry().relayLog().known();
+    boolean maybeListed = listed || listing != 0;
     boolean waiting = facts.semiSync().sourceEnabled();
-    if (!waiting) {
-      waitingFor =
-          null; // what was committed meanwhile nobody acknowledged, whoever switched it off
+    if (!several) {
+      calls.withdraw();
+    } else if (!entry().relayLog().server().isEmpty()) {
+      calls.listed(entry().relayLog());
     }
-    boolean settled = commandId == 0 && polls >= trustFrom && turn.now() >= notBefore;
+    Optional<Sighting> called = several ? called(turn) : Optional.empty();
+    Optional<Sighting> shown = several ? called.filter(Sighting::usable) : other(turn);
+    Optional<Sighting> replica = shown.filter(r -> state.sendsTo(node, r));
+    if (calls.watch(replica.filter(r -> follows(r, facts)), waiting, turn)) {
+      trustFrom = Math.max(trustFrom, polls + 2); // the ACTIVE counts it from the next poll on
+      stalledSince = now;
+      waitingFor = null;
+      held = waiting;
+    }
+    if (now < clearedAt + COUNTED && facts.semiSync().clients() < 2) {
+      active.acknowledgers(Integer.MAX_VALUE, now); // who was too many was a session that ended
+    }
+    boolean anew = startedAnew(replica, listed);
+    if (!waiting) {
+      waitingFor = null; // nobody acknowledged what was committed meanwhile
+    }
+    boolean settled = commandId == 0 && polls >= trustFrom && now >= notBefore;
     watchForGivingUp(facts.semiSync(), settled);
-    String trouble =
-        !beside && shown.isPresent() && replica.isEmpty() && facts.semiSync().sourceEnabled()
-            ? "no server of " + peer + " has this one as its source"
-            : (listedBeside && (back || !beside)) || (listing != 0 && listingBeside != beside)
-                ? "another server acknowledges from now on"
-                : anew
-                    ? "the replica or its replication was started anew: what it had received and"
-                        + " not applied may be gone"
-                    : trouble(facts, replica, active.factsAt);
+    String own = waiting ? ofActive(facts) : "";
+    String its =
+        shown.isPresent() && replica.isEmpty() && waiting
+            ? "no server of " + shown.get().site() + " has this one as its source"
+            : anew
+                ? "the replica or its replication was started anew: what it had received and"
+                    + " not applied may be gone"
+                : waiting && own.isEmpty() ? ofReplica(facts, replica, active.factsAt) : "";
+    boolean better = several && calls.better(called, node, facts, turn);
+    if (several && its.isEmpty()) {
+      its =
+          better || (maybeListed && !calls.answered()) ? ANOTHER : ofCalled(facts, called, replica);
+    }
+    // What a replica shows may be the death of the ACTIVE, whose site then needs it listed.
+    troubledSince = LeaseClock.since(several && !its.isEmpty(), troubledSince, now);
+    if (troubledSince != LeaseClock.NEVER && active.askedAt < troubledSince) {
+      if (active.trouble == null) {
+        state.pollWithin(node, 0, turn);
+      }
+      return;
+    }
+    String trouble = its.isEmpty() ? own : its;
     if (!settled) {
       state.pollWithin(node, QUICK_POLL, turn);
     }
+    if (!maybeListed && calls.answered() && (better || (polls >= trustFrom && !its.isEmpty()))) {
+      end(better, its.endsWith(STALLS), turn);
+    }
+    boolean vacant = several && !maybeListed && !calls.answered();
+    held &= waiting && !maybeListed;
+    vacantSince = LeaseClock.since(vacant || held, vacantSince, now);
     busy = !settled || waitingFor != null || listing != 0 || facts.semiSync().waitingSessions() > 0;
     if (maybeListed && (!waiting || !trouble.isEmpty())) {
       delist(waiting ? trouble : "semi-sync was switched off", turn);
-    } else if (waiting && !maybeListed && !trouble.isEmpty()) {
-      // Only after no proposal that lists the peer can be committed any more.
-      waitingFor = null;
-      if (commandId != 0 || polls >= trustFrom) {
-        pause(trouble, turn.now());
-        command(node, false, turn);
+    } else if (vacant) {
+      replace(node, facts, own, turn);
+    } else if (waiting && !maybeListed && !(several ? own : trouble).isEmpty()) {
+      // Only after no proposal that lists a server can be committed any more.
+      stopWaiting(node, trouble, turn);
+    } else if (held && settled) {
+      held = stalledSince < active.factsAt;
+      state.pollWithin(node, QUICK_POLL, turn);
+      if (held && replica.filter(r -> unrepeated(r, facts)).isPresent()) {
+        held = false;
+        command(node, Waiting.ANEW, turn);
+      } else if (held && now - vacantSince >= HOLD + QUICK_POLL) {
+        end(false, true, turn);
+        stopWaiting(node, STALLS, turn);
       }
     } else if (waiting && active.mayHaveStrangers()) {
-      strangersAcknowledge(maybeListed && active.strangers(turn.now()) > 0, turn);
+      // A write may be at a replica that never takes over, and nowhere else.
+      waitingFor = null;
+      if (maybeListed && (several || active.strangers(now) > 0)) {
+        delist("a replica too many acknowledges writes", turn);
+      }
     } else if (!waiting
         && settled
-        && turn.now() >= pausedUntil
+        && again.due(now)
         && replica.filter(r -> follows(r, facts)).isPresent()) {
-      command(node, true, turn);
-    } else if (waiting && !stated() && settled && (commandedOn || maybeListed)) {
-      // Proposed already or not: a proposal that met a change of leader may never be committed.
-      state.pollWithin(node, QUICK_POLL, turn);
-      GtidSet before = waitingFor;
-      if (before == null) {
-        waitingFor = facts.executed();
-      } else if (replica.filter(r -> known(r).connected() && has(r, before)).isPresent()) {
-        list(turn);
+      command(node, Waiting.ON, turn);
+    } else if (waiting && settled && (on || maybeListed)) {
+      if (!listed || (relayLog.known() && !relayLog.equals(entry().relayLog()))) {
+        // Proposed already or not: a proposal that met a change of leader may never be committed.
+        list(active, facts, replica, turn);
       }
-    } else if (waiting && !maybeListed && settled) {
+    } else if (waiting && settled) {
       // It waited already when it became ACTIVE, by somebody else's doing.
-      command(node, true, turn);
+      command(node, Waiting.ON, turn);
+    }
+  }
+
+  private Optional<Sighting> called(StepContext turn) {
+    NodeAddress called = calls.current().map(Call::server).orElse(null);
+    return state.first(s -> s.node().equals(called), turn);
+  }
+
+  /** Of two servers. Its site may show it by another address than the one that is configured. */
+  private Optional<Sighting> other(StepContext turn) {
+    return state.first(s -> !s.site().equals(self) && s.usable(), turn);
+  }
+
+  // ---- from one server to the next ------------------------------------------------------------
+
+  private void end(boolean planned, boolean stalls, StepContext turn) {
+    if (planned) {
+      calls.withdraw();
+    } else {
+      calls.lost(stalls, turn);
+    }
+    relayLog = RelayLog.UNKNOWN;
+    waitingFor = null;
+    cleared = false;
+    held = false;
+  }
+
+  /**
+   * Nobody is listed, or can be, and nobody acknowledges who may.
+   *
+   * @param trouble why the ACTIVE cannot go on waiting, whoever acknowledges
+   */
+  private void replace(NodeAddress node, ServerFacts facts, String trouble, StepContext turn) {
+    boolean waiting = facts.semiSync().sourceEnabled();
+    boolean open = calls.current().isPresent();
+    boolean hope = open || !calls.possible(node, turn).isEmpty();
+    busy |= hope && (waiting || open);
+    if (waiting && (!trouble.isEmpty() || !hope || turn.now() - vacantSince >= HOLD)) {
+      stopWaiting(node, trouble.isEmpty() ? "no server acknowledges" : trouble, turn);
+    } else if (hope && !open && commandId == 0 && facts.copying().unlogged().isEmpty()) {
+      Sighting next = calls.next(node, facts, vacantSince, turn).orElse(null);
+      if (next != null && cleared) {
+        cleared = false;
+        calls.make(next, true, turn);
+        String meanwhile = waiting ? "; commits wait for it" : "";
+        state.journal(
+            turn, "in-sync", next.node(), "CALLED", "it acknowledges from now on" + meanwhile);
+      } else if (next != null
+          && (commanded != Waiting.FOR_NOBODY || turn.now() >= commandedAt + RETRY)) {
+        command(node, Waiting.FOR_NOBODY, turn);
+      }
     }
   }
 
   /**
    * Each time that waiting begins, commits hang until it is ended: what ended it twice in a row is
-   * given more time to pass: 6 s, and then double that each time.
+   * given more time to pass.
    */
-  private void pause(String why, long now) {
-    if (onSince == LeaseClock.NEVER) {
-      return; // the same end once more
-    }
-    String cause = why.replaceAll("[0-9]+", "");
-    ended = cause.equals(endedFor) && now - onSince < STEADY ? ended + 1 : 1;
-    endedFor = cause;
-    onSince = LeaseClock.NEVER;
-    pausedUntil =
-        ended == 1 ? LeaseClock.NEVER : now + Math.min(LONGEST_PAUSE, STALL << Math.min(ended, 6));
-  }
-
-  /** A write may be at a replica that never takes over, and nowhere else. */
-  private void strangersAcknowledge(boolean forLong, StepContext turn) {
+  private void stopWaiting(NodeAddress node, String why, StepContext turn) {
     waitingFor = null;
-    if (forLong) {
-      delist("a replica too many acknowledges writes", turn);
+    if (commandId == 0 && polls < trustFrom && commanded != Waiting.FOR_NOBODY) {
+      return;
     }
+    if (on) {
+      String cause = why.replaceAll("[0-9]+", "");
+      again = cause.equals(endedFor) ? again : new Backoff();
+      endedFor = cause;
+      again.failed(1, turn.now());
+      on = false;
+    }
+    command(node, Waiting.OFF, turn);
   }
 
   /**
    * Whether what the replica received before may be gone. Everything until after it was noticed has
    * to be there again before it is listed: what is committed from then on it acknowledges anew.
    */
-  private boolean startedAnew(Optional<NodeView> replica) {
-    RelayLog now = replica.map(r -> known(r).copying().relayLog()).orElse(RelayLog.UNKNOWN);
+  private boolean startedAnew(Optional<Sighting> replica, boolean listed) {
+    RelayLog now = replica.map(r -> r.known().copying().relayLog()).orElse(RelayLog.UNKNOWN);
     if (!now.known()) {
       return false;
     }
-    boolean listed =
-        (entry().inSync().contains(peer) || listedBeside()) && entry().relayLog().known();
-    boolean anew = listed && !now.continues(entry().relayLog());
+    boolean anew = listed && entry().relayLog().known() && !now.continues(entry().relayLog());
     if (anew || (relayLog.known() && !now.continues(relayLog))) {
       waitingFor = null;
       trustFrom = Math.max(trustFrom, polls + 2);
     }
-    relayLog = now;
+    relayLog = state.several() ? now.of(replica.orElseThrow().node()) : now;
     return anew;
   }
 
-  private boolean listedBeside() {
-    return entry().relayLog().known() && entry().inSync().equals(Set.of(self));
-  }
+  // ---- why nobody can be listed; empty while all is well ----------------------------------------
 
-  /** Whether the ledger lists who acknowledges, with the relay log that it has now. */
-  private boolean stated() {
-    return (beside ? listedBeside() : entry().inSync().contains(peer))
-        && (!relayLog.known() || relayLog.equals(entry().relayLog()));
-  }
-
-  /**
-   * Why the peer cannot be waited for any longer; empty while all is well.
-   *
-   * @param now when the server said so: a commit that waited in the last answer of a server that
-   *     does not answer any more is no stall, and its site may need the peer to take over
-   */
-  private String trouble(ServerFacts facts, Optional<NodeView> replica, long now) {
+  private String ofActive(ServerFacts facts) {
     ServerFacts.SemiSync s = facts.semiSync();
-    if (!s.sourceEnabled()) {
-      return "";
-    }
     if (fellBack) {
       return "the server has stopped waiting for acknowledgements by itself, "
           + s.givenUp()
@@ -403,20 +402,32 @@ public final class SyncKeeper {
     if (!s.loose().isEmpty()) {
       return "somebody changed how the server waits for acknowledgements (" + s.loose() + ")";
     }
-    String flaw = flaw(facts, replica);
-    if (!flaw.isEmpty()) {
-      return flaw;
+    String unlogged = facts.copying().unlogged();
+    return unlogged.isEmpty() ? "" : "the ACTIVE's binary log leaves writes out (" + unlogged + ")";
+  }
+
+  /**
+   * @param now when the ACTIVE said so: a commit that waited in the last answer of a server that
+   *     does not answer any more is no stall, and its site may need the replica to take over
+   */
+  private String ofReplica(ServerFacts facts, Optional<Sighting> seen, long now) {
+    ServerFacts.SemiSync s = facts.semiSync();
+    Sighting replica = seen.orElse(null);
+    ServerFacts its = replica == null ? null : replica.known();
+    if (replica != null && !replica.known().copying().doubts().isEmpty()) {
+      return replica.node() + " " + Doubt.text(replica.known().copying().doubts());
     }
     if (s.clients() == 0) {
       return "no semi-synchronous replica is connected";
     }
-    if (replica
-        .filter(r -> known(r).replication().isPresent() && !known(r).receives())
-        .isPresent()) {
+    if (its != null && its.replication().isPresent() && !its.receives()) {
       // Its server restarted: what it had received may be gone with its relay log.
       return "the replica's receiver was stopped";
     }
-    if (passedBy(facts, replica, now)) {
+    // Somebody else acknowledges: the replica could not, and lacks what was committed.
+    boolean apart = its != null && !its.connected() && !has(its, facts.executed());
+    apartSince = LeaseClock.since(apart, apartSince, now);
+    if (apart && now - apartSince >= NodeTrack.SESSION_ENDS) {
       return "the replica has no connection, and commits are acknowledged all the same";
     }
     long advance = facts.executed().advance();
@@ -424,25 +435,44 @@ public final class SyncKeeper {
       stalledSince = now;
       stalledAdvance = advance;
     }
-    boolean hopeless =
-        replica.isEmpty()
-            || replica.get().req() >= 2
-            // It has what waits: its word was lost with a connection, and MariaDB does not repeat
-            // it.
-            || (facts.executed() instanceof MariaDbGtidSet && has(replica.get(), facts.executed()));
-    long limit = hopeless ? STALL : 4 * STALL;
-    if (s.waitingSessions() > 0 && now - stalledSince >= limit) {
-      return s.waitingSessions() + " commits wait for an acknowledgement that does not come";
-    }
-    return "";
+    boolean hopeless = replica == null || replica.req() >= 2 || unrepeated(replica, facts);
+    return s.waitingSessions() > 0 && now - stalledSince >= (hopeless ? STALL : 4 * STALL)
+        ? s.waitingSessions() + STALLS
+        : "";
   }
 
-  /** Whether somebody else acknowledges: the replica could not, and lacks what was committed. */
-  private boolean passedBy(ServerFacts facts, Optional<NodeView> replica, long now) {
-    boolean apart =
-        replica.filter(r -> !known(r).connected() && !has(r, facts.executed())).isPresent();
-    apartSince = LeaseClock.since(apart, apartSince, now);
-    return apart && now - apartSince >= NodeTrack.SESSION_ENDS;
+  /** Of one that acknowledges on one connection. */
+  private String ofCalled(
+      ServerFacts facts, Optional<Sighting> called, Optional<Sighting> replica) {
+    Map<Doubt, String> doubts =
+        called.flatMap(Sighting::facts).map(f -> f.copying().doubts()).orElse(Map.of());
+    if (!doubts.isEmpty()) {
+      return called.orElseThrow().node() + " " + Doubt.text(doubts);
+    }
+    // Commits wait from now on, and the ACTIVE may count its session for seconds yet.
+    if (called.flatMap(Sighting::trouble).filter(PollTrouble::gone).isPresent()) {
+      return "the replica is down";
+    }
+    if (!facts.semiSync().sourceEnabled() && replica.filter(r -> follows(r, facts)).isEmpty()) {
+      return "the replica does not follow";
+    }
+    ServerFacts.SemiSync its = replica.map(r -> r.known().semiSync()).orElse(null);
+    if (its == null) {
+      return ""; // its site may be silent while it goes on: commits tell
+    }
+    return !its.acknowledging()
+        ? "the replica has lost the connection on which it acknowledged"
+        : its.replicaEnabled() ? "the replica would acknowledge on every connection" : "";
+  }
+
+  /**
+   * It has what commits wait for, from an earlier connection, and does not say so again. MariaDB
+   * counts those commits as executed, MySQL does not.
+   */
+  private static boolean unrepeated(Sighting replica, ServerFacts active) {
+    GtidSet executed = active.executed();
+    return has(replica.known(), executed)
+        && (executed instanceof MariaDbGtidSet || replica.known().advance() > executed.advance());
   }
 
   /**
@@ -451,7 +481,7 @@ public final class SyncKeeper {
    * waiting are compared.
    */
   private void watchForGivingUp(ServerFacts.SemiSync s, boolean settled) {
-    if (!s.sourceEnabled()) {
+    if (!s.sourceEnabled() || (commanded == Waiting.ANEW && !settled)) {
       givenUp = -1;
       fellBack = false;
       return;
@@ -461,18 +491,25 @@ public final class SyncKeeper {
     givenUp = s.givenUp();
   }
 
-  private void list(StepContext turn) {
-    if (beside && !relayLog.known()) {
-      return; // nothing else names it
-    }
-    long pause = entry().inSync().contains(peer) ? RESTATE : RETRY;
-    if (turn.now() >= listedAt + pause) {
+  // ---- the ledger, and the ACTIVE server --------------------------------------------------------
+
+  /** Once it has a position that was read while nobody else acknowledged. */
+  private void list(
+      NodeTrack active, ServerFacts facts, Optional<Sighting> seen, StepContext turn) {
+    state.pollWithin(active.address, QUICK_POLL, turn);
+    GtidSet before = waitingFor;
+    Sighting replica = seen.orElse(null);
+    if (before == null) {
+      waitingFor = active.askedAt >= calls.quietFrom() ? facts.executed() : null;
+    } else if (replica != null
+        && replica.known().connected()
+        && has(replica.known(), before)
+        && (relayLog.known() || !state.several()) // nothing else names it
+        && turn.now() >= listedAt + (entry().inSync().size() > 1 ? RESTATE : RETRY)) {
       listedAt = turn.now();
-      listingBeside = beside;
-      listing =
-          beside
-              ? propose(Set.of(self), relayLog, relayLog.server() + ACKNOWLEDGES, turn)
-              : propose(new TreeSet<>(Set.of(self, peer)), relayLog, peer + ACKNOWLEDGES, turn);
+      Object who = state.several() ? replica.node() : replica.site();
+      Set<SiteId> sites = new TreeSet<>(List.of(self, replica.site()));
+      listing = propose(sites, relayLog, who + " acknowledges every commit", turn);
     }
   }
 
@@ -491,86 +528,60 @@ public final class SyncKeeper {
     }
     long epoch = entry().epoch();
     return turn.propose(
-        origin -> new LedgerCommand.SetInSyncSites(origin, service, epoch, sites, by));
+        origin -> new LedgerCommand.SetInSyncSites(origin, state.service.name(), epoch, sites, by));
   }
 
-  private void command(NodeAddress node, boolean on, StepContext turn) {
-    if (commandId != 0 && turn.now() < nextCommand) {
+  private void command(NodeAddress node, Waiting what, StepContext turn) {
+    if (commandId != 0 && turn.now() < commandedAt + COMMAND_LOST) {
       return;
     }
-    nextCommand = turn.now() + COMMAND_LOST;
     commandedAt = turn.now();
     commandId = state.ids.next();
-    commandedOn = on;
-    if (on && onSince == LeaseClock.NEVER) {
-      onSince = turn.now();
-    }
+    commanded = what;
+    on = what == Waiting.ON || (on && what != Waiting.OFF);
     trustFrom = Integer.MAX_VALUE;
-    turn.add(new SiteCommand.SemiSync(service, node, commandId, on));
+    turn.add(new SiteCommand.SemiSync(state.service.name(), node, commandId, what));
     state.pollWithin(node, QUICK_POLL, turn);
   }
 
-  // ---- the other site's server, by what that site shows ---------------------------------------
+  // ---- another server, as it was seen last ------------------------------------------------------
 
   /**
-   * The peer's server that has this one as its source, otherwise its first one; none that is never
-   * opened.
-   */
-  private static Optional<NodeView> replica(
-      SiteId peer, ServiceName service, NodeAddress source, StepContext turn) {
-    List<NodeView> shown =
-        turn.fresh(peer).flatMap(p -> p.pool(service)).map(PoolView::nodes).orElse(List.of());
-    return shown.stream()
-        .filter(n -> n.type() != NodeType.READ_ONLY && !n.state().failed())
-        .filter(n -> n.measured() != Status.FAIL && n.facts().isPresent())
-        .min(Comparator.comparing(n -> shown.size() > 1 && !known(n).hasSource(source)));
-  }
-
-  private static ServerFacts known(NodeView replica) {
-    return replica.facts().orElseThrow();
-  }
-
-  /**
-   * Whether the node waits for acknowledgements, and the site's follows and gives them.
+   * After a hand-over: whether the server waits for acknowledgements, and one of that site follows
+   * and gives them.
    *
    * @return where that one keeps what it received
    */
-  static Optional<RelayLog> acknowledges(
-      SiteId peer, ServiceName service, NodeTrack source, StepContext turn) {
-    return source
-        .facts()
-        .filter(f -> f.semiSync().sourceEnabled() && f.semiSync().clients() > 0)
-        .flatMap(
-            mine ->
-                replica(peer, service, source.address, turn)
-                    .filter(r -> follows(r, mine))
-                    .map(r -> known(r).copying().relayLog()));
+  Optional<RelayLog> acknowledges(SiteId site, NodeTrack source, StepContext turn) {
+    ServerFacts mine = source.facts().orElse(null);
+    if (mine == null || !mine.semiSync().sourceEnabled() || mine.semiSync().clients() == 0) {
+      return Optional.empty();
+    }
+    return state.servers(site, turn).stream()
+        .filter(r -> r.usable() && follows(r, mine))
+        .filter(r -> !state.several() || state.sendsTo(source.address, r))
+        .filter(r -> !state.several() || mine.semiSync().clients() == 1)
+        .map(r -> r.known().copying().relayLog())
+        .findFirst();
   }
 
-  /** Why the replica lacks writes that it acknowledges; empty when it does not. */
-  private static String flaw(ServerFacts mine, Optional<NodeView> replica) {
-    return !mine.copying().unlogged().isEmpty()
-        ? "the ACTIVE's binary log leaves writes out (" + mine.copying().unlogged() + ")"
-        : replica
-            .filter(r -> !known(r).copying().doubts().isEmpty())
-            .map(r -> r.address() + " " + Doubt.text(known(r).copying().doubts()))
-            .orElse("");
+  /** Whether it follows closely, lacks no rows, and acknowledges as it should. */
+  private boolean follows(Sighting replica, ServerFacts active) {
+    ServerFacts its = replica.known();
+    return its.semiSync().acknowledging()
+        && !(state.several() && its.semiSync().replicaEnabled())
+        && its.replicates()
+        && close(replica, active)
+        && active.copying().unlogged().isEmpty()
+        && its.copying().doubts().isEmpty();
   }
 
-  /** Whether it follows closely, and acknowledges what it receives. */
-  private static boolean follows(NodeView replica, ServerFacts mine) {
-    return known(replica).semiSync().replicaEnabled() && keepsUp(replica, mine);
+  /** Whether commits would not have to wait long for it. */
+  private static boolean close(Sighting replica, ServerFacts active) {
+    return replica.known().advance() >= active.executed().advance() - CLOSE_ENOUGH;
   }
 
-  /** Whether it could acknowledge: it has nearly all, and lacks no rows. */
-  private static boolean keepsUp(NodeView replica, ServerFacts mine) {
-    return known(replica).replicates()
-        && known(replica).advance() >= mine.executed().advance() - CLOSE_ENOUGH
-        && flaw(mine, Optional.of(replica)).isEmpty();
-  }
-
-  private static boolean has(NodeView replica, GtidSet wanted) {
-    ServerFacts f = known(replica);
-    return f.connected() ? f.reaches(wanted) : f.executed().contains(wanted);
+  private static boolean has(ServerFacts replica, GtidSet wanted) {
+    return replica.connected() ? replica.reaches(wanted) : replica.executed().contains(wanted);
   }
 }

@@ -91,7 +91,7 @@ final class ProcessRole {
       retire(twins, twins.other() + " acts in its place", turn);
     } else if (twins.decides(now)
         && deaf(now)
-        && services.services.values().stream().allMatch(s -> s.process.over(now))) {
+        && services.services.values().stream().allMatch(s -> s.succession.over(now))) {
       retire(twins, "cut off from the ledger: " + twins.other() + " may act by now", turn);
     }
     if (twins.handingFailed(now)) {
@@ -150,7 +150,7 @@ final class ProcessRole {
               ? " is being moved"
               : ending
                   ? ": its lease was not renewed lately"
-                  : s.process.still(now) ? "" : ": a change is under way";
+                  : s.succession.still(now) ? "" : ": a change is under way";
       if (!why.isEmpty()) {
         return Optional.of(s.service.name() + why);
       }
@@ -211,7 +211,7 @@ final class ProcessRole {
               floors.add(new InstanceState.Floor(name, n.address(), n.floor()));
             }
           }
-          if (!service.process.still(now)) {
+          if (!service.succession.still(now)) {
             busy.add(name);
           }
         });
@@ -243,8 +243,8 @@ final class ProcessRole {
     }
     services.services.forEach(
         (name, s) -> {
-          if (s.lease.holds(now) && !s.process.staysOpen(now)) {
-            s.process.restartObstacle(now).ifPresent(o -> obstacles.add(name + ": " + o));
+          if (s.lease.holds(now) && !s.succession.staysOpen(now)) {
+            s.succession.restartObstacle(now).ifPresent(o -> obstacles.add(name + ": " + o));
           }
         });
     services.left.keySet().forEach(s -> obstacles.add(s + ": the last restart is not over yet"));
@@ -276,9 +276,9 @@ final class ProcessRole {
     restart = e;
     doneAt = LeaseClock.NEVER;
     services.services.values().stream()
-        .filter(s -> s.lease.holds(now) && !s.process.staysOpen(now))
-        .filter(s -> s.process.restartObstacle(now).isEmpty())
-        .forEach(s -> s.process.beginRestart(e, turn));
+        .filter(s -> s.lease.holds(now) && !s.succession.staysOpen(now))
+        .filter(s -> s.succession.restartObstacle(now).isEmpty())
+        .forEach(s -> s.succession.beginRestart(e, turn));
     if (e.ends()) {
       standDown = Optional.of(new PoolVerdict(false, "this process is ending"));
     }
@@ -295,15 +295,15 @@ final class ProcessRole {
     List<ServiceController> open = new ArrayList<>();
     boolean done = true;
     for (ServiceController s : services.services.values()) {
-      if (s.process.staysOpen(turn.now())) {
+      if (s.succession.staysOpen(turn.now())) {
         open.add(s);
-      } else if (s.process.kept()) {
+      } else if (s.succession.kept()) {
         kept.add(new LedgerCommand.Held(s.service.name(), s.lease.entry().epoch()));
       } else if (holds(s)) {
         done = false;
-        if (!ordered.ends() && !s.process.keeping()) {
-          String why = s.process.failure().orElse("it has taken the role a moment ago");
-          services.services.values().forEach(o -> o.process.stay());
+        if (!ordered.ends() && !s.succession.keeping()) {
+          String why = s.succession.failure().orElse("it has taken the role a moment ago");
+          services.services.values().forEach(o -> o.succession.stay());
           restart = null;
           turn.add(new SiteCommand.Stay(s.service.name() + ": " + why));
           return;
@@ -325,7 +325,7 @@ final class ProcessRole {
       return; // nearly always: this is asked after every event
     }
     List<ServiceController> held = services.services.values().stream().filter(this::holds).toList();
-    if (!held.isEmpty() && held.stream().allMatch(s -> s.process.staysOpen(turn.now()))) {
+    if (!held.isEmpty() && held.stream().allMatch(s -> s.succession.staysOpen(turn.now()))) {
       end(held, List.of(), turn);
     }
   }

@@ -155,7 +155,7 @@ public final class SiteController {
     PoolVerdict verdict =
         process
             .standDown
-            .filter(why -> !s.process.keeping() && !s.process.staysOpen(turn.now()))
+            .filter(why -> !s.succession.keeping() && !s.succession.staysOpen(turn.now()))
             .or(() -> unfit(s).map(why -> new PoolVerdict(false, why)))
             .orElseGet(() -> checkpoints.verdict(s.service, s.pool(), cut));
     s.evaluate(verdict, turn);

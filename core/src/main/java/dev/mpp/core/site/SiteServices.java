@@ -28,6 +28,8 @@ import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.Memory;
 import dev.mpp.core.service.PoolChange;
 import dev.mpp.core.service.ServiceController;
+import dev.mpp.core.service.Succession.Bequest;
+import dev.mpp.core.service.Succession.Bequest.What;
 import dev.mpp.core.twin.InstanceElection;
 import dev.mpp.core.twin.PassivePool;
 import java.util.ArrayList;
@@ -140,7 +142,7 @@ final class SiteServices {
   }
 
   void start(StepContext turn) {
-    services.values().forEach(s -> s.process.start(turn));
+    services.values().forEach(s -> s.succession.begin(Bequest.NOTHING, turn));
     watched.values().forEach(s -> s.start(turn));
   }
 
@@ -346,7 +348,7 @@ final class SiteServices {
     if (observed != null) {
       observed.start(turn);
     } else {
-      Objects.requireNonNull(services.get(service)).process.start(turn);
+      Objects.requireNonNull(services.get(service)).succession.begin(Bequest.NOTHING, turn);
     }
   }
 
@@ -487,16 +489,15 @@ final class SiteServices {
     inOrder();
     left.remove(name);
     before.stream().filter(e -> e.service().equals(name)).forEach(e -> controller.on(e, turn));
-    if (goesOn) {
-      controller.goOn(turn);
-    } else {
-      controller.process.startAnew(grace, turn);
-    }
+    // Its servers may do without the lock, from now on: it is not known when that began.
+    long open =
+        turn.now() + config.timing().claimAfter(goesOn ? lease(name).entry().grace() : grace);
+    controller.succession.begin(Bequest.of(goesOn ? What.RESTART : What.NOTHING, open), turn);
   }
 
   /** Another process decides from here on; what it has done since is not known here. */
   void retire(StepContext turn) {
-    services.values().forEach(s -> s.process.retire(turn));
+    services.values().forEach(s -> s.succession.retire(turn));
     services.forEach((name, s) -> passive(name).left(s.pool()));
     watched.forEach((name, s) -> passive(name).left(s.pool()));
     watched.clear();
@@ -534,9 +535,10 @@ final class SiteServices {
         .ifPresent(state -> overrides(next, state, from.get().stateAt(), turn));
     if (held) {
       long over = from.get().lastSignAt() + config.timing().claimAfter();
-      next.process.inherit(complete ? LeaseClock.NEVER : over, over, turn);
+      next.succession.begin(
+          new Bequest(What.INSTANCE, complete ? LeaseClock.NEVER : over, over), turn);
     } else {
-      next.process.start(turn);
+      next.succession.begin(Bequest.NOTHING, turn);
     }
     return next;
   }

@@ -370,7 +370,7 @@ final class AcknowledgedButLostTest extends HandPlay {
         false,
         f.executed(),
         f.replication(),
-        new ServerFacts.SemiSync(waits, clients, hanging, waits, true, 0, loose),
+        new ServerFacts.SemiSync(waits, clients, hanging, waits, true, 0, loose, true),
         true);
   }
 

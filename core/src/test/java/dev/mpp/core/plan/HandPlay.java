@@ -330,7 +330,7 @@ public abstract class HandPlay {
                         eligible,
                         eligible ? "ready to take over" : "its disk is full",
                         Optional.of(f.executed()),
-                        f.executed().advance(),
+                        eligible ? f.executed().advance() : -1,
                         List.of(node))),
                 List.of())));
   }

@@ -294,6 +294,7 @@ public final class LocalPool {
       case SiteCommand.SetReadOnly r ->
           throw new AssertionError("no server here took writes before MPP: " + r);
       case SiteCommand.StartReplication r -> changed(r.node(), r.commandId());
+      case SiteCommand.StopReceiver r -> changed(r.node(), r.commandId());
       case SiteCommand.StopReplication r -> changed(r.node(), r.commandId());
       case SiteCommand.LeaveOpen r -> changed(r.node(), r.commandId());
       case SiteCommand.FollowSource r -> changed(r.node(), r.commandId());

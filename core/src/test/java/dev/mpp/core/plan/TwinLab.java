@@ -482,6 +482,7 @@ final class TwinLab {
           throw new AssertionError("no server here took writes before MPP: " + r);
       case SiteCommand.StartReplication r -> changed(i, r.node(), r.commandId());
       case SiteCommand.StopReplication r -> changed(i, r.node(), r.commandId());
+      case SiteCommand.StopReceiver r -> changed(i, r.node(), r.commandId());
       case SiteCommand.LeaveOpen r -> changed(i, r.node(), r.commandId());
       case SiteCommand.FollowSource r -> changed(i, r.node(), r.commandId());
       case SiteCommand.SemiSync c ->

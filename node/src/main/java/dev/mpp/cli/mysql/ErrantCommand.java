@@ -19,7 +19,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.SQLException;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
@@ -123,6 +122,7 @@ public final class ErrantCommand implements Callable<Integer> {
           () -> ServerSession.open(server.address(), account, servers.timeout()),
           active,
           compared,
+          Optional.empty(),
           Optional.ofNullable(out));
     } catch (FileAlreadyExistsException e) {
       err.println("mpp errant: " + e.getMessage() + " exists; name another file");
@@ -155,12 +155,14 @@ public final class ErrantCommand implements Callable<Integer> {
    * Prints where they are, and writes them where they are wanted.
    *
    * @param sessions at the server, of an account that may read its binary log
+   * @param known the first of them, where it was found before
    */
   static void write(
       Cli cli,
       TakeBack.Sessions sessions,
       ServerSession active,
       Comparing compared,
+      Optional<BinlogReader.Transaction> known,
       Optional<Path> file)
       throws IOException {
     PrintWriter out = cli.terminal().out();
@@ -177,41 +179,47 @@ public final class ErrantCommand implements Callable<Integer> {
               t.statements().size() == 1 ? "" : "s");
         };
     Lacking lacking = compared.lacking();
-    Optional<String> begins;
-    try (ServerSession session = sessions.open()) {
-      BinlogReader reader = new BinlogReader(session);
-      if (file.isEmpty()) {
-        begins = reader.read(lacking, line);
-      } else {
-        // Outside of the cleaning up: a file that was there before is not touched.
-        ErrantFile target =
-            ErrantFile.create(file.get(), session.address(), active.address(), lacking);
-        boolean whole = false;
-        try (target) {
-          begins = reader.read(lacking, line.andThen(target::write));
-          target.incomplete(begins);
-          BinlogReader.Transaction from = first.get();
-          if (from != null) {
-            try {
-              target.append(BinlogRows.read(sessions.open(), lacking, from), session.connection());
-            } catch (IOException | SQLException e) {
-              out.println("without the rows before and after: " + e.getMessage());
+    TakeBack.Step<Optional<String>> writing =
+        session -> {
+          BinlogReader reader = new BinlogReader(session);
+          if (file.isEmpty()) {
+            return reader.read(lacking, known, line);
+          }
+          // Outside of the cleaning up: a file that was there before is not touched.
+          ErrantFile target =
+              ErrantFile.create(file.get(), session.address(), active.address(), lacking);
+          Optional<String> begins;
+          boolean whole = false;
+          try (target) {
+            begins = reader.read(lacking, known, line.andThen(target::write));
+            target.incomplete(begins);
+            BinlogReader.Transaction from = first.get();
+            if (from != null) {
+              BinlogRows rows = null;
+              try {
+                rows = TakeBack.at(sessions, dump -> BinlogRows.read(dump, lacking, from));
+              } catch (IOException e) {
+                out.println("without the rows before and after: " + e.getMessage());
+              }
+              if (rows != null) {
+                target.append(rows, session.connection());
+              }
+            }
+            whole = true;
+          } finally {
+            if (!whole) {
+              Files.deleteIfExists(file.get());
             }
           }
-          whole = true;
-        } finally {
-          if (!whole) {
-            Files.deleteIfExists(file.get());
-          }
-        }
-        out.printf("%d written to %s%n", target.written(), file.get());
-      }
-    }
-    begins.ifPresent(
-        b ->
-            out.println(
-                "the binary log begins with "
-                    + b
-                    + ": what is older was purged and is not listed"));
+          out.printf("%d written to %s%n", target.written(), file.get());
+          return begins;
+        };
+    TakeBack.at(sessions, writing)
+        .ifPresent(
+            b ->
+                out.println(
+                    "the binary log begins with "
+                        + b
+                        + ": what is older was purged and is not listed"));
   }
 }

@@ -22,8 +22,9 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +33,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code mpp rejoin}: brings a former ACTIVE, or a rebuilt server, back to following. */
+/**
+ * {@code mpp rejoin}: brings a former ACTIVE, its replica, or a rebuilt server back to following.
+ */
 @Command(
     name = "rejoin",
     mixinStandardHelpOptions = true,
@@ -40,7 +43,8 @@ import picocli.CommandLine.Parameters;
       "Brings a read-only server back to following the ACTIVE one. It compares the two first.",
       "Without errant transactions: it configures replication where that is missing, and waits"
           + " until MPP has started it. With errant ones it is refused; with --discard-errant they"
-          + " are written to a file and taken back: their rows are again as they were before.",
+          + " are written to a file and taken back: their rows are again as they were before."
+          + " Where several servers have them, run it for each, in any order.",
       "Where that is not possible (an ALTER TABLE, a purged binary log), or with --copy, the server"
           + " gets the data of the ACTIVE, or of --donor, and follows. MPP of its site holds it"
           + " meanwhile, and has the GTIDs that are given up in its journal.",
@@ -51,7 +55,7 @@ import picocli.CommandLine.Parameters;
           + " ACTIVE needs no command: MPP starts its replication and takes it back after the"
           + " hold-down.",
       "",
-      "--admin is an account that both servers have. The copy replaces the server's own data and"
+      "--admin is an account that all servers have. The copy replaces the server's own data and"
           + " accounts. MySQL: by CLONE, which needs its plugin on both servers, and the account"
           + " CLONE_ADMIN and REPLICATION SLAVE here and BACKUP_ADMIN there; the server restarts by"
           + " itself under systemd, otherwise you are told to start it. MariaDB: by mariadb-dump and"
@@ -188,7 +192,14 @@ public final class RejoinCommand implements Callable<Integer> {
   private int diverged(
       Server server, ServerSession session, ServerSession active, Comparing compared)
       throws IOException {
-    if (!copy && settled(server, session, active, compared)) {
+    TakeBack.Sessions there = () -> asAdministrator(server, server.address());
+    Optional<TakeBack> plan =
+        !copy && discard && administrator.given()
+            ? Optional.of(TakeBack.plan(there, compared))
+            : Optional.empty();
+    if (!copy
+        && plan.filter(TakeBack::changesRows).isEmpty()
+        && settled(server, session, active, compared)) {
       return follow(server, session, active, false);
     }
     boolean errant = !compared.lacking().isEmpty();
@@ -205,14 +216,12 @@ public final class RejoinCommand implements Callable<Integer> {
     if (!administrator.given()) {
       return refused(
           (errant ? "to take them back" : "a copy")
-              + " needs --admin USER, an administrator's account that both servers have");
+              + " needs --admin USER, an administrator's account that all servers have");
     }
-    TakeBack.Sessions there = () -> asAdministrator(server, session);
-    if (errant && !copy) {
-      TakeBack plan = TakeBack.plan(there, compared);
-      Optional<String> why = plan.obstacle().or(() -> shared(server, session, active));
+    if (plan.isPresent()) {
+      Optional<String> why = plan.get().obstacle();
       if (why.isEmpty()) {
-        return tookBack(server, session, active, compared, plan);
+        return tookBack(server, session, active, compared, plan.get());
       }
       cli.terminal().out().println("it needs a copy of the data, as " + why.get());
     }
@@ -222,13 +231,24 @@ public final class RejoinCommand implements Callable<Integer> {
   private int tookBack(
       Server server, ServerSession session, ServerSession active, Comparing compared, TakeBack plan)
       throws IOException {
-    if (!agreed(server, session, active, compared, () -> asAdministrator(server, session))) {
+    if (!agreed(server, session, active, compared, plan.first())) {
       return unconfirmed(compared);
     }
     PrintWriter to = cli.terminal().out();
-    try (ServerSession there = asAdministrator(server, active)) {
-      plan.run(there);
+    Map<NodeAddress, TakeBack.Sessions> others = new LinkedHashMap<>();
+    server.others().forEach(other -> others.put(other, () -> asAdministrator(server, other)));
+    others.remove(active.address());
+    try (ServerSession there = asAdministrator(server, active.address())) {
+      Map<NodeAddress, String> awaited = plan.run(there, others);
       to.println("they are taken back: its rows are as they were before");
+      if (!awaited.isEmpty()) {
+        awaited.forEach((other, why) -> to.println(other + " " + why));
+        return refused(
+            server.address()
+                + " follows when no server has them any more: run mpp rejoin for each of those, and"
+                + " for this one again if it does not follow then. Take a server that is gone for"
+                + " good out of mpp.yml");
+      }
       int status = follow(server, session, active, false);
       if (status == 0) {
         int same = plan.compare(there, Duration.ofSeconds(wait));
@@ -238,35 +258,17 @@ public final class RejoinCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * MySQL: the ACTIVE notes the GTIDs as empty transactions. A server that has them with their rows
-   * would count as one that has the same.
-   */
-  private Optional<String> shared(Server server, ServerSession session, ServerSession active) {
-    for (NodeAddress other : session.mariaDb() ? Set.<NodeAddress>of() : server.others()) {
-      if (!other.equals(active.address())) {
-        try (ServerSession there = ServerSession.open(other, server.manager(), servers.timeout())) {
-          if (!Comparing.of(there, active).lacking().isEmpty()) {
-            return Optional.of(other + " has transactions that the ACTIVE lacks, too");
-          }
-        } catch (IOException e) {
-          return Optional.of(other + " may have them, too: " + e.getMessage());
-        }
-      }
-    }
-    return Optional.empty();
-  }
-
   /** They are written to the file first; nothing else may have changed until the answer. */
   private boolean agreed(
       Server server,
       ServerSession session,
       ServerSession active,
       Comparing compared,
-      TakeBack.Sessions there)
+      Optional<BinlogReader.Transaction> first)
       throws IOException {
     if (!compared.lacking().isEmpty()) {
-      ErrantCommand.write(cli, there, active, compared, Optional.ofNullable(out));
+      TakeBack.Sessions there = () -> asAdministrator(server, server.address());
+      ErrantCommand.write(cli, there, active, compared, first, Optional.ofNullable(out));
     }
     if (!yes && !confirmed(server, compared)) {
       return false;
@@ -289,16 +291,15 @@ public final class RejoinCommand implements Callable<Integer> {
           && new BinlogReader(session).allowed()
           && settle(session, session, active, compared);
     }
-    try (ServerSession reader = asAdministrator(server, session);
-        ServerSession writer = asAdministrator(server, active)) {
+    try (ServerSession reader = asAdministrator(server, server.address());
+        ServerSession writer = asAdministrator(server, active.address())) {
       return settle(reader, session.mariaDb() ? reader : session, writer, compared);
     }
   }
 
-  /** Another session at the same server. */
-  private ServerSession asAdministrator(Server server, ServerSession there) throws IOException {
+  private ServerSession asAdministrator(Server server, NodeAddress there) throws IOException {
     return ServerSession.open(
-        there.address(),
+        there,
         administrator.credentials("root", cli.terminal()).with(server.encryption()),
         servers.timeout());
   }
@@ -323,7 +324,7 @@ public final class RejoinCommand implements Callable<Integer> {
         administrator.credentials("root", cli.terminal()).with(server.encryption());
     Donor.Copy copy = donor.plan(server, active, account, servers.timeout(), !plain);
     try (copy) {
-      if (!agreed(server, session, active, compared, () -> asAdministrator(server, session))) {
+      if (!agreed(server, session, active, compared, Optional.empty())) {
         return unconfirmed(compared);
       }
       session.close();

@@ -35,9 +35,6 @@ public final class CommandExecutor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CommandExecutor.class);
   private static final Duration CHANGE = Duration.ofSeconds(2);
 
-  /** Two threads are stopped and started, and a connection is made. */
-  private static final Duration FOLLOW = Duration.ofSeconds(4);
-
   private final SiteId self;
   private final Agreement agreement;
   private final Map<NodeAddress, MySqlServer> local;
@@ -127,17 +124,19 @@ public final class CommandExecutor implements AutoCloseable {
               r.service(),
               r.node(),
               r.commandId(),
-              new ServerCommand.StartReplication(r.acknowledges()),
-              CHANGE);
+              new ServerCommand.StartReplication(r.acknowledges(), r.active()),
+              Duration.ofNanos(r.budget()));
       case SiteCommand.StopReplication r ->
           change(r.service(), r.node(), r.commandId(), new ServerCommand.StopReplication(), CHANGE);
+      case SiteCommand.StopReceiver r ->
+          change(r.service(), r.node(), r.commandId(), new ServerCommand.StopReceiver(), CHANGE);
       case SiteCommand.FollowSource r ->
           change(
               r.service(),
               r.node(),
               r.commandId(),
-              new ServerCommand.Follow(r.source(), r.acknowledges()),
-              FOLLOW);
+              new ServerCommand.Follow(r.source(), r.acknowledges(), r.active()),
+              Duration.ofNanos(r.budget()));
       case SiteCommand.LeaveOpen l ->
           change(
               l.service(),
@@ -155,7 +154,11 @@ public final class CommandExecutor implements AutoCloseable {
               });
       case SiteCommand.SemiSync c ->
           change(
-              c.service(), c.node(), c.commandId(), new ServerCommand.Acknowledged(c.on()), CHANGE);
+              c.service(),
+              c.node(),
+              c.commandId(),
+              new ServerCommand.Acknowledged(c.what()),
+              CHANGE);
       case SiteCommand.HoldDeadMan h -> at(h.node(), s -> s.holdDeadManUntil(h.until()));
       case SiteCommand.TakeDeadMan t -> at(t.node(), s -> s.takeDeadManUntil(t.until()));
       case SiteCommand.DropDeadMan d -> at(d.node(), MySqlServer::dropDeadMan);

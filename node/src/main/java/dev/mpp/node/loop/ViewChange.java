@@ -42,7 +42,7 @@ final class ViewChange {
         && a.phase().equals(b.phase())
         && (b.phase().isEmpty() || (a.best().equals(b.best()) && a.advance() == b.advance()))
         && a.service().equals(b.service())
-        && a.acknowledges().equals(b.acknowledges())
+        && a.call().equals(b.call())
         && same(a.nodes(), b.nodes(), ViewChange::sameNode);
   }
 
@@ -71,7 +71,8 @@ final class ViewChange {
         && a.clients() == b.clients()
         && a.operational() == b.operational()
         && a.givenUp() == b.givenUp()
-        && a.replicaEnabled() == b.replicaEnabled();
+        && a.replicaEnabled() == b.replicaEnabled()
+        && a.acknowledging() == b.acknowledging();
   }
 
   private static boolean sameReplication(ServerFacts.Replication a, ServerFacts.Replication b) {

@@ -1,5 +1,8 @@
 package dev.mpp.node.mysql;
 
+import dev.mpp.core.event.SiteCommand.SemiSync.Waiting;
+import dev.mpp.core.model.Acknowledge;
+import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
 import java.time.Duration;
 import java.util.List;
@@ -87,14 +90,18 @@ public sealed interface ServerCommand {
   /**
    * Start receiver and applier towards the configured source. Refused between {@link Prepare} and
    * the next fence.
+   *
+   * @param acknowledges whether the source may count on what is received from then on
+   * @param active what the ACTIVE server has, where that is known
    */
-  /**
-   * @param acknowledges whether the source may count on what is received from then on; empty: as
-   *     the server is set
-   */
-  record StartReplication(Optional<Boolean> acknowledges) implements ServerCommand {
+  record StartReplication(Acknowledge acknowledges, Optional<GtidSet> active)
+      implements ServerCommand {
+    public StartReplication(Acknowledge acknowledges) {
+      this(acknowledges, Optional.empty());
+    }
+
     public StartReplication() {
-      this(Optional.empty());
+      this(Acknowledge.AS_IT_IS);
     }
   }
 
@@ -103,15 +110,23 @@ public sealed interface ServerCommand {
    * start receiver and applier. What was received and not applied is thrown away: whoever says this
    * has compared. Refused between {@link Prepare} and the next fence.
    */
-  record Follow(NodeAddress source, Optional<Boolean> acknowledges) implements ServerCommand {
+  record Follow(NodeAddress source, Acknowledge acknowledges, Optional<GtidSet> active)
+      implements ServerCommand {
     public Follow(NodeAddress source) {
-      this(source, Optional.empty());
+      this(source, Acknowledge.AS_IT_IS, Optional.empty());
     }
   }
 
   /** Stop the receiver and the applier. */
   record StopReplication() implements ServerCommand {}
 
+  /** Stop the receiver alone: the relay log stays, and is applied. */
+  record StopReceiver() implements ServerCommand {}
+
   /** Whether to wait for semi-synchronous acknowledgements as a source. */
-  record Acknowledged(boolean on) implements ServerCommand {}
+  record Acknowledged(Waiting what) implements ServerCommand {
+    public Acknowledged(boolean on) {
+      this(on ? Waiting.ON : Waiting.OFF);
+    }
+  }
 }

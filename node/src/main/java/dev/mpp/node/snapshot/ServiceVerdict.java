@@ -1,6 +1,7 @@
 package dev.mpp.node.snapshot;
 
 import dev.mpp.core.explain.Fault;
+import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.Management;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
@@ -352,10 +353,7 @@ public record ServiceVerdict(
     }
 
     private ServiceVerdict verdict(Level level, String what, OptionalLong lasts, String remedy) {
-      String only =
-          service.alone()
-              ? "only " + service.entry().inSync().iterator().next() + " has every confirmed write"
-              : "";
+      String only = service.alone() ? secondLoss() : "";
       String outage =
           chronicle
               .last(service.name())
@@ -369,6 +367,15 @@ public record ServiceVerdict(
               .orElse("");
       String data = only + (only.isEmpty() || outage.isEmpty() ? "" : "; ") + outage;
       return new ServiceVerdict(service.name(), level, what, lasts, data, remedy);
+    }
+
+    /** What the next failure would cost while no other site has every confirmed write. */
+    private String secondLoss() {
+      LeaseEntry g = service.entry();
+      Optional<NodeAddress> single = g.writer().filter(w -> !g.relayLog().known());
+      return "only %s has every confirmed write, and losing %s may lose some"
+          .formatted(
+              g.inSync().iterator().next(), single.map(NodeAddress::host).orElse("that site"));
     }
 
     /** What an operator has decided, so that nobody takes over. */

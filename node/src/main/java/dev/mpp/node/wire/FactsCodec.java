@@ -155,6 +155,7 @@ final class FactsCodec {
         .setOperational(s.operational())
         .setReplicaEnabled(s.replicaEnabled())
         .setGivenUp(s.givenUp())
+        .setAcknowledging(s.acknowledging())
         .build();
   }
 
@@ -165,6 +166,8 @@ final class FactsCodec {
         s.getWaitingSessions(),
         s.getOperational(),
         s.getReplicaEnabled(),
-        s.getGivenUp());
+        s.getGivenUp(),
+        "",
+        s.getReplicaEnabled() || s.getAcknowledging());
   }
 }

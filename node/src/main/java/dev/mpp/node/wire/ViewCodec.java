@@ -171,7 +171,15 @@ public final class ViewCodec {
     p.best().ifPresent(g -> b.setBest(g.toString()));
     p.nodes().forEach(n -> b.addNodes(encode(n)));
     p.guards().forEach(g -> b.addGuards(encode(g)));
-    p.acknowledges().ifPresent(s -> b.setAcknowledges(s.name()));
+    p.call()
+        .ifPresent(
+            c ->
+                b.getCallBuilder()
+                    .setServer(c.server().toString())
+                    .setAcknowledges(c.acknowledges())
+                    .setAfterIncarnation(c.after().incarnation())
+                    .setAfterSequence(c.after().sequence())
+                    .setBudgetMillis((int) (c.budget() / 1_000_000)));
     return b.build();
   }
 
@@ -187,9 +195,15 @@ public final class ViewCodec {
         p.getNodesList().stream().map(ViewCodec::decode).toList(),
         p.getPhase(),
         p.getGuardsList().stream().map(ViewCodec::decode).toList(),
-        p.getAcknowledges().isEmpty()
-            ? Optional.empty()
-            : Optional.of(new SiteId(p.getAcknowledges())));
+        p.hasCall() ? Optional.of(decode(p.getCall())) : Optional.empty());
+  }
+
+  private static SiteView.Call decode(dev.mpp.proto.v1.Call c) {
+    return new SiteView.Call(
+        NodeAddress.parse(c.getServer()),
+        c.getAcknowledges(),
+        new SiteView.Name(c.getAfterIncarnation(), c.getAfterSequence()),
+        c.getBudgetMillis() * 1_000_000L);
   }
 
   private static dev.mpp.proto.v1.NodeView encode(NodeView n) {

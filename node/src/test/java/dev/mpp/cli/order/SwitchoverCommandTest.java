@@ -103,7 +103,7 @@ final class SwitchoverCommandTest {
                 p.nodes(),
                 phase,
                 List.of(),
-                p.acknowledges())),
+                p.call())),
         v.links(),
         acknowledged == 0
             ? List.of()

@@ -176,7 +176,7 @@ class RoleTimesTest {
             p.nodes(),
             phase,
             List.of(),
-            p.acknowledges());
+            p.call());
     SiteView v = s.local();
     SiteView local =
         new SiteView(

@@ -14,6 +14,9 @@ import dev.mpp.core.model.Status;
 import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.OperatorServer;
 import dev.mpp.node.api.Snapshots;
+import dev.mpp.node.mysql.admin.TakeBack;
+import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.tls.PeerRule;
@@ -26,6 +29,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -52,6 +56,9 @@ public abstract class DivergenceContract {
           + " '2026-10-25 00:30:00.123456', '2026-02-28', '-12:34:56.78', 2026, 'y', 'p,r', 517,"
           + " x'00ff27', 1e-300, 18446744073709551615, 'it''s \\\\ 😀', REPEAT('long', 200),"
           + " '{\"k\": [1, null]}', 1.5, 'pad')";
+
+  private static final String MANAGED =
+      "replication: managed\n    replication-account: {user: repl, password-file: repl, tls: false}";
 
   @TempDir private Path dir;
   protected ServerProcess first;
@@ -247,6 +254,107 @@ public abstract class DivergenceContract {
     nothingCameToTheActive();
   }
 
+  /**
+   * The former ACTIVE has five that the new one lacks. Its replica has applied three and received
+   * the rest, and the replica of that one still follows it.
+   */
+  @Test
+  void replicasThatAppliedThemTakeThemBackToo() throws Exception {
+    try (ServerProcess sibling = start(3);
+        ServerProcess chained = start(4);
+        MySqlServer three = sibling.manage(Duration.ofSeconds(1));
+        MySqlServer four = chained.manage(Duration.ofSeconds(1))) {
+      mpp =
+          new Mpp(
+              dir,
+              MANAGED,
+              first.address(),
+              second.address(),
+              sibling.address(),
+              chained.address());
+      sibling.replicateFrom(first);
+      chained.replicateFrom(sibling);
+      for (MySqlServer replica : List.of(three, four)) {
+        facts(replica);
+        ok(replica.perform(new ServerCommand.StartReplication(), BUDGET));
+      }
+      first.run("DELETE FROM app.locks WHERE id = 2");
+      first.run("UPDATE app.locks SET v = 7");
+      first.run("INSERT INTO app.t (v) VALUES (99)");
+      follows(four, one);
+      sibling.run(sibling.dialect("STOP SLAVE SQL_THREAD"));
+      diverge();
+      GtidSet last = facts(one).executed();
+      Eventually.within(
+          BUDGET,
+          "it has received all",
+          () -> facts(three).replication().orElseThrow().received().contains(last));
+
+      List<ServerProcess> all = List.of(sibling, first, chained);
+      List<MySqlServer> managed = List.of(three, one, four);
+      for (ServerProcess server : all) {
+        Path file = mpp.file(server.address().port() + ".sql");
+        Mpp.Result done = rejoin(server, file, managed);
+        String said = done.out() + done.err();
+        assertTrue(said.contains("they are taken back") && !said.contains("copy"), said);
+        assertTrue(Files.readString(file).contains("DELETE FROM `app`.`locks` (id=2, v=0)"));
+        // Of MySQL none follows before the last one has taken them back.
+        boolean waits = server.stopsAdministrators() && server != chained;
+        assertEquals(waits ? 1 : 0, done.exit(), said);
+        assertEquals(waits, said.contains(chained.address() + " has them, too"), said);
+        assertEquals(
+            waits,
+            !facts(two).executed().contains(facts(managed.get(all.indexOf(server))).executed()));
+      }
+      second.run("INSERT INTO app.t (id, v) VALUES (1001, 201)");
+      for (ServerProcess server : all) {
+        Mpp.Result again = rejoin(server, mpp.file("none.sql"), managed);
+        assertEquals(0, again.exit(), again.out() + again.err());
+        follows(managed.get(all.indexOf(server)), two);
+        for (String sum : List.of("SUM(id * v) FROM app.t", "SUM(id * (v + 1)) FROM app.locks")) {
+          assertEquals(second.ask("SELECT " + sum), server.ask("SELECT " + sum), sum);
+        }
+      }
+      assertEquals("3", second.ask("SELECT COUNT(*) FROM app.locks WHERE v = 0"));
+    }
+  }
+
+  private Mpp.Result rejoin(ServerProcess server, Path out, List<MySqlServer> managed)
+      throws Exception {
+    String address = server.address().toString();
+    return whileMppRuns(
+        managed,
+        asRootWithoutQuestions("rejoin", address, "--discard-errant", "--out", out.toString()));
+  }
+
+  /** MPP ends the idle sessions of all who may write, at a former ACTIVE, three times. */
+  @Test
+  void aStepGoesOnWhenItsSessionIsEnded() throws Exception {
+    AtomicInteger begun = new AtomicInteger();
+    String answer =
+        TakeBack.at(
+            () -> ServerSession.open(first.address(), ServerProcess.MANAGER, BUDGET),
+            session -> {
+              if (begun.incrementAndGet() == 1) {
+                first.run("KILL " + Rows.value(session.connection(), "SELECT CONNECTION_ID()"));
+              }
+              return session.ask(c -> Rows.value(c, "SELECT 7"));
+            });
+    assertEquals("7 2", answer + " " + begun);
+  }
+
+  @Test
+  void aRowThatIsNotAsTheLogHasItLeavesAllAsTheyAre() throws Exception {
+    diverge("INSERT INTO app.t (v) VALUES (102)");
+    first.locally("DELETE FROM app.t WHERE v = 100");
+    Mpp.Result failed = mpp.run(asRootWithoutQuestions(discard()));
+    assertEquals(1, failed.exit(), failed.out());
+    assertTrue(failed.err().contains("nothing was taken back"), failed.err());
+    assertEquals("1", first.ask("SELECT COUNT(*) FROM app.t WHERE v = 102"));
+    assertEquals("101", first.ask("SELECT v FROM app.locks WHERE id = 1"));
+    assertEquals(lost, errant());
+  }
+
   @Test
   void whatCannotBeTakenBackIsReplacedByACopy() throws Exception {
     first.run(
@@ -325,22 +433,31 @@ public abstract class DivergenceContract {
     return all.toArray(String[]::new);
   }
 
-  /** It closes a server that it finds writable, and starts its replication, every 2 s. */
   private Mpp.Result whileMppRuns(String... words) throws Exception {
+    return whileMppRuns(List.of(one), words);
+  }
+
+  /** It closes a server that it finds writable, and starts its replication, every 2 s. */
+  private Mpp.Result whileMppRuns(List<MySqlServer> servers, String... words) throws Exception {
     FutureTask<Mpp.Result> command = new FutureTask<>(() -> mpp.run(words));
     Thread.startVirtualThread(command);
     while (!command.isDone()) {
       if (!first.isAlive()) {
         first.restart(); // after a CLONE, without systemd
       }
-      if (one.poll() instanceof MySqlServer.Poll.Answered a) {
-        if (!a.facts().readOnly()) {
-          MySqlServer.Done unused =
-              one.perform(new ServerCommand.Fence("not ACTIVE and writable", false), BUDGET);
-        }
-        if (facts(two).executed().contains(a.facts().executed())) {
-          MySqlServer.Done unused =
-              one.perform(new ServerCommand.StartReplication(), Duration.ofSeconds(2));
+      for (MySqlServer server : servers) {
+        if (server.poll() instanceof MySqlServer.Poll.Answered a) {
+          if (!a.facts().readOnly()) {
+            MySqlServer.Done unused =
+                server.perform(new ServerCommand.Fence("not ACTIVE and writable", false), BUDGET);
+          }
+          var channel = a.facts().replication();
+          GtidSet has = channel.map(r -> r.received()).orElse(a.facts().executed());
+          if (channel.filter(r -> r.source().equals(second.address().toString())).isPresent()
+              && facts(two).executed().contains(has)) {
+            MySqlServer.Done unused =
+                server.perform(new ServerCommand.StartReplication(), Duration.ofSeconds(2));
+          }
         }
       }
       LockSupport.parkNanos(300_000_000);

@@ -1,5 +1,7 @@
 package dev.mpp.node.mysql;
 
+import static java.util.stream.Collectors.joining;
+
 import dev.mpp.cli.Screen;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.Main;
@@ -10,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** The command line, with a configuration for one server at each of two sites. */
 public final class Mpp {
@@ -25,14 +28,18 @@ public final class Mpp {
 
   /**
    * @param more a line of the service, or none
+   * @param beside more servers at the site of the first
    */
-  public Mpp(Path dir, String more, NodeAddress first, NodeAddress second) throws IOException {
+  public Mpp(Path dir, String more, NodeAddress first, NodeAddress second, NodeAddress... beside)
+      throws IOException {
     this.dir = dir;
     this.config = dir.resolve("mpp.yml");
     Files.writeString(dir.resolve("password"), ServerProcess.MANAGER.password().get() + "\n");
     Files.writeString(dir.resolve("root"), "\n");
     Files.writeString(dir.resolve("repl"), "repl\n");
     ServerProcess.remember(dir, List.of(first, second));
+    ServerProcess.remember(dir, List.of(beside));
+    String pool = first + Stream.of(beside).map(a -> ";secondary:" + a).collect(joining());
     Files.writeString(
         config,
         """
@@ -50,7 +57,7 @@ public final class Mpp {
           - {site: a, probes: ["external:http:127.0.9.1:18081"]}
           - {site: b, probes: ["external:http:127.0.9.1:18081"]}
         """
-            .formatted(more, first, second));
+            .formatted(more, pool, second));
   }
 
   public Result run(String... args) {

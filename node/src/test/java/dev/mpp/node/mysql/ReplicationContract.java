@@ -1,11 +1,18 @@
 package dev.mpp.node.mysql;
 
+import static dev.mpp.core.model.Acknowledge.ALWAYS;
+import static dev.mpp.core.model.Acknowledge.NEVER;
+import static dev.mpp.core.model.Acknowledge.ONCE;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.event.SiteCommand.SemiSync.Waiting;
+import dev.mpp.core.model.Acknowledge;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.pool.PollResult;
 import dev.mpp.core.service.NodeWarnings;
@@ -15,7 +22,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
-import java.util.Optional;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -273,11 +282,48 @@ public abstract class ReplicationContract {
   /** The ACTIVE confirms as soon as anybody acknowledges: with several replicas one may. */
   @Test
   void acknowledgesAsItIsTold() throws Exception {
-    for (boolean gives : new boolean[] {true, false, true}) {
-      ok(two.perform(new ServerCommand.StartReplication(Optional.of(gives)), BUDGET));
-      assertEquals(gives, facts(two).semiSync().replicaEnabled());
+    for (Acknowledge how : List.of(ALWAYS, NEVER, ONCE, NEVER, ALWAYS, ONCE)) {
+      ok(two.perform(new ServerCommand.StartReplication(how), BUDGET));
+      assertEquals(how == ALWAYS, facts(two).semiSync().replicaEnabled(), how.name());
+      assertEquals(how != NEVER, facts(two).semiSync().acknowledging(), how.name());
       assertTrue(facts(two).replication().orElseThrow().receiverRunning());
     }
+    promote(one, 1);
+    ok(one.perform(new ServerCommand.Acknowledged(true), BUDGET));
+    first.run("INSERT INTO app.locks VALUES (70, 0)");
+    RelayLog log = facts(two).copying().relayLog();
+
+    // Its session ends. It may come back by itself, and acknowledges nothing then.
+    ok(one.perform(new ServerCommand.Acknowledged(Waiting.FOR_NOBODY), BUDGET));
+    Eventually.within(BUDGET, "it notices", () -> !facts(two).semiSync().acknowledging());
+    ok(two.perform(new ServerCommand.StartReplication(), BUDGET));
+    CompletableFuture<Void> commit = insert(71);
+    Eventually.within(BUDGET, "it waits", () -> facts(one).semiSync().waitingSessions() == 1);
+    Eventually.within(BUDGET, "it is not counted", () -> facts(one).semiSync().clients() == 0);
+    assertFalse(commit.isDone());
+
+    // Called again: it does not acknowledge what it has from before.
+    ok(two.perform(new ServerCommand.StartReplication(ONCE), BUDGET));
+    ok(one.perform(new ServerCommand.Acknowledged(Waiting.ANEW), BUDGET));
+    commit.get(BUDGET.toSeconds(), TimeUnit.SECONDS);
+    insert(72).get(BUDGET.toSeconds(), TimeUnit.SECONDS);
+    assertTrue(facts(one).semiSync().operational());
+    assertEquals(1, facts(one).semiSync().clients());
+
+    ok(two.perform(new ServerCommand.StopReceiver(), BUDGET));
+    assertFalse(facts(two).receives());
+    RelayLog stopped = facts(two).copying().relayLog();
+    assertTrue(stopped.continues(log), log + " is gone: " + stopped);
+    commit = insert(73);
+    Eventually.within(BUDGET, "it waits", () -> facts(one).semiSync().waitingSessions() == 1);
+    ok(one.perform(new ServerCommand.Acknowledged(false), BUDGET));
+    commit.get(BUDGET.toSeconds(), TimeUnit.SECONDS);
+  }
+
+  private CompletableFuture<Void> insert(int id) {
+    return CompletableFuture.runAsync(
+        () -> assertDoesNotThrow(() -> first.run("INSERT INTO app.locks VALUES (" + id + ", 0)")),
+        Thread::startVirtualThread);
   }
 
   /** So many that their update takes a replica longer than 4 s. */

@@ -107,7 +107,7 @@ class ServiceVerdictTest {
         site2(well(), false, "its pool is FAIL"));
     verdict(
         "DEGRADED mysql.eraser.com writable at site1 (10.1.0.1) without a standby; only site1 has"
-            + " every confirmed write",
+            + " every confirmed write, and losing that site may lose some",
         Snapshots.alone(well()));
     NodeSnapshot s = well();
     Peer gone = new Peer(new SiteId("site3"), true, false, Long.MIN_VALUE, -1, Optional.empty());

@@ -89,7 +89,13 @@ final class RandomViews {
         some(this::node),
         text(),
         some(() -> new Guard(any(Guard.Kind.values()), text(), text())),
-        perhaps(() -> new SiteId("site" + random.nextInt(9))));
+        perhaps(
+            () ->
+                new SiteView.Call(
+                    new NodeAddress("10.0.0." + random.nextInt(9), 3306),
+                    random.nextBoolean(),
+                    new SiteView.Name(text(), random.nextLong()),
+                    random.nextInt(20_000) * 1_000_000L)));
   }
 
   private SiteView.NodeView node() {

@@ -63,6 +63,11 @@ public enum Break {
   NO_BOUND("R17", "sites take over whatever is lost by it, under rpo: bounded"),
   SIBLINGS_ACKNOWLEDGE(
       "R19", "every server acknowledges, whatever MPP says, and nothing shows that"),
+  UNLISTED_ACKNOWLEDGES(
+      "R19",
+      "a server that was called once acknowledges on every connection, and nothing shows that"),
+  RECEIVERS_GO_ON("R20", "a server says that it has stopped receiving, and acknowledges still"),
+  READ_BEFORE_STOP("R20", "the position of a replica was read before it stopped receiving"),
   EARLY_DNS("R9", "a site publishes itself when its server opens, not when the ledger says so"),
   REUSED_GTIDS(
       "R11", "no opening skips numbers: those of a truncated tail are given to other transactions"),
@@ -103,7 +108,7 @@ public enum Break {
           PAIR_OVERLAPS,
           PAIR_DESERTS ->
           sites == 2;
-      case HEARD_LATER -> sites > 3; // it takes a third site with servers
+      case HEARD_LATER, UNLISTED_ACKNOWLEDGES -> sites > 3; // it takes a third site with servers
       case FORKED_LEDGER,
           BLIND_CLAIM,
           COUNT_FROM_APPLY,
@@ -112,7 +117,7 @@ public enum Break {
           NO_GRACE,
           LONG_TOLERANCE ->
           sites > 2;
-      case DELAY_UNSEEN, SIBLINGS_ACKNOWLEDGE -> sites == 3;
+      case DELAY_UNSEEN, SIBLINGS_ACKNOWLEDGE, RECEIVERS_GO_ON, READ_BEFORE_STOP -> sites == 3;
       case SKIP_UNSEEN,
           RESET_UNSEEN,
           FILTER_FORGOTTEN,
@@ -144,6 +149,11 @@ public enum Break {
           LONG_TTL ->
           sites > 1;
     };
+  }
+
+  /** Whether it takes several servers a site. */
+  public boolean ofSiblings() {
+    return rule.equals("R19") || rule.equals("R20");
   }
 
   /** Whether it takes what people and disks do to servers, which other bugs are played without. */

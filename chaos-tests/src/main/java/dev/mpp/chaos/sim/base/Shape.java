@@ -114,14 +114,19 @@ public record Shape(
 
   /** Two data sites and a witness that follows the service; nothing of itself goes wrong. */
   public static Shape plain() {
+    return plain(2, 1);
+  }
+
+  /** The same with so many sites, and servers at each. */
+  public static Shape plain(int data, int nodes) {
     return new Shape(
-        2,
+        data,
+        1 + data % 2,
         1,
-        1,
-        1,
+        nodes,
         true,
         true,
-        false,
+        data * nodes > 2,
         Optional.empty(),
         lease(6000, 500, 1500, 300, 4000),
         DRIFT,

@@ -75,6 +75,16 @@ public final class BinlogReader {
    * @throws IOException if the server fails, or refuses; the message names it
    */
   public Optional<String> read(Lacking wanted, Consumer<Transaction> each) throws IOException {
+    return read(wanted, Optional.empty(), each);
+  }
+
+  /**
+   * The same, without searching the file once more.
+   *
+   * @param from the first of them, where it was found before
+   */
+  public Optional<String> read(
+      Lacking wanted, Optional<Transaction> from, Consumer<Transaction> each) throws IOException {
     try {
       List<String> files =
           Rows.list(server.connection(), "SHOW BINARY LOGS").stream()
@@ -87,7 +97,8 @@ public final class BinlogReader {
       }
       int first = first(files, wanted);
       for (String file : files.subList(Math.max(0, first), files.size())) {
-        new File(file, wanted, each).read(server.connection());
+        long begin = from.filter(t -> t.file().equals(file)).map(Transaction::position).orElse(4L);
+        new File(file, wanted, each).read(server.connection(), begin);
       }
       return first < 0
           ? Optional.of(files.isEmpty() ? "nothing" : files.getFirst())
@@ -149,8 +160,8 @@ public final class BinlogReader {
       this.each = each;
     }
 
-    void read(Connection c) throws SQLException {
-      List<Map<String, String>> page = events(c, file, 4, PAGE);
+    void read(Connection c, long from) throws SQLException {
+      List<Map<String, String>> page = events(c, file, from, PAGE);
       page.forEach(this::event);
       while (page.size() == PAGE) {
         // From the last event once more: where the next one begins only it would say.

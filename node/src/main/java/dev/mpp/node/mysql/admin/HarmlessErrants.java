@@ -89,7 +89,7 @@ public record HarmlessErrants(List<Transaction> transactions) {
     ServerSession changed = server.mariaDb() ? server : active;
     try {
       switch (lacking) {
-        case Lacking.OfMariaDb m -> forget(server.connection(), m.ranges());
+        case Lacking.OfMariaDb m -> forget(server.connection(), m);
         case Lacking.OfMySql m -> {
           for (String range : m.items()) {
             empty(active.connection(), range);
@@ -117,16 +117,31 @@ public record HarmlessErrants(List<Transaction> transactions) {
     }
   }
 
-  private static void forget(Connection c, List<Range> ranges) throws SQLException {
+  /** Until both steps are done the server shows them, and this can be run again. */
+  private static void forget(Connection c, Lacking.OfMariaDb lacking) throws SQLException {
     String state = state(c);
     List<String> next = new ArrayList<>(items(state));
-    for (Range r : ranges) {
-      next.remove(gtid(r, r.to()));
-      if (r.from() > 1) {
+    for (Range r : lacking.ranges()) {
+      if (next.remove(gtid(r, r.to())) && r.from() > 1) {
         next.add(gtid(r, r.from() - 1));
       }
     }
     forget(c, state, next);
+    // Those that it applied as a replica: it goes on after the last one that is left of the domain.
+    List<String> position = new ArrayList<>();
+    List<String> applied = items(Rows.value(c, "SELECT @@global.gtid_slave_pos"));
+    for (String last : applied) {
+      (lacking.has(last) ? items(sorted(next)).reversed() : List.of(last))
+          .stream()
+              .filter(gtid -> !gtid.isEmpty() && part(gtid, 0) == part(last, 0))
+              .findFirst()
+              .ifPresent(position::add);
+    }
+    if (applied.stream().anyMatch(lacking::has)) {
+      Deeds.replicate(c, "stop");
+      Rows.query(c, "CALL mpp.new_relay_log()");
+      Rows.query(c, "SET GLOBAL gtid_slave_pos = ?", String.join(",", position));
+    }
   }
 
   public static String state(Connection c) throws SQLException {

@@ -1,20 +1,27 @@
 package dev.mpp.node.mysql.admin;
 
+import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.MySqlGtidSet;
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.Lacking;
 import dev.mpp.node.mysql.admin.BinlogReader.Transaction;
 import dev.mpp.node.mysql.admin.BinlogRows.Change;
 import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.SqlText;
+import dev.mpp.node.mysql.statements.Channel;
 import java.io.IOException;
 import java.io.Serializable;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
@@ -27,6 +34,14 @@ import org.jspecify.annotations.Nullable;
  * were before, by its own binary log, and it can follow without a new copy of the data. All of them
  * or none: it is one transaction, which notes them in {@code mpp.taken_back}. So it can be run
  * again after whatever ended it.
+ *
+ * <p>It may have written them, or applied them as a replica. Then their GTIDs have to go:
+ *
+ * <pre>
+ * MariaDB  the server forgets them, in its binary log and its position as a replica
+ * MySQL    the ACTIVE commits empty transactions under them, so that no number is given twice; but
+ *          only when every server has taken them back: one with their rows would look like the rest
+ * </pre>
  */
 public final class TakeBack {
   /** ER_OPTION_PREVENTS_STATEMENT: MPP or the dead-man closed the server again meanwhile. */
@@ -55,6 +70,7 @@ public final class TakeBack {
   private final Comparing compared;
   private final List<Change> changes = new ArrayList<>();
   private String format = "";
+  private Optional<Transaction> first = Optional.empty();
   private Optional<String> obstacle = Optional.empty();
 
   private TakeBack(Sessions sessions, Comparing compared) {
@@ -69,14 +85,41 @@ public final class TakeBack {
    * @throws IOException if the server fails, or refuses; the message names it
    */
   public static TakeBack plan(Sessions sessions, Comparing compared) throws IOException {
-    TakeBack plan = new TakeBack(sessions, compared);
-    try (ServerSession server = sessions.open()) {
-      if (!plan.done(server.connection())) {
-        plan.look(server);
+    return at(
+        sessions,
+        server -> {
+          TakeBack plan = new TakeBack(sessions, compared);
+          if (!plan.done(server.connection())) {
+            plan.look(server);
+          }
+          return plan;
+        });
+  }
+
+  /** What may be begun anew. */
+  public interface Step<T> {
+    T take(ServerSession server) throws IOException, SQLException;
+  }
+
+  /**
+   * Takes a step, and again in a new session when MPP has ended that one: it does so at a former
+   * ACTIVE, and when it finds MySQL open for administrators.
+   */
+  public static <T> T at(Sessions sessions, Step<T> step) throws IOException {
+    for (int left = ATTEMPTS; ; left--) {
+      try (ServerSession server = sessions.open()) {
+        return step.take(server);
+      } catch (IOException | SQLException e) {
+        Throwable cause = e instanceof IOException && e.getCause() != null ? e.getCause() : e;
+        LinkException why = LinkException.of(cause);
+        boolean ended =
+            why.errorCode() == READ_ONLY
+                || (why.kind() == LinkException.Kind.LOST && !(cause instanceof IOException));
+        if (!ended || left == 1) {
+          throw e instanceof IOException io ? io : new IOException(e.getMessage(), e);
+        }
+        LockSupport.parkNanos(AGAIN.toNanos());
       }
-      return plan;
-    } catch (SQLException e) {
-      throw new IOException(e.getMessage(), e);
     }
   }
 
@@ -87,6 +130,7 @@ public final class TakeBack {
       obstacle = Optional.of("its binary log no longer has all of them");
       return;
     }
+    first = Optional.of(all.getFirst());
     BinlogRows rows = BinlogRows.read(sessions.open(), compared.lacking(), all.getFirst());
     Set<String> before = taken(server.connection());
     rows.changes().stream().filter(c -> !before.contains(c.gtid())).forEach(changes::add);
@@ -140,6 +184,16 @@ public final class TakeBack {
     return obstacle;
   }
 
+  /** Where they begin, so that a large binary log is searched once; empty when not known. */
+  public Optional<Transaction> first() {
+    return first;
+  }
+
+  /** False also where that is not known. */
+  public boolean changesRows() {
+    return !changes.isEmpty();
+  }
+
   private boolean done(Connection server) throws SQLException {
     return taken(server).containsAll(compared.lacking().items());
   }
@@ -160,41 +214,110 @@ public final class TakeBack {
    * Takes them back, and has the two servers agree about what was executed.
    *
    * @param active an administrator's session at the ACTIVE
-   * @throws IOException if it failed; nothing is changed then, or all, and it can be run again
+   * @param others the rest of the service's servers
+   * @return MySQL: the servers that it has to wait for, each with the reason; empty when it can
+   *     follow
+   * @throws IOException if it failed; no row is changed then, or all, and it can be run again
    */
-  public void run(ServerSession active) throws IOException {
-    SQLException last = new SQLException("not begun");
-    boolean done = false;
-    for (int i = 0; i < ATTEMPTS && !done; i++) {
-      try (ServerSession server = sessions.open()) {
-        Connection c = server.connection();
-        if (!done(c)) {
-          apply(c, server.mariaDb());
-        }
-        if (!server.mariaDb()) {
-          purge(c);
-        }
-        done = true;
-      } catch (SQLException e) {
-        last = e;
-        if (e.getErrorCode() != READ_ONLY && LinkException.of(e).kind() == LinkException.Kind.SQL) {
-          break;
-        }
-        LockSupport.parkNanos(AGAIN.toNanos());
+  public Map<NodeAddress, String> run(ServerSession active, Map<NodeAddress, Sessions> others)
+      throws IOException {
+    return at(
+        sessions,
+        server -> {
+          others.values().forEach(other -> stopFollower(other, server.address()));
+          Connection c = server.connection();
+          Deeds.replicate(c, "stop");
+          if (!done(c)) {
+            if (!Comparing.of(server, active).lacking().equals(compared.lacking())) {
+              throw new IOException("it has applied more meanwhile: run this again");
+            }
+            try {
+              apply(c, server.mariaDb());
+            } catch (SQLException e) {
+              throw new IOException("nothing was taken back: " + e.getMessage(), e);
+            }
+          }
+          return forget(server, active, others);
+        });
+  }
+
+  private Map<NodeAddress, String> forget(
+      ServerSession server, ServerSession active, Map<NodeAddress, Sessions> others)
+      throws IOException, SQLException {
+    if (!received(server).isEmpty()) { // it would apply them again, or more of them
+      Rows.query(server.connection(), "CALL mpp.new_relay_log()");
+    }
+    if (compared.lacking() instanceof Lacking.OfMySql lacking) {
+      purge(server.connection());
+      return settle(lacking.set(), active, others);
+    }
+    HarmlessErrants.settle(server, active, compared.lacking());
+    return Map.of();
+  }
+
+  /** It holds the binary log open, and gets from it what is given up. MPP starts it again. */
+  private static void stopFollower(Sessions other, NodeAddress source) {
+    try (ServerSession there = other.open()) {
+      if (ReplicaSetup.read(there).source().equals(source.toString())) {
+        Deeds.replicate(there.connection(), "stop receiver");
+      }
+    } catch (IOException | SQLException e) {
+      // If it does read the binary log, this one refuses to begin anew.
+    }
+  }
+
+  private static String received(ServerSession server) throws SQLException {
+    return Channel.own(server.connection(), server.dialect()).map(Channel::received).orElse("");
+  }
+
+  /** Also those that other servers took back before, and wait with. */
+  private static Map<NodeAddress, String> settle(
+      MySqlGtidSet own, ServerSession active, Map<NodeAddress, Sessions> others)
+      throws IOException {
+    Map<NodeAddress, String> awaited = new LinkedHashMap<>();
+    Map<NodeAddress, MySqlGtidSet> kept = new LinkedHashMap<>();
+    List<String> given = new ArrayList<>(List.of(own.toString()));
+    for (Map.Entry<NodeAddress, Sessions> other : others.entrySet()) {
+      try (ServerSession there = other.getValue().open()) {
+        Connection c = there.connection();
+        MySqlGtidSet taken = set(List.copyOf(taken(c)));
+        MySqlGtidSet gone = both(taken, set(List.of(Rows.value(c, "SELECT @@gtid_purged"))));
+        MySqlGtidSet has = set(List.of(received(there), there.dialect().executed(c).toString()));
+        MySqlGtidSet errant = has.without(active.ask(active.dialect()::executed));
+        given.add(both(errant, gone).toString());
+        kept.put(other.getKey(), errant.without(gone));
+      } catch (IOException | SQLException e) {
+        awaited.put(other.getKey(), "may have them, too (" + e.getMessage() + ")");
       }
     }
-    if (!done) {
-      throw new IOException("nothing was taken back: " + last.getMessage(), last);
+    MySqlGtidSet all = set(given);
+    kept.forEach(
+        (other, errant) -> {
+          if (!both(errant, all).isEmpty()) {
+            awaited.put(other, "has them, too");
+          }
+        });
+    if (awaited.isEmpty()) {
+      HarmlessErrants.settle(active, active, new Lacking.OfMySql(all));
     }
-    try (ServerSession server = sessions.open()) {
-      HarmlessErrants.settle(server, active, compared.lacking());
-    }
+    return awaited;
+  }
+
+  private static MySqlGtidSet set(List<String> parts) {
+    return GtidSet.parse(String.join(",", parts)) instanceof MySqlGtidSet m
+        ? m
+        : new MySqlGtidSet(Map.of());
+  }
+
+  private static MySqlGtidSet both(MySqlGtidSet one, MySqlGtidSet other) {
+    return one.without(one.without(other));
   }
 
   /** Dies the session within, the server rolls it back, and MPP closes a server that it opened. */
   private void apply(Connection c, boolean mariaDb) throws SQLException {
     List<String> all = new ArrayList<>();
     if (!mariaDb) {
+      all.add("DO GET_LOCK('mpp_prepare', 1), GET_LOCK('mpp_lease', 1)"); // the dead-man waits
       all.add("SET GLOBAL super_read_only = 0"); // applications still cannot write
     }
     all.add("SET SESSION sql_log_bin = 0");
@@ -228,10 +351,14 @@ public final class TakeBack {
   private static void purge(Connection server) throws SQLException, IOException {
     Rows.query(server, "FLUSH LOCAL BINARY LOGS");
     String newest = logs(server).getLast();
-    Rows.query(server, "PURGE BINARY LOGS TO " + SqlText.literal(newest));
-    if (logs(server).size() > 1) {
-      throw new IOException(
-          "a replica still reads its old binary logs: stop that one, then run this again");
+    // A session that sent the log outlives its replica, until it has something to send.
+    for (int left = ATTEMPTS; logs(server).size() > 1; left--) {
+      if (left == 0) {
+        throw new IOException(
+            "a replica still reads its old binary logs: stop that one, then run this again");
+      }
+      LockSupport.parkNanos(AGAIN.toNanos());
+      Rows.query(server, "PURGE BINARY LOGS TO " + SqlText.literal(newest));
     }
   }
 
@@ -248,33 +375,34 @@ public final class TakeBack {
    * @throws IOException if one differs at the end of the limit; the message names it
    */
   public int compare(ServerSession active, Duration limit) throws IOException {
-    try (ServerSession server = sessions.open()) {
-      RowText text = new RowText(server.connection());
-      Set<String> rows = new LinkedHashSet<>();
-      for (Change c : changes) {
-        List<List<@Nullable Serializable>> images = new ArrayList<>(c.before());
-        images.addAll(c.after());
-        for (List<@Nullable Serializable> image : images) {
-          if (rows.size() < COMPARED && !c.schema().equals("mpp")) {
-            text.key(c, image)
-                .ifPresent(k -> rows.add("SELECT * FROM " + RowText.table(c) + " WHERE " + k));
-          }
+    long end = System.nanoTime() + limit.toNanos();
+    return at(sessions, server -> compare(server, active, end));
+  }
+
+  private int compare(ServerSession server, ServerSession active, long end)
+      throws IOException, SQLException {
+    RowText text = new RowText(server.connection());
+    Set<String> rows = new LinkedHashSet<>();
+    for (Change c : changes) {
+      List<List<@Nullable Serializable>> images = new ArrayList<>(c.before());
+      images.addAll(c.after());
+      for (List<@Nullable Serializable> image : images) {
+        if (rows.size() < COMPARED && !c.schema().equals("mpp")) {
+          text.key(c, image)
+              .ifPresent(k -> rows.add("SELECT * FROM " + RowText.table(c) + " WHERE " + k));
         }
       }
-      long end = System.nanoTime() + limit.toNanos();
-      for (String row : rows) {
-        while (!Rows.query(server.connection(), row).equals(Rows.query(active.connection(), row))) {
-          if (System.nanoTime() > end) {
-            throw new IOException(
-                "%s differs from ACTIVE %s: %s; give it a copy: add --copy"
-                    .formatted(server.address(), active.address(), row));
-          }
-          LockSupport.parkNanos(AGAIN.toNanos());
-        }
-      }
-      return rows.size();
-    } catch (SQLException e) {
-      throw new IOException("the rows cannot be compared: " + e.getMessage(), e);
     }
+    for (String row : rows) {
+      while (!Rows.query(server.connection(), row).equals(Rows.query(active.connection(), row))) {
+        if (System.nanoTime() > end) {
+          throw new IOException(
+              "%s differs from ACTIVE %s: %s; give it a copy: add --copy"
+                  .formatted(server.address(), active.address(), row));
+        }
+        LockSupport.parkNanos(AGAIN.toNanos());
+      }
+    }
+    return rows.size();
   }
 }

@@ -39,7 +39,7 @@ record Checking(Dialect dialect) {
       event_scheduler                       | ON         | live | error     | the dead-man does not run
       sync_binlog                           | 1          | live | crash     | a crash of the host loses transactions from the binary log
       innodb_flush_log_at_trx_commit        | 3 1        | live | crash     | a crash of the host loses committed transactions
-      rpl_semi_sync_slave_enabled           | %s         | live | semi      | it acknowledges nothing: its site is never in sync
+      rpl_semi_sync_slave_enabled           | %s
       rpl_semi_sync_slave_kill_conn_timeout | 1          | live | semi-warn | a takeover from a silent site waits that many seconds longer
       rpl_semi_sync_master_wait_point       | AFTER_SYNC | live | semi-warn | others see rows before they are acknowledged; MPP sets it when it switches waiting on
       relay_log                             |            | boot | warn      | replication breaks when the host's name changes | relay-log=%s
@@ -59,7 +59,7 @@ record Checking(Dialect dialect) {
       innodb_flush_log_at_trx_commit | 1          | live | crash      | a crash of the host loses committed transactions
       relay_log_recovery             | OFF        | boot | semi-crash | a restarted replica throws away what it received and acknowledged
       replica_preserve_commit_order  | ON         | boot | warn       | its GTIDs have holes while it applies: a failover may find it incomplete
-      %s_enabled                     | %s         | live | semi       | it acknowledges nothing: its site is never in sync
+      %s_enabled                     | %s
       %s_wait_point                  | AFTER_SYNC | live | %s
       relay_log                      |            | boot | warn       | replication breaks when the host's name changes | relay_log=%s
       binlog_rows_query_log_events   | ON         | live | warn       | mpp errant cannot show the statements, only tables
@@ -71,9 +71,6 @@ record Checking(Dialect dialect) {
           "rpl_semi_sync_slave_kill_conn_timeout",
           "rpl_semi_sync_master_wait_point",
           "rpl_semi_sync_source_wait_point");
-
-  /** With several servers a site MPP says at each whether it acknowledges. */
-  private static final List<String> EITHER = List.of("OFF", "ON");
 
   private static final String FLUSH = "innodb_flush_log_at_trx_commit=3";
 
@@ -104,7 +101,7 @@ record Checking(Dialect dialect) {
     }
 
     boolean setByMpp() {
-      return MPP_SETS.contains(name) || good.equals(EITHER);
+      return MPP_SETS.contains(name) || (name.endsWith("_enabled") && good.contains("OFF"));
     }
   }
 
@@ -130,7 +127,11 @@ record Checking(Dialect dialect) {
     // The name in use: with another one the server could not go on replicating.
     String file = Rows.text(replica, "Relay_Log_File").replaceFirst("\\.\\d+$", "");
     String relay = file.isEmpty() ? "relay" : file;
-    String acknowledges = pair ? "ON" : String.join(" ", EITHER);
+    String acknowledges =
+        pair
+            ? "ON | live | semi | it acknowledges nothing: its site is never in sync"
+            : "OFF | boot | semi-warn | of more than two servers only that acknowledges which MPP"
+                + " calls; this one would whenever somebody else starts its replication";
     String table;
     if (mariaDb()) {
       table =

@@ -18,7 +18,6 @@ import dev.mpp.node.mysql.sql.CommitStates;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
-import dev.mpp.node.mysql.statements.SemiSyncNames;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -391,18 +390,19 @@ final class ControlledServer implements MySqlServer {
       case ServerCommand.Tolerate t -> opening.tolerate(t.missingLockFor(), deadline);
       case ServerCommand.LeaveOpen l -> opening.leaveOpen(l.followers(), deadline);
       case ServerCommand.StartReplication r ->
-          s.admin.call(deadline, c -> replication.start(c, r.acknowledges(), deadline));
+          s.admin.call(deadline, c -> replication.start(c, r.acknowledges(), r.active(), deadline));
       case ServerCommand.Follow f ->
-          s.admin.call(
-              deadline, c -> replication.follow(c, f.source(), f.acknowledges(), deadline));
+          s.admin.call(deadline, c -> replication.follow(c, f, deadline));
       case ServerCommand.StopReplication _ -> {
         s.admin.run(deadline, c -> Deeds.replicate(c, "stop"));
         yield Done.of(true, "stopped");
       }
-      case ServerCommand.Acknowledged a -> {
-        boolean is = s.admin.call(deadline, c -> SemiSyncNames.acknowledged(c, a.on()));
-        yield Done.of(is == a.on(), "semi-synchronous source is " + (is ? "on" : "off"));
+      case ServerCommand.StopReceiver _ -> {
+        opening.stopReceiver(deadline);
+        yield Done.of(true, "it receives nothing");
       }
+      case ServerCommand.Acknowledged a ->
+          s.admin.call(deadline, c -> ServerReplication.waitFor(c, a.what()));
     };
   }
 

@@ -125,11 +125,16 @@ final class ServerOpening {
     }
   }
 
+  /** From then on it acknowledges nothing; what it has received is applied. */
+  void stopReceiver(long deadline) throws LinkException {
+    if (s.admin.call(deadline, this::beforeStopping)) {
+      stop("stop receiver", deadline);
+    }
+  }
+
   private Done prepared(long deadline) {
     try {
-      if (s.admin.call(deadline, this::beforeStopping)) {
-        stop("stop receiver", deadline);
-      }
+      stopReceiver(deadline);
       long end = deadline - Math.min(LAST_LOOK, (deadline - s.clock.getAsLong()) / 4);
       return s.admin.call(deadline, c -> apply(c, end));
     } catch (LinkException e) {

@@ -1,7 +1,12 @@
 package dev.mpp.node.mysql.server;
 
+import dev.mpp.core.event.SiteCommand.SemiSync.Waiting;
+import dev.mpp.core.model.Acknowledge;
+import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.MySqlServer.Done;
+import dev.mpp.node.mysql.ServerCommand;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.ReplicationAccount;
 import dev.mpp.node.mysql.sql.Deeds;
@@ -14,11 +19,13 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,6 +40,9 @@ final class ServerReplication {
 
   /** It is not there, or not for this account. */
   private static final Set<Integer> NO_PROCEDURE = Set.of(1305, 1370);
+
+  /** Left for switching the variable off again. */
+  private static final long UNDOING = 1_000_000_000L;
 
   private final ServerLinks s;
   private final BooleanSupplier promoted;
@@ -49,8 +59,8 @@ final class ServerReplication {
    * The password is sent only where it has to be: the server has the account already, or a source
    * has refused what it has.
    */
-  Done follow(Connection c, NodeAddress source, Optional<Boolean> acknowledges, long deadline)
-      throws SQLException {
+  Done follow(Connection c, ServerCommand.Follow order, long deadline) throws SQLException {
+    NodeAddress source = order.source();
     ReplicationAccount account = s.options.replication().orElse(null);
     if (account == null) {
       return Done.of(false, "no replication account is configured in mpp.yml");
@@ -76,7 +86,7 @@ final class ServerReplication {
                   c, source, known ? Optional.empty() : Optional.of(login), account.tls());
               return "";
             });
-    return start(c, acknowledges, deadline);
+    return start(c, order.acknowledges(), order.active(), deadline);
   }
 
   /** Whether the account is configured already, and no source has refused it lately. */
@@ -112,15 +122,100 @@ final class ServerReplication {
   }
 
   /**
-   * @param acknowledges whether its source may count on what it receives; empty: as it is set
+   * @param acknowledges whether its source may count on what it receives
    */
-  Done start(Connection c, Optional<Boolean> acknowledges, long deadline) throws SQLException {
+  Done start(Connection c, Acknowledge acknowledges, Optional<GtidSet> active, long deadline)
+      throws SQLException {
     if (promoted.getAsBoolean()) {
       return PROMOTED;
     }
-    if (acknowledges.isPresent()) {
-      acknowledge(c, acknowledges.get());
+    if (acknowledges != Acknowledge.ALWAYS
+        && s.dialect().mariaDb()
+        && active.orElse(null) instanceof MariaDbGtidSet theirs
+        && !fetchOwn(c, acknowledges, theirs, deadline - UNDOING)) {
+      return Done.of(false, "it still fetches transactions that it wrote itself, and lost");
     }
+    if (acknowledges != Acknowledge.ONCE) {
+      acknowledge(c, acknowledges);
+      return started(c, false, deadline);
+    }
+    // It looks at the variable when it asks its source for the binary log.
+    long connected = deadline - UNDOING;
+    SemiSyncNames.acknowledge(c, false); // whether that can be said at all
+    Deeds.replicate(c, "stop receiver");
+    Done done = Done.of(false, "it could not be started");
+    try {
+      SemiSyncNames.acknowledge(c, true);
+      done = started(c, true, connected);
+      return done;
+    } finally {
+      SemiSyncNames.acknowledge(c, false);
+      s.family.polls().called();
+      // Who promotes it stops it, and waits for this session.
+      if (!done.ok() && !promoted.getAsBoolean()) {
+        Deeds.replicate(c, "stop receiver"); // MariaDB would acknowledge whenever it gets through
+      }
+    }
+  }
+
+  /**
+   * A MariaDB that was ACTIVE may lack transactions of its own that the next one has: a restart cut
+   * them off ({@code init-rpl-role=SLAVE}), or a backup was restored. They come back with its own
+   * {@code server_id}, and it drops them without a word unless it acknowledges. So it fetches just
+   * those with the variable on: no commit waits for them any more.
+   *
+   * @return whether it has them all
+   */
+  private boolean fetchOwn(Connection c, Acknowledge how, MariaDbGtidSet active, long deadline)
+      throws SQLException {
+    String until = lost(c, active);
+    if (until.isEmpty()) {
+      return true;
+    }
+    boolean set = SemiSyncNames.acknowledges(c).orElse(false);
+    if (set && how == Acknowledge.AS_IT_IS) {
+      return true;
+    }
+    try {
+      SemiSyncNames.acknowledge(c, true);
+      Deeds.run(c, "CALL mpp.fetch_until(?)", until);
+      while (Channel.own(c, s.dialect()).filter(Channel::applies).isPresent()
+          && s.clock.getAsLong() < deadline
+          && !promoted.getAsBoolean()) {
+        LockSupport.parkNanos(5_000_000);
+      }
+    } finally {
+      Deeds.replicate(c, "stop receiver");
+      SemiSyncNames.acknowledge(c, false);
+    }
+    return lost(c, active).isEmpty();
+  }
+
+  /** In each domain the last transaction of its own that is yet to come; empty for none. */
+  private static String lost(Connection c, MariaDbGtidSet active) throws SQLException {
+    Map<String, String> row =
+        Rows.row(
+            c,
+            "SELECT @@global.server_id AS id,"
+                + " CONCAT(@@global.gtid_binlog_state, ',', @@global.gtid_slave_pos) AS has");
+    MariaDbGtidSet has = (MariaDbGtidSet) GtidSet.parse(Rows.text(row, "has"));
+    return active.last().entrySet().stream()
+        .filter(own -> own.getKey().server() == Rows.number(row, "id"))
+        .filter(
+            own ->
+                has.last().entrySet().stream()
+                    .noneMatch(
+                        h ->
+                            h.getKey().domain() == own.getKey().domain()
+                                && h.getValue() >= own.getValue()))
+        .map(own -> own.getKey().domain() + "-" + own.getKey().server() + "-" + own.getValue())
+        .collect(Collectors.joining(","));
+  }
+
+  /**
+   * @param asked not before its receiver has asked for the binary log
+   */
+  private Done started(Connection c, boolean asked, long deadline) throws SQLException {
     String refused = withRelayLog(c, () -> Channel.start(c, s.dialect()));
     if (!refused.isEmpty()) {
       return Done.of(false, refused);
@@ -130,7 +225,7 @@ final class ServerReplication {
       if (now == null) {
         return Done.of(false, "the replication source was taken away");
       }
-      if (now.receiver().equalsIgnoreCase("Yes") && now.applies()) {
+      if (now.receiver().equalsIgnoreCase("Yes") && now.applies() && (!asked || now.streams())) {
         return Done.of(true, "replicating from " + now.source());
       }
       if (!now.applies() && !now.error().isEmpty()) {
@@ -149,10 +244,12 @@ final class ServerReplication {
    * It counts from when the receiver connects, so that is stopped first: if the rest fails, it is
    * seen to be off. A server that was not prepared for this follows all the same.
    */
-  private static void acknowledge(Connection c, boolean on) throws SQLException {
-    if (SemiSyncNames.acknowledges(c).filter(now -> now != on).isPresent()) {
+  private static void acknowledge(Connection c, Acknowledge how) throws SQLException {
+    boolean on = how == Acknowledge.ALWAYS;
+    Boolean set = how == Acknowledge.AS_IT_IS ? null : SemiSyncNames.acknowledges(c).orElse(null);
+    if (set != null && (set != on || (!on && SemiSyncNames.read(c).acknowledging(c)))) {
       try {
-        SemiSyncNames.acknowledge(c, !on); // as it is: whether that can be said at all
+        SemiSyncNames.acknowledge(c, set); // as it is: whether that can be said at all
         Deeds.replicate(c, "stop receiver");
         SemiSyncNames.acknowledge(c, on);
       } catch (SQLException e) {
@@ -163,6 +260,30 @@ final class ServerReplication {
             "whether it acknowledges cannot be changed: mpp mysql prepare ({})", e.getMessage());
       }
     }
+  }
+
+  /** How it waits, as a source, for its replicas. */
+  static Done waitFor(Connection c, Waiting what) throws SQLException {
+    if (what == Waiting.FOR_NOBODY) {
+      return endAcknowledgers(c);
+    }
+    if (what == Waiting.ANEW) {
+      SemiSyncNames.waitAnew(c);
+    }
+    boolean is = SemiSyncNames.acknowledged(c, what != Waiting.OFF);
+    return Done.of(
+        is == (what != Waiting.OFF), "semi-synchronous source is " + (is ? "on" : "off"));
+  }
+
+  /**
+   * No server says which of its replicas acknowledge: if one does, all lose their sessions, and
+   * those that only follow are back at once.
+   */
+  private static Done endAcknowledgers(Connection c) throws SQLException {
+    if (SemiSyncNames.read(c).clients(c) > 0) {
+      Deeds.run(c, "CALL mpp.end_replicas()");
+    }
+    return Done.of(true, "no replica acknowledges on a session from before");
   }
 
   /**

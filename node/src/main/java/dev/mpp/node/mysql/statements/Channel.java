@@ -103,6 +103,12 @@ public record Channel(boolean mariaDb, Map<String, String> row) {
     return Rows.text(row, (mariaDb ? "Slave" : "Replica") + "_IO_Running");
   }
 
+  /** Whether the receiver has asked for the binary log; "Yes" it says from its login on. */
+  public boolean streams() {
+    String state = Rows.text(row, (mariaDb ? "Slave" : "Replica") + "_IO_State");
+    return state.contains("to send event") || state.contains("relay log");
+  }
+
   public boolean applies() {
     return Rows.on(row, (mariaDb ? "Slave" : "Replica") + "_SQL_Running");
   }

@@ -78,7 +78,7 @@ public final class CopyingWatch {
   CopyingWatch(Dialect dialect) {
     this.dialect = dialect;
     this.skips = dialect.mariaDb() ? new SkipWatch.OfMariaDb() : new SkipWatch.OfMySql();
-    // Of MySQL's applier the workers are left out: they end with it.
+    // Of MySQL's applier those workers are left out that have had nothing to do.
     this.threads =
         """
         (SELECT CONCAT(COALESCE(GROUP_CONCAT(IF(%s, ID, NULL) ORDER BY ID), ''), '/',

@@ -79,6 +79,31 @@ public record SemiSyncNames(String source, String replica) {
     return "SHOW GLOBAL STATUS LIKE '" + source + "_%'";
   }
 
+  /** Whether the present connection of a replica acknowledges; as dear as {@link #counters}. */
+  String status() {
+    return "SHOW GLOBAL STATUS LIKE '" + replica + "_status'";
+  }
+
+  public boolean acknowledging(Connection c) throws SQLException {
+    return Rows.on(Rows.row(c, status()), "Value");
+  }
+
+  /** Replicas that acknowledge, whether the server waits for them or not. */
+  public long clients(Connection c) throws SQLException {
+    String sql = "SHOW GLOBAL STATUS LIKE '" + source + "_clients'";
+    return source.isEmpty() ? 0 : Rows.number(Rows.row(c, sql), "Value");
+  }
+
+  /** The commits that wait now go on, and the next ones wait. */
+  public static void waitAnew(Connection c) throws SQLException {
+    String source = read(c).source();
+    waits(c, source, false);
+    waits(c, source, true);
+  }
+
+  /**
+   * @param counters answers to {@link #counters} and {@link #status}
+   */
   SemiSync facts(Map<String, String> row, List<Map<String, String>> counters) {
     Map<String, String> values = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     counters.forEach(s -> values.put(Rows.text(s, "Variable_name"), Rows.text(s, "Value")));
@@ -90,7 +115,8 @@ public record SemiSyncNames(String source, String replica) {
         Rows.on(values, source + "_status"),
         Rows.on(row, "replica_enabled"),
         (int) Math.max(0, Rows.number(values, source + "_no_times")),
-        waits && row.containsKey("semi_timeout") ? loose(row) : "");
+        waits && row.containsKey("semi_timeout") ? loose(row) : "",
+        Rows.on(row, "replica_enabled") || Rows.on(values, replica + "_status"));
   }
 
   /**

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -66,6 +67,7 @@ public final class ServerPoll {
   private String harmless = "";
 
   private SemiSyncNames names;
+  private final AtomicBoolean mayAcknowledge = new AtomicBoolean();
 
   /** It waits for acknowledgements: a counter of every session is added up only while it does. */
   private boolean waits;
@@ -93,6 +95,11 @@ public final class ServerPoll {
                 dialect.executed(),
                 CopyingWatch.variables(dialect),
                 dialect.either(StrayWatch.OWN, "@@server_uuid AS server_uuid"));
+  }
+
+  /** Its present connection may acknowledge: the next poll looks. Thread-safe. */
+  public void called() {
+    mayAcknowledge.set(true);
   }
 
   Dialect dialect() {
@@ -169,6 +176,18 @@ public final class ServerPoll {
     waits = Rows.on(row, "source_enabled");
     if (waits && !counts) {
       counters = Rows.list(c, names.counters());
+    }
+    // It may have been on when the receiver connected. Without a receiver nothing is acknowledged.
+    if (Rows.on(row, "replica_enabled")) {
+      called();
+    } else if (row.containsKey("replica_enabled")
+        && Channel.own(channels, dialect).filter(Channel::receives).isPresent()
+        && (mayAcknowledge.getAndSet(false) || seldom)) {
+      List<Map<String, String>> status = Rows.list(c, names.status());
+      if (status.stream().anyMatch(s -> Rows.on(s, "Value"))) {
+        called();
+      }
+      counters = Stream.concat(counters.stream(), status.stream()).toList();
     }
     return facts(c, fresh, seldom, row, channels, counters, logs ? first(results) : Map.of());
   }

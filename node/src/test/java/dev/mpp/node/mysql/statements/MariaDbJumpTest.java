@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.model.Acknowledge;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.node.mysql.Eventually;
@@ -22,6 +23,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -30,6 +32,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * A source that is killed with unacknowledged commits truncates them when it restarts, and a
@@ -156,6 +160,26 @@ class MariaDbJumpTest {
     facts(one);
     assertEquals(before, number(first.ask(STATE)), "the tail is truncated");
     return tail;
+  }
+
+  /** It would drop them, as they have its own server_id, and go on as if it had them. */
+  @ParameterizedTest
+  @EnumSource(Acknowledge.class)
+  void whoLostATailGetsItBackFromTheNextActive(Acknowledge how) throws Exception {
+    long unused = losesATail();
+    fence(one);
+    first.run("SET GLOBAL rpl_semi_sync_slave_enabled = OFF");
+    ok(two.perform(new ServerCommand.Prepare(), BUDGET));
+    promote(two, 2);
+    second.run("INSERT INTO app.t (v) VALUES (3)");
+    GtidSet active = facts(two).executed();
+    ok(one.perform(new ServerCommand.StartReplication(how, Optional.of(active)), BUDGET));
+    Eventually.within(
+        BUDGET, "it follows", () -> first.ask("SELECT MAX(v) FROM app.t").equals("3"));
+    String rows = "SELECT GROUP_CONCAT(v ORDER BY v) FROM app.t";
+    assertEquals(second.ask(rows), first.ask(rows));
+    assertTrue(first.ask(rows).contains("2"), first.ask(rows));
+    assertEquals(how == Acknowledge.ALWAYS, facts(one).semiSync().replicaEnabled());
   }
 
   @Test

@@ -41,7 +41,7 @@ import java.util.Set;
  * What does not come to its end before the process ends is taken back in the order of the second
  * half.
  */
-public final class ProcessChange {
+public final class Succession {
   /** After which the nodes were polled, or do not answer. */
   private static final long POLLED_WITHIN = 2_000_000_000L;
 
@@ -96,7 +96,7 @@ public final class ProcessChange {
 
   private boolean ended;
 
-  ProcessChange(ServiceController state) {
+  Succession(ServiceController state) {
     this.state = state;
   }
 
@@ -112,41 +112,64 @@ public final class ProcessChange {
     fenceAtStart = false;
   }
 
-  /** Nobody is writable until this process holds a lease, unless nobody ever was by the ledger. */
-  public void start(StepContext turn) {
-    fenceAtStart = true;
-    state.leftOpen.begin();
-    for (NodeTrack t : state.tracks()) {
-      state.pollWithin(t.address, 0, turn);
+  /**
+   * What the process before this one left, at a site with one instance or with two. Instants are of
+   * this process's own clock, {@link LeaseClock#NEVER} for none.
+   *
+   * @param opensUntil the former process may still make a server writable until then
+   * @param openUntil one may take writes without this process's lock until then
+   */
+  public record Bequest(What what, long opensUntil, long openUntil) {
+    public static final Bequest NOTHING = of(What.NOTHING, LeaseClock.NEVER);
+
+    public enum What {
+      /** No role: nobody is writable until this process holds a lease. */
+      NOTHING,
+      /** The role, over a planned restart: everything was settled. */
+      RESTART,
+      /** The role, from the site's other instance: commands of it may be on their way. */
+      INSTANCE
+    }
+
+    public static Bequest of(What what, long openUntil) {
+      return new Bequest(what, LeaseClock.NEVER, openUntil);
     }
   }
 
-  /**
-   * As {@link #start}, though the process before this one ended for a restart: a server that cannot
-   * be asked may do without the dead-man lock until that is over.
-   */
-  public void startAnew(long grace, StepContext turn) {
-    start(turn);
-    long until = turn.now() + state.config.timing().claimAfter(grace);
-    state.tracks().forEach(t -> t.fence.othersUntil(until));
-  }
-
-  /** Goes on where the process before this one ended for a restart: it left everything settled. */
-  public void goOn(StepContext turn) {
-    state.tenure = state.tenure.looksAgain(turn.now());
-    releaseFrom = turn.now() + POLLED_WITHIN;
-    state.openings.lockIsCurrent();
+  /** With a role its ACTIVE server is kept as it is, and the dead-man lock taken over. */
+  public void begin(Bequest left, StepContext turn) {
+    long now = turn.now();
+    boolean role = left.what() != Bequest.What.NOTHING;
+    boolean restart = left.what() == Bequest.What.RESTART;
+    if (state.sync != null) {
+      state.sync.inherit(left.what() == Bequest.What.INSTANCE, now);
+    }
+    if (role) {
+      state.openings.quietUntil(left.opensUntil());
+      // A released role is somebody else's at once; and the servers have to be polled first.
+      releaseFrom = Math.max(now + POLLED_WITHIN, left.opensUntil());
+      state.tenure = state.tenure.looksAgain(now);
+    } else {
+      fenceAtStart = true;
+      state.leftOpen.begin();
+    }
     for (NodeTrack t : state.tracks()) {
-      if (state.isActive(t.address)) {
+      t.fence.othersUntil(restart ? LeaseClock.NEVER : left.openUntil());
+      if (role && state.isActive(t.address)) {
         t.pollsSincePromoted = 1;
         state.openings.takeLock(t.address, turn);
+      } else if (left.opensUntil() != LeaseClock.NEVER && state.hadActive()) {
+        t.fence.request("the other instance may have made it writable", turn);
       }
       state.pollWithin(t.address, 0, turn);
     }
-    // Its servers may do without the lock, from now on: it is not known when that began.
-    tolerated(active(), turn.now() + state.config.timing().claimAfter(state.lease.entry().grace()));
-    state.journal(
-        turn, "restart", state.config.self(), "BACK", "goes on with its servers as they are");
+    if (restart) {
+      state.openings.lockIsCurrent();
+      state.serves(now);
+      tolerated(active(), left.openUntil());
+      state.journal(
+          turn, "restart", state.config.self(), "BACK", "goes on with its servers as they are");
+    }
   }
 
   /**
@@ -166,34 +189,6 @@ public final class ProcessChange {
     fenceAtStart &= !known;
     if (!fenceAtStart && state.leftOpen.looks()) {
       state.leftOpen.over(); // nobody was ever ACTIVE, or the servers are let go
-    }
-  }
-
-  /**
-   * Goes on in the place of the site's other instance, which holds nothing any more: the ACTIVE
-   * node is kept as it is, and its dead-man lock taken over.
-   *
-   * @param quietUntil until then the other one may still make a node writable; {@link
-   *     LeaseClock#NEVER} when it cannot
-   * @param lockedUntil until then it may still hold a dead-man lock
-   */
-  public void inherit(long quietUntil, long lockedUntil, StepContext turn) {
-    state.openings.quietUntil(quietUntil);
-    if (state.sync != null) {
-      state.sync.inherit(turn.now());
-    }
-    // A released role is somebody else's at once; and the nodes have to be polled first.
-    releaseFrom = Math.max(turn.now() + POLLED_WITHIN, quietUntil);
-    state.tenure = state.tenure.looksAgain(turn.now());
-    for (NodeTrack t : state.tracks()) {
-      t.fence.othersUntil(lockedUntil);
-      if (state.isActive(t.address)) {
-        t.pollsSincePromoted = 1;
-        state.openings.takeLock(t.address, turn);
-      } else if (quietUntil != LeaseClock.NEVER && state.hadActive()) {
-        t.fence.request("the other instance may have made it writable", turn);
-      }
-      state.pollWithin(t.address, 0, turn);
     }
   }
 

@@ -1,0 +1,106 @@
+package dev.mpp.chaos.lab;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.mpp.chaos.process.DatabaseServer;
+import dev.mpp.chaos.process.Mpp;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/**
+ * An operator after a failover: looks at the status of each site, and runs {@code mpp rejoin} for
+ * the servers that it says need it. A server that only waits for its hold-down needs nobody.
+ */
+final class Rejoins {
+  /** The account that he has at every server. */
+  static final String ADMIN = "admin";
+
+  private static final Pattern NEEDS_HIM =
+      Pattern.compile("errant transactions|received and did not apply|are not those of|new copy");
+
+  /** After which the status shows what his last command did. */
+  private static final long SHOWN = 6_000_000_000L;
+
+  /** Commands for one server, before he copies the files. */
+  private static final int ATTEMPTS = 3;
+
+  private final Lab lab;
+  private final List<String> tried = new ArrayList<>();
+  private final Set<String> takenBack = new HashSet<>();
+  private final Set<String> copied = new HashSet<>();
+  private long last;
+
+  Rejoins(Lab lab) {
+    this.lab = lab;
+  }
+
+  Run.Repairs done() {
+    return new Run.Repairs(takenBack.size(), copied.size());
+  }
+
+  /** Looks once, and does what is to do. */
+  void look() {
+    boolean again = System.nanoTime() - last > SHOWN;
+    for (Site site : lab.data()) {
+      List<JsonNode> shown = status(site);
+      for (DatabaseServer server : lab.servers(site)) {
+        shown.stream()
+            .filter(one -> one.path("host").asText().equals(server.address()))
+            .map(one -> one.path("message").asText())
+            .filter(NEEDS_HIM.asPredicate())
+            .filter(message -> again || !tried.contains(server.address()))
+            .findFirst()
+            .ifPresent(message -> rejoin(site, server, message));
+      }
+    }
+  }
+
+  /** Of its servers; none while its node does not answer. */
+  private List<JsonNode> status(Site site) {
+    try {
+      String json = lab.page(site, "/api/v1/status").orElse("{}");
+      return new ObjectMapper().readTree(json).path("local").findParents("host");
+    } catch (IOException e) {
+      return List.of();
+    }
+  }
+
+  private void rejoin(Site site, DatabaseServer server, String message) {
+    String address = server.address();
+    lab.console().say(address + ": " + message);
+    tried.add(address);
+    boolean copy = message.contains("new copy") || Collections.frequency(tried, address) > ATTEMPTS;
+    if (!copy) {
+      Mpp node = lab.node(site);
+      Mpp.Answer said =
+          node.order(
+              "rejoin",
+              address + ":" + lab.production().ports().mysql(),
+              "--discard-errant",
+              "--out=discarded-" + System.currentTimeMillis() + ".sql",
+              "--yes",
+              "--wait=20",
+              "--admin=" + ADMIN,
+              "--admin-password-file=" + lab.folder().resolve("secrets/root"),
+              "--no-replication-tls",
+              "--config=" + node.file());
+      lab.console().say("mpp rejoin: exit " + said.status() + "\n" + said.text().strip().indent(9));
+      if (said.text().contains("they are taken back")) {
+        takenBack.add(address);
+      } else if (said.text().contains("it needs a copy")) {
+        copied.add(address);
+        copy = said.status() != 0;
+      }
+    }
+    if (copy) {
+      copied.add(address);
+      lab.copyData(site, server);
+    }
+    last = System.nanoTime();
+  }
+}

@@ -1,0 +1,185 @@
+package dev.mpp.chaos.sim;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mpp.chaos.sim.base.Broken;
+import dev.mpp.chaos.sim.base.Chance;
+import dev.mpp.chaos.sim.base.Shape;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Who acknowledges among more than two servers, one story at a time (decision 25). */
+@SuppressWarnings("NullAway.Init")
+final class SeveralServersTest {
+  private static final long MS = SimWorld.MS;
+
+  private final List<String> story = new ArrayList<>();
+  private SimWorld world;
+  private SimService service;
+  private SimServer active;
+  private SimServer first;
+
+  private void serves(int sites, int servers, long seed) {
+    world = new SimWorld(Shape.plain(sites, servers), new Chance(seed), Broken.NOTHING, story);
+    service = world.services.getFirst();
+    within(30_000, () -> listed().isPresent());
+    pass(10_000);
+    active = writer().orElseThrow();
+    first = listed().orElseThrow();
+    assertNotEquals(active.site, first.site, this::told);
+    assertEquals(List.of(first), acknowledging());
+  }
+
+  @AfterEach
+  void nothingWasLost() {
+    assertEquals(List.of(), world.checker.violations(), this::told);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2,2,1", "2,2,2", "2,3,3", "3,1,4", "3,2,5"})
+  void anotherSiteAcknowledgesNextAndCommitsWaitForIt(int sites, int servers, long seed) {
+    serves(sites, servers, seed);
+    world.faults.crash(first);
+    replacedWhileCommitsWait(3_000);
+    assertNotEquals(active.site, listed().orElseThrow().site, this::told);
+
+    SimServer next = listed().orElseThrow();
+    world.faults.boot(first);
+    pass(20_000);
+    assertEquals(List.of(next), acknowledging(), "it stays it while it works");
+    assertTrue(first.connected(), this::told);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void whoComesBackByHimselfAcknowledgesNothing(long seed) {
+    serves(3, 1, seed);
+    first.freeze();
+    replacedWhileCommitsWait(9_000);
+    world.sites[first.site].kill(false); // nobody tells it anything
+    first.thaw();
+    pass(2_000);
+    assertTrue(first.connected());
+    assertEquals(List.of(listed().orElseThrow()), acknowledging());
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void aNeighbourAcknowledgesWhileTheOtherSiteIsDark(long seed) {
+    serves(2, 2, seed);
+    world.sites[first.site].kill(true);
+    at(first.site).forEach(world.faults::crash);
+    replacedWhileCommitsWait(4_000);
+    assertEquals(active.site, listed().orElseThrow().site);
+
+    world.faults.heal();
+    within(30_000, () -> active.semiSync && listed().filter(s -> s.site == first.site).isPresent());
+    assertEquals(List.of(listed().orElseThrow()), acknowledging());
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void commitsGoOnWhenNobodyAnswers(long seed) {
+    serves(2, 2, seed);
+    service.servers.stream().filter(s -> s != active).forEach(SimServer::freeze);
+    within(30_000, () -> listed().isEmpty());
+    within(3_500, () -> !active.semiSync);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void theNeighbourOfAFrozenServerIsOpenedOnceItsAcknowledgerHasStopped(long seed) {
+    serves(2, 2, seed);
+    active.freeze();
+    within(12_000, () -> writer().isPresent());
+    assertEquals(active.site, writer().orElseThrow().site, this::told);
+    assertFalse(first.receiverStarted);
+    active.thaw();
+    within(10_000, () -> listed().isPresent() && active.readOnly);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void aNeighbourFetchesWhatItLacks(long seed) {
+    serves(2, 2, seed);
+    SimServer beside = at(active.site).stream().filter(s -> s != active).findFirst().orElseThrow();
+    for (int i = 0; i < 250; i++) {
+      beside.stopReceiver(); // whoever starts it again
+      pass(1);
+    }
+    world.faults.crash(active);
+    within(3_000, () -> writer().isPresent());
+    assertEquals(Optional.of(beside), writer(), this::told);
+    assertTrue(told().contains("before it is opened it fetches"), this::told);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void whoFollowedAServerThatSkippedATransactionLacksItToo(long seed) {
+    serves(2, 2, seed);
+    SimServer behind = at(first.site).stream().filter(s -> s != first).findFirst().orElseThrow();
+    first.skipOne();
+    within(10_000, () -> listed().filter(s -> s != first).isPresent());
+    pass(10_000);
+    assertTrue(behind.lacksRows());
+    assertEquals(active.site, listed().orElseThrow().site, this::told);
+    world.sites[active.site].kill(true);
+    at(active.site).forEach(world.faults::crash);
+    pass(30_000);
+    assertEquals(Optional.empty(), writer(), this::told);
+  }
+
+  /** No write is confirmed in between that the ACTIVE server alone has. */
+  private void replacedWhileCommitsWait(long millis) {
+    within(
+        millis,
+        () -> {
+          assertTrue(active.semiSync, this::told);
+          return listed().filter(s -> s != first).isPresent();
+        });
+    assertEquals(List.of(listed().orElseThrow()), acknowledging());
+  }
+
+  private List<SimServer> at(int site) {
+    return service.servers.stream().filter(s -> s.site == site).toList();
+  }
+
+  private Optional<SimServer> writer() {
+    return service.servers.stream().filter(SimServer::writable).findFirst();
+  }
+
+  private Optional<SimServer> listed() {
+    return service.servers.stream()
+        .filter(s -> world.ledger.entry(service.name).relayLog().isOf(s.address))
+        .findFirst();
+  }
+
+  private List<SimServer> acknowledging() {
+    service.settle();
+    return service.servers.stream().filter(s -> s.countedBy(active)).toList();
+  }
+
+  private void within(long millis, BooleanSupplier done) {
+    for (long waited = 0; !done.getAsBoolean(); waited += 10) {
+      assertTrue(waited < millis, this::told);
+      pass(10);
+    }
+  }
+
+  private void pass(long millis) {
+    world.time.runUntil(world.time.now() + millis * MS);
+  }
+
+  private String told() {
+    return String.join("\n", story);
+  }
+}

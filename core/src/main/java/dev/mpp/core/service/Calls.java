@@ -1,0 +1,266 @@
+package dev.mpp.core.service;
+
+import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.StepContext;
+import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.RelayLog;
+import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.SiteView;
+import dev.mpp.core.model.SiteView.Call;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Of more than two servers, which one acknowledges the writes of the ACTIVE one here (decision 25).
+ * This site calls it in its view, and the site of that server has it acknowledge on one connection.
+ * So nobody acknowledges who was not called, and nobody begins again by himself.
+ *
+ * <pre>
+ * called is, the first that fits   if
+ * -------------------------------  ----------------------------------------------------------------
+ * a server of another site         it has nearly everything, and its site was heard just now; one
+ *                                  that follows the ACTIVE itself before others; then by priority
+ * nobody yet                       another site may have such a one in a moment
+ * a server beside the ACTIVE       it has nearly everything
+ * </pre>
+ *
+ * <p>A call names the newest view of the called site, which obeys it once, and no later than {@link
+ * #valid} after it made that view. One that got no answer may be obeyed until then: nobody else is
+ * listed before.
+ */
+final class Calls {
+  /** Between sites that are near each other. */
+  static final long VALID = 2_000_000_000L;
+
+  /** Beyond the budget of a command: for its thread to begin, and for clocks that drift. */
+  private static final long SLACK = 500_000_000L;
+
+  /** Before a receiver gets the binary log: TCP, TLS, the login and a dozen statements. */
+  private static final int ROUND_TRIPS = 30;
+
+  private static final long LONGEST_ROUND_TRIP = 400_000_000L;
+
+  /** While commits wait: the next one shall have its turn, too, before they stop waiting. */
+  private static final long HURRIED = 1_500_000_000L;
+
+  /** While commits wait: a site that lives has been heard by then. */
+  private static final long HEARD_WITHIN = 750_000_000L;
+
+  /** While none waits: for an answer, and for a server of another site to catch up. */
+  private static final long PATIENT = 4_000_000_000L;
+
+  /** Another site follows for that long before it acknowledges in place of a server here. */
+  private static final long STEADY = 2_000_000_000L;
+
+  private static final Backoff NEVER_FAILED = new Backoff();
+
+  private final ServiceController state;
+
+  /** By server; and by site, of its server that failed last without a reason. */
+  private final Map<Object, Backoff> failures = new HashMap<>();
+
+  private @Nullable Call call;
+  private long calledAt = LeaseClock.NEVER;
+  private boolean answered;
+  private @Nullable NodeAddress unanswered;
+  private long unansweredAt = LeaseClock.NEVER;
+  private long longestBudget = Reconciler.FOLLOW;
+  private long betterSince = LeaseClock.NEVER;
+
+  Calls(ServiceController state) {
+    this.state = state;
+  }
+
+  /** As the view shows it. */
+  Optional<Call> current() {
+    return Optional.ofNullable(call);
+  }
+
+  /** Whether who was called has been seen to acknowledge since. */
+  boolean answered() {
+    return answered;
+  }
+
+  /** From then on no other server begins to acknowledge because of an earlier call. */
+  long quietFrom() {
+    return call == null || call.server().equals(unanswered) ? LeaseClock.NEVER : obeyedUntil();
+  }
+
+  private long obeyedUntil() {
+    return unansweredAt + valid(longestBudget) + longestBudget + SLACK;
+  }
+
+  /**
+   * For how long a call may be obeyed, from the view that it names: a server that is far away may
+   * still be connecting for the command before.
+   */
+  static long valid(long budget) {
+    return VALID + Math.max(0, budget - Reconciler.FOLLOW);
+  }
+
+  /** What a server of that site is given to connect to one here, or the reverse. */
+  static long budget(SiteId site, StepContext turn) {
+    long trip = turn.fresh(site).map(p -> Math.max(0, p.rttMicros())).orElse(0L) * 1_000;
+    return Reconciler.FOLLOW + ROUND_TRIPS * Math.min(trip, LONGEST_ROUND_TRIP);
+  }
+
+  /** The server acknowledges already, by the ledger. */
+  void listed(RelayLog by) {
+    if (call == null || !by.isOf(call.server()) || !call.acknowledges()) {
+      call = new Call(NodeAddress.parse(by.server()), true, SiteView.Name.NONE, 0);
+    }
+    answered = true;
+  }
+
+  /**
+   * A server may begin to acknowledge for a while yet.
+   *
+   * @param server null when it is not known which
+   */
+  void unanswered(@Nullable NodeAddress server, long calledAt) {
+    boolean alone = calledAt >= obeyedUntil() || Objects.equals(server, unanswered);
+    unanswered = alone ? server : null;
+    unansweredAt = Math.max(unansweredAt, calledAt);
+  }
+
+  void make(Sighting server, boolean acknowledges, StepContext turn) {
+    SiteView.Name heard =
+        turn.fresh(server.site())
+            .map(p -> p.heardBefore(turn.now()))
+            .orElseGet(() -> new SiteView.Name("", state.ids.next())); // of this site itself
+    withdraw();
+    call = new Call(server.node(), acknowledges, heard, budget(server.site(), turn));
+    longestBudget = Math.max(call.budget(), turn.now() < obeyedUntil() ? longestBudget : 0);
+    calledAt = turn.now();
+    turn.add(new SiteCommand.Show());
+  }
+
+  void withdraw() {
+    if (call != null && call.acknowledges() && !answered) {
+      unanswered(call.server(), calledAt);
+    }
+    call = null;
+    answered = false;
+  }
+
+  /**
+   * Looks for the answer, and gives up a call that has none in time.
+   *
+   * @param acknowledges who was called, if it does
+   * @param hurried commits wait
+   * @return whether that is the answer
+   */
+  boolean watch(Optional<Sighting> acknowledges, boolean hurried, StepContext turn) {
+    if (call == null || answered) {
+      return false;
+    }
+    answered = acknowledges.filter(s -> s.asked() >= calledAt).isPresent();
+    long far = 2 * (call.budget() - Reconciler.FOLLOW);
+    if (!answered && turn.now() - calledAt >= (hurried ? HURRIED : PATIENT) + far) {
+      lost(true, turn);
+    }
+    return answered;
+  }
+
+  /**
+   * Who was called acknowledges no more. It may be called again once it was seen to be well.
+   *
+   * @param unexplained it seems well: the way to its site may be broken, and others go first
+   */
+  void lost(boolean unexplained, StepContext turn) {
+    Call gone = call;
+    withdraw();
+    Sighting server =
+        gone == null ? null : state.first(s -> s.node().equals(gone.server()), turn).orElse(null);
+    if (server != null) {
+      Backoff own = failures.computeIfAbsent(server.node(), n -> new Backoff());
+      own.failed(unexplained ? 2 : 1, turn.now());
+      if (unexplained && server.answers() && !server.site().equals(state.config.self())) {
+        failures.put(server.site(), own);
+      }
+    }
+  }
+
+  /**
+   * The listed server stops receiving from an ACTIVE one that cannot be closed: then nothing more
+   * is confirmed, and what it has is all there is.
+   */
+  void stop(Sighting listed, StepContext turn) {
+    boolean told = call != null && !call.acknowledges() && turn.now() - calledAt < VALID;
+    if (!told && listed.follows()) {
+      make(listed, false, turn);
+    }
+  }
+
+  // ---- whom to call ---------------------------------------------------------------------------
+
+  /** Those that could acknowledge, now or when they have caught up; the best first. */
+  List<Sighting> possible(NodeAddress active, StepContext turn) {
+    SiteId self = state.config.self();
+    return state.everywhere(turn).stream()
+        .filter(s -> s.usable() && s.answers() && !s.node().equals(active))
+        .filter(s -> s.known().readOnly() && s.known().copying().doubts().isEmpty())
+        .filter(s -> failed(s.node()).due(turn.now()) && failed(s.site()).due(turn.now()))
+        .filter(s -> !state.paused() || Wanted.resumes(s.known(), active))
+        .sorted(
+            Comparator.comparing((Sighting s) -> s.site().equals(self))
+                .thenComparingInt(s -> failed(s.node()).inARow(turn.now()))
+                .thenComparing(s -> !s.known().hasSource(active))
+                .thenComparingInt(s -> -state.config.priority(s.site())))
+        .toList();
+  }
+
+  private Backoff failed(Object which) {
+    return failures.getOrDefault(which, NEVER_FAILED);
+  }
+
+  /**
+   * @param since when nobody acknowledges
+   */
+  Optional<Sighting> next(NodeAddress active, ServerFacts its, long since, StepContext turn) {
+    long patience = its.semiSync().sourceEnabled() ? HEARD_WITHIN : PATIENT;
+    boolean hope = false;
+    for (Sighting s : possible(active, turn)) {
+      boolean here = s.site().equals(state.config.self());
+      if (here && hope && turn.now() - since < patience) {
+        break;
+      }
+
+      if ((here || s.at() >= since)
+          && s.asked() >= failed(s.node()).last()
+          && (state.managed() || state.sendsTo(active, s))
+          && near(s, its)) {
+        return Optional.of(s);
+      }
+      hope |= !here;
+    }
+    return Optional.empty();
+  }
+
+  /** The million numbers that an opening leaves out are no transactions. */
+  private static boolean near(Sighting s, ServerFacts active) {
+    return active.executed().beyond(Evidence.all(s.known())).count() <= SyncKeeper.CLOSE_ENOUGH;
+  }
+
+  /**
+   * Whether one of another site could acknowledge in place of a server beside the ACTIVE, or of one
+   * that has failed and could not take over.
+   */
+  boolean better(Optional<Sighting> called, NodeAddress active, ServerFacts its, StepContext turn) {
+    boolean could =
+        called.filter(s -> s.site().equals(state.config.self()) || s.state().failed()).isPresent()
+            && !state.paused()
+            && possible(active, turn).stream()
+                .filter(s -> !s.site().equals(state.config.self()) && state.sendsTo(active, s))
+                .anyMatch(s -> s.known().replicates() && near(s, its));
+    betterSince = LeaseClock.since(could, betterSince, turn.now());
+    return could && turn.now() - betterSince >= STEADY;
+  }
+}

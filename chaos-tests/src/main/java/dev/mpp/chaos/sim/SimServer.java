@@ -75,6 +75,7 @@ final class SimServer {
 
   private long sessionBoot;
   private long sessionHeard;
+  private long sessionBegan;
 
   /** It says that its receiver has stopped, and that has not. */
   private boolean goesOn;
@@ -793,6 +794,8 @@ final class SimServer {
     if (how == Acknowledge.ONCE && from != null && connected()) {
       session = from;
       sessionBoot = from.boots;
+      sessionBegan = world.time.now();
+
       sessionHeard = world.time.now();
     } else if (how == Acknowledge.ONCE) {
       stopReceiver();
@@ -812,6 +815,11 @@ final class SimServer {
   /** Whether that one counts it among those that acknowledge, heard or not. */
   boolean countedBy(SimServer other) {
     return session == other || (acknowledges(other) && !hides());
+  }
+
+  /** MariaDB says that it is connected while its source still ends the session before. */
+  boolean countedLate() {
+    return session != null && world.time.now() - sessionBegan < 400 * SimWorld.MS;
   }
 
   /** With these bugs nothing shows that it acknowledges on every connection. */

@@ -46,12 +46,6 @@ final class SimService {
 
   /** Who acknowledges what that server commits: whoever does it first lets the client go on. */
   int acknowledgersOf(SimServer source) {
-    int n = 0;
-    for (SimServer s : servers) {
-      if (s.countedBy(source)) {
-        n++;
-      }
-    }
-    return n;
+    return (int) servers.stream().filter(s -> s.countedBy(source) && !s.countedLate()).count();
   }
 }

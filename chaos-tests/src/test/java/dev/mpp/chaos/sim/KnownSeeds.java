@@ -66,8 +66,8 @@ public final class KnownSeeds {
       case LOST_RELAY_UNSEEN -> LongStream.of(157);
       case HEARD_LATER -> LongStream.of(27);
       case SIBLINGS_ACKNOWLEDGE -> LongStream.of(25);
-      case UNLISTED_ACKNOWLEDGES -> LongStream.of(42);
-      case RECEIVERS_GO_ON -> LongStream.of(74);
+      case UNLISTED_ACKNOWLEDGES -> LongStream.of(104);
+      case RECEIVERS_GO_ON -> LongStream.of(141);
       case READ_BEFORE_STOP -> LongStream.of(36);
       case NO_BOUND -> LongStream.of(499);
       case EARLY_DNS -> LongStream.of(1);

@@ -51,12 +51,26 @@ final class SeveralServersTest {
     world.faults.crash(first);
     replacedWhileCommitsWait(3_000);
     assertNotEquals(active.site, listed().orElseThrow().site, this::told);
+    assertEquals(1, story.stream().filter(l -> l.contains("DROPPED")).count(), this::told);
 
     SimServer next = listed().orElseThrow();
     world.faults.boot(first);
     pass(20_000);
     assertEquals(List.of(next), acknowledging(), "it stays it while it works");
     assertTrue(first.connected(), this::told);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void whoWasDownAgainAndAgainIsCalledWhenItIsTheOnlyOne(long seed) {
+    serves(3, 1, seed);
+    for (int i = 0; i < 8; i++) {
+      first = listed().orElseThrow();
+      world.faults.crash(first);
+      replacedWhileCommitsWait(3_000);
+      world.faults.boot(first);
+      pass(10_000);
+    }
   }
 
   @ParameterizedTest

@@ -4,6 +4,7 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteId;
@@ -180,7 +181,11 @@ final class Calls {
     Sighting server =
         gone == null ? null : state.first(s -> s.node().equals(gone.server()), turn).orElse(null);
     if (server != null) {
+      if (server.trouble().filter(PollTrouble::gone).isPresent()) {
+        failures.remove(server.node()); // noticed at once: commits hardly hang for it
+      }
       Backoff own = failures.computeIfAbsent(server.node(), n -> new Backoff());
+
       own.failed(unexplained ? 2 : 1, turn.now());
       if (unexplained && server.answers() && !server.site().equals(state.config.self())) {
         failures.put(server.site(), own);

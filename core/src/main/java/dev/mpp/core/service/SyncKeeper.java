@@ -98,6 +98,9 @@ public final class SyncKeeper {
 
   private long clearedAt = LeaseClock.NEVER;
 
+  /** When the last call was seen to be obeyed. */
+  private long answeredAt = LeaseClock.NEVER;
+
   /** Commits that waited during the last call may wait for what the server had already. */
   private boolean held;
 
@@ -219,7 +222,9 @@ public final class SyncKeeper {
     if (calls.watch(replica.filter(r -> follows(r, facts)), waiting, turn)) {
       trustFrom = Math.max(trustFrom, polls + 2); // the ACTIVE counts it from the next poll on
       stalledSince = now;
+      answeredAt = now;
       waitingFor = null;
+
       held = waiting;
     }
     if (now < clearedAt + COUNTED && facts.semiSync().clients() < 2) {
@@ -257,7 +262,7 @@ public final class SyncKeeper {
       state.pollWithin(node, QUICK_POLL, turn);
     }
     if (!maybeListed && calls.answered() && (better || (polls >= trustFrom && !its.isEmpty()))) {
-      end(better, its.endsWith(STALLS), turn);
+      end(better ? ANOTHER : its, turn);
     }
     boolean vacant = several && !maybeListed && !calls.answered();
     held &= waiting && !maybeListed;
@@ -277,7 +282,7 @@ public final class SyncKeeper {
         held = false;
         command(node, Waiting.ANEW, turn);
       } else if (held && now - vacantSince >= HOLD + QUICK_POLL) {
-        end(false, true, turn);
+        end(STALLS, turn);
         stopWaiting(node, STALLS, turn);
       }
     } else if (waiting && active.mayHaveStrangers()) {
@@ -314,11 +319,12 @@ public final class SyncKeeper {
 
   // ---- from one server to the next ------------------------------------------------------------
 
-  private void end(boolean planned, boolean stalls, StepContext turn) {
-    if (planned) {
+  private void end(String why, StepContext turn) {
+    state.journal(turn, "in-sync", calls.current().orElseThrow().server(), "DROPPED", why.strip());
+    if (why.equals(ANOTHER)) {
       calls.withdraw();
     } else {
-      calls.lost(stalls, turn);
+      calls.lost(why.endsWith(STALLS), turn);
     }
     relayLog = RelayLog.UNKNOWN;
     waitingFor = null;
@@ -418,7 +424,8 @@ public final class SyncKeeper {
       return replica.node() + " " + Doubt.text(replica.known().copying().doubts());
     }
     if (s.clients() == 0) {
-      return "no semi-synchronous replica is connected";
+      // A replica says that it is connected while its source still ends the session before.
+      return now < answeredAt + RETRY ? "" : "no semi-synchronous replica is connected";
     }
     if (its != null && its.replication().isPresent() && !its.receives()) {
       // Its server restarted: what it had received may be gone with its relay log.

@@ -42,7 +42,7 @@ public final class KnownSeeds {
       case DELAY_UNSEEN -> LongStream.of(253);
       case DAMAGE_UNSEEN -> LongStream.of(261);
       case OLDER_UNSEEN -> LongStream.of(3981);
-      case STRANGER_UNSEEN -> LongStream.of(9);
+      case STRANGER_UNSEEN -> LongStream.of(149);
       case PENDING_FENCE_LEAKS -> LongStream.of(137);
       case COUNT_FROM_APPLY -> LongStream.of(2000);
       case COUNT_BEFORE -> LongStream.of(4);
@@ -68,7 +68,7 @@ public final class KnownSeeds {
       case SIBLINGS_ACKNOWLEDGE -> LongStream.of(25);
       case UNLISTED_ACKNOWLEDGES -> LongStream.of(104);
       case RECEIVERS_GO_ON -> LongStream.of(141);
-      case READ_BEFORE_STOP -> LongStream.of(36);
+      case READ_BEFORE_STOP -> LongStream.of(42);
       case NO_BOUND -> LongStream.of(499);
       case EARLY_DNS -> LongStream.of(1);
       case LONG_TTL -> LongStream.of(11);

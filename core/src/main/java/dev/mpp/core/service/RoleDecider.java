@@ -385,14 +385,16 @@ public final class RoleDecider {
           "it has just started and waits for the other sites' views, 3 s at most",
           "wait");
     }
-    return ranked(since == LeaseClock.NEVER ? turn.now() : since, entry, own, turn);
+    boolean starting = turn.now() - v.lease().learntAt() < 10 * START_GRACE;
+    return ranked(since == LeaseClock.NEVER ? turn.now() : since, entry, own, starting, turn);
   }
 
   private static Turn waits(long since, String reason, Guard.Kind kind, String what, String how) {
     return new Turn(false, since, reason, Optional.of(new Guard(kind, what, how)));
   }
 
-  private Turn ranked(long since, LeaseEntry entry, Eligibility own, StepContext turn) {
+  private Turn ranked(
+      long since, LeaseEntry entry, Eligibility own, boolean starting, StepContext turn) {
     // The first epoch of all decides nothing but where the service starts: no hurry, and a better
     // site that is still starting gets its time.
     boolean first = entry.epoch() == 0;
@@ -402,7 +404,7 @@ public final class RoleDecider {
       if (!peer.equals(state.config.self())) {
         state
             .shown(peer, turn)
-            .filter(p -> p.eligible() || first)
+            .filter(p -> p.eligible() || (first && starting))
             .map(p -> p.eligible() ? p.advance() : own.advance()) // it does not say yet
             .ifPresent(advance -> eligible.add(candidate(peer, advance, entry)));
       }

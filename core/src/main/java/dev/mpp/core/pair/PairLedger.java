@@ -856,7 +856,9 @@ public final class PairLedger {
     List<Register> news = new ArrayList<>();
     for (Copy c : m.copies()) {
       Register r = c.register();
-      peerGot(r);
+      if (!m.holds().contains(r.service())) {
+        peerGot(r); // a peer that has restarted sends back what it has not agreed to yet
+      }
       if (r.version().compareTo(version(r.service())) > 0) {
         adopt(c, news, now);
         newer.add(r);

@@ -23,6 +23,8 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** One fault at a time: who is ACTIVE afterwards, and after how long. */
 class PairTakeoverTest {
@@ -104,8 +106,9 @@ class PairTakeoverTest {
     assertEquals(renewal, node.ledger().view().entry(s).renewal());
   }
 
-  @Test
-  void whatThePeerOpensNextIsAgreedToOnlyWhenTheLeaseOfALowerEpochIsOver() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void whatThePeerOpensNextIsAgreedToOnlyWhenTheLeaseOfALowerEpochIsOver(boolean restarts) {
     w.linked = false;
     pass(20);
     PairWorld.Node taker = w.node(other);
@@ -132,12 +135,18 @@ class PairTakeoverTest {
     taker.wants = true;
     w.linked = true;
     long since = w.now;
+    if (restarts) {
+      pass(2);
+      w.node(holder).crash(false);
+      w.node(holder).boot();
+    }
     while (w.actor(s).filter(other::equals).isEmpty()) {
       w.run(w.now + SECOND / 20);
       assertTrue(w.now - since < 30 * SECOND, "nobody took it");
     }
     long waited = w.now - since;
-    assertTrue(waited > TIMING.lease() - SECOND && waited < 2 * TIMING.lease(), waited + " ns");
+    long most = (restarts ? 3 : 2) * TIMING.lease();
+    assertTrue(waited > TIMING.lease() - SECOND && waited < most, waited + " ns");
   }
 
   /** Serials of zones for secondaries count renewals, and must not fall by what a week adds. */

@@ -412,7 +412,10 @@ public abstract class DivergenceContract {
     assertEquals("", first.ask("SHOW DATABASES LIKE 'elsewhere'"));
     assertEquals("1", first.ask("SELECT COUNT(*) FROM shop_schema.t"));
     assertEquals("7", first.ask("SELECT v FROM app.sevens"));
-    assertTrue(facts(one).readOnly() && facts(one).deadMan(), "the dead-man came with the data");
+    assertTrue(facts(one).readOnly());
+    // It counts once it was seen to run, which it does every second.
+    Eventually.within(BUDGET, "the dead-man came with the data", () -> facts(one).deadMan());
+
     nothingCameToTheActive();
   }
 

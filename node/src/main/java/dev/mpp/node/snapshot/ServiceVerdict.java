@@ -84,6 +84,14 @@ public record ServiceVerdict(
       if (snapshot.observes(service)) {
         return observed();
       }
+      Optional<String> writer = unadopted();
+      if (writer.isPresent()) {
+        return verdict(
+            Level.DEGRADED,
+            writer.get() + " takes the writes; nobody would take over until MPP has adopted it",
+            OptionalLong.empty(),
+            "if this stays: mpp why-not " + service.name());
+      }
       Optional<SiteId> active = service.active(now);
       if (active.isEmpty()) {
         return nobody(here);
@@ -123,6 +131,24 @@ public record ServiceVerdict(
       return well.isPresent()
           ? new ServiceVerdict(service.name(), Level.OK, well.get(), OptionalLong.empty(), "", "")
           : down("no primary found" + only, "mpp status --all shows each server");
+    }
+
+    /** The one server that takes writes while none was ever opened or adopted. */
+    private Optional<String> unadopted() {
+      if (service.entry().serving() || service.entry().servedBy().isPresent()) {
+        return Optional.empty();
+      }
+      List<NodeAddress> writers =
+          service.addresses().stream()
+              .flatMap(at -> snapshot.view(at.site(), now).stream())
+              .flatMap(view -> view.pools().stream())
+              .filter(pool -> pool.service().equals(service.name()))
+              .flatMap(pool -> pool.nodes().stream())
+              .filter(n -> n.state() == State.STANDBY)
+              .filter(n -> n.facts().filter(f -> !f.readOnly()).isPresent())
+              .map(NodeView::address)
+              .toList();
+      return writers.size() == 1 ? Optional.of(writers.getFirst().toString()) : Optional.empty();
     }
 
     /** MPP's account went with the release: that it finds no primary says nothing. */

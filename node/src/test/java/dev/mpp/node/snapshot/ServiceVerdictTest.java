@@ -100,6 +100,33 @@ class ServiceVerdictTest {
   }
 
   @Test
+  void aPrimaryThatIsNotAdoptedYetIsNotDown() {
+    NodeView primary =
+        new NodeView(
+            Snapshots.P1,
+            NodeType.PRIMARY,
+            0,
+            Status.OK,
+            Status.OK,
+            State.STANDBY,
+            "",
+            0,
+            0,
+            ACTIVE.facts(),
+            Optional.empty());
+    verdict(
+        "DEGRADED mysql.eraser.com 10.1.0.1:3306 takes the writes; nobody would take over until MPP"
+            + " has adopted it -> if this stays: mpp why-not mysql.eraser.com",
+        service(
+            well(primary, STANDBY),
+            v -> {
+              LeaseEntry e = v.entry().change().serving(false).servedBy(Optional.empty()).build();
+              return new Service(
+                  v.name(), e, v.leaseEnd(), true, v.validUntil(), "", v.addresses());
+            }));
+  }
+
+  @Test
   void nobodyCouldTakeOver() {
     verdict(
         "DEGRADED mysql.eraser.com writable at site1 (10.1.0.1); no site to fail over to: site2:"

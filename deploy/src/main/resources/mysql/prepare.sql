@@ -127,6 +127,10 @@ GRANT SELECT ON mpp.sources TO 'mppfence'@'localhost';
 /*M! GRANT EVENT, SET USER ON *.* TO 'mppfence'@'localhost'*/;
 -- For mpp.look: why the applier stopped last.
 /*!80000 GRANT SELECT ON performance_schema.error_log TO 'mppfence'@'localhost'*/;
+-- For mpp.give_up_half: which transaction the applier is at, and whether all of it has come.
+/*!80000 GRANT SELECT ON performance_schema.replication_applier_status_by_coordinator TO 'mppfence'@'localhost'*/;
+/*!80000 GRANT SELECT ON performance_schema.replication_connection_status TO 'mppfence'@'localhost'*/;
+/*!80000 GRANT SELECT ON performance_schema.threads TO 'mppfence'@'localhost'*/;
 -- For mpp.traits only: accounts, and the names of tables. It reads no data of the application.
 GRANT SELECT ON mysql.* TO 'mppfence'@'localhost';
 GRANT SHOW VIEW /*!80000 , EVENT*/ ON *.* TO 'mppfence'@'localhost';
@@ -355,7 +359,7 @@ GRANT EXECUTE ON PROCEDURE mpp.end_sessions TO '${manager.user}'@'${manager.host
 
 -- Clients that took this server for the one that takes writes: whoever may write, has no transaction open and does
 -- nothing at the moment. Up to that session; 0: all that are there now. Who came over the socket meant this server, and
--- an account that may not write reads here on purpose. Says how many are left.
+-- so does a command of mpp, which says so with a lock. An account that may not write reads here on purpose. Says how many are left.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.send_away*/;;
 CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.send_away(IN up_to BIGINT UNSIGNED)
 READS SQL DATA
@@ -384,7 +388,8 @@ BEGIN
     LEFT JOIN information_schema.INNODB_TRX AS t ON t.trx_mysql_thread_id = p.ID
     WHERE p.ID <= up_to AND p.ID <> CONNECTION_ID() AND p.HOST LIKE '%:%'
       AND p.USER NOT IN ('system user', 'event_scheduler', 'mysql.session', 'mppfence', '${manager.user}')
-      AND p.COMMAND NOT IN ('Binlog Dump', 'Binlog Dump GTID', 'Daemon', 'Killed')
+            AND p.COMMAND NOT IN ('Binlog Dump', 'Binlog Dump GTID', 'Daemon', 'Killed')
+      AND NOT IS_USED_LOCK(CONCAT('mpp_command_', p.ID)) <=> p.ID
       AND EXISTS (SELECT 1 FROM writer WHERE /*M! name IN (p.USER, 'PUBLIC')*/
         /*!80000 name <> '' AND (name = CONVERT(p.USER USING utf8mb3) COLLATE utf8mb3_bin
           OR LOCATE(name, @@GLOBAL.mandatory_roles))*/);
@@ -410,11 +415,40 @@ BEGIN
 END;;
 GRANT EXECUTE ON PROCEDURE mpp.send_away TO '${manager.user}'@'${manager.host}';;
 
+-- A parallel applier that is told to stop waits a minute for the rest of a transaction of which it has only
+-- a part, and keeps its rows locked (MySQL bug 96400). One that is killed rolls it back at once, and leaves
+-- the same error 1756. Nobody was told that such a transaction is here. A source that still sends gets 0.1 s.
+/*!80000 DROP PROCEDURE IF EXISTS mpp.give_up_half*/;;
+/*!80000 CREATE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.give_up_half()
+SQL SECURITY DEFINER
+COMMENT 'MPP: starts and stops receiving and applying'
+BEGIN
+  DECLARE applier BIGINT UNSIGNED DEFAULT 0;
+  DECLARE looks INT DEFAULT 0;
+  DECLARE CONTINUE HANDLER FOR 1094 BEGIN END; -- it has ended by itself
+  WHILE applier IS NOT NULL AND looks < 60 DO
+    DO SLEEP(IF(looks = 0, 0, 0.02));
+    SET looks = looks + 1;
+    SET applier = (SELECT MAX(t.PROCESSLIST_ID)
+      FROM performance_schema.replication_applier_status_by_coordinator AS a
+      JOIN performance_schema.threads AS t ON t.THREAD_ID = a.THREAD_ID
+      JOIN performance_schema.replication_connection_status AS r ON r.CHANNEL_NAME = a.CHANNEL_NAME
+      WHERE a.CHANNEL_NAME = '' AND a.PROCESSING_TRANSACTION LIKE '%:%'
+        AND NOT GTID_SUBSET(a.PROCESSING_TRANSACTION, r.RECEIVED_TRANSACTION_SET));
+    IF applier IS NOT NULL AND looks > 5 THEN
+      KILL applier;
+    END IF;
+  END WHILE;
+END */;;
+
 /*!80000 DROP PROCEDURE IF EXISTS mpp.replicate*/;;
 CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.replicate(IN what VARCHAR(32))
 SQL SECURITY DEFINER
 COMMENT 'MPP: starts and stops receiving and applying'
 BEGIN
+  /*!80000 IF what IN ('stop', 'stop all') THEN
+    CALL mpp.give_up_half();
+  END IF; */
   CASE what
     /*M! WHEN 'start' THEN START SLAVE;
     WHEN 'start applier' THEN START SLAVE SQL_THREAD;
@@ -625,6 +659,7 @@ BEGIN
         DECLARE CONTINUE HANDLER FOR SQLEXCEPTION, NOT FOUND BEGIN END;
         SELECT CONCAT(LOGGED, ' ', DATA) INTO stopped FROM performance_schema.error_log
         WHERE SUBSYSTEM = 'Repl' AND PRIO = 'Error' AND DATA LIKE '%Error_code: MY-%'
+          AND DATA NOT LIKE '%Error_code: MY-001756%'
         ORDER BY LOGGED DESC LIMIT 1;
       END;
       SELECT STATUS = 'ENABLED' AS ready, stopped

@@ -52,8 +52,8 @@ class ArchitectureTest {
           "core", 19_780,
           "checkpoints", 2_770,
           "dns-responder", 8_300,
-          "node", 59_560,
-          "deploy", 3_100,
+          "node", 59_600,
+          "deploy", 3_130,
           "chaos-tests", 20_070,
           "lab", 1_050,
           "testkit", 600);

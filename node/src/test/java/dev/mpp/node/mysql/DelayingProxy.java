@@ -9,14 +9,16 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/** A TCP proxy that holds every request back for a while; answers pass at once. */
+/** A TCP proxy that holds every request back for a while; answers pass at once, or end. */
 final class DelayingProxy implements AutoCloseable {
   private final ServerSocket server;
   private final int target;
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();
   private volatile long delay;
+  private final AtomicLong answers = new AtomicLong(Long.MAX_VALUE);
 
   DelayingProxy(int target) throws IOException {
     this.target = target;
@@ -30,6 +32,15 @@ final class DelayingProxy implements AutoCloseable {
 
   void delay(Duration next) {
     delay = next.toNanos();
+  }
+
+  /** Answers are swallowed after about so many more bytes. */
+  void darkAfter(long bytes) {
+    answers.set(bytes);
+  }
+
+  boolean dark() {
+    return answers.get() < 0;
   }
 
   private void accept() {
@@ -56,8 +67,10 @@ final class DelayingProxy implements AutoCloseable {
         for (long left = until - System.nanoTime(); left > 0; left = until - System.nanoTime()) {
           LockSupport.parkNanos(left);
         }
-        out.write(buffer, 0, n);
-        out.flush();
+        if (held || answers.addAndGet(-n) >= 0) {
+          out.write(buffer, 0, n);
+          out.flush();
+        }
       }
     } catch (IOException e) {
       // one side is gone, the other follows

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.node.mysql.MySqlServer.Done;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.DeadManTimings;
+import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.connection.Blockers;
 import dev.mpp.node.mysql.connection.Blockers.Kind;
 import dev.mpp.node.mysql.sql.ServerProcess;
@@ -136,13 +137,18 @@ public abstract class FenceContract {
     try (Statement s = report.createStatement()) {
       s.execute("SELECT * FROM app.t");
     }
+    ServerSession command =
+        ServerSession.open(db.address(), new Credentials("root", () -> ""), Duration.ofSeconds(5));
+    open.add(command.connection());
     MySqlServer.SentAway first = server.sendAway(0, Duration.ofSeconds(5));
+
     Connection later = client("app");
     assertEquals(new MySqlServer.SentAway(true, first.upTo(), 4, 1, ""), first);
     assertTrue(idle.stream().noneMatch(FenceContract::alive));
     assertTrue(alive(reader), "may not write");
     assertTrue(alive(backup), "writes for itself only");
     assertTrue(alive(report), "has a transaction open");
+    assertTrue(alive(command.connection()), "a command of mpp means this server");
 
     report.rollback();
     Eventually.within(

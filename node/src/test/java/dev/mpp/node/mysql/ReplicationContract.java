@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -250,6 +251,36 @@ public abstract class ReplicationContract {
                 .replication()
                 .filter(r -> !r.receiverRunning() && !r.applierRunning())
                 .isPresent());
+  }
+
+  /** The source is lost while it sends a transaction: that is rolled back, and comes again. */
+  @Test
+  void nobodyWaitsForTheRestOfATransaction() throws Exception {
+    promote(one, 1);
+    first.run("CREATE TABLE app.wide (id INT PRIMARY KEY, v TEXT)");
+    try (DelayingProxy line = new DelayingProxy(first.address().port())) {
+      second.sourcePort(line.port());
+      GtidSet confirmed = facts(one).executed();
+      Eventually.within(BUDGET, "it follows", () -> facts(two).executed().contains(confirmed));
+      line.darkAfter(200_000);
+      first.run(
+          "INSERT INTO app.wide WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r"
+              + " WHERE n < 900) SELECT n, REPEAT('x', 1000) FROM r");
+      String begun = "SELECT COUNT(*) FROM information_schema.INNODB_TRX WHERE trx_rows_modified";
+      Eventually.within(
+          BUDGET,
+          "a part is applied",
+          () -> {
+            // INNODB_TRX shows what it did, until nobody has looked for 0.1 s.
+            LockSupport.parkNanos(Duration.ofMillis(150).toNanos());
+            return line.dark() && second.ask(begun).equals("1");
+          });
+      ok(two.perform(new ServerCommand.Prepare(), BUDGET));
+      promote(two, 2);
+      second.run("SET innodb_lock_wait_timeout = 5; INSERT INTO app.wide VALUES (1, 'new')");
+      assertEquals("new", second.ask("SELECT GROUP_CONCAT(v) FROM app.wide"));
+      assertEquals("", facts(two).replication().orElseThrow().error());
+    }
   }
 
   /** Each row of the first transaction is looked for among all: another epoch would not help. */

@@ -293,7 +293,7 @@ final class ServerOpening {
   /** What the receiver says of a source that is gone is no reason. */
   private Done unapplied(Connection c, Channel own, String transactions) throws SQLException {
     long delay = Rows.number(own.row(), "SQL_Delay");
-    String error = Rows.text(own.row(), "Last_SQL_Error");
+    String error = own.applierError();
     return prepared(
         c,
         false,

@@ -28,6 +28,9 @@ public record Channel(boolean mariaDb, Map<String, String> row) {
   private static final int ATTEMPTS = 10;
   private static final long FATAL_READING_BINLOG = 1236;
 
+  /** ER_MTA_INCONSISTENT_DATA: it was stopped in a transaction, which it has rolled back. */
+  private static final long STOPPED_HALFWAY = 1756;
+
   /**
    * What a source refuses. MariaDB ({@code sql_repl.cc}): a replica that is at a GTID it does not
    * have, or that lies in a gap of its own. MySQL ({@code rpl_binlog_sender.cc}): one that has more
@@ -115,7 +118,13 @@ public record Channel(boolean mariaDb, Map<String, String> row) {
 
   /** The applier was stopped, and did not stop by itself. */
   public boolean restsUnharmed() {
-    return !applies() && Rows.number(row, "Last_SQL_Errno") == 0;
+    return !applies() && applierError().isEmpty();
+  }
+
+  /** Why the applier stopped by itself; empty when it did not. */
+  public String applierError() {
+    boolean halfway = !mariaDb && Rows.number(row, "Last_SQL_Errno") == STOPPED_HALFWAY;
+    return halfway ? "" : Rows.text(row, "Last_SQL_Error");
   }
 
   public boolean byGtid() {
@@ -133,7 +142,7 @@ public record Channel(boolean mariaDb, Map<String, String> row) {
       return Replication.NO_GTID
           + (mariaDb ? "" : ": CHANGE REPLICATION SOURCE TO SOURCE_AUTO_POSITION = 1");
     }
-    String applier = Rows.text(row, "Last_SQL_Error");
+    String applier = applierError();
     String receiver = Rows.text(row, "Last_IO_Error");
     if (!applier.isEmpty()
         || (mariaDb && Rows.number(row, "Last_IO_Errno") != FATAL_READING_BINLOG)) {

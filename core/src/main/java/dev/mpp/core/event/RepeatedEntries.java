@@ -2,6 +2,7 @@ package dev.mpp.core.event;
 
 import dev.mpp.core.event.SiteCommand.Journal;
 import dev.mpp.core.model.State;
+import dev.mpp.core.text.Elapsed;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -69,17 +70,13 @@ public final class RepeatedEntries {
     }
 
     Journal count(long now) {
-      String text =
-          "%d more time%s within %s, the last one %s ago: %s"
-              .formatted(
-                  counted,
-                  counted == 1 ? "" : "s",
-                  time(lastAt - countedSince),
-                  time(now - lastAt),
-                  last.reason());
+      String times = counted + (counted == 1 ? " more time" : " more times");
+      String within = Elapsed.whole((lastAt - countedSince) / 1_000_000);
+      String ago = Elapsed.whole((now - lastAt) / 1_000_000);
       counted = 0;
       pause = Math.min(pause + 1, PAUSES.length - 1);
-      return last.because(text);
+      return last.because(
+          "%s within %s, the last one %s ago: %s".formatted(times, within, ago, last.reason()));
     }
   }
 
@@ -94,14 +91,9 @@ public final class RepeatedEntries {
     if (ALWAYS.contains(entry.kind()) || !entry.by().isEmpty() || entry.to().equals("WRITABLE")) {
       return true;
     }
+    String reason = NUMBERED.matcher(entry.reason()).replaceAll("#");
     List<String> key =
-        List.of(
-            entry.service(),
-            entry.kind(),
-            entry.subject(),
-            entry.from(),
-            entry.to(),
-            NUMBERED.matcher(entry.reason()).replaceAll("#"));
+        List.of(entry.service(), entry.kind(), entry.subject(), entry.from(), entry.to(), reason);
     Condition c = conditions.get(key);
     if (c == null || (c.over(now) && c.counted == 0)) {
       c = new Condition(entry, now);
@@ -147,13 +139,5 @@ public final class RepeatedEntries {
         conditions.values().stream().filter(c -> c.counted > 0).map(c -> c.count(now)).toList();
     conditions.clear();
     return counts;
-  }
-
-  /** In whole seconds, minutes or hours. */
-  private static String time(long nanos) {
-    long seconds = nanos / 1_000_000_000L;
-    return seconds < 120
-        ? seconds + " s"
-        : seconds < 7_200 ? seconds / 60 + " min" : seconds / 3_600 + " h";
   }
 }

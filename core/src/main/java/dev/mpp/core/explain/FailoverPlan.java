@@ -1,14 +1,14 @@
 package dev.mpp.core.explain;
 
+import static dev.mpp.core.text.Elapsed.seconds;
+
 import dev.mpp.core.event.Ranking;
 import dev.mpp.core.event.Ranking.Candidate;
 import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseTiming;
-import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Guard;
-import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -18,7 +18,6 @@ import dev.mpp.core.model.State;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -198,17 +197,22 @@ public record FailoverPlan(
     private final Set<SiteId> lost;
     private final Set<SiteId> together;
     private final int majority;
+    private final LeaseEntry entry;
+
+    /** The ACTIVE site, unless it is lost. */
+    private final Optional<SiteId> staying;
 
     Forecast(Setting setting, Known known, Set<SiteId> lost) {
       this.setting = setting;
       this.known = known;
       this.lost = lost;
+      this.entry = known.entry();
+      this.staying = known.active().filter(s -> !lost.contains(s));
       this.majority = setting.proof().isPresent() ? 1 : setting.members().size() / 2 + 1;
       this.together = together();
     }
 
     FailoverPlan plan() {
-      Optional<SiteId> staying = known.active().filter(s -> !lost.contains(s));
       boolean quorum = together.size() >= majority;
       List<SiteId> ranked = quorum && staying.isEmpty() ? ranked() : List.of();
       Outcome outcome =
@@ -218,11 +222,7 @@ public record FailoverPlan(
                   ? Outcome.STAYS
                   : ranked.isEmpty() ? Outcome.NOBODY : Outcome.TAKEN;
       Optional<SiteId> next =
-          switch (outcome) {
-            case STAYS -> staying;
-            case TAKEN -> Optional.of(ranked.getFirst());
-            case NOBODY, NO_MAJORITY -> Optional.empty();
-          };
+          quorum ? staying.or(() -> ranked.stream().findFirst()) : Optional.empty();
       List<Step> steps = outcome == Outcome.TAKEN ? steps(next.orElseThrow()) : List.of();
       List<Outlook> sites =
           setting.members().keySet().stream().map(s -> outlook(s, next, outcome)).toList();
@@ -247,18 +247,12 @@ public record FailoverPlan(
 
     /** The largest group of members left that a ledger's leader among them reaches. */
     private Set<SiteId> together() {
+      List<SiteId> left =
+          setting.members().keySet().stream().filter(s -> !lost.contains(s)).toList();
       Set<SiteId> best = Set.of();
-      for (SiteId leader : setting.members().keySet()) {
-        if (lost.contains(leader)) {
-          continue;
-        }
-        Set<SiteId> group = new HashSet<>();
-        group.add(leader);
-        for (SiteId other : setting.members().keySet()) {
-          if (!lost.contains(other) && linked(leader, other)) {
-            group.add(other);
-          }
-        }
+      for (SiteId leader : left) {
+        Set<SiteId> group = new HashSet<>(left);
+        group.removeIf(other -> !other.equals(leader) && !linked(leader, other));
         boolean heard = known.views().containsKey(leader);
         if (group.size() > best.size() || group.size() == best.size() && heard) {
           best = group;
@@ -272,9 +266,6 @@ public record FailoverPlan(
 
     /** Both say so, as far as they are heard. */
     private boolean linked(SiteId a, SiteId b) {
-      if (a.equals(b)) {
-        return false;
-      }
       Optional<Boolean> one = says(a, b);
       Optional<Boolean> two = says(b, a);
       return (one.isPresent() || two.isPresent()) && one.orElse(true) && two.orElse(true);
@@ -292,7 +283,7 @@ public record FailoverPlan(
 
     private List<SiteId> ranked() {
       List<Candidate> able = new ArrayList<>();
-      Optional<SiteId> preferred = known.entry().settings().preferred();
+      Optional<SiteId> preferred = entry.settings().preferred();
       for (SiteId site : setting.data()) {
         if (!lost.contains(site) && guards(site).isEmpty()) {
           int priority = Objects.requireNonNull(setting.members().get(site)).priority();
@@ -302,8 +293,7 @@ public record FailoverPlan(
       }
       List<SiteId> ranked = new ArrayList<>(Ranking.order(able));
       // A role that was handed over is left to the site it was meant for.
-      known
-          .entry()
+      entry
           .switchover()
           .filter(m -> m.position().isPresent() && ranked.remove(m.target()))
           .ifPresent(m -> ranked.addFirst(m.target()));
@@ -333,19 +323,14 @@ public record FailoverPlan(
     private List<Guard> guards(SiteId site) {
       List<Guard> left = new ArrayList<>();
       if (!known.views().containsKey(site)) {
+        String what = known.self() + " does not hear it: nothing is known of it";
         return List.of(
-            new Guard(
-                Guard.Kind.SILENT,
-                known.self() + " does not hear it: nothing is known of it",
-                "ask a node that hears it (mpp list site)"));
+            new Guard(Guard.Kind.SILENT, what, "ask a node that hears it (mpp list site)"));
       }
       Optional<PoolView> pool = pool(site);
       if (pool.isEmpty()) {
-        left.add(
-            new Guard(
-                Guard.Kind.NO_POOL,
-                "it shows no pool of " + setting.service(),
-                "its configuration differs: give it the same mpp.yml"));
+        String remedy = "its configuration differs: give it the same mpp.yml";
+        left.add(new Guard(Guard.Kind.NO_POOL, "it shows no pool of " + setting.service(), remedy));
       } else if (!pool.get().eligible()) {
         pool.get().guards().stream().filter(g -> !PASSES.contains(g.kind())).forEach(left::add);
         if (left.isEmpty()) {
@@ -353,7 +338,7 @@ public record FailoverPlan(
         }
       }
       // By the ledger as the asked node has it: the site may not have heard yet that it is off.
-      Set<SiteId> inSync = known.entry().inSync();
+      Set<SiteId> inSync = entry.inSync();
       if (setting.rpoZero()
           && !inSync.isEmpty()
           && !inSync.contains(site)
@@ -362,15 +347,13 @@ public record FailoverPlan(
             new Guard(
                 Guard.Kind.NOT_IN_SYNC,
                 "acknowledged writes of epoch %d may be missing there; only %s has them all"
-                    .formatted(known.entry().epoch(), inSync),
+                    .formatted(entry.epoch(), inSync),
                 "let it catch up (mpp status)"));
       }
       // A site that vanishes was seen up to a lease's time before it could write no more.
       OptionalLong bound = setting.bound().map(RpoBound::nanos).orElse(OptionalLong.empty());
-      if (known.active().isPresent()
-          && !inSync.contains(site)
-          && bound.isPresent()
-          && bound.getAsLong() < setting.timing().claimAfter()) {
+      boolean tight = bound.orElse(Long.MAX_VALUE) < setting.timing().claimAfter();
+      if (known.active().isPresent() && !inSync.contains(site) && tight) {
         left.add(
             new Guard(
                 Guard.Kind.RPO_BOUND,
@@ -380,11 +363,9 @@ public record FailoverPlan(
                     .formatted(setting.service())));
       }
       if (!together.contains(site) && together.size() >= majority) {
+        String remedy = "repair the links between the sites (mpp list site)";
         left.add(
-            new Guard(
-                Guard.Kind.CUT_OFF,
-                "it does not reach the majority that is left",
-                "repair the links between the sites (mpp list site)"));
+            new Guard(Guard.Kind.CUT_OFF, "it does not reach the majority that is left", remedy));
       }
       return left;
     }
@@ -414,51 +395,35 @@ public record FailoverPlan(
                 "lease.duration x (1 + drift) = %s x %s, from the last renewal"
                     .formatted(seconds(timing.duration()), 1 + timing.drift())));
       }
-      long stagger = timing.stagger() * (known.entry().epoch() == 0 ? FIRST_EPOCH : 1);
+      long stagger = timing.stagger() * (entry.epoch() == 0 ? FIRST_EPOCH : 1);
       steps.add(
           new Step(
               "claim",
               0,
               "%s is the best ranked and claims at once; the next one %s later, should it not"
                   .formatted(next, seconds(stagger))));
+      long unapplied =
+          pool(next).flatMap(p -> p.best().map(b -> p.advance() - b.advance())).orElse(0L);
       String meanwhile =
-          unapplied(next)
-              .map(n -> "; meanwhile " + n + " received transactions are applied")
-              .orElse("");
-      steps.add(
-          new Step(
-              "promotion",
-              TIER_TWO,
-              "the former site's servers are fenced directly, at most 500ms" + meanwhile));
+          unapplied > 0 ? "; meanwhile " + unapplied + " received transactions are applied" : "";
+      String fenced = "the former site's servers are fenced directly, at most 500ms";
+      steps.add(new Step("promotion", TIER_TWO, fenced + meanwhile));
       setting
           .ttl()
           .ifPresent(ttl -> steps.add(new Step("names", ttl, "dns.ttl = " + seconds(ttl))));
       return steps;
     }
 
-    /** Received and not executed; empty when that is none, or unknown. */
-    private Optional<Long> unapplied(SiteId site) {
-      return pool(site)
-          .filter(p -> p.best().isPresent())
-          .map(p -> p.advance() - p.best().get().advance())
-          .filter(n -> n > 0);
-    }
-
     // ---- what is missing ----------------------------------------------------------------------
 
     /** What the ACTIVE site had executed by its last view. */
     private Optional<Long> executed() {
-      return known
-          .active()
-          .flatMap(this::pool)
-          .flatMap(
-              p ->
-                  p.nodes().stream()
-                      .filter(n -> n.state() == State.ACTIVE)
-                      .flatMap(n -> n.facts().stream())
-                      .findFirst())
-          .map(ServerFacts::executed)
-          .map(GtidSet::advance);
+      return known.active().flatMap(this::pool).stream()
+          .flatMap(p -> p.nodes().stream())
+          .filter(n -> n.state() == State.ACTIVE)
+          .flatMap(n -> n.facts().stream())
+          .map(f -> f.executed().advance())
+          .findFirst();
     }
 
     private OptionalLong behind(SiteId site) {
@@ -473,16 +438,12 @@ public record FailoverPlan(
 
     private String sentence(Outcome outcome, Optional<SiteId> next, List<Step> steps) {
       return switch (outcome) {
-        case STAYS -> next.orElseThrow() + " stays ACTIVE in epoch " + known.entry().epoch() + ".";
+        case STAYS -> next.orElseThrow() + " stays ACTIVE in epoch " + entry.epoch() + ".";
         case TAKEN ->
             taken(next.orElseThrow(), seconds(steps.stream().mapToLong(Step::worst).sum()));
         case NOBODY -> "Nobody takes over: no site that is left may claim the role.";
         case NO_MAJORITY ->
-            known
-                    .active()
-                    .filter(s -> !lost.contains(s))
-                    .map(s -> s + " fences itself when its lease ends. ")
-                    .orElse("")
+            staying.map(s -> s + " fences itself when its lease ends. ").orElse("")
                 + "Nobody can be granted the role: %d of %d voters are left that reach each other, %d are needed."
                     .formatted(together.size(), setting.members().size(), majority);
       };
@@ -493,7 +454,7 @@ public record FailoverPlan(
           ? "%s takes over when there is proof that %s is gone, after about %s; without one it waits for mpp takeover %s --force."
               .formatted(next, known.active().get(), worst, setting.service())
           : "%s takes over in epoch %d, within %s at worst, plus the commits between the sites."
-              .formatted(next, known.entry().epoch() + 1, worst);
+              .formatted(next, entry.epoch() + 1, worst);
     }
 
     private String names(Outcome outcome, Optional<SiteId> next) {
@@ -514,7 +475,6 @@ public record FailoverPlan(
     }
 
     private String data(SiteId next, OptionalLong behind) {
-      LeaseEntry g = known.entry();
       String distance =
           behind.isEmpty()
               ? "how far it is behind is not known"
@@ -528,7 +488,7 @@ public record FailoverPlan(
             + "); "
             + distance;
       }
-      return g.inSync().isEmpty()
+      return entry.inSync().isEmpty()
           ? "nothing was written through MPP yet"
           : "no acknowledged write is missing: rpo: zero, and "
               + next
@@ -559,8 +519,7 @@ public record FailoverPlan(
       if (served && sites.stream().noneMatch(s -> s.part() == Part.STANDBY)) {
         notes.add("No site to fail over to would be left.");
       }
-      known
-          .entry()
+      entry
           .switchover()
           .ifPresent(m -> notes.add("A switchover to " + m.target() + " is under way."));
       if (lost.contains(known.self())) {
@@ -576,10 +535,6 @@ public record FailoverPlan(
           .filter(lost::contains)
           .ifPresent(s -> notes.add(gone.formatted(s, seconds(setting.timing().fenceBudget()))));
       return notes;
-    }
-
-    private static String seconds(long nanos) {
-      return String.format(Locale.ROOT, "%.1f s", nanos / 1e9);
     }
   }
 }

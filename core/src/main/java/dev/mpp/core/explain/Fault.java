@@ -2,6 +2,7 @@ package dev.mpp.core.explain;
 
 import dev.mpp.core.lease.SiteOrder;
 import dev.mpp.core.model.Guard;
+import dev.mpp.core.model.Guard.Kind;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.ServerFacts;
@@ -12,11 +13,13 @@ import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.core.text.Elapsed;
+import dev.mpp.core.text.PlainText;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -75,6 +78,18 @@ public record Fault(
       Pattern.compile(
           "on table ([^ ;]+);? .*(Duplicate entry|Can't find record|HA_ERR_(KEY_NOT_FOUND|FOUND_DUPP))");
 
+  /** Guards that follow from the present holder, from an order, or from a server's own fault. */
+  private static final Set<Kind> NO_FAULT =
+      Set.of(
+          Kind.LEASE_HELD,
+          Kind.RANK,
+          Kind.VIEWS,
+          Kind.NO_CANDIDATE,
+          Kind.OBSERVED,
+          Kind.SITE_ORDER,
+          Kind.PAUSED,
+          Kind.MOVING);
+
   /** Where the text of an error ends that everybody has to read. */
   private static final int DETAIL = 120;
 
@@ -98,24 +113,21 @@ public record Fault(
 
   /** Nothing of the site is heard. */
   public static Fault silent(SiteId site, boolean witness) {
-    return new Fault(
-        site,
-        Optional.empty(),
-        What.SITE_SILENT,
-        !witness ? site.name() : site.name().equals("witness") ? "the witness" : "witness " + site,
-        "",
-        "start MPP at " + site + ", or repair the way to it");
+    String who =
+        !witness ? site.name() : site.name().equals("witness") ? "the witness" : "witness " + site;
+    String remedy = "start MPP at " + site + ", or repair the way to it";
+    return new Fault(site, Optional.empty(), What.SITE_SILENT, who, "", remedy);
   }
 
   /** An operator keeps the site from every role. */
   public static Fault ordered(SiteId site, SiteOrder order) {
-    return new Fault(
-        site,
-        Optional.empty(),
-        order.mode() == SiteOrder.Mode.DRAIN ? What.DRAINED : What.IN_MAINTENANCE,
-        site.name(),
-        "by " + order.by() + (order.reason().isEmpty() ? "" : ": " + order.reason()),
-        "mpp site return " + site);
+    What what = order.mode() == SiteOrder.Mode.DRAIN ? What.DRAINED : What.IN_MAINTENANCE;
+    String by = "by " + order.by() + (order.reason().isEmpty() ? "" : ": " + order.reason());
+    return ofSite(site, what, by, "mpp site return " + site);
+  }
+
+  private static Fault ofSite(SiteId site, What what, String detail, String remedy) {
+    return new Fault(site, Optional.empty(), what, site.name(), detail, remedy);
   }
 
   /**
@@ -132,22 +144,21 @@ public record Fault(
     all.sort(Comparator.comparing(Fault::what));
     boolean hurt = all.stream().anyMatch(f -> f.what.compareTo(What.UNGUARDED) < 0);
     if (!serves && !pool.eligible() && !hurt) {
-      root(pool.guards())
-          .ifPresent(
-              g ->
-                  all.add(
-                      g.kind() == Guard.Kind.NOT_IN_SYNC
-                          ? new Fault(
-                              site, Optional.empty(), What.CATCHING_UP, site.name(), lag(pool), "")
-                          : new Fault(
-                              site,
-                              Optional.empty(),
-                              g.kind() == Guard.Kind.HOLD_DOWN ? What.RETURNS : What.NOT_READY,
-                              site.name(),
-                              brief(g.what()),
-                              g.remedy())));
+      // From the first guard the others follow.
+      pool.guards().stream()
+          .filter(g -> !NO_FAULT.contains(g.kind()))
+          .findFirst()
+          .ifPresent(g -> all.add(unable(site, pool, g)));
     }
     return all;
+  }
+
+  private static Fault unable(SiteId site, PoolView pool, Guard g) {
+    return switch (g.kind()) {
+      case NOT_IN_SYNC -> ofSite(site, What.CATCHING_UP, lag(pool), "");
+      case HOLD_DOWN -> ofSite(site, What.RETURNS, brief(g.what()), g.remedy());
+      default -> ofSite(site, What.NOT_READY, brief(g.what()), g.remedy());
+    };
   }
 
   private static String lag(PoolView pool) {
@@ -161,30 +172,14 @@ public record Fault(
         .orElse("");
   }
 
-  /** The guard from which the others follow; empty while nothing but the present holder is one. */
-  private static Optional<Guard> root(List<Guard> guards) {
-    return guards.stream()
-        .filter(
-            g ->
-                switch (g.kind()) {
-                  case LEASE_HELD,
-                      RANK,
-                      VIEWS,
-                      NO_CANDIDATE,
-                      OBSERVED,
-                      SITE_ORDER,
-                      PAUSED,
-                      MOVING ->
-                      false;
-                  default -> true;
-                })
-        .findFirst();
-  }
-
   /** What a server or a rule says, for a line that has more to say. */
   static String brief(String text) {
-    String said = text.replaceAll("Could not connect to mysql host \\S+: ", "");
-    return said.length() <= DETAIL ? said : said.substring(0, DETAIL - 1) + "…";
+    return PlainText.cut(text.replaceAll("Could not connect to mysql host \\S+: ", ""), DETAIL);
+  }
+
+  /** Its wording, without the explanation. */
+  private static String words(PollTrouble t) {
+    return t.wording().replaceFirst("[:,].*", "");
   }
 
   /** The first thing that is the matter with one server. */
@@ -192,14 +187,10 @@ public record Fault(
     Optional<Fault> fault() {
       Optional<State> ordered = n.override().flatMap(o -> o.what().state());
       if (ordered.filter(State::failed).isPresent()) {
-        return found(
-            What.TAKEN_OUT, n.override().get().reason(), "mpp server unset " + n.address());
+        return found(What.TAKEN_OUT, n.override().get().reason(), "mpp server unset {}");
       }
       if (n.vouched()) {
-        return found(
-            What.UNPOLLED,
-            n.trouble().map(t -> t.wording().replaceFirst("[:,].*", "")).orElse(""),
-            "mpp mysql check " + n.address());
+        return found(What.UNPOLLED, n.trouble().map(Fault::words).orElse(""), "mpp mysql check {}");
       }
       boolean silent = n.state().failed() || n.measured().atLeast(Status.OK_CRITICAL);
       if (n.trouble().isPresent() && silent) {
@@ -207,9 +198,7 @@ public record Fault(
       }
       if (n.state().failed() && n.req() == 0) {
         return found(
-            What.RETURNS,
-            "it answers, and is watched for a while",
-            "at once: mpp recover " + n.address());
+            What.RETURNS, "it answers, and is watched for a while", "at once: mpp recover {}");
       }
       if (n.state() == State.FAILED_OFFLINE) {
         return found(What.DOWN, brief(n.message()), start());
@@ -218,13 +207,25 @@ public record Fault(
         return replication(n.message());
       }
       if (n.state() == State.ACTIVE && silent) {
-        return found(What.SILENT, brief(n.message()), "restart the server at " + n.address());
+        return found(What.SILENT, brief(n.message()), "restart the server at {}");
+      }
+      // Sessions that are open live on, and hide it.
+      String login = n.facts().map(f -> f.vitals().login().problem()).orElse("");
+      if (!login.isEmpty()) {
+        return found(
+            What.REFUSES_MPP,
+            brief(login),
+            "give MPP's account its password and rights there: mpp mysql prepare {}");
       }
       return n.facts().flatMap(n.state() == State.ACTIVE ? this::active : this::standby);
     }
 
+    /**
+     * @param remedy with {@code {}} for the server's address
+     */
     private Optional<Fault> found(What what, String detail, String remedy) {
-      return Optional.of(new Fault(site, Optional.of(n.address()), what, who, detail, remedy));
+      String filled = remedy.replace("{}", n.address().toString());
+      return Optional.of(new Fault(site, Optional.of(n.address()), what, who, detail, filled));
     }
 
     private String start() {
@@ -235,35 +236,31 @@ public record Fault(
 
     /** Every trouble of a poll has a row. */
     private Optional<Fault> unpolled(PollTrouble t) {
-      String words = t.wording().replaceFirst("[:,].*", "");
-      String at = n.address().toString();
-      String account = "give MPP's account its rights there: mpp mysql prepare " + at;
+      String words = words(t);
+      String account = "give MPP's account its rights there: mpp mysql prepare {}";
       return switch (t) {
         case REFUSED, SHUTTING_DOWN -> found(What.DOWN, words, start());
         case UNRESOLVED ->
             found(What.SILENT, words, "repair the name of " + n.address().host() + " in DNS");
         case UNREACHABLE, CONNECT_TIMEOUT ->
-            found(What.SILENT, words, "start its host " + at + ", or repair the way to it");
+            found(What.SILENT, words, "start its host {}, or repair the way to it");
         case NO_GREETING, NO_ANSWER, RESET, INTERNAL, KILLED ->
-            found(
-                What.SILENT,
-                words,
-                "look at the load and the disk of " + at + ", or restart its server");
+            found(What.SILENT, words, "look at the load and the disk of {}, or restart its server");
         case TOO_MANY_CONNECTIONS ->
-            found(What.FULL, words, "end connections at " + at + ", or raise its max_connections");
+            found(What.FULL, words, "end connections at {}, or raise its max_connections");
         case ACCOUNT_LIMIT ->
-            found(What.FULL, words, "raise MAX_USER_CONNECTIONS of MPP's account at " + at);
+            found(What.FULL, words, "raise MAX_USER_CONNECTIONS of MPP's account at {}");
         case AUTHENTICATION, NO_RIGHT -> found(What.REFUSES_MPP, words, account);
         case HOST_DENIED ->
             found(
                 What.REFUSES_MPP,
                 words,
-                "mariadb-admin flush-hosts (mysqladmin) at " + at + "; then " + account);
+                "mariadb-admin flush-hosts (mysqladmin) at {}; then " + account);
         case TLS, UNENCRYPTED, UNPROVEN ->
-            found(What.REFUSES_MPP, words, "repair TLS at " + at + " (mpp mysql check)");
-        case OFFLINE_MODE -> found(What.FAILED, words, "SET GLOBAL offline_mode = OFF at " + at);
+            found(What.REFUSES_MPP, words, "repair TLS at {} (mpp mysql check)");
+        case OFFLINE_MODE -> found(What.FAILED, words, "SET GLOBAL offline_mode = OFF at {}");
         case QUERY_FAILED, UNSUPPORTED ->
-            found(What.FAILED, brief(n.message()), "mpp mysql check " + at);
+            found(What.FAILED, brief(n.message()), "mpp mysql check {}");
       };
     }
 
@@ -272,37 +269,28 @@ public record Fault(
         return found(
             What.OWN_WRITES,
             brief(message.replaceFirst(".*does not have: ", "")),
-            "look at them: mpp errant "
-                + n.address()
-                + "; give them up: mpp rejoin "
-                + n.address());
+            "look at them: mpp errant {}; give them up: mpp rejoin {}");
       }
       if (message.contains("behind its source, the limit is")) {
         return found(
             What.CATCHING_UP,
             brief(message),
-            "wait; if it falls further behind, look at the load and the disk of " + n.address());
+            "wait; if it falls further behind, look at the load and the disk of {}");
       }
       Matcher row = ROW.matcher(message);
       return found(
           What.NOT_REPLICATING,
           row.find() ? "a row differs in table " + row.group(1) : brief(message),
           message.contains("SSL is required")
-              ? "mpp rejoin " + n.address()
-              : "repair what it names, then mpp recover "
-                  + n.address()
-                  + "; or copy it anew: mpp rejoin "
-                  + n.address());
+              ? "mpp rejoin {}"
+              : "repair what it names, then mpp recover {}; or copy it anew: mpp rejoin {}");
     }
 
     private Optional<Fault> active(ServerFacts f) {
-      if (!f.vitals().login().problem().isEmpty()) {
-        return login(f);
-      }
       Commits c = f.vitals().commits();
       return switch (c.outcome()) {
         case STALLED, FAILED ->
-            found(What.TAKES_NO_COMMITS, brief(c.detail()), "look at the disk of " + n.address());
+            found(What.TAKES_NO_COMMITS, brief(c.detail()), "look at the disk of {}");
         case WAITS_FOR_REPLICA ->
             found(What.WAITS, "", "start the standby, or the replication there (mpp status)");
         case UNKNOWN, DONE ->
@@ -310,37 +298,23 @@ public record Fault(
                 ? found(
                     What.UNGUARDED,
                     "no working dead-man",
-                    "SET GLOBAL event_scheduler = ON at "
-                        + n.address()
-                        + ", or mpp mysql prepare "
-                        + n.address())
+                    "SET GLOBAL event_scheduler = ON at {}, or mpp mysql prepare {}")
                 : Optional.empty();
       };
     }
 
-    /** Sessions that are open live on, and hide it. */
-    private Optional<Fault> login(ServerFacts f) {
-      return found(
-          What.REFUSES_MPP,
-          brief(f.vitals().login().problem()),
-          "give MPP's account its password and rights there: mpp mysql prepare " + n.address());
-    }
-
     private Optional<Fault> standby(ServerFacts f) {
-      if (!f.vitals().login().problem().isEmpty()) {
-        return login(f);
-      }
       if (!f.vitals().unable().isEmpty()) {
         return found(
             What.CANNOT_WRITE,
             brief(f.vitals().unable()),
-            "make room, or take away what keeps " + n.address() + " from writing");
+            "make room, or take away what keeps {} from writing");
       }
       if (!f.copying().lacksRows().isEmpty()) {
         return found(
             What.LACKS_ROWS,
             brief(f.copying().lacksRows()),
-            "take that away, copy it anew (mpp rejoin " + n.address() + ")");
+            "take that away, copy it anew (mpp rejoin {})");
       }
       return n.state() == State.UNKNOWN && n.req() >= 0
           ? found(What.RETURNS, brief(n.message()), "")

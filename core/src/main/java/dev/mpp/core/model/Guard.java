@@ -1,5 +1,7 @@
 package dev.mpp.core.model;
 
+import dev.mpp.core.text.PlainText;
+
 /**
  * One thing that keeps a site from being ACTIVE now.
  *
@@ -11,12 +13,8 @@ public record Guard(Kind kind, String what, String remedy) {
   private static final int LONGEST = 400;
 
   public Guard {
-    what = bounded(what);
-    remedy = bounded(remedy);
-  }
-
-  private static String bounded(String text) {
-    return text.length() <= LONGEST ? text : text.substring(0, LONGEST - 1) + "…";
+    what = PlainText.cut(what, LONGEST);
+    remedy = PlainText.cut(remedy, LONGEST);
   }
 
   /** What kind of thing. Shown to operators and scripts under these names. */

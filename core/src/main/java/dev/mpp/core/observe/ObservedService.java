@@ -1,5 +1,8 @@
 package dev.mpp.core.observe;
 
+import static dev.mpp.core.text.Elapsed.seconds;
+
+import dev.mpp.core.event.PeerTrack;
 import dev.mpp.core.event.PoolVerdict;
 import dev.mpp.core.event.Ranking;
 import dev.mpp.core.event.Ranking.Candidate;
@@ -40,7 +43,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -197,20 +199,13 @@ public final class ObservedService {
       all.add(
           new Sighting(config.self(), t.address, true, t.facts(), Optional.ofNullable(t.trouble)));
     }
-    service
-        .pools()
-        .forEach(
-            (site, nodes) -> {
-              if (!site.equals(config.self())) {
-                all.addAll(
-                    Sighting.of(
-                        site,
-                        nodes,
-                        watch.fresh(site).orElse(null),
-                        service.name(),
-                        v -> LeaseClock.NEVER));
-              }
-            });
+    for (Map.Entry<SiteId, List<NodeAddress>> at : service.pools().entrySet()) {
+      SiteId site = at.getKey();
+      if (!site.equals(config.self())) {
+        PeerTrack peer = watch.fresh(site).orElse(null);
+        all.addAll(Sighting.of(site, at.getValue(), peer, service.name(), v -> LeaseClock.NEVER));
+      }
+    }
     return all;
   }
 
@@ -221,15 +216,12 @@ public final class ObservedService {
     for (Sighting s : now) {
       if (s.site().equals(config.self())
           && toldStrangers.stream().noneMatch(t -> t.node().equals(s.node()))) {
-        watch.journal(
-            KIND,
-            s.node().toString(),
-            "",
-            "READ-ONLY",
+        String what =
             writers.primary().isPresent()
                 ? "MPP would make it read-only: it takes writes and follows nobody, and %s takes the writes of %s"
                     .formatted(writers.primary().get(), service.name())
-                : "MPP would ask which one to keep: several servers take writes: " + writers.all());
+                : "MPP would ask which one to keep: several servers take writes: " + writers.all();
+        watch.journal(KIND, s.node().toString(), "", "READ-ONLY", what);
       }
     }
     toldStrangers = now;
@@ -274,10 +266,9 @@ public final class ObservedService {
       t.unreachable(e.trouble(), watch.now(), e.wallMillis());
       trouble(t, Optional.of(e.trouble()), e.error(), watch);
       boolean known = t.facts().isPresent();
-      judge(
-          t,
-          known ? new PollResult.ConnectFailure(e.error()) : new PollResult.Unanswered(e.error()),
-          watch);
+      PollResult failed =
+          known ? new PollResult.ConnectFailure(e.error()) : new PollResult.Unanswered(e.error());
+      judge(t, failed, watch);
     }
   }
 
@@ -295,12 +286,9 @@ public final class ObservedService {
     Optional<PollTrouble> before = Optional.ofNullable(t.trouble);
     if (!before.equals(now)) {
       t.trouble = now.orElse(null);
-      watch.journal(
-          "poll",
-          t.address.toString(),
-          before.map(PollTrouble::code).orElse(""),
-          now.map(PollTrouble::code).orElse("answered"),
-          error);
+      String from = before.map(PollTrouble::code).orElse("");
+      String to = now.map(PollTrouble::code).orElse("answered");
+      watch.journal("poll", t.address.toString(), from, to, error);
     }
   }
 
@@ -361,12 +349,9 @@ public final class ObservedService {
     }
     if (state != before.state()) {
       watch.show();
+      String said = message.isEmpty() ? why : message;
       watch.journal(
-          "state",
-          before.address().toString(),
-          before.state().name(),
-          state.name(),
-          message.isEmpty() ? why : message);
+          "state", before.address().toString(), before.state().name(), state.name(), said);
     }
   }
 
@@ -401,22 +386,15 @@ public final class ObservedService {
       return;
     }
     String from = last == null ? "" : last.site().name();
-    if (lost && last != null) {
-      String after = seconds(watch.now() - answeredAt);
-      watch.journal(
-          KIND,
-          now.node().toString(),
-          from,
-          now.site().name(),
-          "%s takes writes %s after %s had answered last%s"
-              .formatted(now, after, last.node(), estimate));
-    } else if (last == null || !last.node().equals(now.node())) {
-      watch.journal(
-          KIND,
-          now.node().toString(),
-          from,
-          now.site().name(),
-          last == null ? now + " takes the writes" : "the writes were moved there from " + last);
+    if (last == null || lost || !last.node().equals(now.node())) {
+      String what =
+          last == null
+              ? now + " takes the writes"
+              : lost
+                  ? "%s takes writes %s after %s had answered last%s"
+                      .formatted(now, seconds(watch.now() - answeredAt), last.node(), estimate)
+                  : "the writes were moved there from " + last;
+      watch.journal(KIND, now.node().toString(), from, now.site().name(), what);
     }
     lost = false;
     primary = now;
@@ -453,18 +431,17 @@ public final class ObservedService {
     if (shown.status() == Status.FAIL) {
       return Optional.of(shown.reason());
     }
-    return shown.nodes().stream()
-        .filter(n -> n.address().equals(last.node()))
-        // One with such a trouble turned MPP away, not its clients.
-        .filter(n -> n.trouble().filter(PollTrouble::alive).isEmpty())
-        .findFirst()
-        .flatMap(
-            n ->
-                n.state().failed()
-                    ? Optional.of(n.message())
-                    : n.trouble().isEmpty() && n.facts().filter(ServerFacts::readOnly).isPresent()
-                        ? Optional.of("it was found read-only")
-                        : Optional.empty());
+    for (NodeView n : shown.nodes()) {
+      // One with such a trouble turned MPP away, not its clients.
+      if (n.address().equals(last.node()) && n.trouble().filter(PollTrouble::alive).isEmpty()) {
+        boolean closed =
+            n.trouble().isEmpty() && n.facts().filter(ServerFacts::readOnly).isPresent();
+        return n.state().failed()
+            ? Optional.of(n.message())
+            : closed ? Optional.of("it was found read-only") : Optional.empty();
+      }
+    }
+    return Optional.empty();
   }
 
   private void decide(Sighting last, String why, Watch watch) {
@@ -496,16 +473,14 @@ public final class ObservedService {
         long much = missing(last, next).count();
         OptionalLong most =
             service.bound().map(RpoBound::transactions).orElse(OptionalLong.empty());
-        if (most.isPresent() && much > most.getAsLong()) {
+        if (much > most.orElse(Long.MAX_VALUE)) {
           unable.add(
               "%s: %d transactions are missing there, and the bound is %s"
                   .formatted(site, much, service.bound().get()));
           continue;
         }
         able.put(site, next);
-        SiteSettings.Member m = config.members().get(site);
-        candidates.add(
-            new Candidate(site, advance(next.known()), false, m == null ? 0 : m.priority()));
+        candidates.add(new Candidate(site, advance(next.known()), false, config.priority(site)));
       }
     }
     return able.containsKey(last.site())
@@ -517,10 +492,9 @@ public final class ObservedService {
     PoolView shown = shown(site, watch).orElse(null);
     boolean alone = cut && site.equals(config.self());
     if (shown == null || alone || shown.status() == Status.FAIL) {
-      unable.add(
-          shown == null
-              ? site + " was not heard"
-              : site + ": " + (alone ? "it has no majority" : shown.reason()));
+      String why =
+          shown == null ? " was not heard" : ": " + (alone ? "it has no majority" : shown.reason());
+      unable.add(site + why);
       return Optional.empty();
     }
     for (NodeView n : shown.nodes()) {
@@ -559,31 +533,18 @@ public final class ObservedService {
     return received(f).advance();
   }
 
-  private static String seconds(long nanos) {
-    return String.format(Locale.ROOT, "%.1f s", nanos / 1e9);
-  }
-
   // ---- snapshots -------------------------------------------------------------------------------
 
   public String sentence() {
-    String since =
-        lease
-            .entry()
-            .settings()
-            .management()
-            .filter(m -> m.mode() == Management.Mode.OBSERVED)
-            .map(m -> " (" + m.by() + ": " + m.reason() + ")")
-            .orElse("");
-    return "OBSERVING"
-        + since
-        + ": MPP changes nothing; "
-        + writers
-            .primary()
-            .map(p -> p + " takes the writes")
-            .orElse(
-                writers.all().isEmpty()
-                    ? "no server takes writes"
-                    : "it is not clear which server is the primary: " + writers.all());
+    Optional<Management> agreed =
+        lease.entry().settings().management().filter(m -> m.mode() == Management.Mode.OBSERVED);
+    String since = agreed.map(m -> " (" + m.by() + ": " + m.reason() + ")").orElse("");
+    String unclear =
+        writers.all().isEmpty()
+            ? "no server takes writes"
+            : "it is not clear which server is the primary: " + writers.all();
+    String who = writers.primary().map(p -> p + " takes the writes").orElse(unclear);
+    return "OBSERVING" + since + ": MPP changes nothing; " + who;
   }
 
   public PoolView view(Map<NodeAddress, Long> skipped) {

@@ -1,5 +1,6 @@
 package dev.mpp.core.ready;
 
+import dev.mpp.core.text.PlainText;
 import java.util.Set;
 
 /**
@@ -15,17 +16,13 @@ public record Difference(Weight weight, String name, String what, String remedy)
   private static final int LONGEST = 400;
 
   public Difference {
-    what = bounded(what);
-    remedy = bounded(remedy);
+    what = PlainText.cut(what, LONGEST);
+    remedy = PlainText.cut(remedy, LONGEST);
   }
 
   /** Whether the ACTIVE server could not follow this one after a switchover. */
   public boolean strands() {
     return Set.of("SERVER_ID", "SERVER_UUID", REPLICATION).contains(name);
-  }
-
-  private static String bounded(String text) {
-    return text.length() <= LONGEST ? text : text.substring(0, LONGEST - 1) + "…";
   }
 
   /** How much it matters, the weightiest first. Shown to operators and scripts by these names. */

@@ -7,7 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -114,22 +114,19 @@ public final class Differences {
 
   private void settings() {
     List<String> rest = new ArrayList<>();
-    new TreeMap<>(active.of(Kind.SETTING))
-        .forEach(
-            (name, there) -> {
-              String here = other.of(Kind.SETTING).get(name);
-              Optional<SettingRule> rule = SettingRule.of(name);
-              // A zone with another name has its offset, too.
-              boolean said = name.equals("utc_offset") && !same("time_zone");
-              if (here == null || rule.isEmpty() || here.equals(there) || said) {
-                return;
-              }
-              if (!rule.get().equals(SettingRule.OTHER)) {
-                setting(rule.get(), name);
-              } else if (sameSeries()) {
-                rest.add(name);
-              }
-            });
+    for (String name : new TreeSet<>(active.of(Kind.SETTING).keySet())) {
+      SettingRule rule = SettingRule.of(name).orElse(null);
+      // A zone with another name has its offset, too.
+      boolean said = name.equals("utc_offset") && !same("time_zone");
+      if (rule == null || !other.of(Kind.SETTING).containsKey(name) || same(name) || said) {
+        continue;
+      }
+      if (!rule.equals(SettingRule.OTHER)) {
+        setting(rule, name);
+      } else if (sameSeries()) {
+        rest.add(name);
+      }
+    }
     if (rest.size() > NAMED) {
       add(
           Weight.DIFFERS,
@@ -227,20 +224,18 @@ public final class Differences {
         "on the ACTIVE, in one session: SET sql_log_bin = 0; CREATE USER …; SET sql_log_bin = 1;"
             + " DROP USER …: it reaches the standbys");
     List<String> salted = new ArrayList<>();
-    changed(Kind.ACCOUNT)
-        .forEach(
-            (name, fields) -> {
-              if (fields.equals(List.of(SALTED))) {
-                salted.add(name);
-                return;
-              }
-              boolean local = name.matches("(?s).*@'(localhost|127\\.0\\.0\\.1|::1)'");
-              add(
-                  local ? Weight.DIFFERS : Weight.BREAKS,
-                  "ACCOUNT",
-                  name + " has another " + String.join(", ", fields) + " there",
-                  "ALTER USER on the ACTIVE, with the binary log, gives both the same");
-            });
+    for (Changed c : changed(Kind.ACCOUNT)) {
+      if (c.fields().equals(List.of(SALTED))) {
+        salted.add(c.name());
+        continue;
+      }
+      boolean local = c.name().matches("(?s).*@'(localhost|127\\.0\\.0\\.1|::1)'");
+      add(
+          local ? Weight.DIFFERS : Weight.BREAKS,
+          "ACCOUNT",
+          c.name() + " has another " + String.join(", ", c.fields()) + " there",
+          "ALTER USER on the ACTIVE, with the binary log, gives both the same");
+    }
     if (!salted.isEmpty()) {
       add(
           Weight.UNSEEN,
@@ -263,7 +258,8 @@ public final class Differences {
     several(
         Weight.BREAKS,
         "GRANT",
-        changed(Kind.GRANT).keySet().stream()
+        changed(Kind.GRANT).stream()
+            .map(Changed::name)
             .filter(g -> sameSeries() || !g.endsWith(" on *.*")) // others have other privileges
             .toList(),
         "%s: it has other privileges than on the ACTIVE",
@@ -278,41 +274,34 @@ public final class Differences {
         "make it anew on the ACTIVE, with the binary log",
         "the event %s is there, and not on the ACTIVE",
         "make it on the ACTIVE after SET sql_log_bin = 0, and drop it with sql_log_bin = 1");
-    changed(Kind.EVENT)
-        .forEach(
-            (name, fields) -> {
-              String here = fields(other, Kind.EVENT, name).getOrDefault("state", "");
-              String there = fields(active, Kind.EVENT, name).getOrDefault("state", "");
-              if (here.equals(ServerTraits.FOLLOWS) && fields.equals(List.of("state"))) {
-                return;
-              }
-              add(
-                  Weight.BREAKS,
-                  "EVENT",
-                  "the event "
-                      + name
-                      + (here.equals(there)
-                          ? " is another one there"
-                          : " is " + here + " there, and " + there + " on the ACTIVE")
-                      + (there.equals("enabled")
-                          ? ": after a takeover it does not run as it did"
-                          : ""),
-                  "after a takeover: ALTER EVENT … ENABLE on the new ACTIVE, DISABLE on the former one");
-            });
+    for (Changed c : changed(Kind.EVENT)) {
+      String here = c.here().getOrDefault("state", "");
+      String there = c.there().getOrDefault("state", "");
+      if (here.equals(ServerTraits.FOLLOWS) && c.fields().equals(List.of("state"))) {
+        continue;
+      }
+      String is =
+          here.equals(there)
+              ? "another one there"
+              : here + " there, and " + there + " on the ACTIVE";
+      String then = there.equals("enabled") ? ": after a takeover it does not run as it did" : "";
+      add(
+          Weight.BREAKS,
+          "EVENT",
+          "the event " + c.name() + " is " + is + then,
+          "after a takeover: ALTER EVENT … ENABLE on the new ACTIVE, DISABLE on the former one");
+    }
   }
 
   /** Imports from other databases: a takeover starts none. */
   private void channels() {
+    String what =
+        "the ACTIVE also receives from %s (connection '%s'), and nobody does after a takeover";
+    String remedy = "configure it there, too, and start it when that server is ACTIVE";
     active
         .of(Kind.CHANNEL)
         .forEach(
-            (name, source) ->
-                add(
-                    Weight.BREAKS,
-                    "CHANNEL",
-                    "the ACTIVE also receives from %s (connection '%s'), and nobody does after a takeover"
-                        .formatted(source, name),
-                    "configure it there, too, and start it when that server is ACTIVE"));
+            (name, source) -> add(Weight.BREAKS, "CHANNEL", what.formatted(source, name), remedy));
   }
 
   private void schemas() {
@@ -326,28 +315,21 @@ public final class Differences {
         remedy,
         "the schema %s is there, and not on the ACTIVE",
         remedy);
-    changed(Kind.SCHEMA)
-        .forEach(
-            (name, fields) ->
-                add(
-                    Weight.BREAKS,
-                    "SCHEMA",
-                    "the schema %s has other %s there: %s"
-                        .formatted(
-                            name,
-                            String.join(", ", fields),
-                            fields.stream()
-                                .map(
-                                    f ->
-                                        "%s %s, and %s on the ACTIVE"
-                                            .formatted(
-                                                number(other, name, f), f, number(active, name, f)))
-                                .collect(Collectors.joining("; "))),
-                    remedy));
+    for (Changed c : changed(Kind.SCHEMA)) {
+      StringJoiner counts = new StringJoiner("; ");
+      for (String f : c.fields()) {
+        counts.add(
+            "%s %s, and %s on the ACTIVE".formatted(number(c.here(), f), f, number(c.there(), f)));
+      }
+      String what =
+          "the schema %s has other %s there: %s"
+              .formatted(c.name(), String.join(", ", c.fields()), counts);
+      add(Weight.BREAKS, "SCHEMA", what, remedy);
+    }
   }
 
-  private static String number(ServerTraits server, String schema, String of) {
-    return fields(server, Kind.SCHEMA, schema).getOrDefault(of, "0").replaceFirst("/.*", "");
+  private static String number(Map<String, String> schema, String of) {
+    return schema.getOrDefault(of, "0").replaceFirst("/.*", "");
   }
 
   private void engines() {
@@ -400,14 +382,10 @@ public final class Differences {
 
   private void unseen() {
     for (ServerTraits t : List.of(active, other)) {
+      String of = t.address() + ": ";
       t.of(Kind.UNSEEN)
           .forEach(
-              (what, remedy) ->
-                  add(
-                      Weight.UNSEEN,
-                      "UNSEEN",
-                      t.address() + ": " + what + " not compared",
-                      remedy));
+              (what, remedy) -> add(Weight.UNSEEN, "UNSEEN", of + what + " not compared", remedy));
     }
   }
 
@@ -447,17 +425,23 @@ public final class Differences {
     return names.stream().limit(5).collect(Collectors.joining(", ")) + ", …";
   }
 
-  /** Of those that both have: by name, the fields that differ. */
-  private Map<String, List<String>> changed(Kind kind) {
-    Map<String, List<String>> all = new TreeMap<>();
-    for (String name : active.of(kind).keySet()) {
+  /**
+   * Something that both have: its fields on the ACTIVE, on the other one, and those that differ.
+   */
+  private record Changed(
+      String name, Map<String, String> there, Map<String, String> here, List<String> fields) {}
+
+  /** By name. */
+  private List<Changed> changed(Kind kind) {
+    List<Changed> all = new ArrayList<>();
+    for (String name : new TreeSet<>(active.of(kind).keySet())) {
       Map<String, String> there = fields(active, kind, name);
       Map<String, String> here = fields(other, kind, name);
       TreeSet<String> names = new TreeSet<>(there.keySet());
       names.addAll(here.keySet());
       names.removeIf(n -> there.getOrDefault(n, "").equals(here.getOrDefault(n, "")));
       if (other.of(kind).containsKey(name) && !names.isEmpty()) {
-        all.put(name, List.copyOf(names));
+        all.add(new Changed(name, there, here, List.copyOf(names)));
       }
     }
     return all;

@@ -44,7 +44,7 @@ public record Standby(SiteId site, NodeView node, boolean compared, List<Differe
   public static Optional<Active> active(
       ServiceName service, Collection<SiteView> views, Optional<SiteId> holder) {
     return views.stream()
-        .filter(v -> holder.isEmpty() || holder.get().equals(v.site()))
+        .filter(v -> holder.orElse(v.site()).equals(v.site()))
         .flatMap(
             v ->
                 nodes(service, v).stream()
@@ -67,12 +67,8 @@ public record Standby(SiteId site, NodeView node, boolean compared, List<Differe
         if (active.filter(a -> a.server().equals(node.address())).isEmpty()) {
           Optional<ServerTraits> own = known.of(view.site(), service, node.address());
           boolean both = like.isPresent() && own.isPresent();
-          all.add(
-              new Standby(
-                  view.site(),
-                  node,
-                  both,
-                  both ? Differences.of(like.get(), own.get()) : List.of()));
+          List<Difference> found = both ? Differences.of(like.get(), own.get()) : List.of();
+          all.add(new Standby(view.site(), node, both, found));
         }
       }
     }

@@ -13,7 +13,12 @@ public final class Elapsed {
         : whole(millis);
   }
 
-  /** The same without fractions: for what is shown anew every second. */
+  /** Of nanoseconds, always in seconds: {@code 0.4 s}, {@code 75.0 s}. */
+  public static String seconds(long nanos) {
+    return String.format(Locale.ROOT, "%.1f s", nanos / 1e9);
+  }
+
+  /** Without fractions: for what is shown anew every second. */
   public static String whole(long millis) {
     long seconds = millis / 1_000;
     long size = Math.abs(seconds);

@@ -29,6 +29,11 @@ public final class PlainText {
     return line.substring(0, end) + "…";
   }
 
+  /** With at most so many characters, of which the last is {@code …} when some are left out. */
+  public static String cut(String text, int most) {
+    return text.length() <= most ? text : text.substring(0, most - 1) + "…";
+  }
+
   /** As {@link #line(String)}, but it keeps its lines. */
   public static String lines(String text) {
     return plain(text, true);

@@ -95,8 +95,7 @@ public final class LeaseClock {
         notBefore = NEVER;
       }
       if (proposedAt != NEVER && after.heldBy(self, incarnation)) {
-        long until = proposedAt + timing.duration();
-        validUntil = validUntil == NEVER ? until : Math.max(validUntil, until);
+        validUntil = Math.max(validUntil, proposedAt + timing.duration());
       }
     }
     if (after.holder().isEmpty()) {
@@ -173,10 +172,7 @@ public final class LeaseClock {
 
   /** Whether a claim may be proposed now: vacant, or unchanged for the whole waiting time. */
   public boolean claimable(long now) {
-    if (!learnt) {
-      return false;
-    }
-    return entry.holder().isEmpty() || now - changedAt >= claimAfter();
+    return learnt && (entry.holder().isEmpty() || now - changedAt >= claimAfter());
   }
 
   /** Since when it has been claimable; only meaningful while it is. */

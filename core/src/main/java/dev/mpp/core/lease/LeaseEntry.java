@@ -108,8 +108,18 @@ public record LeaseEntry(
     return written().equals(Optional.of(site)) || (inSync.size() == 1 && inSync.contains(site));
   }
 
+  /** Whether a switchover is under way, or the holder has no writable server yet. */
+  public boolean changesHands() {
+    return switchover().isPresent() || (holder.isPresent() && !serving);
+  }
+
+  /** By whichever of its processes. */
+  public boolean heldAt(SiteId site) {
+    return holder.isPresent() && holder.get().equals(site);
+  }
+
   public boolean heldBy(SiteId site, String byIncarnation) {
-    return holder.isPresent() && holder.get().equals(site) && incarnation.equals(byIncarnation);
+    return heldAt(site) && incarnation.equals(byIncarnation);
   }
 
   boolean heldBy(Origin origin, long inEpoch) {

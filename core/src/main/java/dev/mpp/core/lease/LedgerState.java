@@ -1,7 +1,6 @@
 package dev.mpp.core.lease;
 
 import dev.mpp.core.lease.Management.Mode;
-import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -85,47 +84,40 @@ public record LedgerState(
   private Applied pause(LedgerCommand.Pause p) {
     LeaseEntry g = entry(p.service());
     if (p.on() == g.paused().isPresent()) {
-      return refused(
+      String is =
           g.paused()
-              .map(
-                  now ->
-                      "%s is paused already, by %s: %s"
-                          .formatted(p.service(), now.by(), now.reason()))
-              .orElse(p.service() + " is not paused"));
+              .map(now -> " is paused already, by " + now.by() + ": " + now.reason())
+              .orElse(" is not paused");
+      return refused(p.service() + is);
     }
     Optional<LeaseEntry.Paused> pause = Optional.of(new LeaseEntry.Paused(p.by(), p.reason()));
     OperatorSettings next = g.settings().pausing(pause.filter(x -> p.on()));
     // It ends a switchover that can still be ended.
-    return accepted(
-        p.on() && !next.handedOver()
-            ? next.over(false, "paused by " + p.by() + ": " + p.reason())
-            : next,
-        g);
+    boolean ends = p.on() && !next.handedOver();
+    return accepted(ends ? next.over(false, "paused by " + p.by() + ": " + p.reason()) : next, g);
   }
 
   private Applied startSwitchover(LedgerCommand.StartSwitchover m) {
     LeaseEntry g = entry(m.service());
     SiteId target = m.switchover().target();
-    Optional<SiteOrder> ordered = order(target);
-    String obstacle =
-        g.holder().isEmpty()
-            ? "nobody holds " + m.service()
-            : g.holder().get().equals(target)
-                ? target + " holds " + m.service() + " already"
-                : g.epoch() != m.epoch()
-                    ? "%s is in epoch %d now, the order saw epoch %d"
-                        .formatted(m.service(), g.epoch(), m.epoch())
-                    : g.paused().isPresent()
-                        ? pausedBy(g)
-                        : g.settings().is(Mode.RELEASING)
-                            ? g.service() + " is being released"
-                            : g.switchover().isPresent()
-                                ? "%s is moving to %s already"
-                                    .formatted(m.service(), g.switchover().get().target())
-                                : ordered.map(o -> standsAside(target, o)).orElse("");
-    return obstacle.isEmpty()
-        ? accepted(g.settings().moving(Optional.of(m.switchover())), g)
-        : refused(obstacle);
+    ServiceName name = m.service();
+    if (g.holder().isEmpty()) {
+      return refused("nobody holds " + name);
+    } else if (g.heldAt(target)) {
+      return refused(target + " holds " + name + " already");
+    } else if (g.epoch() != m.epoch()) {
+      return refused(
+          "%s is in epoch %d now, the order saw epoch %d".formatted(name, g.epoch(), m.epoch()));
+    } else if (g.paused().isPresent()) {
+      return refused(pausedBy(g));
+    } else if (g.settings().is(Mode.RELEASING)) {
+      return refused(name + " is being released");
+    } else if (g.switchover().isPresent()) {
+      return refused(name + " is moving to " + g.switchover().get().target() + " already");
+    } else if (order(target).isPresent()) {
+      return refused(standsAside(target, order(target).get()));
+    }
+    return accepted(g.settings().moving(Optional.of(m.switchover())), g);
   }
 
   private Applied cancelSwitchover(LedgerCommand.CancelSwitchover m) {
@@ -148,14 +140,11 @@ public record LedgerState(
     if (now.heldBy(h.origin(), h.epoch()) && now.stated() >= h.origin().sequence()) {
       return refused("the holder made its server writable again after this hand-over");
     }
-    return now.switchover().filter(m -> m.id().equals(h.id())).isPresent()
-        ? asHolder(h, h.epoch(), g -> vacant(g, handedOver(g.settings(), h.position())))
+    Optional<SwitchoverEntry> handed =
+        now.switchover().filter(m -> m.id().equals(h.id())).map(m -> m.handedOver(h.position()));
+    return handed.isPresent()
+        ? asHolder(h, h.epoch(), g -> vacant(g, g.settings().moving(handed)))
         : refused(h.service() + " has no such switchover");
-  }
-
-  /** What is meant for the switchover's target. */
-  private static OperatorSettings handedOver(OperatorSettings s, GtidSet position) {
-    return s.moving(s.switchover().map(m -> m.handedOver(position)));
   }
 
   private static LeaseEntry.Change vacant(LeaseEntry g, OperatorSettings next) {
@@ -210,16 +199,18 @@ public record LedgerState(
     // Its servers are nobody's: the entry of a service that nobody ever served, and observed.
     OperatorSettings s = g.settings();
     Management was = s.management().orElseThrow();
-    return accepted(
-        LeaseEntry.none(g.service())
-            .change()
-            .epoch(g.epoch() + 1)
-            .renewal(g.renewal() + 1)
-            .settings(
-                new OperatorSettings(
-                        Optional.empty(), s.preferred(), Optional.empty(), s.lastSwitchover())
-                    .managing(
-                        new Management(Mode.OBSERVED, g.servedBy(), was.by(), was.reason()))));
+    Optional<Management> observed =
+        Optional.of(new Management(Mode.OBSERVED, g.servedBy(), was.by(), was.reason()));
+    OperatorSettings left =
+        new OperatorSettings(
+            Optional.empty(),
+            s.preferred(),
+            Optional.empty(),
+            s.lastSwitchover(),
+            observed,
+            Optional.empty());
+    LeaseEntry.Change none = LeaseEntry.none(g.service()).change();
+    return accepted(none.epoch(g.epoch() + 1).renewal(g.renewal() + 1).settings(left));
   }
 
   private Applied orderSite(LedgerCommand.OrderSite o) {
@@ -263,8 +254,7 @@ public record LedgerState(
     next.put(site, new Acting(incarnation, now.term() + 1));
     List<LeaseEntry> adopted =
         entries.values().stream()
-            .filter(g -> g.holder().equals(Optional.of(site)))
-            .filter(g -> !g.incarnation().equals(incarnation))
+            .filter(g -> g.heldAt(site) && !g.incarnation().equals(incarnation))
             .map(g -> adopted(g, a.origin()).build())
             .toList();
     return new LedgerState(entries, sites, next).accepted(adopted);
@@ -296,7 +286,7 @@ public record LedgerState(
   private Applied follow(LedgerCommand.Follow f) {
     LeaseEntry g = entry(f.service());
     return g.epoch() == f.epoch()
-            && g.holder().equals(Optional.of(f.origin().site()))
+            && g.heldAt(f.origin().site())
             && !g.incarnation().equals(f.origin().incarnation())
             && g.settings().restart().isPresent()
         ? accepted(adopted(g, f.origin()))
@@ -346,35 +336,27 @@ public record LedgerState(
               .formatted(
                   g.service(), g.epoch(), g.renewal(), c.expectedEpoch(), c.expectedRenewal()));
     }
-    if (g.paused().isPresent() && !g.servedBy().equals(Optional.of(c.origin().site()))) {
+    SiteId site = c.origin().site();
+    boolean served = g.servedBy().equals(Optional.of(site));
+    OperatorSettings s = g.settings();
+    if (g.paused().isPresent() && !served) {
       return refused(pausedBy(g));
     }
     // Nobody claims a service that is only observed, and only its last site one that it lets go.
-    if (g.settings().is(Mode.OBSERVED)
-        || (g.settings().is(Mode.RELEASING)
-            && !g.servedBy().equals(Optional.of(c.origin().site())))) {
+    if (s.is(Mode.OBSERVED) || (s.is(Mode.RELEASING) && !served)) {
       return refused(g.service() + " is " + g.settings().management().orElseThrow().text());
     }
     if (superseded(c.origin())) {
-      return refused("another instance of " + c.origin().site() + " acts");
+      return refused("another instance of " + site + " acts");
     }
-    SiteId site = c.origin().site();
     Optional<SiteOrder> ordered = order(site);
     if (ordered.isPresent()) {
       return refused(standsAside(site, ordered.get()));
     }
     // One that is not the target's, after a hand-over, overtakes a switchover.
-    OperatorSettings s = g.settings();
     boolean asMeant = s.handedOver() && s.switchover().orElseThrow().target().equals(site);
-    return accepted(
-        g.change()
-            .nextEpoch()
-            .holder(site, c.origin().incarnation())
-            .serving(false)
-            .stated(0)
-            .settings(
-                (asMeant ? s : s.over(false, site + " took the role over first"))
-                    .restarting(Optional.empty())));
+    OperatorSettings next = asMeant ? s : s.over(false, site + " took the role over first");
+    return accepted(vacant(g, next).nextEpoch().holder(site, c.origin().incarnation()).stated(0));
   }
 
   private Applied renew(LedgerCommand.Renew r) {
@@ -393,16 +375,12 @@ public record LedgerState(
   private Applied asHolder(
       LedgerCommand.OfService by, long epoch, Function<LeaseEntry, LeaseEntry.Change> change) {
     LeaseEntry g = entry(by.service());
+    String holder = g.holder().map(Object::toString).orElse("none");
     return g.heldBy(by.origin(), epoch)
         ? accepted(change.apply(g))
         : refused(
             "%s does not hold %s in epoch %d (holder %s, epoch %d)"
-                .formatted(
-                    by.origin().site(),
-                    g.service(),
-                    epoch,
-                    g.holder().map(Object::toString).orElse("none"),
-                    g.epoch()));
+                .formatted(by.origin().site(), g.service(), epoch, holder, g.epoch()));
   }
 
   private Applied accepted(OperatorSettings next, LeaseEntry of) {
@@ -461,9 +439,7 @@ public record LedgerState(
       case RELEASING ->
           !served
               ? g.service() + " has no ACTIVE server that could be released"
-              : g.switchover().isPresent() || (g.holder().isPresent() && !g.serving())
-                  ? g.service() + " is changing hands: wait for its end"
-                  : "";
+              : g.changesHands() ? g.service() + " is changing hands: wait for its end" : "";
       case MANAGED -> "";
     };
   }

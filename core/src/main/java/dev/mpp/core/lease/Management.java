@@ -36,10 +36,7 @@ public record Management(Mode mode, Optional<SiteId> primary, String by, String 
   }
 
   public String text() {
-    return "%s by %s: %s"
-        .formatted(
-            mode == Mode.RELEASING ? "being released" : mode.name().toLowerCase(Locale.ROOT),
-            by,
-            reason);
+    String is = mode == Mode.RELEASING ? "being released" : mode.name().toLowerCase(Locale.ROOT);
+    return "%s by %s: %s".formatted(is, by, reason);
   }
 }

@@ -544,7 +544,7 @@ public final class PairLedger {
       }
       return true;
     }
-    sends |= owner(service).equals(config.peer()) && !asked.contains(command.origin().sequence());
+    sends |= ofPeer(command) && !asked.contains(command.origin().sequence());
     return false;
   }
 
@@ -632,7 +632,7 @@ public final class PairLedger {
       least = Math.max(least, common + seconds * LEFT_OUT_PER_SECOND + byForce);
     }
     boolean selfFirst = config.self().compareTo(config.peer()) < 0;
-    boolean even = claimed.holder().equals(Optional.of(selfFirst ? config.self() : config.peer()));
+    boolean even = claimed.heldAt(selfFirst ? config.self() : config.peer());
     return claimed.change().epoch(least % 2 == (even ? 0 : 1) ? least : least + 1).build();
   }
 
@@ -723,14 +723,8 @@ public final class PairLedger {
     LeaseEntry renewed = base.change().renewal(last.entry().renewal() + 1).build();
     long changes = last.version().changes();
     LedgerCommand again = assumedRenewal(base);
-    Register durable =
-        Register.after(
-            changes,
-            new Version(renewed.epoch(), changes + 1),
-            renewed,
-            config.self(),
-            again,
-            last.forced());
+    Version next = new Version(renewed.epoch(), changes + 1);
+    Register durable = Register.after(changes, next, renewed, config.self(), again, last.forced());
     put(durable);
     ahead = ahead.with(List.of(renewed));
     tentative.add(new Tentative(again, from.at(), List.of(durable)));
@@ -933,11 +927,8 @@ public final class PairLedger {
     LeaseEntry next = c.register().entry();
     ServiceName service = next.service();
     Register register = registers.get(service);
-    if (register == null) {
-      return;
-    }
-    LeaseEntry mine = register.entry();
-    if (next.epoch() <= mine.epoch() || !mine.holder().equals(Optional.of(config.self()))) {
+    LeaseEntry mine = register == null ? LeaseEntry.none(service) : register.entry();
+    if (next.epoch() <= mine.epoch() || !mine.heldAt(config.self())) {
       return;
     }
     Long held = mine.heldBy(config.self(), config.incarnation()) ? heldUntil.get(service) : null;
@@ -948,14 +939,10 @@ public final class PairLedger {
     long untilAgo = Math.max(0, now - until);
     // Nobody could act yet on what is not on disk.
     if (held != null && !adopted.containsKey(service) && c.claimedAgo() > untilAgo) {
+      Optional<Register.Forced> by = c.register().forced();
       out.add(
           new PairOutput.Overlap(
-              service,
-              mine.epoch(),
-              next.epoch(),
-              c.claimedAgo(),
-              untilAgo,
-              c.register().forced()));
+              service, mine.epoch(), next.epoch(), c.claimedAgo(), untilAgo, by));
     }
   }
 
@@ -986,13 +973,9 @@ public final class PairLedger {
   }
 
   private static LedgerCommand joined(Origin origin, List<Register> renewed) {
-    return renewed.size() == 1
-        ? renewed.getFirst().last()
-        : new LedgerCommand.Renew(
-            origin,
-            renewed.stream()
-                .flatMap(r -> ((LedgerCommand.Renew) r.last()).held().stream())
-                .toList());
+    List<LedgerCommand.Held> held = new ArrayList<>();
+    renewed.forEach(r -> held.addAll(((LedgerCommand.Renew) r.last()).held()));
+    return renewed.size() == 1 ? renewed.getFirst().last() : new LedgerCommand.Renew(origin, held);
   }
 
   /** The peer's commands for what this site owns. */
@@ -1019,7 +1002,7 @@ public final class PairLedger {
    */
   private boolean ranHere(ServiceName service, long now) {
     LeaseEntry g = ahead.entry(service);
-    return g.holder().equals(Optional.of(config.self()))
+    return g.heldAt(config.self())
         && !g.heldBy(config.self(), config.incarnation())
         && now - startedAt < timing.lease();
   }
@@ -1068,13 +1051,7 @@ public final class PairLedger {
       }
     }
     List<LedgerCommand> forwards =
-        waiting.stream()
-            .map(Waiting::command)
-            .filter(
-                c ->
-                    c instanceof LedgerCommand.OfService s
-                        && owner(s.service()).equals(config.peer()))
-            .toList();
+        waiting.stream().map(Waiting::command).filter(this::ofPeer).toList();
     asked = forwards.stream().map(c -> c.origin().sequence()).collect(Collectors.toSet());
     List<PairMessage.Answer> replies = new ArrayList<>();
     answers.forEach(
@@ -1105,6 +1082,11 @@ public final class PairLedger {
     lastSend = due ? now : lastSend;
     sends = false;
     asks = false;
+  }
+
+  /** Whether the peer has to put it in order. */
+  private boolean ofPeer(LedgerCommand command) {
+    return command instanceof LedgerCommand.OfService s && owner(s.service()).equals(config.peer());
   }
 
   private void look(long now) {

@@ -1,10 +1,10 @@
 package dev.mpp.core.pair;
 
+import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.pair.Target.Answer;
 import dev.mpp.core.pair.Target.Kind;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,18 +24,23 @@ import org.jspecify.annotations.Nullable;
  * its dead-man would have fenced it had its MPP died.
  */
 final class PeerEvidence {
-  private static final long NEVER = Long.MIN_VALUE;
+  private static final long NEVER = LeaseClock.NEVER;
 
   /** Verdict; the sentence says what is missing, or what proves it. */
   record Verdict(boolean gone, String sentence) {}
 
   private static final class Seen {
+    private final Target target;
     private @Nullable Answer last;
     private long silentSince = NEVER;
     private long safeSince = NEVER;
+
+    Seen(Target target) {
+      this.target = target;
+    }
   }
 
-  private final Map<Target, Seen> seen = new LinkedHashMap<>();
+  private final List<Seen> seen;
   private final Set<String> answered;
   private final long fresh;
   private long lookedAt = NEVER;
@@ -44,7 +49,7 @@ final class PeerEvidence {
    * @param fresh an older look proves nothing, nor does a longer pause between two
    */
   PeerEvidence(List<Target> targets, Set<String> answeredBefore, long fresh) {
-    targets.forEach(t -> seen.put(t, new Seen()));
+    this.seen = targets.stream().map(Seen::new).toList();
     this.answered = new HashSet<>(answeredBefore);
     this.fresh = fresh;
   }
@@ -63,27 +68,23 @@ final class PeerEvidence {
     boolean anew = lookedAt == NEVER || startedAt - lookedAt > fresh;
     int before = answered.size();
     lookedAt = Math.max(lookedAt, startedAt);
-    seen.forEach(
-        (t, s) -> {
-          Answer a = answers.get(t);
-          if (anew) {
-            s.silentSince = NEVER;
-            s.safeSince = NEVER;
-          }
-          if (a != null) {
-            s.last = a;
-            s.silentSince = since(a == Answer.SILENT, s.silentSince, startedAt);
-            s.safeSince = since(a == Answer.FENCED || a == Answer.REFUSED, s.safeSince, startedAt);
-            if (heard && a != Answer.SILENT) {
-              answered.add(key(t));
-            }
-          }
-        });
+    for (Seen s : seen) {
+      Answer a = answers.get(s.target);
+      if (anew) {
+        s.silentSince = NEVER;
+        s.safeSince = NEVER;
+      }
+      if (a != null) {
+        s.last = a;
+        s.silentSince = LeaseClock.since(a == Answer.SILENT, s.silentSince, startedAt);
+        s.safeSince =
+            LeaseClock.since(a == Answer.FENCED || a == Answer.REFUSED, s.safeSince, startedAt);
+        if (heard && a != Answer.SILENT) {
+          answered.add(key(s.target));
+        }
+      }
+    }
     return answered.size() > before;
-  }
-
-  private static long since(boolean holds, long before, long now) {
-    return holds ? (before == NEVER ? now : before) : NEVER;
   }
 
   static String key(Target t) {
@@ -96,10 +97,10 @@ final class PeerEvidence {
    */
   Verdict judge(ServiceName service, long silentSince, long hold, long now) {
     if (lookedAt == NEVER || now - lookedAt > fresh || lookedAt - silentSince < 0) {
-      return new Verdict(false, "its addresses were not tried since it fell silent");
+      return no("its addresses were not tried since it fell silent");
     }
-    Map<Target, Seen> mine = new LinkedHashMap<>(seen);
-    mine.keySet().removeIf(t -> t.service().filter(s -> !s.equals(service)).isPresent());
+    List<Seen> mine =
+        seen.stream().filter(s -> s.target.service().orElse(service).equals(service)).toList();
     Verdict fenced = fenced(mine, silentSince, hold, now);
     if (fenced.gone()) {
       return fenced;
@@ -107,41 +108,37 @@ final class PeerEvidence {
     Verdict dark = dark(mine, silentSince, hold, now);
     return dark.gone() || fenced.sentence().isEmpty()
         ? dark
-        : new Verdict(false, dark.sentence() + "; " + fenced.sentence());
+        : no(dark.sentence() + "; " + fenced.sentence());
   }
 
-  private static Verdict fenced(Map<Target, Seen> mine, long silent, long hold, long now) {
+  private static Verdict fenced(List<Seen> mine, long silent, long hold, long now) {
+    List<Seen> servers = mine.stream().filter(s -> s.target.kind() == Kind.MYSQL).toList();
     long since = silent;
-    boolean any = false;
-    for (Map.Entry<Target, Seen> e : mine.entrySet()) {
-      if (e.getKey().kind() == Kind.MYSQL) {
-        Seen s = e.getValue();
-        if (s.last == Answer.WRITABLE) {
-          return new Verdict(
-              false,
-              e.getKey().shown() + " is writable, so its dead-man is held: MPP is alive there");
-        }
-        if (s.safeSince == NEVER) {
-          return new Verdict(false, "");
-        }
-        any = true;
-        since = Math.max(since, s.safeSince);
+    for (Seen s : servers) {
+      if (s.last == Answer.WRITABLE) {
+        return no(s.target.shown() + " is writable, so its dead-man is held: MPP is alive there");
       }
+      if (s.safeSince == NEVER) {
+        return no("");
+      }
+      since = Math.max(since, s.safeSince);
     }
-    return any
-        ? lasting("every server of its pool is fenced or down", since, hold, now)
-        : new Verdict(false, "");
+    return servers.isEmpty()
+        ? no("")
+        : lasting("every server of its pool is fenced or down", since, hold, now);
   }
 
-  private Verdict dark(Map<Target, Seen> mine, long silent, long hold, long now) {
+  private static Verdict no(String why) {
+    return new Verdict(false, why);
+  }
+
+  private Verdict dark(List<Seen> mine, long silent, long hold, long now) {
     long since = silent;
     boolean any = false;
-    for (Map.Entry<Target, Seen> e : mine.entrySet()) {
-      Target t = e.getKey();
-      Seen s = e.getValue();
+    for (Seen s : mine) {
+      Target t = s.target;
       if (s.last != null && s.silentSince == NEVER) {
-        return new Verdict(
-            false,
+        return no(
             t.shown() + (s.last == Answer.REFUSED ? " refuses (the host is up)" : " answers"));
       }
       if (s.silentSince != NEVER && answered.contains(key(t))) {
@@ -151,16 +148,13 @@ final class PeerEvidence {
     }
     return any
         ? lasting("none of its addresses answers", since, hold, now)
-        : new Verdict(
-            false,
+        : no(
             "no edge or service address of it ever answered here, so their silence proves nothing");
   }
 
   private static Verdict lasting(String what, long since, long hold, long now) {
     return now - since >= hold
         ? new Verdict(true, what)
-        : new Verdict(
-            false,
-            what + ", but that has to last " + (hold + 999_999_999L) / 1_000_000_000L + " s");
+        : no(what + ", but that has to last " + (hold + 999_999_999L) / 1_000_000_000L + " s");
   }
 }

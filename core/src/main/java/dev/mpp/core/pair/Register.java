@@ -78,13 +78,9 @@ public record Register(
       LedgerCommand command,
       Optional<Forced> forced) {
     Version version = new Version(next.epoch(), changes + 1);
-    return new Register(
-        next,
-        next.holder().orElse(owner),
-        version,
-        command instanceof Renew ? durable : version,
-        part(command, List.of(next.service())),
-        forced);
+    Version kept = command instanceof Renew ? durable : version;
+    LedgerCommand last = part(command, List.of(next.service()));
+    return new Register(next, next.holder().orElse(owner), version, kept, last, forced);
   }
 
   /**

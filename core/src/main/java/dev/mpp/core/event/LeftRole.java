@@ -18,23 +18,8 @@ public record LeftRole(long epoch, long grace, PoolState pool) {
    *     by themselves
    */
   public static LeftRole of(long epoch, long grace, PoolConfig config, List<PoolState.Node> nodes) {
+    List<PoolState.Node> stored = nodes.stream().map(PoolState.Node::stored).toList();
     return new LeftRole(
-        epoch,
-        grace,
-        PoolState.inherited(
-            config,
-            nodes.stream()
-                .map(
-                    n ->
-                        PoolState.Node.at(
-                            n.address(),
-                            n.type(),
-                            n.req(),
-                            n.measured(),
-                            n.floor(),
-                            n.state(),
-                            n.message()))
-                .toList(),
-            "a restart kept the role here"));
+        epoch, grace, PoolState.inherited(config, stored, "a restart kept the role here"));
   }
 }

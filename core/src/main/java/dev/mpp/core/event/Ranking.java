@@ -22,9 +22,6 @@ public final class Ranking {
   public record Candidate(SiteId site, long advance, boolean preferred, int priority) {}
 
   public static List<SiteId> order(List<Candidate> candidates) {
-    if (candidates.size() == 1) {
-      return List.of(candidates.getFirst().site());
-    }
     return candidates.stream().sorted(BEST_FIRST).map(Candidate::site).toList();
   }
 }

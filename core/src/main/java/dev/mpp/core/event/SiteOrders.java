@@ -27,9 +27,7 @@ public final class SiteOrders {
 
   public static String text(SiteId site, SiteOrder order) {
     String reason = order.reason().isEmpty() ? "" : ": " + order.reason();
-    return switch (order.mode()) {
-      case MAINTENANCE -> "%s is in maintenance by %s%s".formatted(site, order.by(), reason);
-      case DRAIN -> "%s is drained by %s%s".formatted(site, order.by(), reason);
-    };
+    String is = order.mode() == SiteOrder.Mode.DRAIN ? "drained" : "in maintenance";
+    return "%s is %s by %s%s".formatted(site, is, order.by(), reason);
   }
 }

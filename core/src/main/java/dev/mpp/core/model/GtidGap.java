@@ -2,8 +2,8 @@ package dev.mpp.core.model;
 
 import java.util.Collections;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /**
  * Numbers of a MariaDB domain that a server left out when it was opened ({@code mpp.jump}): every
@@ -61,12 +61,8 @@ public record GtidGap(long domain, long next, Map<Long, Long> before) {
 
   @Override
   public String toString() {
-    return domain
-        + "-"
-        + next
-        + ">"
-        + before.entrySet().stream()
-            .map(e -> e.getKey() + "-" + e.getValue())
-            .collect(Collectors.joining(","));
+    StringJoiner text = new StringJoiner(",", domain + "-" + next + ">", "");
+    before.forEach((server, last) -> text.add(server + "-" + last));
+    return text.toString();
   }
 }

@@ -61,10 +61,8 @@ public record MySqlGtidSet(Map<String, List<Interval>> intervals) implements Gti
   private static Interval interval(String text, String item) {
     try {
       int dash = text.indexOf('-');
-      return dash < 0
-          ? new Interval(Long.parseLong(text), Long.parseLong(text))
-          : new Interval(
-              Long.parseLong(text.substring(0, dash)), Long.parseLong(text.substring(dash + 1)));
+      long from = Long.parseLong(dash < 0 ? text : text.substring(0, dash));
+      return new Interval(from, Long.parseLong(text.substring(dash + 1)));
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException("\"" + item + "\" is not a MySQL GTID set item", e);
     }
@@ -92,7 +90,7 @@ public record MySqlGtidSet(Map<String, List<Interval>> intervals) implements Gti
 
   @Override
   public boolean contains(GtidSet other) {
-    return other.isEmpty() || (other instanceof MySqlGtidSet m && m.minus(this).isEmpty());
+    return other.isEmpty() || (other instanceof MySqlGtidSet m && m.without(this).isEmpty());
   }
 
   @Override
@@ -121,21 +119,16 @@ public record MySqlGtidSet(Map<String, List<Interval>> intervals) implements Gti
 
   /** The transactions of this set that {@code other} lacks, as {@code GTID_SUBTRACT} gives them. */
   public MySqlGtidSet without(GtidSet other) {
-    return other instanceof MySqlGtidSet m ? minus(m) : this;
-  }
-
-  private MySqlGtidSet minus(MySqlGtidSet other) {
+    if (!(other instanceof MySqlGtidSet theirs)) {
+      return this;
+    }
     Map<String, List<Interval>> rest = new TreeMap<>();
-    intervals.forEach(
-        (source, mine) -> {
-          List<Interval> left = new ArrayList<>();
-          for (Interval i : mine) {
-            subtract(i, other.intervals.getOrDefault(source, List.of()), left);
-          }
-          if (!left.isEmpty()) {
-            rest.put(source, left);
-          }
-        });
+    for (Map.Entry<String, List<Interval>> mine : intervals.entrySet()) {
+      List<Interval> holes = theirs.intervals.getOrDefault(mine.getKey(), List.of());
+      List<Interval> left = rest.computeIfAbsent(mine.getKey(), _ -> new ArrayList<>());
+      mine.getValue().forEach(i -> subtract(i, holes, left));
+    }
+    rest.values().removeIf(List::isEmpty);
     return new MySqlGtidSet(rest);
   }
 

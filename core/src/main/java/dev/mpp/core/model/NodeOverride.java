@@ -52,33 +52,22 @@ public record NodeOverride(
    * @throws IllegalArgumentException naming the values that are allowed
    */
   public static NodeOverride parse(String key, String value) {
-    return switch (key) {
-      case "state" ->
-          // The names of 2007 are accepted.
-          new NodeOverride(
-              Optional.of(choice(State.values(), key, value.replaceFirst("^FAIL_O", "FAILED_O"))),
-              Optional.empty(),
-              Optional.empty(),
-              OptionalInt.empty());
-      case "status" ->
-          new NodeOverride(
-              Optional.empty(),
-              Optional.of(choice(Status.values(), key, value)),
-              Optional.empty(),
-              OptionalInt.empty());
-      case "type" ->
-          new NodeOverride(
-              Optional.empty(),
-              Optional.empty(),
-              Optional.of(choice(TYPES, key, value)),
-              OptionalInt.empty());
-      case "weight" ->
-          new NodeOverride(
-              Optional.empty(), Optional.empty(), Optional.empty(), OptionalInt.of(weight(value)));
+    Optional<State> state = Optional.empty();
+    Optional<Status> status = Optional.empty();
+    Optional<NodeType> type = Optional.empty();
+    OptionalInt weight = OptionalInt.empty();
+    switch (key) {
+      case "state" -> // The names of 2007 are accepted.
+          state =
+              Optional.of(choice(State.values(), key, value.replaceFirst("^FAIL_O", "FAILED_O")));
+      case "status" -> status = Optional.of(choice(Status.values(), key, value));
+      case "type" -> type = Optional.of(choice(TYPES, key, value));
+      case "weight" -> weight = OptionalInt.of(weight(value));
       default ->
           throw new IllegalArgumentException(
               "\"" + key + "\" cannot be set: state, status, type and weight can");
-    };
+    }
+    return new NodeOverride(state, status, type, weight);
   }
 
   private static <E extends Enum<E>> E choice(E[] values, String key, String value) {

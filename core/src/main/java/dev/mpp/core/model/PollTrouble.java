@@ -2,6 +2,7 @@ package dev.mpp.core.model;
 
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Why a poll was not answered. The {@linkplain #wording wording} begins the message that operators
@@ -58,12 +59,8 @@ public enum PollTrouble {
     if (code.isEmpty()) {
       return Optional.empty();
     }
-    for (PollTrouble t : values()) {
-      if (t.code().equals(code)) {
-        return Optional.of(t);
-      }
-    }
-    return Optional.of(INTERNAL);
+    return Optional.of(
+        Stream.of(values()).filter(t -> t.code().equals(code)).findFirst().orElse(INTERNAL));
   }
 
   /** For example {@code too-many-connections}. */

@@ -54,6 +54,10 @@ public record PoolConfig(
   /** A configured node. */
   public record Member(NodeAddress address, NodeType type) {}
 
+  public List<NodeAddress> addresses() {
+    return nodes.stream().map(Member::address).toList();
+  }
+
   /** A failover pool with every default. */
   public static PoolConfig failover(String name, List<Member> nodes) {
     return new PoolConfig(name, nodes, RoleRule.DEFAULT, Ladder.DEFAULT, Status.FAIL, true);

@@ -179,16 +179,13 @@ final class PoolRules {
 
   /** An answer that was overtaken by another command counts for nothing. */
   private void answered(NodeAddress address, Pending command, BiConsumer<Row, String> action) {
-    with(
-        address,
-        node -> {
-          if (node.pending == command) {
-            String reason = node.pendingReason;
-            node.pending = Pending.NONE;
-            node.pendingReason = "";
-            action.accept(node, reason);
-          }
-        });
+    Row node = row(address);
+    if (node != null && node.pending == command) {
+      String reason = node.pendingReason;
+      node.pending = Pending.NONE;
+      node.pendingReason = "";
+      action.accept(node, reason);
+    }
   }
 
   private void order(NodeAddress address, Function<Row, Answer> order) {
@@ -249,9 +246,7 @@ final class PoolRules {
 
   private void failing(Row node, LastPoll kind, String error, String vouched) {
     countFailure(node, kind, error);
-    if (node.pending == Pending.NONE) {
-      node.pendingReason = ""; // a promised role is off
-    }
+    node.dropPromise();
     if (node.held()) {
       return;
     }
@@ -389,9 +384,7 @@ final class PoolRules {
       return;
     }
     for (Row node : rows) {
-      if (node.pending == Pending.NONE) {
-        node.pendingReason = "";
-      }
+      node.dropPromise();
       if (node.mayWrite() && node.pending != Pending.FENCING) {
         fence(node, event.reason());
       }
@@ -486,9 +479,7 @@ final class PoolRules {
     node.floor = Status.OK_WARN;
     node.message = message;
     node.lastPoll = LastPoll.NONE;
-    if (node.pending == Pending.NONE) {
-      node.pendingReason = "";
-    }
+    node.dropPromise();
     become(node, State.UNKNOWN, message);
   }
 
@@ -549,18 +540,8 @@ final class PoolRules {
 
   /** Nobody before it in the order is in the race, but for those whose data lack something. */
   private boolean firstInLine(Row node) {
-    if (passedOver(node)) {
-      return false;
-    }
-    for (Row above : rows) {
-      if (above == node) {
-        return true;
-      }
-      if (!above.outOfTheRace() && !passedOver(above)) {
-        return false;
-      }
-    }
-    return true;
+    return !passedOver(node)
+        && rows.stream().takeWhile(r -> r != node).allMatch(r -> r.outOfTheRace() || passedOver(r));
   }
 
   /** Another candidate has what this one has, and more. */
@@ -595,9 +576,7 @@ final class PoolRules {
     if (other.pending != Pending.FENCING) {
       fence(other, home ? Messages.RELINQUISH : Messages.YIELDED);
     }
-    for (Row row : rows) {
-      row.pendingReason = row.pending == Pending.NONE ? "" : row.pendingReason;
-    }
+    rows.forEach(Row::dropPromise);
     node.pendingReason = message;
   }
 
@@ -663,7 +642,7 @@ final class PoolRules {
               .formatted(node.address, node.override.state().get()),
           lift(node));
     }
-    String prior = node.status() + "/" + Math.max(node.req, 0) + " (" + node.state + ")";
+    String prior = node.shown();
     boolean judged = node.state == State.ACTIVE || node.state == State.STANDBY;
     if (judged && node.mayWrite()) {
       fence(node, Messages.RECOVERED);
@@ -685,12 +664,10 @@ final class PoolRules {
   /** {@code mpp switchover --to HOST:PORT}; without one {@code mpp activate-primary}. */
   private void activate(Optional<NodeAddress> address) {
     if (cluster != null) {
-      answers =
-          List.of(
-              Answer.refused(
-                  "pool %s is a cluster: its healthy servers are ACTIVE up to %d"
-                      .formatted(config.name(), cluster.max()),
-                  "to choose one: mpp server set HOST --state ACTIVE"));
+      String why =
+          "pool %s is a cluster: its healthy servers are ACTIVE up to %d"
+              .formatted(config.name(), cluster.max());
+      answers = List.of(Answer.refused(why, "to choose one: mpp server set HOST --state ACTIVE"));
     } else {
       order(address.orElse(rows.getFirst().address), this::activate);
     }
@@ -721,14 +698,9 @@ final class PoolRules {
     }
     if (!node.standsBy()) {
       String message = Messages.plain(node.message).replaceFirst("\\.$", "");
+      String is = node.shown() + (message.isEmpty() ? "" : " " + message);
       return Answer.refused(
-          "%s is not a healthy STANDBY: %s/%d (%s)%s"
-              .formatted(
-                  name,
-                  node.status(),
-                  Math.max(node.req, 0),
-                  node.state,
-                  message.isEmpty() ? "" : " " + message),
+          name + " is not a healthy STANDBY: " + is,
           node.held()
               ? "it is held by an override; " + lift(node)
               : node.state.failed()
@@ -751,9 +723,9 @@ final class PoolRules {
    * pool's rule to say.
    */
   private Answer override(Row node, NodeOverride override) {
-    Optional<Answer> refused = refused(node, override);
-    if (refused.isPresent()) {
-      return refused.get();
+    Answer refused = refusal(node, override);
+    if (refused != null) {
+      return refused;
     }
     NodeOverride before = node.override;
     node.override = override;
@@ -770,8 +742,8 @@ final class PoolRules {
   }
 
   private void stateSet(Row node, NodeOverride before) {
-    if (before.pins() && node.pending == Pending.NONE) {
-      node.pendingReason = ""; // the role it waited for is not promised any more
+    if (before.pins()) {
+      node.dropPromise();
     }
     if (node.held() && node.mayWrite()) {
       fence(node, Messages.HELD);
@@ -805,20 +777,20 @@ final class PoolRules {
     }
   }
 
-  private Optional<Answer> refused(Row node, NodeOverride override) {
+  private @Nullable Answer refusal(Row node, NodeOverride override) {
     if (node.type == NodeType.READ_ONLY && (override.pins() || override.type().isPresent())) {
-      return Optional.of(readOnly(node));
+      return readOnly(node);
     }
     List<Row> others = rows.stream().filter(r -> r != node).toList();
     for (Row other : others) {
       if (asks(override, NodeType.PRIMARY) && asks(other.override, NodeType.PRIMARY)) {
-        return refuse(other.address + " is PRIMARY by an override", lift(other));
+        return Answer.refused(other.address + " is PRIMARY by an override", lift(other));
       }
     }
     List<Row> pinned = others.stream().filter(r -> r.override.pins()).toList();
     int most = cluster == null ? 1 : cluster.max();
     if (override.pins() && pinned.size() >= most) {
-      return refuse(
+      return Answer.refused(
           "%s is ACTIVE by an override, and no more than %d may be"
               .formatted(pinned.getLast().address, most),
           lift(pinned.getLast()));
@@ -827,28 +799,23 @@ final class PoolRules {
         && others.stream()
             .allMatch(r -> r.type == NodeType.READ_ONLY || asks(r.override, NodeType.SECONDARY))) {
       return rows.size() == 1
-          ? refuse(node.address + " is the only server of the pool and has to be PRIMARY", "")
-          : refuse(
+          ? Answer.refused(node.address + " is the only server of the pool and has to be PRIMARY")
+          : Answer.refused(
               "every other server is SECONDARY by an override, and one has to be PRIMARY",
               "lift one first: mpp server unset HOST");
     }
     if (override.pins() && !node.override.pins() && !node.answers() && node.state != State.ACTIVE) {
-      return refuse(
+      return Answer.refused(
           "%s cannot be made ACTIVE: it did not answer its last poll (%s)"
-              .formatted(node.address, node.message.isEmpty() ? "not polled yet" : node.message),
-          "");
+              .formatted(node.address, node.message.isEmpty() ? "not polled yet" : node.message));
     }
-    return Optional.empty();
+    return null;
   }
 
   private static Answer readOnly(Row node) {
     return Answer.refused(
         node.address + " is never made ACTIVE: mpp.yml has it as read-only",
         "list it as secondary at every site, then mpp reload");
-  }
-
-  private static Optional<Answer> refuse(String why, String remedy) {
-    return Optional.of(Answer.refused(why, remedy));
   }
 
   private static boolean asks(NodeOverride override, NodeType type) {
@@ -867,11 +834,9 @@ final class PoolRules {
   }
 
   private Answer unknown(NodeAddress address) {
-    return Answer.refused(
-        "no server %s in pool %s".formatted(address, config.name()),
-        config.nodes().stream()
-            .map(m -> m.address().toString())
-            .collect(Collectors.joining(", ", "its servers: ", "")));
+    List<String> all = config.addresses().stream().map(NodeAddress::toString).toList();
+    String why = "no server %s in pool %s".formatted(address, config.name());
+    return Answer.refused(why, "its servers: " + String.join(", ", all));
   }
 
   // ---- the nodes -----------------------------------------------------------------------------
@@ -991,6 +956,11 @@ final class PoolRules {
       override = node.override();
     }
 
+    /** The role that it waited for is not promised any more. */
+    void dropPromise() {
+      pendingReason = pending == Pending.NONE ? "" : pendingReason;
+    }
+
     Status status() {
       return override.status().orElseGet(this::measured);
     }
@@ -999,6 +969,11 @@ final class PoolRules {
     private Status measured() {
       Status status = config.ladder().status(req).worse(floor);
       return state.failed() || missing() || held() ? status : status.better(Status.OK_CRITICAL);
+    }
+
+    /** {@code OK_WARN/2 (STANDBY)}. */
+    String shown() {
+      return status() + "/" + Math.max(req, 0) + " (" + state + ")";
     }
 
     boolean mayWrite() {

@@ -71,14 +71,7 @@ public record PoolState(
 
   /** Every node UNKNOWN and never polled; nothing allowed yet. */
   public static PoolState initial(PoolConfig config) {
-    return new PoolState(
-        config,
-        false,
-        "",
-        false,
-        Set.of(),
-        config.nodes().stream().map(m -> Node.initial(m.address(), m.type())).toList(),
-        Set.of());
+    return restarted(config, config.nodes().stream().map(Node::initial).toList());
   }
 
   /**
@@ -89,18 +82,17 @@ public record PoolState(
     if (other.nodes().equals(config.nodes())) {
       return new PoolState(other, allowed, permissionReason, paused, keepers, nodes, behind);
     }
-    Set<NodeAddress> members =
-        other.nodes().stream().map(PoolConfig.Member::address).collect(Collectors.toSet());
+    List<NodeAddress> members = other.addresses();
     Set<NodeAddress> keep = new HashSet<>(keepers);
     if (!other.nodes().getFirst().address().equals(config.nodes().getFirst().address())) {
-      nodes.stream().filter(n -> n.state() == State.ACTIVE).forEach(n -> keep.add(n.address()));
+      keep.addAll(active(nodes));
     }
     keep.retainAll(members);
     Set<NodeAddress> late = new HashSet<>(behind);
     late.retainAll(members);
     List<Node> next =
         other.nodes().stream()
-            .map(m -> node(m.address()).orElseGet(() -> Node.initial(m.address(), m.type())))
+            .map(m -> node(m.address()).orElseGet(() -> Node.initial(m)))
             .toList();
     return PoolRules.reordered(
         new PoolState(other, allowed, permissionReason, paused, keep, next, late));
@@ -114,19 +106,11 @@ public record PoolState(
    * @param kept the nodes as they were stored, in configured order
    */
   public static PoolState restarted(PoolConfig config, List<Node> kept) {
-    return new PoolState(
-        config,
-        false,
-        "",
-        false,
-        kept.stream()
-            .filter(n -> n.state() == State.ACTIVE)
-            .map(Node::address)
-            .collect(Collectors.toSet()),
+    List<Node> nodes =
         IntStream.range(0, kept.size())
             .mapToObj(i -> kept.get(i).restarted(config.nodes().get(i).type()))
-            .toList(),
-        Set.of());
+            .toList();
+    return new PoolState(config, false, "", false, active(kept), nodes, Set.of());
   }
 
   /**
@@ -136,22 +120,13 @@ public record PoolState(
    * @param reason of the permission that an ACTIVE node has
    */
   public static PoolState inherited(PoolConfig config, List<Node> nodes, String reason) {
-    Set<NodeAddress> active =
-        nodes.stream()
-            .filter(n -> n.state() == State.ACTIVE)
-            .map(Node::address)
-            .collect(Collectors.toSet());
+    Set<NodeAddress> active = active(nodes);
     // Beside a PRIMARY that stands by, a SECONDARY is ACTIVE only if it keeps the role.
     boolean keeps =
         nodes.stream().anyMatch(n -> n.type() == NodeType.PRIMARY && n.state() == State.STANDBY);
-    return new PoolState(
-        config,
-        !active.isEmpty(),
-        active.isEmpty() ? "" : reason,
-        false,
-        keeps ? active : Set.of(),
-        nodes,
-        Set.of());
+    Set<NodeAddress> keepers = keeps ? active : Set.of();
+    boolean allowed = !active.isEmpty();
+    return new PoolState(config, allowed, allowed ? reason : "", false, keepers, nodes, Set.of());
   }
 
   /** In the order in which they are promoted: the PRIMARY, then by falling weight, as listed. */
@@ -190,6 +165,13 @@ public record PoolState(
     return first(n -> n.state() == State.ACTIVE);
   }
 
+  private static Set<NodeAddress> active(List<Node> nodes) {
+    return nodes.stream()
+        .filter(n -> n.state() == State.ACTIVE)
+        .map(Node::address)
+        .collect(Collectors.toSet());
+  }
+
   /**
    * One node.
    *
@@ -216,8 +198,8 @@ public record PoolState(
       String pendingReason,
       NodeOverride override) {
 
-    static Node initial(NodeAddress address, NodeType type) {
-      return at(address, type, -1, Status.OK, Status.OK, State.UNKNOWN, "");
+    static Node initial(PoolConfig.Member m) {
+      return at(m.address(), m.type(), -1, Status.OK, Status.OK, State.UNKNOWN, "");
     }
 
     /** A node as it was stored: without commands, overrides and last poll. */
@@ -242,6 +224,11 @@ public record PoolState(
           Pending.NONE,
           "",
           NodeOverride.NONE);
+    }
+
+    /** As it is stored. */
+    public Node stored() {
+      return at(address, type, req, measured, floor, state, message);
     }
 
     private Node restarted(NodeType configured) {

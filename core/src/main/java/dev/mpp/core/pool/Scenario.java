@@ -15,6 +15,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Plays a script against the pool logic: text in, text out, no clock, no I/O. One line is one step;
@@ -52,6 +54,11 @@ import java.util.function.Consumer;
 public final class Scenario {
   static final String VOUCHED = "a replica still receives from it";
   private static final String FIRST = "pool name:p;primary:10.0.0.1;secondary:10.0.0.2";
+
+  /** A word, or what cannot be part of one: a comment's sign, a quote that is not closed. */
+  private static final Pattern WORD =
+      Pattern.compile("(?:\"[^\"]*\"|[^\\p{javaWhitespace}\"#]+)++|[#\"]");
+
   private static final List<String> STEPS =
       List.of(
           ("set poll poll-only recover activate-primary activate proven pool-status lease returned"
@@ -123,29 +130,12 @@ public final class Scenario {
    */
   private static List<String> split(String line) {
     List<String> words = new ArrayList<>();
-    StringBuilder word = new StringBuilder();
-    boolean started = false;
-    boolean quoted = false;
-    for (char c : (line + " ").toCharArray()) {
-      if (c == '"') {
-        quoted = !quoted;
-        started = true;
-      } else if (!quoted && (c == '#' || Character.isWhitespace(c))) {
-        if (started) {
-          words.add(word.toString());
-        }
-        if (c == '#') {
-          return words;
-        }
-        word.setLength(0);
-        started = false;
-      } else {
-        word.append(c);
-        started = true;
+    Matcher word = WORD.matcher(line);
+    while (word.find() && !word.group().equals("#")) {
+      if (word.group().equals("\"")) {
+        throw new IllegalArgumentException("a quote is not closed");
       }
-    }
-    if (quoted) {
-      throw new IllegalArgumentException("a quote is not closed");
+      words.add(word.group().replace("\"", ""));
     }
     return words;
   }
@@ -177,6 +167,9 @@ public final class Scenario {
 
   private void play(List<String> words) {
     String kind = words.getFirst();
+    if (List.of("activate-primary", "pause", "resume", "restart").contains(kind)) {
+      count(words, 1);
+    }
     switch (kind) {
       case "set" -> set(count(words, 3).get(1), words.get(2));
       case "repeat" -> repeat(words);
@@ -186,21 +179,12 @@ public final class Scenario {
               only(words).equals("--pool")
                   ? new PoolEvent.RecoverPool()
                   : new PoolEvent.Recover(NodeAddress.parse(only(words))));
-      case "activate-primary" -> {
-        count(words, 1);
-        event(new PoolEvent.Activate(Optional.empty()));
-      }
+      case "activate-primary" -> event(new PoolEvent.Activate(Optional.empty()));
       case "activate" -> event(new PoolEvent.Activate(Optional.of(known(only(words)))));
       case "server" -> override(words);
-      case "pause", "resume" -> {
-        count(words, 1);
-        event(new PoolEvent.Paused(kind.equals("pause")));
-      }
+      case "pause", "resume" -> event(new PoolEvent.Paused(kind.equals("pause")));
       case "returned" -> event(new PoolEvent.Returned(only(words)));
-      case "restart" -> {
-        count(words, 1);
-        restart();
-      }
+      case "restart" -> restart();
       case "proven" ->
           event(new PoolEvent.ProvenClean(known(count(words, 3).get(1)), words.get(2)));
       case "promoted" -> event(new PoolEvent.Promoted(known(only(words))));
@@ -216,17 +200,16 @@ public final class Scenario {
         event(permission());
       }
       case "pool" -> throw new IllegalArgumentException("a second pool; one script plays one pool");
-      default ->
-          throw new IllegalArgumentException(
-              "unknown step \""
-                  + kind
-                  + "\""
-                  + STEPS.stream()
-                      .filter(s -> s.startsWith(kind) || kind.startsWith(s))
-                      .findFirst()
-                      .map(s -> "; did you mean " + s + "?")
-                      .orElse(" (" + String.join(", ", STEPS) + ")"));
+      default -> throw new IllegalArgumentException("unknown step \"" + kind + "\"" + hint(kind));
     }
+  }
+
+  private static String hint(String unknown) {
+    return STEPS.stream()
+        .filter(s -> s.startsWith(unknown) || unknown.startsWith(s))
+        .findFirst()
+        .map(s -> "; did you mean " + s + "?")
+        .orElse(" (" + String.join(", ", STEPS) + ")");
   }
 
   private void repeat(List<String> words) {
@@ -353,14 +336,11 @@ public final class Scenario {
       done.answers().forEach(a -> note('>', a.line()));
       for (PoolCommand command : done.commands()) {
         boolean promote = command instanceof PoolCommand.Promote;
+        NodeAddress node = command.node();
         if (byHand) {
-          String what = promote ? "promote " : "fence ";
-          note('!', what + command.node() + ": " + command.reason());
+          note('!', (promote ? "promote " : "fence ") + node + ": " + command.reason());
         } else {
-          queue.add(
-              promote
-                  ? new PoolEvent.Promoted(command.node())
-                  : new PoolEvent.Fenced(command.node(), "at once"));
+          queue.add(promote ? new PoolEvent.Promoted(node) : new PoolEvent.Fenced(node, "at once"));
         }
       }
     }
@@ -375,14 +355,8 @@ public final class Scenario {
       }
     }
     for (PoolState.Node n : state.nodes()) {
-      row(
-          step,
-          n.address(),
-          n.type().letter(),
-          n.req() < 0 ? "-" : n.req(),
-          n.status().classic(),
-          n.state(),
-          n.message());
+      Object req = n.req() < 0 ? "-" : n.req();
+      row(step, n.address(), n.type().letter(), req, n.status().classic(), n.state(), n.message());
     }
   }
 

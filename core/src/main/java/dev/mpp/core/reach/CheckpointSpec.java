@@ -4,10 +4,11 @@ import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.HostText;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 
 /**
  * A configured checkpoint, {@code class:method:target:profile}.
@@ -54,59 +55,38 @@ public record CheckpointSpec(
       throw new IllegalArgumentException(
           "profile \"" + name + "\" names a port, and " + method + " has none");
     }
-    int port = profile.port().orElseGet(() -> defaultPort(method));
-    return new CheckpointSpec(kind, method, host, port, name, profile);
+    OptionalInt port = profile.port().isPresent() ? profile.port() : method.defaultPort();
+    if (port.isEmpty() && method.hasPorts()) {
+      throw new IllegalArgumentException(method + " has no default port; name one in the profile");
+    }
+    return new CheckpointSpec(kind, method, host, port.orElse(0), name, profile);
   }
 
   private static Profile profile(
       String name, CheckpointMethod method, Map<String, Profile> profiles) {
+    if (name.matches("[0-9]{6,}")) {
+      throw new IllegalArgumentException("port " + name + " is outside 1-65535");
+    }
     if (name.matches("[0-9]+")) {
-      if (name.length() > 5) {
-        throw new IllegalArgumentException("port " + name + " is outside 1-65535");
-      }
       return Profile.DEFAULT.withPort(Integer.parseInt(name));
     }
-    if (name.equals("default")) {
-      return Profile.DEFAULT;
-    }
-    Profile named = profiles.get(name);
+    Profile named = name.equals("default") ? Profile.DEFAULT : profiles.get(name);
     if (named == null) {
+      String names =
+          profiles.isEmpty() ? "a configured name" : "one of " + new TreeSet<>(profiles.keySet());
       throw new IllegalArgumentException(
-          "\""
-              + name
-              + "\" is not a profile of "
-              + method
-              + ": a port, default or "
-              + (profiles.isEmpty()
-                  ? "a configured name"
-                  : "one of " + new TreeSet<>(profiles.keySet())));
+          "\"%s\" is not a profile of %s: a port, default or %s".formatted(name, method, names));
     }
     return named;
   }
 
-  private static int defaultPort(CheckpointMethod method) {
-    if (!method.hasPorts()) {
-      return 0;
-    }
-    return method
-        .defaultPort()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    method + " has no default port; name one in the profile"));
-  }
-
   private static <E extends Enum<E>> E choice(E[] values, String word, String what) {
-    for (E value : values) {
-      if (value.name().toLowerCase(Locale.ROOT).equals(word)) {
-        return value;
-      }
+    List<String> words = Arrays.stream(values).map(v -> v.name().toLowerCase(Locale.ROOT)).toList();
+    if (!words.contains(word)) {
+      throw new IllegalArgumentException(
+          "\"%s\" is not a %s (%s)".formatted(word, what, String.join(", ", words)));
     }
-    String allowed =
-        Arrays.stream(values)
-            .map(v -> v.name().toLowerCase(Locale.ROOT))
-            .collect(Collectors.joining(", "));
-    throw new IllegalArgumentException("\"" + word + "\" is not a " + what + " (" + allowed + ")");
+    return values[words.indexOf(word)];
   }
 
   private static IllegalArgumentException incomplete(String text) {

@@ -8,13 +8,11 @@ import dev.mpp.core.model.Ladder;
 import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.SiteView.CheckpointView;
 import dev.mpp.core.model.State;
-import dev.mpp.core.model.Status;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.reach.CheckpointSpec;
 import dev.mpp.core.reach.CheckpointState;
-import dev.mpp.core.reach.Judged;
-import dev.mpp.core.reach.PoolStatusRule;
 import dev.mpp.core.reach.ReachRule;
+import dev.mpp.core.reach.ReachRule.Judged;
 import dev.mpp.core.reach.Verdict;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -42,13 +40,19 @@ public final class CheckpointBoard {
     Entry(Spec spec) {
       this.spec = spec;
     }
+
+    CheckpointView view() {
+      return new CheckpointView(
+          spec.text(), spec.kind(), state.req(), state.status(), wallMillis, state.message());
+    }
   }
 
   private final Map<String, Entry> entries = new LinkedHashMap<>();
-  private final boolean votes;
 
   /** Judged with the present results; asked after every event, and results come seldom. */
   private final Map<Question, PoolVerdict> verdicts = new HashMap<>();
+
+  private ReachRule rule;
 
   private record Question(boolean classic, Reach required, boolean cutOff, boolean unreachable) {}
 
@@ -56,8 +60,8 @@ public final class CheckpointBoard {
    * @param votes whether a majority decides between sites (quorum mode)
    */
   public CheckpointBoard(List<Spec> specs, boolean votes) {
-    specs.forEach(s -> entries.put(s.text(), new Entry(s)));
-    this.votes = votes;
+    rule = new ReachRule(List.of(), votes);
+    use(specs);
   }
 
   /** Other checkpoints from now on; those that stay keep what was found. */
@@ -69,7 +73,7 @@ public final class CheckpointBoard {
       e.spec = s;
       entries.put(s.text(), e);
     }
-    verdicts.clear();
+    judge();
   }
 
   void result(SiteEvent.CheckpointResult r) {
@@ -80,7 +84,7 @@ public final class CheckpointBoard {
       if (r.ok()) {
         e.seenAt = r.startedAt();
       }
-      verdicts.clear();
+      judge();
     }
   }
 
@@ -94,10 +98,8 @@ public final class CheckpointBoard {
     }
     long at = NEVER;
     for (Entry e : entries.values()) {
-      if (e.seenAt != NEVER
-          && !e.state.failed()
-          && ReachRule.of(e.spec.kind()).sufficientFor(service.requireReach())) {
-        at = at == NEVER ? e.seenAt : Math.max(at, e.seenAt);
+      if (!e.state.failed() && ReachRule.of(e.spec.kind()).sufficientFor(service.requireReach())) {
+        at = Math.max(at, e.seenAt);
       }
     }
     return at;
@@ -105,57 +107,38 @@ public final class CheckpointBoard {
 
   /** Whether checkpoints are the only evidence between two sites. */
   boolean pair() {
-    return !votes;
+    return !rule.votes();
   }
 
-  private List<Judged> judged() {
-    if (entries.isEmpty()) {
-      return List.of();
-    }
-    return entries.values().stream().map(e -> new Judged(e.spec.kind(), e.state)).toList();
+  private void judge() {
+    List<Judged> all =
+        entries.values().stream().map(e -> new Judged(e.spec.kind(), e.state.failed())).toList();
+    rule = new ReachRule(all, rule.votes());
+    verdicts.clear();
   }
 
   Reach reach() {
-    return ReachRule.reach(judged(), votes);
+    return rule.reach();
   }
 
   List<CheckpointView> views() {
-    if (entries.isEmpty()) {
-      return List.of();
-    }
-    return entries.values().stream()
-        .map(
-            e ->
-                new CheckpointView(
-                    e.spec.text(),
-                    e.spec.kind(),
-                    e.state.req(),
-                    e.state.status(),
-                    e.wallMillis,
-                    e.state.message()))
-        .toList();
+    return entries.values().stream().map(Entry::view).toList();
   }
 
   PoolVerdict verdict(SiteSettings.Service service, PoolState pool, boolean cutOff) {
     if (!cutOff && !service.classicPolicy()) {
       return PoolVerdict.OK; // the rule's first row; asked for every service after every event
     }
-    boolean unreachable = false;
-    for (PoolState.Node n : pool.nodes()) {
-      unreachable |= n.state() == State.FAILED_OFFLINE || n.missing();
-    }
+    boolean unreachable =
+        pool.first(n -> n.state() == State.FAILED_OFFLINE || n.missing()).isPresent();
     return verdicts.computeIfAbsent(
         new Question(service.classicPolicy(), service.requireReach(), cutOff, unreachable),
-        this::judge);
+        this::verdict);
   }
 
-  private PoolVerdict judge(Question q) {
-    PoolStatusRule rule =
-        new PoolStatusRule(
-            q.classic() ? PoolStatusRule.Policy.CLASSIC : PoolStatusRule.Policy.PEERS,
-            votes,
-            q.required());
-    PoolStatusRule.Judgement j = rule.judge(q.cutOff(), q.unreachable(), judged());
-    return new PoolVerdict(j.status() == Status.OK, j.reason());
+  private PoolVerdict verdict(Question q) {
+    return rule.failure(q.classic(), q.required(), q.cutOff(), q.unreachable())
+        .map(why -> new PoolVerdict(false, why))
+        .orElse(PoolVerdict.OK);
   }
 }

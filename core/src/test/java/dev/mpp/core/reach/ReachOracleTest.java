@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.Ladder;
 import dev.mpp.core.model.Reach;
-import dev.mpp.core.model.Status;
-import dev.mpp.core.reach.PoolStatusRule.Policy;
+import dev.mpp.core.reach.ReachRule.Judged;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -39,7 +39,7 @@ class ReachOracleTest {
             case 'E' -> CheckpointClass.EDGE;
             default -> CheckpointClass.INTERNAL;
           };
-      return new Judged(kind, state);
+      return new Judged(kind, state.failed());
     }
   }
 
@@ -118,14 +118,13 @@ class ReachOracleTest {
       boolean cutOff = (bits & 4) != 0;
       boolean unreachable = (bits & 8) != 0;
       for (int i = 0; i < 4; i++) {
-        PoolStatusRule rule =
-            new PoolStatusRule(classic ? Policy.CLASSIC : Policy.PEERS, votes, Reach.values()[i]);
-        PoolStatusRule.Judgement said = rule.judge(cutOff, unreachable, real);
+        ReachRule rule = new ReachRule(real, votes);
+        Optional<String> said = rule.failure(classic, Reach.values()[i], cutOff, unreachable);
         char configured = REACHES.charAt(i);
         boolean fail = failed(classic, votes, configured, cutOff, unreachable, toys);
-        if (said.status() != (fail ? Status.FAIL : Status.OK)
-            || said.reach().name().charAt(0) != reach(toys, votes)) {
-          throw new AssertionError(said + " for " + toys + " with " + rule + ", bits " + bits);
+        if (said.isPresent() != fail || rule.reach().name().charAt(0) != reach(toys, votes)) {
+          throw new AssertionError(
+              said + " for " + toys + " with " + configured + ", bits " + bits);
         }
         judged++;
       }

@@ -8,9 +8,10 @@ import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.Ladder;
 import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.Status;
-import dev.mpp.core.reach.PoolStatusRule.Policy;
+import dev.mpp.core.reach.ReachRule.Judged;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -37,7 +38,7 @@ class ReachTest {
             case 'E' -> CheckpointClass.EDGE;
             default -> CheckpointClass.EXTERNAL;
           };
-      list.add(new Judged(kind, after(Character.isLowerCase(c) ? 4 : 0)));
+      list.add(new Judged(kind, after(Character.isLowerCase(c) ? 4 : 0).failed()));
     }
     return list;
   }
@@ -89,14 +90,14 @@ class ReachTest {
     "Ix, LAN"
   })
   void theFarthestClassThatAnswers(String letters, Reach expected) {
-    assertEquals(expected, ReachRule.reach(checkpoints(letters), true));
-    assertEquals(expected, ReachRule.reach(checkpoints(letters), false));
+    assertEquals(expected, new ReachRule(checkpoints(letters), true).reach());
+    assertEquals(expected, new ReachRule(checkpoints(letters), false).reach());
   }
 
   @Test
   void withoutAnyCheckpointVotesDecideAndNothingElseDoes() {
-    assertEquals(Reach.GLOBAL, ReachRule.reach(List.of(), true));
-    assertEquals(Reach.NONE, ReachRule.reach(List.of(), false));
+    assertEquals(Reach.GLOBAL, new ReachRule(List.of(), true).reach());
+    assertEquals(Reach.NONE, new ReachRule(List.of(), false).reach());
   }
 
   @ParameterizedTest
@@ -120,9 +121,13 @@ class ReachTest {
     "GLOBAL, '',  false, false, OK"
   })
   void poolStatus(Reach required, String letters, boolean votes, boolean cutOff, Status expected) {
-    PoolStatusRule rule = new PoolStatusRule(Policy.PEERS, votes, required);
-    assertEquals(expected, rule.judge(cutOff, false, checkpoints(letters)).status());
-    assertEquals(expected, rule.judge(cutOff, true, checkpoints(letters)).status());
+    ReachRule rule = new ReachRule(checkpoints(letters), votes);
+    assertEquals(expected, status(rule.failure(false, required, cutOff, false)));
+    assertEquals(expected, status(rule.failure(false, required, cutOff, true)));
+  }
+
+  private static Status status(Optional<String> failure) {
+    return failure.isPresent() ? Status.FAIL : Status.OK;
   }
 
   @ParameterizedTest
@@ -134,17 +139,17 @@ class ReachTest {
     "'', true, OK"
   })
   void classicPolicyWantsEverythingDown(String letters, boolean unreachable, Status expected) {
-    PoolStatusRule rule = new PoolStatusRule(Policy.CLASSIC, true, Reach.GLOBAL);
-    assertEquals(expected, rule.judge(true, unreachable, checkpoints(letters)).status());
-    assertEquals(expected, rule.judge(false, unreachable, checkpoints(letters)).status());
+    ReachRule rule = new ReachRule(checkpoints(letters), true);
+    assertEquals(expected, status(rule.failure(true, Reach.GLOBAL, true, unreachable)));
+    assertEquals(expected, status(rule.failure(true, Reach.GLOBAL, false, unreachable)));
   }
 
   @Test
   void theJudgementSaysWhy() {
-    PoolStatusRule rule = new PoolStatusRule(Policy.PEERS, true, Reach.GLOBAL);
+    ReachRule rule = new ReachRule(checkpoints("IEx"), true);
     assertEquals(
         "Cut off from the peers and reach is wan, required is global.",
-        rule.judge(true, false, checkpoints("IEx")).reason());
+        rule.failure(false, Reach.GLOBAL, true, false).orElseThrow());
   }
 
   @Test

@@ -49,14 +49,14 @@ public final class ManyNodes {
     long ms = 1_000_000;
     return new SiteController(
         SiteSettings.of(
-                SELF,
-                "1",
-                new LeaseTiming(6_000 * ms, 500 * ms, 1_500 * ms, 0.001, 100 * ms, 4_000 * ms))
-            .version("test")
-            .members(Map.of(SELF, new SiteSettings.Member(false, 1)))
-            .services(services)
-            .build(),
+            SELF,
+            "1",
+            "test",
+            new LeaseTiming(6_000 * ms, 500 * ms, 1_500 * ms, 0.001, 100 * ms, 4_000 * ms),
+            Map.of(SELF, new SiteSettings.Member(false, 1)),
+            services),
         new CheckpointBoard(List.of(), true),
+        Map.of(),
         Map.of(),
         now);
   }
@@ -69,11 +69,13 @@ public final class ManyNodes {
               address(3 * pool + n), n == 0 ? NodeType.PRIMARY : NodeType.SECONDARY));
     }
     return SiteSettings.Service.of(
-            service(pool),
-            PoolConfig.failover("pool" + pool, nodes),
-            Map.of(SELF, nodes.stream().map(PoolConfig.Member::address).toList()))
-        .holdDown(Duration.ofSeconds(60).toNanos())
-        .polls(INTERVAL.toNanos(), INTERVAL.toNanos() / 4)
-        .build();
+        service(pool),
+        PoolConfig.failover("pool" + pool, nodes),
+        Map.of(SELF, nodes.stream().map(PoolConfig.Member::address).toList()),
+        draft -> {
+          draft.holdDown = Duration.ofSeconds(60).toNanos();
+          draft.pollInterval = INTERVAL.toNanos();
+          draft.retryInterval = INTERVAL.toNanos() / 4;
+        });
   }
 }

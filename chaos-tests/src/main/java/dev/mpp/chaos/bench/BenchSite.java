@@ -68,12 +68,9 @@ final class BenchSite {
                 "external:simple:192.0.2.2:443", CheckpointClass.EXTERNAL, Ladder.DEFAULT));
     controller =
         new SiteController(
-            SiteSettings.of(SELF, "1", timing)
-                .version("bench")
-                .members(members)
-                .services(services)
-                .build(),
+            SiteSettings.of(SELF, "1", "bench", timing, members, services),
             new CheckpointBoard(checkpoints, true),
+            Map.of(),
             Map.of(),
             now);
     on(new SiteEvent.LedgerRestored(ledger));
@@ -89,12 +86,14 @@ final class BenchSite {
     }
     PoolConfig pool = PoolConfig.failover("pool" + i, nodes);
     return SiteSettings.Service.of(
-            new ServiceName("service" + i + ".example.com"),
-            pool,
-            Map.of(SELF, nodes.stream().map(PoolConfig.Member::address).toList(), PEER, List.of()))
-        .holdDown(60_000 * MS)
-        .polls(1_000 * MS, 250 * MS)
-        .build();
+        new ServiceName("service" + i + ".example.com"),
+        pool,
+        Map.of(SELF, nodes.stream().map(PoolConfig.Member::address).toList(), PEER, List.of()),
+        draft -> {
+          draft.holdDown = 60_000 * MS;
+          draft.pollInterval = 1_000 * MS;
+          draft.retryInterval = 250 * MS;
+        });
   }
 
   /** Virtual time passes until every service has its ACTIVE node and no command is open. */

@@ -218,21 +218,27 @@ final class SimAlone {
     life++;
     SiteSettings.Service service =
         SiteSettings.Service.of(
-                SERVICE,
-                pool,
-                Map.of(SITE, pool.nodes().stream().map(PoolConfig.Member::address).toList()))
-            .holdDown(3000 * MS)
-            .managed(true)
-            .polls(1000 * MS, 200 * MS)
-            .build();
+            SERVICE,
+            pool,
+            Map.of(SITE, pool.nodes().stream().map(PoolConfig.Member::address).toList()),
+            draft -> {
+              draft.holdDown = 3000 * MS;
+              draft.managed = true;
+              draft.pollInterval = 1000 * MS;
+              draft.retryInterval = 200 * MS;
+            });
     controller =
         new SiteController(
-            SiteSettings.of(SITE, "run" + life, TIMING)
-                .members(Map.of(SITE, new SiteSettings.Member(false, 100)))
-                .services(List.of(service))
-                .build(),
+            SiteSettings.of(
+                SITE,
+                "run" + life,
+                "",
+                TIMING,
+                Map.of(SITE, new SiteSettings.Member(false, 100)),
+                List.of(service)),
             new CheckpointBoard(List.of(), true),
             Map.of(SERVICE, restored()),
+            Map.of(),
             now);
     tell("MPP starts with " + pool.nodes().stream().map(PoolConfig.Member::address).toList());
     event(new SiteEvent.LedgerRestored(ledger));

@@ -239,13 +239,18 @@ final class SimSite {
   }
 
   private SiteSettings settings(List<SiteSettings.Service> with) {
-    return SiteSettings.of(id, incarnation(), timing)
-        .witness(witness)
-        .version("sim")
-        .members(world.members())
-        .services(with)
-        .observed(observed)
-        .build();
+    return new SiteSettings(
+        id,
+        incarnation(),
+        witness,
+        "sim",
+        "",
+        timing,
+        world.members(),
+        with,
+        observed,
+        Optional.empty(),
+        Set.of());
   }
 
   /**

@@ -179,15 +179,20 @@ final class SimWorld {
               : isForReports(a) ? NodeType.READ_ONLY : NodeType.SECONDARY;
       nodes.add(new PoolConfig.Member(a, type));
     }
-    return SiteSettings.Service.of(name, PoolConfig.failover("pool", nodes), pools)
-        .rpoZero(shape.rpoZero())
-        .semiSync(shape.rpoZero())
-        .managed(shape.managed())
-        .bound(broken.is(Break.NO_BOUND) ? Optional.empty() : shape.bound())
-        .holdDown(shape.holdDown())
-        .siteFailback(shape.siteFailback())
-        .polls(shape.pollInterval(), Math.min(200 * MS, shape.pollInterval()))
-        .build();
+    return SiteSettings.Service.of(
+        name,
+        PoolConfig.failover("pool", nodes),
+        pools,
+        draft -> {
+          draft.rpoZero = shape.rpoZero();
+          draft.semiSync = shape.rpoZero();
+          draft.managed = shape.managed();
+          draft.bound = broken.is(Break.NO_BOUND) ? Optional.empty() : shape.bound();
+          draft.holdDown = shape.holdDown();
+          draft.siteFailback = shape.siteFailback();
+          draft.pollInterval = shape.pollInterval();
+          draft.retryInterval = Math.min(200 * MS, shape.pollInterval());
+        });
   }
 
   // ---- what belongs to nobody ---------------------------------------------------------------

@@ -222,6 +222,11 @@ final class FailoverForecastTest {
                         l.rttMicros(),
                         l.ageMillis(),
                         Optional.empty()))
-            .toList());
+            .toList(),
+        List.of(),
+        Optional.empty(),
+        Optional.empty(),
+        "",
+        false);
   }
 }

@@ -38,7 +38,10 @@ public sealed interface SiteEvent {
   }
 
   /** An operator's order that the sites have to agree on. */
-  sealed interface LedgerOrder extends SiteEvent {
+  sealed interface LedgerOrder extends SiteEvent, Signed {}
+
+  /** An order that says who gave it, and why. */
+  interface Signed {
     String by();
 
     String reason();
@@ -195,7 +198,7 @@ public sealed interface SiteEvent {
   record TwinHeard(InstanceState state) implements SiteEvent {}
 
   /** Operator: the site's other instance shall act. */
-  record OperatorTwin(String by, String reason) implements SiteEvent {}
+  record OperatorTwin(String by, String reason) implements SiteEvent, Signed {}
 
   /**
    * This process is asked to end: hand over to the site's other instance, or fence, release, and
@@ -210,7 +213,8 @@ public sealed interface SiteEvent {
    * @param grace nanoseconds beyond the lease that nobody else claims
    * @param ends it ends in any case: what cannot be kept is fenced and released
    */
-  record OperatorRestart(long grace, boolean ends, String by, String reason) implements SiteEvent {}
+  record OperatorRestart(long grace, boolean ends, String by, String reason)
+      implements SiteEvent, Signed {}
 
   /**
    * Operator: an override is set.
@@ -284,7 +288,7 @@ public sealed interface SiteEvent {
    */
   record OperatorManage(
       ServiceName service, boolean act, boolean force, boolean dryRun, String by, String reason)
-      implements SiteEvent {}
+      implements SiteEvent, Signed {}
 
   /**
    * The configuration was read anew. Answered; refused, and nothing changes, unless the running

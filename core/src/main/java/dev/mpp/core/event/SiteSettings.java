@@ -8,6 +8,7 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.RoleRule;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * What a site's controller needs to know of the configuration. Durations are nanoseconds.
@@ -38,9 +40,26 @@ public record SiteSettings(
     Optional<Twin> twin,
     Set<ServiceName> watched) {
 
-  /** Settings of a site with one instance; what is not set is as in {@link Builder}. */
-  public static Builder of(SiteId self, String incarnation, LeaseTiming timing) {
-    return new Builder(self, incarnation, timing);
+  /** Of a site with one instance, which has a pool of every service and manages it. */
+  public static SiteSettings of(
+      SiteId self,
+      String incarnation,
+      String version,
+      LeaseTiming timing,
+      Map<SiteId, Member> members,
+      List<Service> services) {
+    return new SiteSettings(
+        self,
+        incarnation,
+        false,
+        version,
+        "",
+        timing,
+        members,
+        services,
+        List.of(),
+        Optional.empty(),
+        Set.of());
   }
 
   public SiteSettings {
@@ -74,15 +93,10 @@ public record SiteSettings(
   }
 
   /** What stays as it is while the process runs. */
-  private SiteSettings frame() {
-    Map<SiteId, Member> same = new LinkedHashMap<>();
-    members.forEach((site, m) -> same.put(site, new Member(m.witness(), 0)));
-    return of(self, incarnation, timing)
-        .witness(witness)
-        .version(version)
-        .members(same)
-        .twin(twin)
-        .build();
+  private List<Object> frame() {
+    Map<SiteId, Boolean> witnesses = new HashMap<>();
+    members.forEach((site, m) -> witnesses.put(site, m.witness()));
+    return List.of(self, incarnation, witness, version, timing, witnesses, twin);
   }
 
   /**
@@ -189,200 +203,47 @@ public record SiteSettings(
     }
 
     /** What is not set is as {@code mpp.yml} has it by default. */
-    public static ServiceBuilder of(
-        ServiceName name, PoolConfig pool, Map<SiteId, List<NodeAddress>> pools) {
-      return new ServiceBuilder(name, pool, pools);
-    }
-  }
-
-  /** Sets what is otherwise nothing. Not thread-safe. */
-  public static final class Builder {
-    private final SiteId self;
-    private final String incarnation;
-    private final LeaseTiming timing;
-    private boolean witness;
-    private String version = "";
-    private String configHash = "";
-    private Map<SiteId, Member> members = Map.of();
-    private List<Service> services = List.of();
-    private List<ServiceName> observed = List.of();
-    private Optional<Twin> twin = Optional.empty();
-    private Set<ServiceName> watched = Set.of();
-
-    private Builder(SiteId self, String incarnation, LeaseTiming timing) {
-      this.self = self;
-      this.incarnation = incarnation;
-      this.timing = timing;
-    }
-
-    public Builder witness(boolean is) {
-      witness = is;
-      return this;
-    }
-
-    public Builder version(String text) {
-      version = text;
-      return this;
-    }
-
-    public Builder configHash(String hash) {
-      configHash = hash;
-      return this;
-    }
-
-    /** All of them, this site included. */
-    public Builder members(Map<SiteId, Member> all) {
-      members = all;
-      return this;
-    }
-
-    public Builder services(List<Service> here) {
-      services = here;
-      return this;
-    }
-
-    public Builder observed(List<ServiceName> elsewhere) {
-      observed = elsewhere;
-      return this;
-    }
-
-    public Builder twin(Optional<Twin> other) {
-      twin = other;
-      return this;
-    }
-
-    public Builder watched(Set<ServiceName> only) {
-      watched = only;
-      return this;
-    }
-
-    public SiteSettings build() {
-      return new SiteSettings(
-          self,
-          incarnation,
-          witness,
-          version,
-          configHash,
-          timing,
-          members,
-          services,
-          observed,
-          twin,
-          watched);
-    }
-  }
-
-  /**
-   * Settings of a service, each with the default of {@code mpp.yml}; {@link SiteSettings.Service}
-   * says what they mean. Not thread-safe.
-   */
-  public static final class ServiceBuilder {
-    private final ServiceName name;
-    private final PoolConfig pool;
-    private final Map<SiteId, List<NodeAddress>> pools;
-    private boolean rpoZero;
-    private boolean semiSync;
-    private Reach requireReach = Reach.GLOBAL;
-    private boolean classicPolicy;
-    private long lagLimit = 30;
-    private long holdDown = 60_000_000_000L;
-    private long pollInterval = 1_000_000_000L;
-    private long retryInterval = 250_000_000L;
-    private boolean siteFailback;
-    private boolean stallFails;
-    private Optional<RpoBound> bound = Optional.empty();
-    private HookPolicy hooks = HookPolicy.NONE;
-    private boolean managed;
-
-    ServiceBuilder(ServiceName name, PoolConfig pool, Map<SiteId, List<NodeAddress>> pools) {
-      this.name = name;
-      this.pool = pool;
-      this.pools = pools;
-    }
-
-    public ServiceBuilder rpoZero(boolean is) {
-      rpoZero = is;
-      return this;
-    }
-
-    public ServiceBuilder semiSync(boolean is) {
-      semiSync = is;
-      return this;
-    }
-
-    public ServiceBuilder requireReach(Reach least) {
-      requireReach = least;
-      return this;
-    }
-
-    public ServiceBuilder classicPolicy(boolean is) {
-      classicPolicy = is;
-      return this;
-    }
-
-    public ServiceBuilder lagLimit(long seconds) {
-      lagLimit = seconds;
-      return this;
-    }
-
-    public ServiceBuilder holdDown(long nanos) {
-      holdDown = nanos;
-      return this;
-    }
-
-    /**
-     * @param interval of a healthy node, in nanoseconds
-     * @param retry while a node has failed polls
-     */
-    public ServiceBuilder polls(long interval, long retry) {
-      pollInterval = interval;
-      retryInterval = retry;
-      return this;
-    }
-
-    public ServiceBuilder siteFailback(boolean is) {
-      siteFailback = is;
-      return this;
-    }
-
-    public ServiceBuilder stallFails(boolean is) {
-      stallFails = is;
-      return this;
-    }
-
-    public ServiceBuilder bound(Optional<RpoBound> most) {
-      bound = most;
-      return this;
-    }
-
-    public ServiceBuilder hooks(HookPolicy policy) {
-      hooks = policy;
-      return this;
-    }
-
-    public ServiceBuilder managed(boolean is) {
-      managed = is;
-      return this;
-    }
-
-    public SiteSettings.Service build() {
-      return new SiteSettings.Service(
+    public static Service of(
+        ServiceName name,
+        PoolConfig pool,
+        Map<SiteId, List<NodeAddress>> pools,
+        Consumer<Draft> set) {
+      Draft d = new Draft();
+      set.accept(d);
+      return new Service(
           name,
-          rpoZero,
-          semiSync,
+          d.rpoZero,
+          d.semiSync,
           pool,
           pools,
-          requireReach,
-          classicPolicy,
-          lagLimit,
-          holdDown,
-          pollInterval,
-          retryInterval,
-          siteFailback,
-          stallFails,
-          bound,
-          hooks,
-          managed);
+          d.requireReach,
+          d.classicPolicy,
+          d.lagLimit,
+          d.holdDown,
+          d.pollInterval,
+          d.retryInterval,
+          d.siteFailback,
+          d.stallFails,
+          d.bound,
+          d.hooks,
+          d.managed);
     }
+  }
+
+  /** The settings of a {@link Service} that have a default, each with that of {@code mpp.yml}. */
+  public static final class Draft {
+    public boolean rpoZero;
+    public boolean semiSync;
+    public Reach requireReach = Reach.GLOBAL;
+    public boolean classicPolicy;
+    public long lagLimit = 30;
+    public long holdDown = 60_000_000_000L;
+    public long pollInterval = 1_000_000_000L;
+    public long retryInterval = 250_000_000L;
+    public boolean siteFailback;
+    public boolean stallFails;
+    public Optional<RpoBound> bound = Optional.empty();
+    public HookPolicy hooks = HookPolicy.NONE;
+    public boolean managed;
   }
 }

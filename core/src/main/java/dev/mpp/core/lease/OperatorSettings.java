@@ -21,16 +21,13 @@ public record OperatorSettings(
     Optional<Management> management,
     Optional<Restart> restart) {
   public static final OperatorSettings NONE =
-      new OperatorSettings(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
-
-  /** Of a service that is managed or observed as the configuration says. */
-  public OperatorSettings(
-      Optional<LeaseEntry.Paused> paused,
-      Optional<SiteId> preferred,
-      Optional<SwitchoverEntry> switchover,
-      Optional<SwitchoverEntry.Outcome> lastSwitchover) {
-    this(paused, preferred, switchover, lastSwitchover, Optional.empty(), Optional.empty());
-  }
+      new OperatorSettings(
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty());
 
   /** Whether the sites agreed on that. */
   public boolean is(Management.Mode mode) {

@@ -278,25 +278,6 @@ public record ServerFacts(
       boolean acknowledging) {
     public static final SemiSync OFF = new SemiSync(false, 0, 0, false, false);
 
-    /** One that waits for as long as it takes. */
-    public SemiSync(
-        boolean sourceEnabled,
-        int clients,
-        int waitingSessions,
-        boolean operational,
-        boolean replicaEnabled,
-        int givenUp) {
-      this(
-          sourceEnabled,
-          clients,
-          waitingSessions,
-          operational,
-          replicaEnabled,
-          givenUp,
-          "",
-          replicaEnabled);
-    }
-
     /** One that never stopped waiting by itself. */
     public SemiSync(
         boolean sourceEnabled,
@@ -304,7 +285,15 @@ public record ServerFacts(
         int waitingSessions,
         boolean operational,
         boolean replicaEnabled) {
-      this(sourceEnabled, clients, waitingSessions, operational, replicaEnabled, 0);
+      this(
+          sourceEnabled,
+          clients,
+          waitingSessions,
+          operational,
+          replicaEnabled,
+          0,
+          "",
+          replicaEnabled);
     }
   }
 

@@ -41,36 +41,6 @@ public record SiteView(
     links = List.copyOf(links);
   }
 
-  /** Of a site with one instance, without what only the process around the controller knows. */
-  public SiteView(
-      SiteId site,
-      String incarnation,
-      long sequence,
-      boolean witness,
-      String version,
-      String configHash,
-      Reach reach,
-      List<CheckpointView> checkpoints,
-      List<PoolView> pools,
-      List<LinkView> links) {
-    this(
-        site,
-        incarnation,
-        sequence,
-        witness,
-        version,
-        configHash,
-        reach,
-        checkpoints,
-        pools,
-        links,
-        List.of(),
-        Optional.empty(),
-        Optional.empty(),
-        "",
-        false);
-  }
-
   /** The same with these pools, and with what the process around the controller knows. */
   public SiteView with(
       List<PoolView> others, Optional<Replica> ownReplica, Optional<JournalHead> ownJournal) {
@@ -184,30 +154,6 @@ public record SiteView(
       nodes = List.copyOf(nodes);
       guards = List.copyOf(guards);
     }
-
-    /** Of a site outside of a switchover that nothing keeps from being ACTIVE. */
-    public PoolView(
-        ServiceName service,
-        String name,
-        Status status,
-        boolean eligible,
-        String reason,
-        Optional<GtidSet> best,
-        long advance,
-        List<NodeView> nodes) {
-      this(
-          service,
-          name,
-          status,
-          eligible,
-          reason,
-          best,
-          advance,
-          nodes,
-          "",
-          List.of(),
-          Optional.empty());
-    }
   }
 
   /**
@@ -252,35 +198,6 @@ public record SiteView(
     /** An ACTIVE server that would stay writable if the MPP of its site died. */
     public boolean unguarded() {
       return state == State.ACTIVE && facts.filter(f -> !f.deadMan()).isPresent();
-    }
-
-    /** One that answered its last poll, of a site that heard nobody. */
-    public NodeView(
-        NodeAddress address,
-        NodeType type,
-        int req,
-        Status status,
-        Status measured,
-        State state,
-        String message,
-        long lastWallMillis,
-        long skipped,
-        Optional<ServerFacts> facts,
-        Optional<OverrideView> override) {
-      this(
-          address,
-          type,
-          req,
-          status,
-          measured,
-          state,
-          message,
-          lastWallMillis,
-          skipped,
-          facts,
-          override,
-          Optional.empty(),
-          Name.NONE);
     }
   }
 

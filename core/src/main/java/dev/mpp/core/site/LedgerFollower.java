@@ -219,11 +219,8 @@ final class LedgerFollower {
       return;
     }
     for (LedgerCommand.Heard h : renewal.heard()) {
-      long madeAt =
-          h.site().equals(services.config.self())
-              ? madeAt(new SiteView.Name(h.incarnation(), h.sequence()))
-              : LeaseClock.NEVER;
-      if (madeAt != LeaseClock.NEVER) {
+      long madeAt = madeAt(new SiteView.Name(h.incarnation(), h.sequence()));
+      if (h.site().equals(services.config.self()) && madeAt != LeaseClock.NEVER) {
         namedAt = Math.max(namedAt, madeAt);
         caughtUp(madeAt, now);
       }
@@ -245,14 +242,14 @@ final class LedgerFollower {
    * ended; then it is claimed as always.
    */
   void succeed(StepContext turn) {
-    Optional<SiteId> self = Optional.of(services.config.self());
+    SiteId self = services.config.self();
     if (election != null
         || acting.term() == 0
         || acting.incarnation().equals(services.config.incarnation())
         || freshSince == LeaseClock.NEVER
         || turn.now() < nextSuccession
         || services.leases.values().stream()
-            .anyMatch(l -> l.entry().holder().equals(self) && !l.claimable(turn.now()))) {
+            .anyMatch(l -> l.entry().heldAt(self) && !l.claimable(turn.now()))) {
       return;
     }
     nextSuccession = turn.now() + SUCCESSION_RETRY;
@@ -274,11 +271,9 @@ final class LedgerFollower {
     }
     lastBeat = now;
     List<LedgerCommand.Held> held = new ArrayList<>();
-    if (services.decides(now)) {
-      for (ServiceController s : services.services.values()) {
-        if (s.lease.holds(now)) {
-          held.add(new LedgerCommand.Held(s.service.name(), s.lease.entry().epoch()));
-        }
+    for (ServiceController s : services.services.values()) {
+      if (services.decides(now) && s.lease.holds(now)) {
+        held.add(new LedgerCommand.Held(s.service.name(), s.lease.entry().epoch()));
       }
     }
     boolean isNamed =
@@ -308,9 +303,6 @@ final class LedgerFollower {
 
   /** Those that were confirmed within the last minute. */
   List<SiteView.RoleView> roles(long now) {
-    if (confirmed.isEmpty()) {
-      return List.of();
-    }
     confirmed.values().removeIf(at -> now - at > SHOW_ROLES);
     return confirmed.keySet().stream()
         .flatMap(s -> Optional.ofNullable(services.leases.get(s)).stream())
@@ -393,7 +385,7 @@ final class LedgerFollower {
     long last = missed.heardAt() + LATER;
     for (PeerTrack p : peers.values()) {
       long at = heard(p, now) ? lastWord(p, holder) : LeaseClock.NEVER;
-      if (at != LeaseClock.NEVER && at > last) {
+      if (at > last) {
         last = at;
         best = p.site;
       }

@@ -2,7 +2,9 @@ package dev.mpp.core.site;
 
 import dev.mpp.core.event.PeerTrack;
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteCommand.Journal;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.event.SiteEvent.Signed;
 import dev.mpp.core.event.SiteOrders;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
@@ -53,49 +55,40 @@ final class LedgerOrders {
           judge(e, e.service(), "prefer", l -> prefer(e, l, turn), turn);
       case SiteEvent.OperatorSite e -> {
         String what = e.mode().map(m -> m.name().toLowerCase(Locale.ROOT)).orElse("return");
-        answer(e.site().name(), what, e.by(), e.reason(), site(e, turn), turn);
+        answer(e, e.site(), what, site(e, turn), turn);
       }
     }
   }
 
   private void judge(
-      SiteEvent.LedgerOrder order,
-      ServiceName service,
+      Signed order,
+      ServiceName name,
       String what,
       Function<LeaseClock, Answer> judge,
       StepContext turn) {
-    LeaseClock lease = services.leases.get(service);
-    if (lease == null) {
-      turn.add(new SiteCommand.Answered(Answer.refused("no service " + service)));
-      return;
+    LeaseClock lease = services.leases.get(name);
+    Answer answer = lease == null ? Answer.refused("no service " + name) : judge.apply(lease);
+    if (lease != null) {
+      turn.add(journal(order, lease.entry(), what, answer.line()));
     }
-    Answer answer = judge.apply(lease);
-    String name = service.name();
-    long epoch = lease.entry().epoch();
-    journal(name, epoch, name, what, order.by(), order.reason(), answer.line(), turn);
     turn.add(new SiteCommand.Answered(answer));
   }
 
   /** Of an order about a whole site. */
-  static void answer(
-      String subject, String what, String by, String reason, Answer answer, StepContext turn) {
-    journal("", 0, subject, what, by, reason, answer.line(), turn);
+  static void answer(Signed order, SiteId site, String what, Answer answer, StepContext turn) {
+    turn.add(journal(order, "", 0, site.name(), what, answer.line()));
     turn.add(new SiteCommand.Answered(answer));
   }
 
+  private static Journal journal(Signed order, LeaseEntry of, String what, String came) {
+    return journal(order, of.service().name(), of.epoch(), of.service().name(), what, came);
+  }
+
   /** What an operator ordered, why, and what came of it. */
-  static void journal(
-      String service,
-      long epoch,
-      String subject,
-      String what,
-      String by,
-      String reason,
-      String came,
-      StepContext turn) {
-    String why = reason.isEmpty() ? "" : reason + " — ";
-    turn.add(
-        new SiteCommand.Journal(service, "operator", subject, "", what, epoch, why + came, by));
+  static Journal journal(
+      Signed order, String service, long epoch, String subject, String what, String came) {
+    String why = order.reason().isEmpty() ? "" : order.reason() + " — ";
+    return new Journal(service, "operator", subject, "", what, epoch, why + came, order.by());
   }
 
   private static Answer pause(SiteEvent.OperatorPause e, LeaseClock lease, StepContext turn) {
@@ -205,7 +198,7 @@ final class LedgerOrders {
       return;
     }
     LeaseEntry g = lease.entry();
-    List<Answer> answers = manage(e, lease, g);
+    List<Answer> answers = manage(e, lease);
     if (!e.dryRun()) {
       boolean begins = answers.getFirst() instanceof Answer.Begun;
       boolean releasing = g.settings().is(Mode.RELEASING);
@@ -217,51 +210,38 @@ final class LedgerOrders {
       } else if (begins && e.force()) {
         turn.propose(origin -> new LedgerCommand.LetGo(origin, e.service(), g.epoch(), true));
       } // otherwise it goes on by itself
-      String name = e.service().name();
-      String what = e.act() ? "observe end" : "release";
-      journal(name, g.epoch(), name, what, e.by(), e.reason(), Answer.lines(answers), turn);
+      turn.add(journal(e, g, e.act() ? "observe end" : "release", Answer.lines(answers)));
     }
     turn.add(new SiteCommand.Answered(answers));
   }
 
-  private List<Answer> manage(SiteEvent.OperatorManage e, LeaseClock lease, LeaseEntry g) {
+  private List<Answer> manage(SiteEvent.OperatorManage e, LeaseClock lease) {
+    ServiceName name = e.service();
+    LeaseEntry g = lease.entry();
     boolean releasing = g.settings().is(Mode.RELEASING);
-    boolean configured = g.settings().management().isEmpty();
-    boolean managed =
-        configured
-            ? !services.config.watched().contains(e.service())
-            : g.settings().is(Mode.MANAGED);
+    boolean managed = !releasing && !services.observes(name);
+    ObservedService seen = services.watched.get(name);
+    Answer answer;
     if (!lease.learnt()) {
-      return List.of(Answer.refused(NOT_LEARNT));
+      answer = Answer.refused(NOT_LEARNT);
+    } else if (e.act() ? managed : g.settings().is(Mode.OBSERVED)) {
+      answer = Answer.done("%s is %s already".formatted(name, e.act() ? "managed" : "observed"));
+    } else if (e.act() && releasing) {
+      answer = Answer.refused(name + " is being released: wait for its end (mpp status)");
+    } else if (e.act() && seen == null) {
+      SiteId self = services.config.self();
+      answer = Answer.refused(self + " has no servers of it: ask a site that has (--node)");
+    } else if (e.act() && seen != null && !seen.missing().isEmpty()) {
+      return seen.missing().stream()
+          .map(m -> Answer.refused(m.what() + " — " + m.remedy()))
+          .toList();
+    } else if (!e.act() && !releasing && g.changesHands()) {
+      answer = Answer.refused(name + " is changing hands: wait for its end (mpp status)");
+    } else if (e.dryRun()) {
+      answer = Answer.done("nothing is missing");
+    } else {
+      answer = Answer.begun((e.act() ? "managing " : "releasing ") + name);
     }
-    if (e.act() ? managed : g.settings().is(Mode.OBSERVED)) {
-      return List.of(
-          Answer.done("%s is %s already".formatted(e.service(), e.act() ? "managed" : "observed")));
-    }
-    if (e.act() && releasing) {
-      return List.of(
-          Answer.refused(e.service() + " is being released: wait for its end (mpp status)"));
-    }
-    if (e.act()) {
-      ObservedService s = services.watched.get(e.service());
-      if (s == null) {
-        return List.of(
-            Answer.refused(
-                services.config.self() + " has no servers of it: ask a site that has (--node)"));
-      }
-      if (!s.missing().isEmpty()) {
-        return s.missing().stream()
-            .map(m -> Answer.refused(m.what() + " — " + m.remedy()))
-            .toList();
-      }
-    } else if (!releasing
-        && (g.switchover().isPresent() || (g.holder().isPresent() && !g.serving()))) {
-      return List.of(
-          Answer.refused(e.service() + " is changing hands: wait for its end (mpp status)"));
-    }
-    return List.of(
-        e.dryRun()
-            ? Answer.done("nothing is missing")
-            : Answer.begun((e.act() ? "managing " : "releasing ") + e.service()));
+    return List.of(answer);
   }
 }

@@ -3,6 +3,7 @@ package dev.mpp.core.site;
 import dev.mpp.core.event.InstanceState;
 import dev.mpp.core.event.PoolVerdict;
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteCommand.Journal;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
@@ -13,7 +14,6 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.Status;
-import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.ServiceController;
 import dev.mpp.core.twin.InstanceElection;
 import java.util.ArrayList;
@@ -128,8 +128,7 @@ final class ProcessRole {
 
   private void journal(InstanceElection twins, String what, StepContext turn) {
     String instance = self() + "." + twins.instance();
-    turn.add(
-        new SiteCommand.Journal("", "twin", instance, "", twins.role().name(), twins.term(), what));
+    turn.add(new Journal("", "twin", instance, "", twins.role().name(), twins.term(), what));
   }
 
   /** Why the other instance cannot be handed the site now; empty when it can. */
@@ -144,15 +143,13 @@ final class ProcessRole {
       return Optional.of(election.other() + " is not there or not ready");
     }
     for (ServiceController s : services.services.values()) {
-      boolean ending = s.lease.holds(now) && !s.lease.fresh(now);
-      String why =
-          s.lease.entry().switchover().isPresent()
-              ? " is being moved"
-              : ending
-                  ? ": its lease was not renewed lately"
-                  : s.succession.still(now) ? "" : ": a change is under way";
-      if (!why.isEmpty()) {
-        return Optional.of(s.service.name() + why);
+      ServiceName name = s.service.name();
+      if (s.lease.entry().switchover().isPresent()) {
+        return Optional.of(name + " is being moved");
+      } else if (s.lease.holds(now) && !s.lease.fresh(now)) {
+        return Optional.of(name + ": its lease was not renewed lately");
+      } else if (!s.succession.still(now)) {
+        return Optional.of(name + ": a change is under way");
       }
     }
     return Optional.empty();
@@ -170,7 +167,7 @@ final class ProcessRole {
     if (answer.accepted() && election != null) {
       election.handOver(turn.now());
     }
-    LedgerOrders.answer(self().name(), "twin handover", e.by(), e.reason(), answer, turn);
+    LedgerOrders.answer(e, self(), "twin handover", answer, turn);
   }
 
   /** Hands over if the site's other instance is ready; otherwise stands down. */
@@ -204,24 +201,24 @@ final class ProcessRole {
     }
     List<InstanceState.Floor> floors = new ArrayList<>();
     Set<ServiceName> busy = new HashSet<>();
-    services.services.forEach(
-        (name, service) -> {
-          for (PoolState.Node n : service.pool().nodes()) {
-            if (n.floor() != Status.OK) {
-              floors.add(new InstanceState.Floor(name, n.address(), n.floor()));
-            }
-          }
-          if (!service.succession.still(now)) {
-            busy.add(name);
-          }
-        });
+    for (ServiceController service : services.services.values()) {
+      ServiceName name = service.service.name();
+      service.pool().nodes().stream()
+          .filter(n -> n.floor() != Status.OK)
+          .forEach(n -> floors.add(new InstanceState.Floor(name, n.address(), n.floor())));
+      if (!service.succession.still(now)) {
+        busy.add(name);
+      }
+    }
+    boolean ready = s.ready(ledger.freshSince, now);
+    boolean handing = s.role() == InstanceElection.Role.HANDING;
     return Optional.of(
         new InstanceState(
             view,
             s.term(),
             !s.passive(),
-            s.ready(ledger.freshSince, now),
-            s.role() == InstanceElection.Role.HANDING,
+            ready,
+            handing,
             ledger.sequence,
             wallMillis,
             busy,
@@ -235,18 +232,22 @@ final class ProcessRole {
     return restart != null;
   }
 
+  /** Those whose role has to be kept for the next process, or is lost. */
+  private List<ServiceController> held(long now) {
+    return services.services.values().stream()
+        .filter(s -> s.lease.holds(now) && !s.succession.staysOpen(now))
+        .toList();
+  }
+
   /** What cannot be kept for the next process now, and why. */
   private String lost(long now) {
     List<String> obstacles = new ArrayList<>();
     if (election != null && services.acts()) {
       obstacles.add("its other instance takes over when this one ends (mpp twin handover)");
     }
-    services.services.forEach(
-        (name, s) -> {
-          if (s.lease.holds(now) && !s.succession.staysOpen(now)) {
-            s.succession.restartObstacle(now).ifPresent(o -> obstacles.add(name + ": " + o));
-          }
-        });
+    for (ServiceController s : held(now)) {
+      s.succession.restartObstacle(now).ifPresent(o -> obstacles.add(s.service.name() + ": " + o));
+    }
     services.left.keySet().forEach(s -> obstacles.add(s + ": the last restart is not over yet"));
     return String.join("; ", obstacles);
   }
@@ -268,15 +269,14 @@ final class ProcessRole {
     boolean refused = !lost.isEmpty() && !e.ends();
     Answer answer = refused ? Answer.refused(lost) : Answer.begun("it ends");
     String what = lost.isEmpty() ? "OK" : refused ? answer.line() : "gives up " + lost;
-    LedgerOrders.journal("", 0, self().name(), "restart", e.by(), e.reason(), what, turn);
+    turn.add(LedgerOrders.journal(e, "", 0, self().name(), "restart", what));
     turn.add(new SiteCommand.Answered(answer));
     if (refused) {
       return;
     }
     restart = e;
     doneAt = LeaseClock.NEVER;
-    services.services.values().stream()
-        .filter(s -> s.lease.holds(now) && !s.succession.staysOpen(now))
+    held(now).stream()
         .filter(s -> s.succession.restartObstacle(now).isEmpty())
         .forEach(s -> s.succession.beginRestart(e, turn));
     if (e.ends()) {
@@ -333,15 +333,10 @@ final class ProcessRole {
   private void end(List<ServiceController> open, List<LedgerCommand.Held> kept, StepContext turn) {
     over = true;
     for (ServiceController s : open) {
-      turn.add(
-          new SiteCommand.Journal(
-              s.service.name().name(),
-              "left-open",
-              s.pool().active().map(n -> n.address().toString()).orElse(""),
-              "",
-              "ENDS",
-              s.lease.entry().epoch(),
-              "this process ends, and its server takes writes without it"));
+      String service = s.service.name().name();
+      String server = s.pool().active().map(n -> n.address().toString()).orElse("");
+      String why = "this process ends, and its server takes writes without it";
+      turn.add(new Journal(service, "left-open", server, "", "ENDS", s.lease.entry().epoch(), why));
     }
     turn.add(new SiteCommand.End(kept, List.copyOf(services.left.keySet())));
   }
@@ -351,9 +346,7 @@ final class ProcessRole {
    * other sites hold.
    */
   private boolean yields(StepContext turn) {
-    if (doneAt == LeaseClock.NEVER) {
-      doneAt = turn.now();
-    }
+    doneAt = LeaseClock.since(true, doneAt, turn.now());
     Optional<SiteId> next = ledger.other();
     if (!ledger.leads || next.isEmpty() || turn.now() - doneAt > YIELDING) {
       return false;

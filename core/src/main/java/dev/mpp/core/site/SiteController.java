@@ -64,16 +64,6 @@ public final class SiteController {
   /**
    * @param checkpoints the site's checkpoints and the policy that judges them
    * @param restored pool states as they were persisted; a service without one starts UNKNOWN
-   */
-  public SiteController(
-      SiteSettings config,
-      CheckpointBoard checkpoints,
-      Map<ServiceName, PoolState> restored,
-      long now) {
-    this(config, checkpoints, restored, Map.of(), now);
-  }
-
-  /**
    * @param left roles that the process before this one left to it for a restart
    */
   public SiteController(
@@ -156,7 +146,7 @@ public final class SiteController {
         process
             .standDown
             .filter(why -> !s.succession.keeping() && !s.succession.staysOpen(turn.now()))
-            .or(() -> unfit(s).map(why -> new PoolVerdict(false, why)))
+            .or(() -> s.belowMinimum().or(s.peer::fenced).map(why -> new PoolVerdict(false, why)))
             .orElseGet(() -> checkpoints.verdict(s.service, s.pool(), cut));
     s.evaluate(verdict, turn);
   }
@@ -225,17 +215,10 @@ public final class SiteController {
 
   /** Sites testify where the journals of others ended: one that went back is told. */
   private static void wentBack(SiteView view, JournalHead had, StepContext turn) {
-    turn.add(
-        new SiteCommand.Journal(
-            "",
-            "guard",
-            view.site().name(),
-            "",
-            "",
-            0,
-            "its journal went back: it had ended with %s, and ends now with %s; its data directory"
-                    .formatted(had, view.journal().map(Object::toString).orElse("nothing"))
-                + " is new, or entries were cut off"));
+    String ends = view.journal().map(Object::toString).orElse("nothing");
+    String what = "its journal went back: it had ended with " + had + ", and ends now with " + ends;
+    String why = "; its data directory is new, or entries were cut off";
+    turn.add(new SiteCommand.Journal("", "guard", view.site().name(), "", "", 0, what + why));
   }
 
   private void use(SiteEvent.SettingsChanged e, StepContext turn) {
@@ -243,16 +226,16 @@ public final class SiteController {
         services.config.canBecome(e.settings())
             ? services.obstacles(e.settings(), turn)
             : List.of(Answer.refused("a running site cannot take these settings", "restart MPP"));
-    if (!obstacles.isEmpty() || e.dryRun()) {
-      turn.add(
-          new SiteCommand.Answered(
-              obstacles.isEmpty() ? List.of(Answer.done("nothing is in the way")) : obstacles));
-      return;
+    if (!obstacles.isEmpty()) {
+      turn.add(new SiteCommand.Answered(obstacles));
+    } else if (e.dryRun()) {
+      turn.add(new SiteCommand.Answered(Answer.done("nothing is in the way")));
+    } else {
+      services.use(e.settings(), ledger.state, turn);
+      checkpoints.use(e.checkpoints().stream().map(CheckpointBoard.Spec::of).toList());
+      turn.add(new SiteCommand.Answered(Answer.done("the site goes on with other settings")));
+      turn.add(new SiteCommand.Show());
     }
-    services.use(e.settings(), ledger.state, turn);
-    checkpoints.use(e.checkpoints().stream().map(CheckpointBoard.Spec::of).toList());
-    turn.add(new SiteCommand.Answered(Answer.done("the site goes on with other settings")));
-    turn.add(new SiteCommand.Show());
   }
 
   /**
@@ -281,29 +264,20 @@ public final class SiteController {
     return checkpoints.pair() ? pair.map(PairSnapshot::cut).orElse(false) : now > ledger.cutOffAt();
   }
 
-  private static Optional<String> unfit(ServiceController s) {
-    return s.belowMinimum().or(s.peer::fenced);
-  }
-
   /** Everything that may be in its verdict, not only the first. */
   private List<Guard> obstacles(ServiceController s, long now) {
     List<Guard> all = new ArrayList<>();
     process.standDown.ifPresent(
         v -> all.add(new Guard(Guard.Kind.STOPPING, v.reason(), "start it again")));
-    s.belowMinimum()
-        .ifPresent(
-            why ->
-                all.add(new Guard(Guard.Kind.POOL_FAIL, why, "repair its servers (mpp status)")));
+    String repair = "repair its servers (mpp status)";
+    s.belowMinimum().ifPresent(why -> all.add(new Guard(Guard.Kind.POOL_FAIL, why, repair)));
     String heard = "it ends when the other site is heard (mpp list site)";
     s.peer.fenced().ifPresent(why -> all.add(new Guard(Guard.Kind.POOL_FAIL, why, heard)));
     boolean cut = cutOff(now);
     PoolVerdict seen = checkpoints.verdict(s.service, s.pool(), cut);
     if (!seen.ok()) {
-      all.add(
-          new Guard(
-              Guard.Kind.REACH,
-              seen.reason(),
-              "repair the site's network; mpp list checkpoint shows what it sees"));
+      String remedy = "repair the site's network; mpp list checkpoint shows what it sees";
+      all.add(new Guard(Guard.Kind.REACH, seen.reason(), remedy));
     }
     if (cut && !checkpoints.pair()) {
       all.add(
@@ -403,7 +377,7 @@ public final class SiteController {
     SiteSettings config = services.config;
     return acts()
         ? lease.mayAct(now)
-        : lease.entry().holder().equals(Optional.of(config.self()))
+        : lease.entry().heldAt(config.self())
             && lease.leaseEnd() != LeaseClock.NEVER
             && now < lease.leaseEnd() - config.timing().fenceBudget();
   }

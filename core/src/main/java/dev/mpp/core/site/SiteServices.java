@@ -43,7 +43,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -222,11 +221,9 @@ final class SiteServices {
     if (s != null && !trial) {
       touched.add(s);
     }
-    turn.add(
-        new SiteCommand.Answered(
-            s == null
-                ? List.of(nobodyDecides(order.service()))
-                : s.orders.order(order, trial, turn)));
+    List<Answer> answers =
+        s == null ? List.of(nobodyDecides(order.service())) : s.orders.order(order, trial, turn);
+    turn.add(new SiteCommand.Answered(answers));
   }
 
   private Answer nobodyDecides(ServiceName service) {
@@ -246,16 +243,9 @@ final class SiteServices {
 
   // ---- other settings --------------------------------------------------------------------------
 
-  private static List<NodeAddress> servers(Stream<SiteSettings.Service> services) {
-    return services
-        .flatMap(s -> s.pool().nodes().stream())
-        .map(PoolConfig.Member::address)
-        .toList();
-  }
-
   /** Why the services cannot go on with other settings now; empty when they can. */
   List<Answer> obstacles(SiteSettings next, StepContext turn) {
-    List<Answer> all = new ArrayList<>(elsewhere(next, turn));
+    List<Answer> all = elsewhere(next, turn);
     for (SiteSettings.Service s : config.services()) {
       Optional<PoolConfig> pool = next.find(s.name()).map(SiteSettings.Service::pool);
       ServiceController decides = services.get(s.name());
@@ -266,13 +256,10 @@ final class SiteServices {
         all.addAll(PoolChange.obstacles(pool(s.name()), pool));
       }
       if (all.isEmpty() && !observed && pool.isPresent()) {
-        List<NodeAddress> stay = servers(next.find(s.name()).stream());
+        List<NodeAddress> out = new ArrayList<>(s.pool().addresses());
+        out.removeAll(pool.get().addresses());
         // Of a site with two instances: not those that the one that acts has taken out already.
-        List<NodeAddress> out =
-            servers(Stream.of(s)).stream()
-                .filter(n -> !stay.contains(n))
-                .filter(n -> decides != null || passive(s.name()).shows(n))
-                .toList();
+        out.removeIf(n -> decides == null && !passive(s.name()).shows(n));
         all.addAll(PoolChange.irreplaceable(s, config.self(), lease(s.name()).entry(), out));
       }
     }
@@ -281,22 +268,20 @@ final class SiteServices {
 
   /** A new server that another site has, too: if it is ACTIVE there, this one would fence it. */
   private List<Answer> elsewhere(SiteSettings next, StepContext turn) {
-    Set<NodeAddress> added = new HashSet<>(servers(next.services().stream()));
-    servers(config.services().stream()).forEach(added::remove);
-    return config.members().keySet().stream()
-        .flatMap(site -> turn.fresh(site).flatMap(PeerTrack::view).stream())
-        .flatMap(
-            v ->
-                v.pools().stream()
-                    .flatMap(p -> p.nodes().stream())
-                    .filter(n -> added.contains(n.address()))
-                    .map(
-                        n ->
-                            Answer.refused(
-                                "%s is still a server of %s".formatted(n.address(), v.site()),
-                                "reload %s first, with an mpp.yml that has it here"
-                                    .formatted(v.site()))))
-        .toList();
+    Set<NodeAddress> added = new HashSet<>();
+    next.services().forEach(s -> added.addAll(s.pool().addresses()));
+    config.services().forEach(s -> s.pool().addresses().forEach(added::remove));
+    List<Answer> all = new ArrayList<>();
+    for (SiteId site : config.members().keySet()) {
+      String remedy = "reload %s first, with an mpp.yml that has it here".formatted(site);
+      turn.fresh(site).flatMap(PeerTrack::view).stream()
+          .flatMap(v -> v.pools().stream())
+          .flatMap(p -> p.nodes().stream())
+          .filter(n -> added.contains(n.address()))
+          .forEach(
+              n -> all.add(Answer.refused(n.address() + " is still a server of " + site, remedy)));
+    }
+    return all;
   }
 
   /**
@@ -324,8 +309,9 @@ final class SiteServices {
     }
     inOrder();
     for (SiteSettings.Service s : next.services()) {
-      List<NodeAddress> had = servers(former.find(s.name()).stream());
-      for (NodeAddress n : servers(Stream.of(s))) {
+      List<NodeAddress> had =
+          former.find(s.name()).map(f -> f.pool().addresses()).orElse(List.of());
+      for (NodeAddress n : s.pool().addresses()) {
         if (!had.contains(n)) {
           turn.add(new SiteCommand.Manage(s.name(), n, !watched.containsKey(s.name())));
           turn.add(new SiteCommand.PollWithin(s.name(), n, 0));
@@ -338,26 +324,23 @@ final class SiteServices {
     PoolState pool = PoolState.initial(s.pool());
     passive.put(s.name(), new PassivePool(s, pool));
     if (acts()) {
-      decide(s, pool);
-      start(s.name(), turn);
+      start(s, pool, turn);
     }
   }
 
-  private void start(ServiceName service, StepContext turn) {
-    ObservedService observed = watched.get(service);
-    if (observed != null) {
+  private void start(SiteSettings.Service s, PoolState pool, StepContext turn) {
+    decide(s, pool);
+    if (watched.get(s.name()) instanceof ObservedService observed) {
       observed.start(turn);
     } else {
-      Objects.requireNonNull(services.get(service)).succession.begin(Bequest.NOTHING, turn);
+      Objects.requireNonNull(services.get(s.name())).succession.begin(Bequest.NOTHING, turn);
     }
   }
 
   /** As they are configured. */
   private void inOrder() {
-    Map<ServiceName, ServiceController> all = new HashMap<>(services);
-    services.clear();
     for (SiteSettings.Service s : config.services()) {
-      ServiceController one = all.get(s.name());
+      ServiceController one = services.remove(s.name());
       if (one != null) {
         services.put(s.name(), one);
       }
@@ -367,13 +350,9 @@ final class SiteServices {
   // ---- managed or observed ---------------------------------------------------------------------
 
   /** By what the sites agreed in the ledger, and before they did by this site's configuration. */
-  private boolean observes(ServiceName service) {
-    return lease(service)
-        .entry()
-        .settings()
-        .management()
-        .map(m -> m.mode() == Mode.OBSERVED)
-        .orElse(config.watched().contains(service));
+  boolean observes(ServiceName service) {
+    Optional<Management> agreed = lease(service).entry().settings().management();
+    return agreed.map(m -> m.mode() == Mode.OBSERVED).orElse(config.watched().contains(service));
   }
 
   private void decide(SiteSettings.Service s, PoolState pool) {
@@ -406,8 +385,7 @@ final class SiteServices {
         PoolState former = pool(s.name());
         services.remove(s.name());
         watched.remove(s.name());
-        decide(s, observe ? former : PoolState.restarted(s.pool(), former.nodes()));
-        start(s.name(), turn);
+        start(s, observe ? former : PoolState.restarted(s.pool(), former.nodes()), turn);
         tell(s, !observe, turn);
         turn.add(new SiteCommand.Show());
       }
@@ -470,14 +448,12 @@ final class SiteServices {
         begin(name, role.grace(), goesOn, turn);
       }
     }
-    if (nextClaim == LeaseClock.NEVER || turn.now() >= nextClaim) {
-      left.forEach(
-          (name, role) -> {
-            if (lease(name).learnt()) {
-              nextClaim = turn.now() + CLAIM_RETRY;
-              turn.propose(origin -> new LedgerCommand.Follow(origin, name, role.epoch()));
-            }
-          });
+    boolean due = turn.now() >= nextClaim;
+    for (Map.Entry<ServiceName, LeftRole> e : left.entrySet()) {
+      if (due && lease(e.getKey()).learnt()) {
+        nextClaim = turn.now() + CLAIM_RETRY;
+        turn.propose(origin -> new LedgerCommand.Follow(origin, e.getKey(), e.getValue().epoch()));
+      }
     }
     return began;
   }
@@ -511,8 +487,7 @@ final class SiteServices {
       boolean observe = observes(s.name());
       tell(s, !observe, turn);
       if (observe) {
-        decide(s, passive(s.name()).idle());
-        start(s.name(), turn);
+        start(s, passive(s.name()).idle(), turn);
       } else {
         services.put(s.name(), assume(s, from, turn));
       }
@@ -533,13 +508,12 @@ final class SiteServices {
     next.lacking = mirror.unknown();
     from.flatMap(InstanceElection.Inheritance::state)
         .ifPresent(state -> overrides(next, state, from.get().stateAt(), turn));
+    Bequest bequest = Bequest.NOTHING;
     if (held) {
       long over = from.get().lastSignAt() + config.timing().claimAfter();
-      next.succession.begin(
-          new Bequest(What.INSTANCE, complete ? LeaseClock.NEVER : over, over), turn);
-    } else {
-      next.succession.begin(Bequest.NOTHING, turn);
+      bequest = new Bequest(What.INSTANCE, complete ? LeaseClock.NEVER : over, over);
     }
+    next.succession.begin(bequest, turn);
     return next;
   }
 
@@ -547,16 +521,13 @@ final class SiteServices {
   private static void overrides(
       ServiceController next, InstanceState state, long heardAt, StepContext turn) {
     ServiceName service = next.service.name();
-    for (PoolView pool : state.view().pool(service).stream().toList()) {
-      for (NodeView n : pool.nodes()) {
-        long until = n.override().map(OverrideView::untilWallMillis).orElse(-1L);
-        long lasts = (until - state.sentWallMillis()) * 1_000_000 - (turn.now() - heardAt);
-        if (until == 0 || (until > 0 && lasts > 0)) {
-          next.on(
-              new SiteEvent.OverrideRestored(
-                  service, n.address(), n.override().get(), until == 0 ? 0 : lasts),
-              turn);
-        }
+    for (NodeView n : state.view().pool(service).map(PoolView::nodes).orElse(List.of())) {
+      long until = n.override().map(OverrideView::untilWallMillis).orElse(-1L);
+      long lasts =
+          until == 0 ? 0 : (until - state.sentWallMillis()) * 1_000_000 - (turn.now() - heardAt);
+      if (until == 0 || (until > 0 && lasts > 0)) {
+        next.on(
+            new SiteEvent.OverrideRestored(service, n.address(), n.override().get(), lasts), turn);
       }
     }
   }

@@ -120,12 +120,9 @@ public final class InstanceElection {
 
   /** Whether this instance decides about its servers now. */
   public boolean decides(long now) {
-    return role == Role.ACTING && !waking(now);
-  }
-
-  /** Whether it was suspended and has not seen the ledger since. */
-  boolean waking(long now) {
-    return wokeAt != LeaseClock.NEVER && now - wokeAt < ASLEEP;
+    // One that was suspended decides nothing before it has seen the ledger again.
+    boolean waking = wokeAt != LeaseClock.NEVER && now - wokeAt < ASLEEP;
+    return role == Role.ACTING && !waking;
   }
 
   /** Called with every event. */
@@ -193,10 +190,8 @@ public final class InstanceElection {
 
   /** A command of this very process was applied that was proposed then. */
   public void caughtUp(long proposedAt, long now) {
-    if (learntAt == LeaseClock.NEVER) {
-      learntAt = now;
-    }
-    if (wokeAt != LeaseClock.NEVER && proposedAt >= wokeAt) {
+    learntAt = LeaseClock.since(true, learntAt, now);
+    if (proposedAt >= wokeAt) {
       wokeAt = LeaseClock.NEVER;
     }
   }
@@ -265,10 +260,7 @@ public final class InstanceElection {
 
   /** Why an adoption is due now; empty when it is not. */
   public Optional<String> due(long freshSince, long now) {
-    if (!passive()
-        || mine()
-        || !fresh(freshSince, now)
-        || (nextAdopt != LeaseClock.NEVER && now < nextAdopt)) {
+    if (!passive() || mine() || !fresh(freshSince, now) || now < nextAdopt) {
       return Optional.empty();
     }
     Optional<String> why = reason(freshSince, now);
@@ -340,25 +332,17 @@ public final class InstanceElection {
 
   /** What this instance is and why, in one sentence. */
   public String sentence(boolean ready) {
+    String me = twin.instance();
+    String other = twin.other();
+    String acts = " acts for %s (term %d); ".formatted(self, acting.term());
+    String takes = ready ? "ready to take over" : "not ready to take over at once";
     return switch (role) {
-      case ACTING ->
-          "%s acts for %s (term %d); %s"
-              .formatted(
-                  twin.instance(),
-                  self,
-                  acting.term(),
-                  up ? twin.other() + " is there" : "ALONE: " + twin.other() + " is not there");
-      case HANDING -> "%s hands over to %s".formatted(twin.instance(), twin.other());
+      case ACTING -> me + acts + (up ? other + " is there" : "ALONE: " + other + " is not there");
+      case HANDING -> me + " hands over to " + other;
       case PASSIVE ->
           acting.term() == 0
-              ? "%s is passive: nobody acts for %s yet".formatted(twin.instance(), self)
-              : "%s is passive, %s acts for %s (term %d); %s"
-                  .formatted(
-                      twin.instance(),
-                      twin.other(),
-                      self,
-                      acting.term(),
-                      ready ? "ready to take over" : "not ready to take over at once");
+              ? "%s is passive: nobody acts for %s yet".formatted(me, self)
+              : me + " is passive, " + other + acts + takes;
     };
   }
 }

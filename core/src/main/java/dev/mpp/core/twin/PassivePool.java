@@ -9,6 +9,8 @@ import dev.mpp.core.event.StepContext;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.State;
@@ -16,6 +18,7 @@ import dev.mpp.core.model.Status;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.ActivePosition;
 import dev.mpp.core.service.Memory;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,12 +53,10 @@ public final class PassivePool {
 
   /** Servers that the acting instance showed last, and that are not known here. */
   public Set<NodeAddress> unknown() {
-    return mirrored == null
-        ? Set.of()
-        : mirrored.nodes().stream()
-            .map(NodeView::address)
-            .filter(n -> pool.node(n).isEmpty())
-            .collect(Collectors.toSet());
+    return shown().stream()
+        .map(NodeView::address)
+        .filter(n -> pool.node(n).isEmpty())
+        .collect(Collectors.toSet());
   }
 
   /** Whether the acting instance has that server, as far as is known. */
@@ -100,17 +101,11 @@ public final class PassivePool {
       n.facts().ifPresent(f -> memory.shown(n.address(), f));
       if (n.state() == State.ACTIVE && n.facts().filter(f -> !f.readOnly()).isPresent()) {
         GtidSet executed = n.facts().get().executed();
-        memory.active(
+        SiteId site = state.view().site();
+        ActivePosition at =
             new ActivePosition(
-                state.view().site(),
-                n.address(),
-                executed,
-                turn.now(),
-                n.lastWallMillis(),
-                false,
-                0),
-            false,
-            turn);
+                site, n.address(), executed, turn.now(), n.lastWallMillis(), false, 0);
+        memory.active(at, false, turn);
       }
       boolean unused = memory.write(n.address(), turn);
     }
@@ -126,9 +121,11 @@ public final class PassivePool {
 
   /** As the acting instance has the server; empty when it does not, as far as is known. */
   private Optional<NodeView> shown(NodeAddress node) {
-    return mirrored == null
-        ? Optional.empty()
-        : mirrored.nodes().stream().filter(v -> v.address().equals(node)).findFirst();
+    return shown().stream().filter(v -> v.address().equals(node)).findFirst();
+  }
+
+  private List<NodeView> shown() {
+    return mirrored == null ? List.of() : mirrored.nodes();
   }
 
   private PoolState.Node mirrored(PoolState.Node n, NodeView v, List<InstanceState.Floor> floors) {
@@ -157,17 +154,10 @@ public final class PassivePool {
     if (complete && mirrored != null) {
       return PoolState.inherited(service.pool(), pool.nodes(), reason);
     }
-    PoolState restarted = idle();
-    return soleWritable(now)
-        .map(
-            writable ->
-                PoolState.inherited(
-                    service.pool(),
-                    restarted.nodes().stream()
-                        .map(n -> n.address().equals(writable) ? active(n) : n)
-                        .toList(),
-                    reason))
-        .orElse(restarted);
+    NodeAddress writable = soleWritable(now).orElse(null);
+    List<PoolState.Node> nodes =
+        idle().nodes().stream().map(n -> n.address().equals(writable) ? active(n) : n).toList();
+    return writable == null ? idle() : PoolState.inherited(service.pool(), nodes, reason);
   }
 
   /** The pool of a site that does not hold the service. */
@@ -176,19 +166,13 @@ public final class PassivePool {
   }
 
   private static PoolState.Node active(PoolState.Node n) {
-    return PoolState.Node.at(
-        n.address(),
-        n.type(),
-        0,
-        Status.OK,
-        Status.OK,
-        State.ACTIVE,
-        "found writable in the place of the instance that acted before");
+    String why = "found writable in the place of the instance that acted before";
+    return PoolState.Node.at(n.address(), n.type(), 0, Status.OK, Status.OK, State.ACTIVE, why);
   }
 
   /** The one node that was writable by its last poll, when every other node was read-only. */
   private Optional<NodeAddress> soleWritable(long now) {
-    NodeAddress found = null;
+    List<NodeAddress> writable = new ArrayList<>();
     for (PoolState.Node n : pool.nodes()) {
       Polled p = polls.get(n.address());
       ServerFacts f = p == null ? null : p.facts();
@@ -196,13 +180,10 @@ public final class PassivePool {
         return Optional.empty();
       }
       if (!f.readOnly()) {
-        if (found != null) {
-          return Optional.empty();
-        }
-        found = n.address();
+        writable.add(n.address());
       }
     }
-    return Optional.ofNullable(found);
+    return writable.size() == 1 ? Optional.of(writable.getFirst()) : Optional.empty();
   }
 
   public SiteSettings.Service service() {
@@ -230,7 +211,10 @@ public final class PassivePool {
         why,
         m == null ? Optional.empty() : m.best(),
         m == null ? -1 : m.advance(),
-        nodes);
+        nodes,
+        "",
+        List.of(),
+        Optional.empty());
   }
 
   private NodeView node(PoolState.Node n, Map<NodeAddress, Long> skipped) {
@@ -247,6 +231,8 @@ public final class PassivePool {
         p == null ? 0 : p.wallMillis(),
         skipped.getOrDefault(n.address(), 0L),
         p == null ? Optional.empty() : Optional.ofNullable(p.facts()),
-        theirs.flatMap(NodeView::override));
+        theirs.flatMap(NodeView::override),
+        Optional.empty(),
+        SiteView.Name.NONE);
   }
 }

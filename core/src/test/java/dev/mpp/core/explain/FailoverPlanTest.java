@@ -94,7 +94,21 @@ final class FailoverPlanTest {
     }
     List<SiteView.PoolView> pools = advance.containsKey(site) ? List.of(pool(site)) : List.of();
     return new SiteView(
-        site, "run", 1, pools.isEmpty(), "", "", Reach.GLOBAL, List.of(), pools, links);
+        site,
+        "run",
+        1,
+        pools.isEmpty(),
+        "",
+        "",
+        Reach.GLOBAL,
+        List.of(),
+        pools,
+        links,
+        List.of(),
+        Optional.empty(),
+        Optional.empty(),
+        "",
+        false);
   }
 
   private SiteView.PoolView pool(SiteId site) {
@@ -119,7 +133,9 @@ final class FailoverPlanTest {
             Optional.of(
                 new ServerFacts(
                     "", !serves, gtids, Optional.empty(), ServerFacts.SemiSync.OFF, true)),
-            Optional.empty());
+            Optional.empty(),
+            Optional.empty(),
+            SiteView.Name.NONE);
     boolean eligible = !serves && !guards.containsKey(site);
     return new SiteView.PoolView(
         S,

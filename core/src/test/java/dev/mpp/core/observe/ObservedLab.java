@@ -87,31 +87,36 @@ final class ObservedLab {
 
     private SiteController controller() {
       SiteSettings config =
-          SiteSettings.of(id, id + "-" + ++runs, HandPlay.TIMING)
-              .version("test")
-              .members(
-                  Map.of(
-                      A,
-                      new SiteSettings.Member(false, 100),
-                      B,
-                      new SiteSettings.Member(false, 200),
-                      HandPlay.W,
-                      new SiteSettings.Member(true, 0)))
-              .services(
-                  List.of(
-                      SiteSettings.Service.of(
-                              S,
-                              PoolConfig.failover(
-                                  "p",
-                                  List.of(new PoolConfig.Member(server.address, NodeType.PRIMARY))),
-                              Map.of(A, List.of(PRIMARY), B, List.of(REPLICA)))
-                          .holdDown(5000 * MS)
-                          .polls(250 * MS, 100 * MS)
-                          .build()))
-              .watched(observe ? Set.of(S) : Set.of())
-              .build();
+          new SiteSettings(
+              id,
+              id + "-" + ++runs,
+              false,
+              "test",
+              "",
+              HandPlay.TIMING,
+              Map.of(
+                  A,
+                  new SiteSettings.Member(false, 100),
+                  B,
+                  new SiteSettings.Member(false, 200),
+                  HandPlay.W,
+                  new SiteSettings.Member(true, 0)),
+              List.of(
+                  SiteSettings.Service.of(
+                      S,
+                      PoolConfig.failover(
+                          "p", List.of(new PoolConfig.Member(server.address, NodeType.PRIMARY))),
+                      Map.of(A, List.of(PRIMARY), B, List.of(REPLICA)),
+                      draft -> {
+                        draft.holdDown = 5000 * MS;
+                        draft.pollInterval = 250 * MS;
+                        draft.retryInterval = 100 * MS;
+                      })),
+              List.of(),
+              Optional.empty(),
+              observe ? Set.of(S) : Set.of());
       SiteController next =
-          new SiteController(config, new CheckpointBoard(List.of(), true), Map.of(), now);
+          new SiteController(config, new CheckpointBoard(List.of(), true), Map.of(), Map.of(), now);
       next.on(new SiteEvent.LedgerRestored(ledger), now);
       return next;
     }

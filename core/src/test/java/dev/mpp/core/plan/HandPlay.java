@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 
 /** One site's controller, event by event; the other site is played by hand. */
 public abstract class HandPlay {
@@ -106,34 +107,41 @@ public abstract class HandPlay {
           new PoolConfig.Member(n, members.isEmpty() ? NodeType.PRIMARY : NodeType.SECONDARY));
     }
     settings =
-        SiteSettings.of(A, "a1", timing)
-            .version("test")
-            .members(
-                Map.of(
-                    A,
-                    new SiteSettings.Member(false, 100),
-                    B,
-                    new SiteSettings.Member(false, 50),
-                    W,
-                    new SiteSettings.Member(true, 0)))
-            .services(
-                List.of(
-                    SiteSettings.Service.of(
-                            S,
-                            PoolConfig.failover("p", members),
-                            Map.of(A, List.of(local), B, List.of(OTHER)))
-                        .rpoZero(rpoZero)
-                        .siteFailback(true)
-                        .semiSync(!managed)
-                        .holdDown(5000 * MS)
-                        .bound(bound)
-                        .hooks(hooks)
-                        .managed(managed)
-                        .polls(1000 * MS, 200 * MS)
-                        .build()))
-            .observed(List.of(OBSERVED))
-            .build();
-    controller = new SiteController(settings, new CheckpointBoard(List.of(), true), Map.of(), 0);
+        new SiteSettings(
+            A,
+            "a1",
+            false,
+            "test",
+            "",
+            timing,
+            Map.of(
+                A,
+                new SiteSettings.Member(false, 100),
+                B,
+                new SiteSettings.Member(false, 50),
+                W,
+                new SiteSettings.Member(true, 0)),
+            List.of(
+                SiteSettings.Service.of(
+                    S,
+                    PoolConfig.failover("p", members),
+                    Map.of(A, List.of(local), B, List.of(OTHER)),
+                    draft -> {
+                      draft.rpoZero = rpoZero;
+                      draft.siteFailback = true;
+                      draft.semiSync = !managed;
+                      draft.holdDown = 5000 * MS;
+                      draft.bound = bound;
+                      draft.hooks = hooks;
+                      draft.managed = managed;
+                      draft.pollInterval = 1000 * MS;
+                      draft.retryInterval = 200 * MS;
+                    })),
+            List.of(OBSERVED),
+            Optional.empty(),
+            Set.of());
+    controller =
+        new SiteController(settings, new CheckpointBoard(List.of(), true), Map.of(), Map.of(), 0);
   }
 
   public void event(SiteEvent e) {
@@ -331,8 +339,16 @@ public abstract class HandPlay {
                         eligible ? "ready to take over" : "its disk is full",
                         Optional.of(f.executed()),
                         eligible ? f.executed().advance() : -1,
-                        List.of(node))),
-                List.of())));
+                        List.of(node),
+                        "",
+                        List.of(),
+                        Optional.empty())),
+                List.of(),
+                List.of(),
+                Optional.empty(),
+                Optional.empty(),
+                "",
+                false)));
   }
 
   public void viewOfWitness(long sequence) {
@@ -343,6 +359,20 @@ public abstract class HandPlay {
     event(
         new SiteEvent.PeerHeard(
             new SiteView(
-                W, "w1", sequence, true, "test", "", Reach.GLOBAL, List.of(), List.of(), links)));
+                W,
+                "w1",
+                sequence,
+                true,
+                "test",
+                "",
+                Reach.GLOBAL,
+                List.of(),
+                List.of(),
+                links,
+                List.of(),
+                Optional.empty(),
+                Optional.empty(),
+                "",
+                false)));
   }
 }

@@ -104,7 +104,8 @@ public final class LocalPool {
     }
     members = List.copyOf(servers.keySet());
     SiteSettings config = settings(members);
-    controller = new SiteController(config, new CheckpointBoard(List.of(), true), Map.of(), now);
+    controller =
+        new SiteController(config, new CheckpointBoard(List.of(), true), Map.of(), Map.of(), now);
     event(new SiteEvent.LedgerRestored(ledger));
   }
 
@@ -123,19 +124,21 @@ public final class LocalPool {
     }
     SiteSettings.Service service =
         SiteSettings.Service.of(
-                S,
-                new PoolConfig("p", nodes, rule, Ladder.DEFAULT, Status.FAIL, true),
-                Map.of(A, pool, B, List.of(new NodeAddress("10.9.0.1", 3306))))
-            .holdDown(3000 * MS)
-            .polls(1000 * MS, 200 * MS)
-            .build();
-    return SiteSettings.of(A, "a1", timing)
-        .version("test")
-        .configHash("hash")
-        .members(
-            Map.of(A, new SiteSettings.Member(false, 100), B, new SiteSettings.Member(false, 50)))
-        .services(List.of(service))
-        .build();
+            S,
+            new PoolConfig("p", nodes, rule, Ladder.DEFAULT, Status.FAIL, true),
+            Map.of(A, pool, B, List.of(new NodeAddress("10.9.0.1", 3306))),
+            draft -> {
+              draft.holdDown = 3000 * MS;
+              draft.pollInterval = 1000 * MS;
+              draft.retryInterval = 200 * MS;
+            });
+    return SiteSettings.of(
+        A,
+        "a1",
+        "test",
+        timing,
+        Map.of(A, new SiteSettings.Member(false, 100), B, new SiteSettings.Member(false, 50)),
+        List.of(service));
   }
 
   public void run(long millis) {

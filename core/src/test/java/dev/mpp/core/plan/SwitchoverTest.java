@@ -275,7 +275,7 @@ final class SwitchoverTest extends HandPlay {
         f.readOnly(),
         f.executed(),
         f.replication(),
-        new ServerFacts.SemiSync(true, clients, 0, true, true, givenUp),
+        new ServerFacts.SemiSync(true, clients, 0, true, true, givenUp, "", true),
         f.deadMan());
   }
 
@@ -360,7 +360,7 @@ final class SwitchoverTest extends HandPlay {
         f.readOnly(),
         f.executed(),
         f.replication(),
-        new ServerFacts.SemiSync(true, 1, 1, true, true, 0),
+        new ServerFacts.SemiSync(true, 1, 1, true, true, 0, "", true),
         f.deadMan());
   }
 

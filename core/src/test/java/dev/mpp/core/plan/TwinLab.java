@@ -30,6 +30,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -96,7 +97,11 @@ final class TwinLab {
       linkTold = false;
       controller =
           new SiteController(
-              config(servers.keySet()), new CheckpointBoard(List.of(), true), Map.of(), now);
+              config(servers.keySet()),
+              new CheckpointBoard(List.of(), true),
+              Map.of(),
+              Map.of(),
+              now);
       event(new SiteEvent.LedgerRestored(ledger));
       return controller;
     }
@@ -196,21 +201,27 @@ final class TwinLab {
     }
     SiteSettings.Service service =
         SiteSettings.Service.of(
-                S,
-                PoolConfig.failover("p", members),
-                Map.of(A, List.copyOf(pool), B, List.of(new NodeAddress("10.9.0.1", 3306))))
-            .rpoZero(rpoZero)
-            .holdDown(3000 * MS)
-            .polls(1000 * MS, 200 * MS)
-            .build();
-    return SiteSettings.of(A, incarnation, timing)
-        .version("test")
-        .configHash("hash")
-        .members(
-            Map.of(A, new SiteSettings.Member(false, 100), B, new SiteSettings.Member(false, 50)))
-        .services(List.of(service))
-        .twin(Optional.of(twin))
-        .build();
+            S,
+            PoolConfig.failover("p", members),
+            Map.of(A, List.copyOf(pool), B, List.of(new NodeAddress("10.9.0.1", 3306))),
+            draft -> {
+              draft.rpoZero = rpoZero;
+              draft.holdDown = 3000 * MS;
+              draft.pollInterval = 1000 * MS;
+              draft.retryInterval = 200 * MS;
+            });
+    return new SiteSettings(
+        A,
+        incarnation,
+        false,
+        "test",
+        "hash",
+        timing,
+        Map.of(A, new SiteSettings.Member(false, 100), B, new SiteSettings.Member(false, 50)),
+        List.of(service),
+        List.of(),
+        Optional.of(twin),
+        Set.of());
   }
 
   List<Instance> both() {

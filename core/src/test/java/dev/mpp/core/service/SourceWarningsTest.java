@@ -7,6 +7,7 @@ import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
@@ -44,7 +45,9 @@ final class SourceWarningsTest {
                 replication,
                 ServerFacts.SemiSync.OFF,
                 true)),
-        Optional.empty());
+        Optional.empty(),
+        Optional.empty(),
+        SiteView.Name.NONE);
   }
 
   @Test

@@ -35,7 +35,21 @@ final class LeaderRuleTest {
     SiteView.LinkView link = new SiteView.LinkView(HOLDER, up, 1000, ageMillis, Optional.empty());
     SiteView view =
         new SiteView(
-            who, "r", ++views, true, "t", "", Reach.GLOBAL, List.of(), List.of(), List.of(link));
+            who,
+            "r",
+            ++views,
+            true,
+            "t",
+            "",
+            Reach.GLOBAL,
+            List.of(),
+            List.of(),
+            List.of(link),
+            List.of(),
+            Optional.empty(),
+            Optional.empty(),
+            "",
+            false);
     java.util.Objects.requireNonNull(peers.get(who)).heard(view, atMillis * MS);
   }
 

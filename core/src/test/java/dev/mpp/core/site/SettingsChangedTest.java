@@ -41,38 +41,43 @@ final class SettingsChangedTest extends HandPlay {
 
   private SiteSettings with(String hash, LeaseTiming timing, Ladder ladder, long pollInterval) {
     SiteSettings.Service s = settings.services().getFirst();
-    return SiteSettings.of(A, settings.incarnation(), timing)
-        .version(settings.version())
-        .configHash(hash)
-        .members(
-            Map.of(
-                A, new SiteSettings.Member(false, 1),
-                B, new SiteSettings.Member(false, 900),
-                W, new SiteSettings.Member(true, 0)))
-        .services(
-            List.of(
-                SiteSettings.Service.of(
-                        s.name(),
-                        new PoolConfig(
-                            s.pool().name(),
-                            s.pool().nodes(),
-                            s.pool().roles(),
-                            ladder,
-                            s.pool().failAt(),
-                            false),
-                        s.pools())
-                    .rpoZero(!s.rpoZero())
-                    .semiSync(s.semiSync())
-                    .requireReach(Reach.NONE)
-                    .classicPolicy(true)
-                    .lagLimit(5)
-                    .holdDown(7 * SECOND)
-                    .polls(pollInterval, pollInterval / 4)
-                    .stallFails(true)
-                    .managed(s.managed())
-                    .build()))
-        .observed(settings.observed())
-        .build();
+    return new SiteSettings(
+        A,
+        settings.incarnation(),
+        false,
+        settings.version(),
+        hash,
+        timing,
+        Map.of(
+            A, new SiteSettings.Member(false, 1),
+            B, new SiteSettings.Member(false, 900),
+            W, new SiteSettings.Member(true, 0)),
+        List.of(
+            SiteSettings.Service.of(
+                s.name(),
+                new PoolConfig(
+                    s.pool().name(),
+                    s.pool().nodes(),
+                    s.pool().roles(),
+                    ladder,
+                    s.pool().failAt(),
+                    false),
+                s.pools(),
+                draft -> {
+                  draft.rpoZero = !s.rpoZero();
+                  draft.semiSync = s.semiSync();
+                  draft.requireReach = Reach.NONE;
+                  draft.classicPolicy = true;
+                  draft.lagLimit = 5;
+                  draft.holdDown = 7 * SECOND;
+                  draft.stallFails = true;
+                  draft.managed = s.managed();
+                  draft.pollInterval = pollInterval;
+                  draft.retryInterval = pollInterval / 4;
+                })),
+        settings.observed(),
+        Optional.empty(),
+        Set.of());
   }
 
   private Answer change(SiteSettings next, CheckpointSpec... checkpoints) {
@@ -122,7 +127,8 @@ final class SettingsChangedTest extends HandPlay {
     becomeActive();
     LeaseTiming longer = new LeaseTiming(9 * SECOND, 500 * MS, 1500 * MS, 0.001, 300 * MS, SECOND);
     assertInstanceOf(Answer.Refused.class, change(with("new", longer, Ladder.DEFAULT, SECOND)));
-    SiteSettings moved = SiteSettings.of(new SiteId("b"), settings.incarnation(), TIMING).build();
+    SiteSettings moved =
+        SiteSettings.of(new SiteId("b"), settings.incarnation(), "", TIMING, Map.of(), List.of());
     assertInstanceOf(Answer.Refused.class, change(moved));
     assertEquals("", view().configHash());
     assertEquals(State.ACTIVE, state());
@@ -141,18 +147,27 @@ final class SettingsChangedTest extends HandPlay {
     }
     Map<SiteId, List<NodeAddress>> pools = new LinkedHashMap<>(s.pools());
     pools.put(A, List.of(servers));
-    return SiteSettings.of(A, settings.incarnation(), TIMING)
-        .version(settings.version())
-        .members(settings.members())
-        .services(
-            List.of(
-                SiteSettings.Service.of(S, PoolConfig.failover("p", nodes), pools)
-                    .rpoZero(rpoZero)
-                    .semiSync(s.semiSync())
-                    .managed(s.managed())
-                    .build()))
-        .observed(settings.observed())
-        .build();
+    return new SiteSettings(
+        A,
+        settings.incarnation(),
+        false,
+        settings.version(),
+        "",
+        TIMING,
+        settings.members(),
+        List.of(
+            SiteSettings.Service.of(
+                S,
+                PoolConfig.failover("p", nodes),
+                pools,
+                draft -> {
+                  draft.rpoZero = rpoZero;
+                  draft.semiSync = s.semiSync();
+                  draft.managed = s.managed();
+                })),
+        settings.observed(),
+        Optional.empty(),
+        Set.of());
   }
 
   @Test
@@ -275,10 +290,10 @@ final class SettingsChangedTest extends HandPlay {
     List<SiteSettings.Service> services = new ArrayList<>(settings.services());
     services.add(
         SiteSettings.Service.of(
-                added,
-                PoolConfig.failover("q", List.of(new PoolConfig.Member(server, NodeType.PRIMARY))),
-                Map.of(A, List.of(server), B, List.of(NodeAddress.parse("10.0.1.9:3306"))))
-            .build());
+            added,
+            PoolConfig.failover("q", List.of(new PoolConfig.Member(server, NodeType.PRIMARY))),
+            Map.of(A, List.of(server), B, List.of(NodeAddress.parse("10.0.1.9:3306"))),
+            draft -> {}));
     assertInstanceOf(Answer.Done.class, change(of(services)));
     assertEquals(List.of(server), polledAtOnce().stream().distinct().toList());
     assertEquals(List.of(), take(SiteCommand.FenceNode.class), "the ledger is not known yet");
@@ -304,12 +319,18 @@ final class SettingsChangedTest extends HandPlay {
   }
 
   private SiteSettings of(List<SiteSettings.Service> services) {
-    return SiteSettings.of(A, settings.incarnation(), TIMING)
-        .version(settings.version())
-        .members(settings.members())
-        .services(services)
-        .observed(settings.observed())
-        .build();
+    return new SiteSettings(
+        A,
+        settings.incarnation(),
+        false,
+        settings.version(),
+        "",
+        TIMING,
+        settings.members(),
+        services,
+        settings.observed(),
+        Optional.empty(),
+        Set.of());
   }
 
   private List<NodeAddress> servers() {

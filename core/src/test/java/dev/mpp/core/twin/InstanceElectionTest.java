@@ -14,6 +14,7 @@ import dev.mpp.core.model.SiteView;
 import dev.mpp.core.plan.HandPlay;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -28,10 +29,13 @@ final class InstanceElectionTest {
   void anOldWordIsNotComplete(boolean snapshot) {
     InstanceElection seat =
         new InstanceElection(
-            SiteSettings.of(HandPlay.A, "b1", HandPlay.TIMING)
-                .version("test")
-                .members(Map.of(HandPlay.A, new SiteSettings.Member(false, 100)))
-                .build(),
+            SiteSettings.of(
+                HandPlay.A,
+                "b1",
+                "test",
+                HandPlay.TIMING,
+                Map.of(HandPlay.A, new SiteSettings.Member(false, 100)),
+                List.of()),
             new SiteSettings.Twin("b", "a", false));
     LedgerState ledger = LedgerState.EMPTY;
     ledger = ledger.apply(new LedgerCommand.TakeOverInstance(origin("a1", 1), 0)).state();
@@ -41,7 +45,21 @@ final class InstanceElectionTest {
     seat.tick(now);
     SiteView view =
         new SiteView(
-            HandPlay.A, "a1", 1, false, "t", "", Reach.GLOBAL, List.of(), List.of(), List.of());
+            HandPlay.A,
+            "a1",
+            1,
+            false,
+            "t",
+            "",
+            Reach.GLOBAL,
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(),
+            Optional.empty(),
+            Optional.empty(),
+            "",
+            false);
     seat.heard(new InstanceState(view, 1, true, false, false, 65, 0, Set.of(), List.of()), now);
 
     long epoch = ledger.entry(HandPlay.S).epoch();

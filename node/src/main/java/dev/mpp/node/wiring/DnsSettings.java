@@ -158,7 +158,21 @@ public final class DnsSettings {
     }
     SiteView self =
         new SiteView(
-            config.site(), "", 0, false, "", "", Reach.GLOBAL, List.of(), List.of(), List.of());
+            config.site(),
+            "",
+            0,
+            false,
+            "",
+            "",
+            Reach.GLOBAL,
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(),
+            Optional.empty(),
+            Optional.empty(),
+            "",
+            false);
     try {
       NodeSnapshot trial =
           new NodeSnapshot(

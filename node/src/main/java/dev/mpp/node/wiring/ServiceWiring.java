@@ -48,26 +48,26 @@ public final class ServiceWiring {
           .ifPresentOrElse(
               here -> services.add(service(s, here.pool())), () -> observed.add(s.name()));
     }
-    return SiteSettings.of(config.site(), incarnation, timing)
-        .witness(config.self().witness())
-        .version(version)
-        .configHash(config.configHash())
-        .members(members)
-        .services(services)
-        .observed(observed)
-        .twin(
-            config
-                .twin()
-                .map(
-                    other ->
-                        new SiteSettings.Twin(
-                            config.instance().orElseThrow(), other.name(), config.votes())))
-        .watched(
-            config.services().stream()
-                .filter(s -> observe || s.observe())
-                .map(ServiceConfig::name)
-                .collect(Collectors.toSet()))
-        .build();
+    return new SiteSettings(
+        config.site(),
+        incarnation,
+        config.self().witness(),
+        version,
+        config.configHash(),
+        timing,
+        members,
+        services,
+        observed,
+        config
+            .twin()
+            .map(
+                other ->
+                    new SiteSettings.Twin(
+                        config.instance().orElseThrow(), other.name(), config.votes())),
+        config.services().stream()
+            .filter(s -> observe || s.observe())
+            .map(ServiceConfig::name)
+            .collect(Collectors.toSet()));
   }
 
   /** MPP's own account on the servers of a service. */
@@ -142,20 +142,25 @@ public final class ServiceWiring {
     for (ServiceConfig.ServiceSite site : s.sites()) {
       pools.put(site.site(), site.pool().nodes().stream().map(PoolConfig.Member::address).toList());
     }
-    return SiteSettings.Service.of(s.name(), pool, pools)
-        .rpoZero(s.rpo() == ServiceConfig.Rpo.ZERO)
-        .semiSync(s.semiSync())
-        .requireReach(s.requireReach())
-        .classicPolicy(s.checkpointPolicy() == ServiceConfig.CheckpointPolicy.CLASSIC)
-        .lagLimit(s.lagLimit().toSeconds())
-        .holdDown(s.holdDown().toNanos())
-        .siteFailback(s.siteFailback() == ServiceConfig.SiteFailback.AUTO)
-        .stallFails(s.heartbeat().onStall() == ServiceConfig.OnStall.FAIL)
-        .bound(s.bound())
-        .hooks(s.fence().policy())
-        .managed(s.replication().isPresent())
-        .polls(s.poll().interval().toNanos(), s.poll().retryInterval().toNanos())
-        .build();
+    return SiteSettings.Service.of(
+        s.name(),
+        pool,
+        pools,
+        draft -> {
+          draft.rpoZero = s.rpo() == ServiceConfig.Rpo.ZERO;
+          draft.semiSync = s.semiSync();
+          draft.requireReach = s.requireReach();
+          draft.classicPolicy = s.checkpointPolicy() == ServiceConfig.CheckpointPolicy.CLASSIC;
+          draft.lagLimit = s.lagLimit().toSeconds();
+          draft.holdDown = s.holdDown().toNanos();
+          draft.siteFailback = s.siteFailback() == ServiceConfig.SiteFailback.AUTO;
+          draft.stallFails = s.heartbeat().onStall() == ServiceConfig.OnStall.FAIL;
+          draft.bound = s.bound();
+          draft.hooks = s.fence().policy();
+          draft.managed = s.replication().isPresent();
+          draft.pollInterval = s.poll().interval().toNanos();
+          draft.retryInterval = s.poll().retryInterval().toNanos();
+        });
   }
 
   /** The pool states of before the restart, as far as the configured nodes are the same. */

@@ -127,7 +127,9 @@ final class SwitchoverCommandTest {
         .servedBy(Optional.of(holder))
         .stated(1)
         .openedBy(Optional.empty())
-        .settings(new OperatorSettings(Optional.empty(), Optional.empty(), move, last))
+        .settings(
+            new OperatorSettings(
+                Optional.empty(), Optional.empty(), move, last, Optional.empty(), Optional.empty()))
         .build();
   }
 

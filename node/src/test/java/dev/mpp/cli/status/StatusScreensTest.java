@@ -67,7 +67,12 @@ final class StatusScreensTest {
             Reach.GLOBAL,
             List.of(),
             List.of(),
-            List.of());
+            List.of(),
+            List.of(),
+            Optional.empty(),
+            Optional.empty(),
+            "",
+            false);
     long heard = Snapshots.NOW - 200_000_000L;
     return new NodeSnapshot(
         s.takenAt(),
@@ -94,7 +99,12 @@ final class StatusScreensTest {
         v.reach(),
         v.checkpoints().subList(0, 1),
         v.pools(),
-        List.of());
+        List.of(),
+        List.of(),
+        Optional.empty(),
+        Optional.empty(),
+        "",
+        false);
   }
 
   private Result status(NodeSnapshot snapshot, String... options) {

@@ -55,7 +55,9 @@ public final class Snapshots {
         req < 0 ? 0 : WALL,
         2,
         Optional.of(facts(state)),
-        Optional.empty());
+        Optional.empty(),
+        Optional.empty(),
+        SiteView.Name.NONE);
   }
 
   private static ServerFacts facts(State state) {
@@ -107,8 +109,16 @@ public final class Snapshots {
                 reason,
                 Optional.of(GtidSet.parse("0-1-4711")),
                 4711,
-                nodes)),
-        List.of(new SiteView.LinkView(new SiteId("site3"), false, -1, 12_400, Optional.empty())));
+                nodes,
+                "",
+                List.of(),
+                Optional.empty())),
+        List.of(new SiteView.LinkView(new SiteId("site3"), false, -1, 12_400, Optional.empty())),
+        List.of(),
+        Optional.empty(),
+        Optional.empty(),
+        "",
+        false);
   }
 
   public static NodeSnapshot standard() {
@@ -269,6 +279,8 @@ public final class Snapshots {
                           Optional.of(new LeaseEntry.Paused("ann", "firmware")),
                           Optional.empty(),
                           Optional.empty(),
+                          Optional.empty(),
+                          Optional.empty(),
                           Optional.empty()))
                   .build(),
               v.leaseEnd(),
@@ -297,7 +309,9 @@ public final class Snapshots {
             n.facts(),
             Optional.of(
                 new SiteView.OverrideView(
-                    NodeOverride.parse("weight", "0"), 0, "ann", "slow disk")));
+                    NodeOverride.parse("weight", "0"), 0, "ann", "slow disk")),
+            Optional.empty(),
+            SiteView.Name.NONE);
     return new NodeSnapshot(
         s.takenAt(),
         site("site1", List.of(pool.nodes().getFirst(), set), pool.status(), true, pool.reason()),

@@ -71,8 +71,23 @@ final class DnsTablesTest {
             List.of(),
             List.of(
                 new SiteView.PoolView(
-                    SERVICE, "p", pool, false, "", Optional.empty(), -1, List.of())),
-            List.of()),
+                    SERVICE,
+                    "p",
+                    pool,
+                    false,
+                    "",
+                    Optional.empty(),
+                    -1,
+                    List.of(),
+                    "",
+                    List.of(),
+                    Optional.empty())),
+            List.of(),
+            List.of(),
+            Optional.empty(),
+            Optional.empty(),
+            "",
+            false),
         List.of(),
         List.of(
             new NodeSnapshot.Service(

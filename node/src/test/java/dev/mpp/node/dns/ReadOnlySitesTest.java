@@ -70,7 +70,9 @@ final class ReadOnlySitesTest {
         Optional.of(
             new ServerFacts(
                 "11.4", true, GtidSet.parse("0-1-1"), replication, ServerFacts.SemiSync.OFF, true)),
-        Optional.empty());
+        Optional.empty(),
+        Optional.empty(),
+        SiteView.Name.NONE);
   }
 
   private static SiteView view(SiteId site, Status pool, SiteView.NodeView... nodes) {
@@ -85,8 +87,23 @@ final class ReadOnlySitesTest {
         List.of(),
         List.of(
             new SiteView.PoolView(
-                SERVICE, "p", pool, false, "", Optional.empty(), -1, List.of(nodes))),
-        List.of());
+                SERVICE,
+                "p",
+                pool,
+                false,
+                "",
+                Optional.empty(),
+                -1,
+                List.of(nodes),
+                "",
+                List.of(),
+                Optional.empty())),
+        List.of(),
+        List.of(),
+        Optional.empty(),
+        Optional.empty(),
+        "",
+        false);
   }
 
   private static SiteView active(SiteId site) {

@@ -71,7 +71,22 @@ final class ServerAddressesTest {
             .build();
     return new NodeSnapshot(
         NOW,
-        new SiteView(HERE, "i", 1, false, "", "", Reach.GLOBAL, List.of(), List.of(), List.of()),
+        new SiteView(
+            HERE,
+            "i",
+            1,
+            false,
+            "",
+            "",
+            Reach.GLOBAL,
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(),
+            Optional.empty(),
+            Optional.empty(),
+            "",
+            false),
         List.of(),
         List.of(
             new NodeSnapshot.Service(

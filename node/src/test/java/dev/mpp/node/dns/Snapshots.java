@@ -119,7 +119,17 @@ public record Snapshots(
             List.of(),
             List.of(
                 new SiteView.PoolView(
-                    SERVICE, "p", pool, false, "", Optional.empty(), -1, List.of())),
+                    SERVICE,
+                    "p",
+                    pool,
+                    false,
+                    "",
+                    Optional.empty(),
+                    -1,
+                    List.of(),
+                    "",
+                    List.of(),
+                    Optional.empty())),
             List.of(),
             List.of(),
             Optional.empty(),

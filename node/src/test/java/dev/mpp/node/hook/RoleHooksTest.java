@@ -166,8 +166,23 @@ class RoleHooksTest {
             List.of(),
             List.of(
                 new SiteView.PoolView(
-                    service, "p", Status.OK, true, "", Optional.empty(), 1, pool.nodes())),
-            List.of()),
+                    service,
+                    "p",
+                    Status.OK,
+                    true,
+                    "",
+                    Optional.empty(),
+                    1,
+                    pool.nodes(),
+                    "",
+                    List.of(),
+                    Optional.empty())),
+            List.of(),
+            List.of(),
+            Optional.empty(),
+            Optional.empty(),
+            "",
+            false),
         s.peers(),
         List.of(
             new NodeSnapshot.Service(

@@ -8,6 +8,7 @@ import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.State;
@@ -39,7 +40,10 @@ class ActiveServersTest {
             "",
             Optional.empty(),
             1,
-            List.of(node(FIRST, first), node(SECOND, second))));
+            List.of(node(FIRST, first), node(SECOND, second)),
+            "",
+            List.of(),
+            Optional.empty()));
   }
 
   private static NodeView node(NodeAddress address, State state) {
@@ -54,7 +58,9 @@ class ActiveServersTest {
         1,
         0,
         Optional.empty(),
-        Optional.empty());
+        Optional.empty(),
+        Optional.empty(),
+        SiteView.Name.NONE);
   }
 
   private void agreed(long epoch, long at) {
@@ -113,7 +119,10 @@ class ActiveServersTest {
                   "",
                   Optional.empty(),
                   1,
-                  List.of(node(new NodeAddress(host, 3306), State.ACTIVE))));
+                  List.of(node(new NodeAddress(host, 3306), State.ACTIVE)),
+                  "",
+                  List.of(),
+                  Optional.empty()));
       boolean name = host.endsWith("com");
       assertEquals(
           name ? List.of() : List.of(host),

@@ -172,6 +172,7 @@ public final class PaperSite implements AutoCloseable {
             settings,
             new CheckpointBoard(List.of(), true),
             ServiceWiring.restored(settings.services(), store.nodes()),
+            Map.of(),
             time.nanos());
     ledger =
         new LocalLedger(

@@ -202,7 +202,14 @@ class RoleTimesTest {
             .holder(Optional.of(v.site()), "x")
             .serving(true)
             .build()
-            .with(new OperatorSettings(Optional.empty(), Optional.empty(), move, last));
+            .with(
+                new OperatorSettings(
+                    Optional.empty(),
+                    Optional.empty(),
+                    move,
+                    last,
+                    Optional.empty(),
+                    Optional.empty()));
     times.on(
         new NodeSnapshot(
             Snapshots.NOW + millis * MS,

@@ -138,7 +138,17 @@ class StaleClientsTest {
             .map(
                 p ->
                     new SiteView.PoolView(
-                        SERVICE, p.name(), p.status(), true, "", p.best(), 0, p.nodes()))
+                        SERVICE,
+                        p.name(),
+                        p.status(),
+                        true,
+                        "",
+                        p.best(),
+                        0,
+                        p.nodes(),
+                        "",
+                        List.of(),
+                        Optional.empty()))
             .toList(),
         List.of(),
         List.of(new SiteView.RoleView(SERVICE, follows)),

@@ -44,25 +44,24 @@ class StandbyGuardTest {
             "p", List.of(new PoolConfig.Member(server.address(), NodeType.PRIMARY)));
     return new SiteController(
         SiteSettings.of(
-                HERE,
-                "run-1",
-                new LeaseTiming(6000 * MS, 500 * MS, 1500 * MS, 0.001, 300 * MS, 4000 * MS))
-            .version("test")
-            .members(
-                Map.of(
-                    HERE,
-                    new SiteSettings.Member(false, 2),
-                    THERE,
-                    new SiteSettings.Member(false, 1)))
-            .services(
-                List.of(
-                    SiteSettings.Service.of(
-                            S, pool, Map.of(HERE, List.of(server.address()), THERE, List.of()))
-                        .holdDown(5000 * MS)
-                        .polls(1000 * MS, 200 * MS)
-                        .build()))
-            .build(),
+            HERE,
+            "run-1",
+            "test",
+            new LeaseTiming(6000 * MS, 500 * MS, 1500 * MS, 0.001, 300 * MS, 4000 * MS),
+            Map.of(
+                HERE, new SiteSettings.Member(false, 2), THERE, new SiteSettings.Member(false, 1)),
+            List.of(
+                SiteSettings.Service.of(
+                    S,
+                    pool,
+                    Map.of(HERE, List.of(server.address()), THERE, List.of()),
+                    draft -> {
+                      draft.holdDown = 5000 * MS;
+                      draft.pollInterval = 1000 * MS;
+                      draft.retryInterval = 200 * MS;
+                    }))),
         new CheckpointBoard(List.of(), true),
+        Map.of(),
         Map.of(),
         System.nanoTime());
   }

@@ -179,7 +179,9 @@ class DeskTest {
             now / 1_000_000,
             0,
             Optional.empty(),
-            Optional.empty());
+            Optional.empty(),
+            Optional.empty(),
+            SiteView.Name.NONE);
     return new SiteView(
         site,
         "1",
@@ -193,11 +195,26 @@ class DeskTest {
             ? List.of()
             : List.of(
                 new SiteView.PoolView(
-                    SERVICE, "p", Status.OK, true, "ready", Optional.empty(), 1, List.of(node))),
+                    SERVICE,
+                    "p",
+                    Status.OK,
+                    true,
+                    "ready",
+                    Optional.empty(),
+                    1,
+                    List.of(node),
+                    "",
+                    List.of(),
+                    Optional.empty())),
         SITES.stream()
             .filter(s -> !s.equals(site))
             .map(s -> new SiteView.LinkView(s, hears(site, s), 200, 0, Optional.empty()))
-            .toList());
+            .toList(),
+        List.of(),
+        Optional.empty(),
+        Optional.empty(),
+        "",
+        false);
   }
 
   private void failover(SiteId to) {

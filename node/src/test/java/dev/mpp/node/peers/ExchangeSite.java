@@ -14,6 +14,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
@@ -90,7 +91,12 @@ final class ExchangeSite implements AutoCloseable, PeerExchange.Listener {
             Reach.GLOBAL,
             List.of(),
             List.of(),
-            List.of()));
+            List.of(),
+            List.of(),
+            Optional.empty(),
+            Optional.empty(),
+            "",
+            false));
     return number;
   }
 

@@ -45,7 +45,12 @@ class ServiceVerdictTest {
             Reach.GLOBAL,
             List.of(),
             List.of(),
-            List.of());
+            List.of(),
+            List.of(),
+            Optional.empty(),
+            Optional.empty(),
+            "",
+            false);
     Peer third =
         new Peer(witness.site(), true, true, Snapshots.NOW - S / 5, 9, Optional.of(witness));
     return peers(s, List.of(s.peers().getFirst(), third));
@@ -113,7 +118,9 @@ class ServiceVerdictTest {
             0,
             0,
             ACTIVE.facts(),
-            Optional.empty());
+            Optional.empty(),
+            Optional.empty(),
+            SiteView.Name.NONE);
     verdict(
         "DEGRADED mysql.eraser.com 10.1.0.1:3306 takes the writes; nobody would take over until MPP"
             + " has adopted it -> if this stays: mpp why-not mysql.eraser.com",
@@ -274,7 +281,9 @@ class ServiceVerdictTest {
             ACTIVE.lastWallMillis(),
             ACTIVE.skipped(),
             ACTIVE.facts().map(ServiceVerdictTest::withoutDeadMan),
-            ACTIVE.override());
+            ACTIVE.override(),
+            Optional.empty(),
+            SiteView.Name.NONE);
     verdict(
         "DEGRADED mysql.eraser.com 10.1.0.1:3306 at site1 would stay writable if MPP died there (no"
             + " working dead-man); writable at site1 (10.1.0.1); site2 ready to take over -> SET"
@@ -339,7 +348,9 @@ class ServiceVerdictTest {
         n.lastWallMillis(),
         n.skipped(),
         n.facts().map(f -> f.with(f.vitals().with(new Commits(outcome, 900, message)))),
-        n.override());
+        n.override(),
+        Optional.empty(),
+        SiteView.Name.NONE);
   }
 
   /** Its polls are answered, and no client can write. */

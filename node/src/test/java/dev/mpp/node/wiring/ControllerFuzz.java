@@ -57,7 +57,8 @@ public final class ControllerFuzz {
   private final ServiceName service = SITE.services().getFirst().name();
   private final Queue<SiteEvent> events = new ArrayDeque<>();
   private final SiteController controller =
-      new SiteController(SITE, new CheckpointBoard(java.util.List.of(), true), Map.of(), 0);
+      new SiteController(
+          SITE, new CheckpointBoard(java.util.List.of(), true), Map.of(), Map.of(), 0);
   private LedgerState ledger = LedgerState.EMPTY;
   private int handled;
   private long now;

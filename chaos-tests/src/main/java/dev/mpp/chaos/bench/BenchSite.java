@@ -85,15 +85,9 @@ final class BenchSite {
               n == 0 ? NodeType.PRIMARY : NodeType.SECONDARY));
     }
     PoolConfig pool = PoolConfig.failover("pool" + i, nodes);
+    ServiceName name = new ServiceName("service" + i + ".example.com");
     return SiteSettings.Service.of(
-        new ServiceName("service" + i + ".example.com"),
-        pool,
-        Map.of(SELF, nodes.stream().map(PoolConfig.Member::address).toList(), PEER, List.of()),
-        draft -> {
-          draft.holdDown = 60_000 * MS;
-          draft.pollInterval = 1_000 * MS;
-          draft.retryInterval = 250 * MS;
-        });
+        name, pool, Map.of(SELF, pool.addresses(), PEER, List.of()), _ -> {});
   }
 
   /** Virtual time passes until every service has its ACTIVE node and no command is open. */

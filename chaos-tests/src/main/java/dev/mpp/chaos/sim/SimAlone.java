@@ -220,27 +220,22 @@ final class SimAlone {
         SiteSettings.Service.of(
             SERVICE,
             pool,
-            Map.of(SITE, pool.nodes().stream().map(PoolConfig.Member::address).toList()),
+            Map.of(SITE, pool.addresses()),
             draft -> {
               draft.holdDown = 3000 * MS;
               draft.managed = true;
               draft.pollInterval = 1000 * MS;
               draft.retryInterval = 200 * MS;
             });
+    Map<SiteId, SiteSettings.Member> members = Map.of(SITE, new SiteSettings.Member(false, 100));
     controller =
         new SiteController(
-            SiteSettings.of(
-                SITE,
-                "run" + life,
-                "",
-                TIMING,
-                Map.of(SITE, new SiteSettings.Member(false, 100)),
-                List.of(service)),
+            SiteSettings.of(SITE, "run" + life, "", TIMING, members, List.of(service)),
             new CheckpointBoard(List.of(), true),
             Map.of(SERVICE, restored()),
             Map.of(),
             now);
-    tell("MPP starts with " + pool.nodes().stream().map(PoolConfig.Member::address).toList());
+    tell("MPP starts with " + pool.addresses());
     event(new SiteEvent.LedgerRestored(ledger));
     List.copyOf(told).forEach(this::event);
   }

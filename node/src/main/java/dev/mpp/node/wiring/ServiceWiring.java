@@ -25,7 +25,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
 
@@ -39,8 +38,6 @@ public final class ServiceWiring {
    */
   public static SiteSettings settings(
       MppConfig config, String incarnation, String version, boolean observe) {
-    LeaseTiming timing = timing(config);
-    Map<SiteId, SiteSettings.Member> members = members(config);
     List<SiteSettings.Service> services = new ArrayList<>();
     List<ServiceName> observed = new ArrayList<>();
     for (ServiceConfig s : config.services()) {
@@ -54,8 +51,8 @@ public final class ServiceWiring {
         config.self().witness(),
         version,
         config.configHash(),
-        timing,
-        members,
+        timing(config),
+        members(config),
         services,
         observed,
         config
@@ -140,7 +137,7 @@ public final class ServiceWiring {
   private static SiteSettings.Service service(ServiceConfig s, PoolConfig pool) {
     Map<SiteId, List<NodeAddress>> pools = new LinkedHashMap<>();
     for (ServiceConfig.ServiceSite site : s.sites()) {
-      pools.put(site.site(), site.pool().nodes().stream().map(PoolConfig.Member::address).toList());
+      pools.put(site.site(), site.pool().addresses());
     }
     return SiteSettings.Service.of(
         s.name(),
@@ -179,21 +176,13 @@ public final class ServiceWiring {
   /** The node as it was kept; as it is given when it was not. */
   public static PoolState.Node restored(
       PoolState.Node fresh, ServiceName service, List<NodeRecord> records) {
-    Optional<NodeRecord> kept =
-        records.stream()
-            .filter(r -> r.service().equals(service) && r.address().equals(fresh.address()))
-            .findFirst();
-    return kept.map(
-            r ->
-                PoolState.Node.at(
-                    fresh.address(),
-                    fresh.type(),
-                    r.req(),
-                    r.status(),
-                    r.floor(),
-                    r.state(),
-                    r.message()))
-        .orElse(fresh);
+    for (NodeRecord r : records) {
+      if (r.service().equals(service) && r.address().equals(fresh.address())) {
+        return PoolState.Node.at(
+            r.address(), fresh.type(), r.req(), r.status(), r.floor(), r.state(), r.message());
+      }
+    }
+    return fresh;
   }
 
   private static NodeSnapshot.SiteAddress address(ServiceConfig.ServiceSite p) {

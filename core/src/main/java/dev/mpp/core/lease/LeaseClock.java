@@ -194,12 +194,14 @@ public final class LeaseClock {
     return !so ? NEVER : since == NEVER ? now : since;
   }
 
-  /** What holds at that instant, all of it together. */
-  public LeaseView at(long now) {
-    boolean holds = holds(now);
-    boolean lapsed = !holds && learnt && entry.heldBy(self, incarnation);
-    return new LeaseView(
-        entry, learnt, holds, mayAct(now), lapsed, claimable(now), claimableSince(), learntAt);
+  /** Whether this process held it last by the ledger, and does no more. */
+  public boolean lapsed(long now) {
+    return !holds(now) && learnt && entry.heldBy(self, incarnation);
+  }
+
+  /** Since when the entry is the present; only meaningful once it is. */
+  public long learntAt() {
+    return learntAt;
   }
 
   /**

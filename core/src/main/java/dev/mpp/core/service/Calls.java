@@ -187,7 +187,7 @@ final class Calls {
       Backoff own = failures.computeIfAbsent(server.node(), n -> new Backoff());
 
       own.failed(unexplained ? 2 : 1, turn.now());
-      if (unexplained && server.answers() && !server.site().equals(state.config.self())) {
+      if (unexplained && server.answers() && !server.site().equals(state.self())) {
         failures.put(server.site(), own);
       }
     }
@@ -208,7 +208,7 @@ final class Calls {
 
   /** Those that could acknowledge, now or when they have caught up; the best first. */
   List<Sighting> possible(NodeAddress active, StepContext turn) {
-    SiteId self = state.config.self();
+    SiteId self = state.self();
     return state.everywhere(turn).stream()
         .filter(s -> s.usable() && s.answers() && !s.node().equals(active))
         .filter(s -> s.known().readOnly() && s.known().copying().doubts().isEmpty())
@@ -233,7 +233,7 @@ final class Calls {
     long patience = its.semiSync().sourceEnabled() ? HEARD_WITHIN : PATIENT;
     boolean hope = false;
     for (Sighting s : possible(active, turn)) {
-      boolean here = s.site().equals(state.config.self());
+      boolean here = s.site().equals(state.self());
       if (here && hope && turn.now() - since < patience) {
         break;
       }
@@ -260,10 +260,10 @@ final class Calls {
    */
   boolean better(Optional<Sighting> called, NodeAddress active, ServerFacts its, StepContext turn) {
     boolean could =
-        called.filter(s -> s.site().equals(state.config.self()) || s.state().failed()).isPresent()
+        called.filter(s -> s.site().equals(state.self()) || s.state().failed()).isPresent()
             && !state.paused()
             && possible(active, turn).stream()
-                .filter(s -> !s.site().equals(state.config.self()) && state.sendsTo(active, s))
+                .filter(s -> !s.site().equals(state.self()) && state.sendsTo(active, s))
                 .anyMatch(s -> s.known().replicates() && near(s, its));
     betterSince = LeaseClock.since(could, betterSince, turn.now());
     return could && turn.now() - betterSince >= STEADY;

@@ -1,21 +1,20 @@
 package dev.mpp.core.service;
 
-import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.Gap;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts;
-import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.State;
 import dev.mpp.core.pool.PoolState;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Which of the servers here is opened first: by their order, unless one lacks what another one has.
@@ -47,7 +46,7 @@ public final class Candidates {
 
   Candidates(ServiceController state) {
     this.state = state;
-    this.rule = new FirstEpoch(state.service.name().name(), state.cluster(), false, state::settle);
+    this.rule = new FirstEpoch(state.name().name(), state.cluster(), false, state::settle);
   }
 
   /**
@@ -66,7 +65,8 @@ public final class Candidates {
     if (active != null && active.pending() == PoolState.Pending.NONE) {
       NodeTrack primary = state.track(state.pool().byPriority().getFirst());
       boolean behind =
-          !primary.address.equals(active.address()) && (!primary.caughtUp || isUnable(primary));
+          !primary.address.equals(active.address())
+              && (!primary.caughtUp || !primary.unable().isEmpty());
       return state.pool().withBehind(behind ? Set.of(primary.address) : Set.of());
     }
     return state.pool().withBehind(afterTheBest(now));
@@ -87,10 +87,10 @@ public final class Candidates {
       if (state.service.rpoZero() && !asks) {
         best = without(best, t -> !proven(t));
       }
-      best = without(best, t -> doubtful(t, now));
+      best = without(best, t -> !state.evidence.doubts(t).isEmpty());
       Set<NodeAddress> behind = state.managed() ? behind(now) : Set.of();
       best = without(best, t -> behind.contains(t.address));
-      without(best, Candidates::isUnable).forEach(t -> rest.remove(t.address));
+      without(best, t -> !t.unable().isEmpty()).forEach(t -> rest.remove(t.address));
     }
     return rest;
   }
@@ -100,15 +100,10 @@ public final class Candidates {
     return better.isEmpty() ? all : better;
   }
 
-  private boolean doubtful(NodeTrack t, long now) {
-    ServiceView v = state.view(now);
-    return !v.doubts(v.server(t.address)).isEmpty();
-  }
-
   private boolean proven(NodeTrack t) {
-    RelayLog listed = state.lease.entry().relayLog();
+    RelayLog listed = state.entry().relayLog();
     return state.evidence.wroteLast()
-        ? state.evidence.lacks(t.address, t.facts()) instanceof Gap.Nothing
+        ? state.evidence.lacks(t) instanceof Gap.Nothing
         : !listed.known()
             || t.facts().filter(f -> f.copying().relayLog().continues(listed)).isPresent();
   }
@@ -122,20 +117,51 @@ public final class Candidates {
         : state.evidence.behind(
             state.pool().byPriority().stream()
                 .filter(PoolState.Node::candidate)
-                .map(n -> state.track(n).sighting(state.config.self(), n))
+                .map(n -> state.track(n).sighting(state.self(), n))
                 .toList(),
             since,
             now);
   }
 
-  public static boolean isUnable(NodeTrack t) {
-    return t.facts().filter(f -> !f.vitals().unable().isEmpty()).isPresent();
+  /** The server that would be opened first now, by its own last poll; null when there is none. */
+  @Nullable NodeTrack next() {
+    PoolState pool = state.pool();
+    boolean onlyPinned = !state.cluster() && pool.pinned();
+    NodeTrack behind = null;
+    for (PoolState.Node n : pool.byPriority()) {
+      NodeTrack t = state.track(n);
+      boolean pinned = n.override().pins() && n.state() == State.STANDBY && n.answers();
+      boolean free = !t.fence.isPending() && t.facts().isPresent() && !t.changing();
+      if (free && (pinned || (!onlyPinned && n.candidate()))) {
+        if (pinned || !pool.behind().contains(n.address())) {
+          return t;
+        }
+        behind = behind == null ? t : behind;
+      }
+    }
+    return behind;
+  }
+
+  /** A server here that takes writes and becomes ACTIVE without being opened. */
+  Optional<NodeTrack> goesOn() {
+    return adoptable().or(state.leftOpen::found);
+  }
+
+  /** One that takes writes though nobody was ever ACTIVE: it shall go on as the first. */
+  Optional<NodeTrack> adoptable() {
+    return first.flatMap(
+        v ->
+            v.adopt().stream()
+                .filter(s -> s.site().equals(state.self()))
+                .flatMap(s -> state.pool().node(s.node()).stream())
+                .filter(n -> n.state() != State.ACTIVE && n.allowsPromotion())
+                .map(state::track)
+                .findFirst());
   }
 
   /** Compared with the poll before its last, since which it had the time to be sent that. */
   public boolean hasWhatActiveHad(NodeTrack t) {
-    NodeTrack active =
-        state.cluster() ? null : state.pool().active().map(state::track).orElse(null);
+    NodeTrack active = state.cluster() ? null : state.active();
     if (active == null || active.pollsSincePromoted < SINCE_PROMOTED) {
       return false;
     }
@@ -144,7 +170,8 @@ public final class Candidates {
     return then != null && now != null && now.executed().contains(then.executed());
   }
 
-  private List<NodeTrack> all() {
+  /** Those that the pool would open, in its order. */
+  List<NodeTrack> all() {
     return state.pool().byPriority().stream()
         .filter(PoolState.Node::candidate)
         .map(state::track)
@@ -162,12 +189,8 @@ public final class Candidates {
                 .isPresent();
     boolean ends = !well && since == LeaseClock.NEVER;
     since = well ? LeaseClock.NEVER : ends ? turn.now() : since;
-    if (state.managed() && ends) {
-      List<NodeTrack> candidates = all();
-      if (candidates.size() > 1) {
-        candidates.forEach(
-            t -> turn.add(new SiteCommand.PollWithin(state.service.name(), t.address, 0)));
-      }
+    if (state.managed() && ends && all().size() > 1) {
+      all().forEach(t -> state.pollWithin(t.address, 0, turn));
     }
   }
 
@@ -186,11 +209,8 @@ public final class Candidates {
       incomplete = Set.of();
       return;
     }
-    SiteId self = state.config.self();
-    List<Sighting> servers = new ArrayList<>(state.servers(self, turn));
-    state.service.pools().keySet().stream()
-        .filter(site -> !site.equals(self))
-        .forEach(site -> servers.addAll(state.servers(site, turn)));
+    List<Sighting> servers = new ArrayList<>(state.servers(state.self(), turn));
+    state.others().forEach(site -> servers.addAll(state.servers(site, turn)));
     boolean accepted = state.lossAccepted(turn.now());
     if (first.isPresent() && stands(first.get()) && accepted == vouched && servers.equals(seen)) {
       return;
@@ -224,13 +244,11 @@ public final class Candidates {
 
   /** Replicas here that take writes before anybody is ACTIVE. */
   public List<NodeTrack> writableReplicas() {
-    if (first.isEmpty()) {
-      return List.of(); // nearly always: this is asked after every event
-    }
+
     return first.stream()
         .flatMap(v -> v.close().stream())
-        .filter(s -> s.site().equals(state.config.self()))
-        .map(s -> Objects.requireNonNull(state.trackOrNull(s.node())))
+        .filter(s -> s.site().equals(state.self()))
+        .map(s -> state.track(s.node()))
         .toList();
   }
 }

@@ -47,15 +47,10 @@ public final class Channel {
    * @param follows whether it replicates, and from the source that it should
    */
   public void shown(boolean follows, long now) {
-    if (!follows) {
-      runsSince = LeaseClock.NEVER;
-      downSince = downSince == LeaseClock.NEVER ? now : downSince;
-      return;
-    }
-    downSince = LeaseClock.NEVER;
-    note = "";
-    runsSince = runsSince == LeaseClock.NEVER ? now : runsSince;
-    if (now - runsSince >= MENDED) {
+    downSince = LeaseClock.since(!follows, downSince, now);
+    runsSince = LeaseClock.since(follows, runsSince, now);
+    note = follows ? "" : note;
+    if (follows && now - runsSince >= MENDED) {
       attempts = 0;
       nextAt = LeaseClock.NEVER;
     }
@@ -66,7 +61,7 @@ public final class Channel {
   }
 
   public boolean due(long now) {
-    return nextAt == LeaseClock.NEVER || now >= nextAt;
+    return now >= nextAt;
   }
 
   /** It is told something that may not help: the next time is later each time. */

@@ -50,7 +50,7 @@ public final class Comparison {
       against = other.node();
     }
     boolean receives = facts.receives();
-    deaf = receives ? LeaseClock.NEVER : deaf == LeaseClock.NEVER ? now : deaf;
+    deaf = LeaseClock.since(!receives, deaf, now);
     if (theirs.contains(mine)) {
       had = null;
       clean = true;

@@ -100,24 +100,13 @@ public record DataAtRisk(
           ? "none: " + who + " was seen fenced, and everything that it had is here"
           : missing + ": " + who + " was seen fenced with them" + since();
     }
+    String before = age == UNKNOWN ? "" : ", " + seconds(age) + " before it could write no more";
     String last =
-        "seen last at "
-            + Instant.ofEpochMilli(s.wallMillis())
-            + " by its site's clock"
-            + (age == UNKNOWN ? "" : ", " + seconds(age) + " before it could write no more");
+        "(seen last at %s by its site's clock%s); what it committed after that is not known"
+            .formatted(Instant.ofEpochMilli(s.wallMillis()), before);
     return missing.isEmpty()
-        ? "none known: everything that "
-            + who
-            + " had executed is here ("
-            + last
-            + "); what it committed after that is not known"
-        : missing
-            + ": "
-            + who
-            + " had them ("
-            + last
-            + "); what it committed after that is not known"
-            + since();
+        ? "none known: everything that " + who + " had executed is here " + last
+        : missing + ": " + who + " had them " + last + since();
   }
 
   private String since() {

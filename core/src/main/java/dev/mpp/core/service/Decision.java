@@ -2,24 +2,23 @@ package dev.mpp.core.service;
 
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.Guard;
+import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.SiteId;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * What was decided for one service: its role here, what the ledger is asked for, and the sentence
  * that says so. Status line, {@code mpp why-not} and the journal have their words from here. They
- * are made from the view that was decided on, and only when somebody reads them.
+ * are made only when somebody reads them; every event of the service leads to a new decision.
  *
  * @param doing what this site does, without the subject; empty where it does nothing
  * @param why goes on from there
  * @param claim where the role is free: whether this site is the one to claim it
  */
-public record Decision(ServiceView view, Words doing, Words why, Optional<Ask> ask, Turn claim) {
-  static final Words NOTHING = v -> "";
-
-  /** A sentence, or a part of one. */
-  public interface Words {
-    String of(ServiceView v);
-  }
+record Decision(
+    Role role, Supplier<String> doing, Supplier<String> why, Optional<Ask> ask, Turn claim) {
+  static final Supplier<String> NOTHING = () -> "";
 
   /**
    * Whether it is this site's turn.
@@ -30,6 +29,10 @@ public record Decision(ServiceView view, Words doing, Words why, Optional<Ask> a
    */
   public record Turn(boolean due, long since, String reason, Optional<Guard> waits) {
     static final Turn NONE = new Turn(false, LeaseClock.NEVER, "", Optional.empty());
+
+    static Turn now(long since, String reason) {
+      return new Turn(true, since, reason, Optional.empty());
+    }
   }
 
   /** What the ledger is asked for. */
@@ -38,28 +41,19 @@ public record Decision(ServiceView view, Words doing, Words why, Optional<Ask> a
     record Claim(String why) implements Ask {}
 
     /** To know that a server here takes writes. */
-    record Confirm() implements Ask {}
+    record Confirm(NodeAddress writer) implements Ask {}
 
     /** That another site may have the role. */
     record Release(String why) implements Ask {}
   }
 
-  Decision(ServiceView view, Words doing, Words why, Optional<Ask> ask) {
-    this(view, doing, why, ask, Turn.NONE);
-  }
-
-  public Role role() {
-    return Role.of(view);
-  }
-
-  /** What this site does, without the subject; empty where it does nothing. */
-  public String does() {
-    return doing.of(view);
+  Decision(Role role, Supplier<String> doing, Supplier<String> why, Optional<Ask> ask) {
+    this(role, doing, why, ask, Turn.NONE);
   }
 
   /** All of it. */
-  public String sentence() {
-    String what = does();
-    return what.isEmpty() ? why.of(view) : view.self() + " " + what + why.of(view);
+  String sentence(SiteId self) {
+    String what = doing.get();
+    return (what.isEmpty() ? "" : self + " " + what) + why.get();
   }
 }

@@ -11,10 +11,8 @@ import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.ServerFacts;
-import dev.mpp.core.service.ServiceView.Failure;
-import dev.mpp.core.service.ServiceView.Server;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,127 +28,93 @@ public final class EligibilityRule {
 
   private final ServiceController state;
 
-  /**
-   * @param state asked for what opening a server may lose, and for nothing else
-   */
-  public EligibilityRule(ServiceController state) {
+  EligibilityRule(ServiceController state) {
     this.state = state;
   }
 
   /** Whether this site may claim a role it does not hold: an order about the site counts too. */
-  public Eligibility toClaim(ServiceView v, long now) {
-    SiteOrder order = v.order().orElse(null);
-    return order == null ? judge(v, now) : Eligibility.no(() -> SiteOrders.text(v.self(), order));
+  Eligibility toClaim(long now) {
+    SiteOrder order = state.siteOrder().orElse(null);
+    return order == null ? judge(now) : Eligibility.no(() -> SiteOrders.text(state.self(), order));
   }
 
-  /** Hears of everything that keeps the site from taking the role, the weightiest first. */
-  public interface Listener {
-    void fails(Guard.Kind kind, Supplier<String> what, String remedy);
-  }
-
-  public Eligibility judge(ServiceView v, long now) {
-    if (!v.verdict().ok()) {
-      return Eligibility.no(v.verdict().reason());
+  Eligibility judge(long now) {
+    if (!state.verdict.ok()) {
+      return Eligibility.no(state.verdict.reason());
     }
-    First first = new First();
-    check(v, now, first);
-    if (first.kind == Guard.Kind.NO_CANDIDATE) {
-      return Eligibility.no(() -> "no server is ready to take over: " + NodeGuards.text(v));
-    }
-    if (first.what != null) {
-      Supplier<String> what = first.what;
-      return Eligibility.no(
-          first.kind == Guard.Kind.FIRST_ACTIVE
-              ? () -> what.get() + ". To do: " + first.remedy
-              : what);
-    }
-    Optional<Server> writer = v.goesOn();
-    if (writer.isPresent()) {
-      String does =
-          v.hadActive()
-              ? " takes writes and goes on as ACTIVE"
-              : " takes writes and becomes the first ACTIVE";
-      return new Eligibility(
-          true, () -> writer.get().node() + does, known(writer.get()).executed().advance());
-    }
-    Server candidate = v.candidate().orElseThrow();
-    return new Eligibility(
-        true, () -> "ready to take over with " + candidate.node(), known(candidate).advance());
-  }
-
-  private static ServerFacts known(Server s) {
-    return s.facts().orElseThrow();
-  }
-
-  private static final class First implements Listener {
-    private Guard.@Nullable Kind kind;
-    private @Nullable Supplier<String> what;
-    private String remedy = "";
-
-    @Override
-    public void fails(Guard.Kind first, Supplier<String> why, String help) {
-      if (kind == null) {
-        kind = first;
-        what = why;
-        remedy = help;
+    GuardList found = new GuardList();
+    check(now, found);
+    if (!found.all.isEmpty()) {
+      GuardList.Found first = found.all.getFirst();
+      if (first.kind() == Guard.Kind.NO_CANDIDATE) {
+        return Eligibility.no(() -> "no server is ready to take over: " + NodeGuards.text(state));
       }
+      String todo = first.kind() == Guard.Kind.FIRST_ACTIVE ? ". To do: " + first.remedy() : "";
+      return Eligibility.no(() -> first.what().get() + todo);
     }
+    NodeTrack writer = state.candidates.goesOn().orElse(null);
+    if (writer != null) {
+      String does = state.hadActive() ? "goes on as ACTIVE" : "becomes the first ACTIVE";
+      long advance = writer.known().executed().advance();
+      return new Eligibility(true, () -> writer.address + " takes writes and " + does, advance);
+    }
+    NodeTrack next = Objects.requireNonNull(state.candidates.next());
+    return new Eligibility(
+        true, () -> "ready to take over with " + next.address, next.known().advance());
   }
 
-  /** Everything but the pool's STATUS. */
-  public void check(ServiceView v, long now, Listener found) {
-    LeaseEntry.Paused p = v.lease().entry().paused().orElse(null);
-    boolean served = v.lease().entry().servedBy().equals(Optional.of(v.self()));
+  /**
+   * Finds everything that keeps the site from the role but the pool's STATUS, the weightiest first.
+   */
+  void check(long now, GuardList found) {
+    LeaseEntry.Paused p = state.entry().paused().orElse(null);
+    boolean served = state.entry().servedBy().equals(Optional.of(state.self()));
     // Pair mode: an operator may have this site take the role while the other one is silent.
-    boolean alone = v.lossAccepted(now) && v.pair().filter(o -> !o.heard()).isPresent();
+    boolean alone = state.lossAccepted(now) && state.peer.silent();
     if (p != null && !served && !alone) {
       found.fails(
           Guard.Kind.PAUSED,
           () -> "the service is paused by " + p.by() + ": " + p.reason(),
           "mpp resume, once whoever paused it agrees");
     }
-    Failure failure = v.failure();
-    if (failure.pauses(now)) {
+    if (state.openings.pauses(now)) {
       found.fails(
           Guard.Kind.PROMOTION_FAILED,
-          () -> "its last promotion failed: " + failure.error(),
+          () -> "its last promotion failed: " + state.openings.failure(),
           "it tries again within 3 s; if it fails again, fix what the sentence names");
     }
-    if (v.goesOn().isPresent()) {
+    if (state.candidates.goesOn().isPresent()) {
       return; // it goes on as it is: nothing else is asked of it
     }
-    v.open()
-        .ifPresent(
-            open ->
-                found.fails(
-                    Guard.Kind.NOT_FENCED,
-                    () ->
-                        open.node() + " takes writes, and cannot be fenced: " + open.lastFailure(),
-                    "make it read-only by hand, or stop it; no other server here is opened"
-                        + " before"));
-    Server candidate = v.candidate().orElse(null);
-    v.first().ifPresent(verdict -> first(v, verdict, candidate, found));
+    NodeTrack open = state.fences.open();
+    if (open != null) {
+      found.fails(
+          Guard.Kind.NOT_FENCED,
+          () -> open.address + " takes writes, and cannot be fenced: " + open.fence.lastFailure(),
+          "make it read-only by hand, or stop it; no other server here is opened before");
+    }
+    NodeTrack candidate = state.candidates.next();
+    state.candidates.first().ifPresent(verdict -> first(verdict, candidate, found));
     if (candidate == null) {
       found.fails(
           Guard.Kind.NO_CANDIDATE,
           () -> "no server here is ready to take over",
           "repair one of its servers (below)");
     } else {
-      server(v, candidate, now, found);
+      server(candidate, now, found);
     }
-    if (!v.lossAccepted(now)) {
-      data(v, candidate, now, found);
+    if (!state.lossAccepted(now)) {
+      data(candidate, now, found);
     }
   }
 
   /** Before anybody was ACTIVE: every server was seen, and the candidate has everything. */
-  private static void first(
-      ServiceView view, FirstEpoch.Verdict v, @Nullable Server candidate, Listener found) {
-    v.problems().forEach(g -> found.fails(g.kind(), g::what, g.remedy()));
+  private void first(FirstEpoch.Verdict v, @Nullable NodeTrack candidate, GuardList found) {
+    v.problems().forEach(found::add);
     if (!v.adopt().isEmpty()) {
       Sighting writer = v.adopt().getFirst();
       boolean never =
-          view.pool().node(writer.node()).filter(n -> n.type() == NodeType.READ_ONLY).isPresent();
+          state.pool().node(writer.node()).filter(n -> n.type() == NodeType.READ_ONLY).isPresent();
       String is = never ? "is read-only in mpp.yml" : "becomes the first ACTIVE";
       found.fails(
           Guard.Kind.FIRST_ACTIVE,
@@ -158,17 +122,17 @@ public final class EligibilityRule {
           never ? "list it as primary or secondary at every site, then mpp reload" : "wait");
     } else if (v.problems().isEmpty()
         && candidate != null
-        && !v.openable().contains(candidate.node())) {
+        && !v.openable().contains(candidate.address)) {
       found.fails(
           Guard.Kind.FIRST_ACTIVE,
-          () -> candidate.node() + " lacks transactions that another server has",
+          () -> candidate.address + " lacks transactions that another server has",
           "wait: a server that has all of them becomes the first ACTIVE");
     }
   }
 
-  private static void server(ServiceView v, Server candidate, long now, Listener found) {
-    NodeAddress node = candidate.node();
-    ServerFacts f = known(candidate);
+  private void server(NodeTrack candidate, long now, GuardList found) {
+    NodeAddress node = candidate.address;
+    ServerFacts f = candidate.known();
     if (!f.readOnly()) {
       found.fails(
           Guard.Kind.NOT_FENCED,
@@ -188,12 +152,12 @@ public final class EligibilityRule {
           () -> node + " cannot be opened, which takes a new session: " + problem,
           "MPP tries again within seconds of the change");
     }
-    if (!f.vitals().unable().isEmpty() && !lastResort(v, now)) {
+    if (!f.vitals().unable().isEmpty() && !lastResort(now)) {
       found.fails(
           Guard.Kind.NODE,
           () -> node + " could not take writes: " + f.vitals().unable(),
           "MPP tries again within seconds of the change; once a free role was not taken for %d s, this site claims it all the same"
-              .formatted(lastResort(v) / 1_000_000_000));
+              .formatted(lastResort() / 1_000_000_000));
     }
   }
 
@@ -201,48 +165,51 @@ public final class EligibilityRule {
    * What was tried may be over, or mistaken: it never keeps the only site from taking over. One
    * that has claimed the role tries to serve.
    */
-  private static boolean lastResort(ServiceView v, long now) {
-    return v.lossAccepted(now)
-        || (v.lease().holds() && !v.lease().entry().serving())
-        || (v.lease().claimable() && now - v.lease().claimableSince() >= lastResort(v));
+  private boolean lastResort(long now) {
+    return state.lossAccepted(now)
+        || (state.lease.holds(now) && !state.entry().serving())
+        || (state.lease.claimable(now) && now - state.lease.claimableSince() >= lastResort());
   }
 
-  private static long lastResort(ServiceView v) {
-    return v.service().rpoZero()
-            && v.lease().entry().inSync().stream().anyMatch(s -> !s.equals(v.self()))
+  private long lastResort() {
+    return state.service.rpoZero()
+            && state.entry().inSync().stream().anyMatch(s -> !s.equals(state.self()))
         ? LAST_RESORT_OF_TWO
         : LAST_RESORT;
   }
 
-  private void data(ServiceView v, @Nullable Server candidate, long now, Listener found) {
-    LeaseEntry g = v.lease().entry();
+  private void data(@Nullable NodeTrack candidate, long now, GuardList found) {
+    LeaseEntry g = state.entry();
     if (candidate != null) {
-      beyondBound(v, candidate, now, found);
+      beyondBound(candidate, now, found);
     }
     // A site that stated it may have opened its server and taken writes, and then died before it
     // said so: that nobody was ACTIVE yet proves nothing.
-    boolean listed = g.inSync().contains(v.self());
-    if (!v.service().rpoZero() || g.inSync().isEmpty() || (v.first().isPresent() && listed)) {
+    boolean listed = g.inSync().contains(state.self());
+    if (!state.service.rpoZero()
+        || g.inSync().isEmpty()
+        || (state.candidates.first().isPresent() && listed)) {
       return;
     }
     if (candidate != null) {
-      whole(v, candidate, found);
-      boolean asked = v.lease().holds() && state.evidence.asks(now); // it is not opened before
-      if (!(candidate.lacks() instanceof Gap.Nothing) && !asked) {
+      whole(candidate, found);
+      boolean asked = state.lease.holds(now) && state.evidence.asks(now); // it is not opened before
+      Gap gap = state.evidence.lacks(candidate);
+      if (!(gap instanceof Gap.Nothing) && !asked) {
         found.fails(
             Guard.Kind.NOT_IN_SYNC,
-            () -> candidate.node() + " " + lacks(candidate.lacks()),
+            () -> candidate.address + " " + lacks(gap),
             "bring the server back that was ACTIVE here, or the one that acknowledged its writes"
-                + gone(v));
+                + gone());
       }
     }
     if (!listed) {
       // It acknowledges nothing: waiting will not help.
       boolean deaf =
           candidate != null
-              && !v.service().several()
-              && !known(candidate).semiSync().acknowledging();
-      String node = candidate == null ? "" : candidate.node().toString();
+              && !state.service.several()
+              && !candidate.known().semiSync().acknowledging();
+      String node = candidate == null ? "" : candidate.address.toString();
       String why =
           deaf
               ? ", as %s acknowledges nothing: its semi-synchronous replication is off, or the plugin is missing"
@@ -257,8 +224,8 @@ public final class EligibilityRule {
               ? "mpp mysql prepare " + node + "; it needs no restart"
               : "while a site of that list is ACTIVE: let this one catch up (mpp status); when it"
                   + " is down: bring its server back"
-                  + gone(v));
-    } else if (candidate != null && !v.received(known(candidate))) {
+                  + gone());
+    } else if (candidate != null && !state.evidence.received(candidate)) {
       found.fails(
           Guard.Kind.RECEIVER,
           () ->
@@ -268,7 +235,7 @@ public final class EligibilityRule {
           "bring the server of the former ACTIVE site back: it has them. Until then start, stop or"
               + " reset no replication here: that deletes the relay log, perhaps the only other"
               + " place where they are"
-              + gone(v));
+              + gone());
     }
   }
 
@@ -282,52 +249,38 @@ public final class EligibilityRule {
   }
 
   /** Whether everything that its position says is in its data. */
-  private static void whole(ServiceView v, Server candidate, Listener found) {
-    v.doubts(candidate)
-        .forEach(
-            (doubt, by) -> {
-              boolean older = doubt == Doubt.OLDER_COPY;
-              if (!older
-                  || v.service().bound().isEmpty()) { // otherwise counted as what may be lost
-                String remedy =
-                    older
-                        ? doubt.remedy()
-                        : "while another server is ACTIVE: %s; when none is: bring the server of the former ACTIVE site back"
-                            .formatted(doubt.remedy());
-                found.fails(
-                    Guard.Kind.INCOMPLETE,
-                    () -> candidate.node() + " " + doubt.text(by),
-                    remedy + gone(v));
-              }
-            });
+  private void whole(NodeTrack candidate, GuardList found) {
+    for (var entry : state.evidence.doubts(candidate).entrySet()) {
+      Doubt doubt = entry.getKey();
+      boolean older = doubt == Doubt.OLDER_COPY;
+      if (!older || state.service.bound().isEmpty()) { // otherwise counted as what may be lost
+        String other =
+            "while another server is ACTIVE: %s; when none is: bring the server of the former ACTIVE site back";
+        found.fails(
+            Guard.Kind.INCOMPLETE,
+            () -> candidate.address + " " + doubt.text(entry.getValue()),
+            (older ? doubt.remedy() : other.formatted(doubt.remedy())) + gone());
+      }
+    }
   }
 
   /** {@code rpo: bounded}: more may be lost than a failover may lose by itself. */
-  private void beyondBound(ServiceView v, Server candidate, long now, Listener found) {
-    RpoBound bound = v.service().bound().orElse(null);
+  private void beyondBound(NodeTrack candidate, long now, GuardList found) {
+    RpoBound bound = state.service.bound().orElse(null);
     boolean handedOver =
-        v.lease().entry().switchover().filter(m -> m.position().isPresent()).isPresent();
-    if (bound == null || handedOver || v.everything(candidate)) {
+        state.entry().switchover().filter(m -> m.position().isPresent()).isPresent();
+    if (bound == null || handedOver || state.evidence.everything(candidate)) {
       return;
     }
-    whole(v, candidate, found);
-    state
-        .risk(candidate, now)
-        .beyond(bound, state.evidence.stale())
-        .ifPresent(
-            why ->
-                found.fails(
-                    Guard.Kind.RPO_BOUND,
-                    () -> why,
-                    "bring the server of the former ACTIVE site back" + gone(v)));
+    whole(candidate, found);
+    Optional<String> beyond = state.risk(candidate, now).beyond(bound, state.evidence.stale());
+    String remedy = "bring the server of the former ACTIVE site back";
+    beyond.ifPresent(why -> found.add(Guard.Kind.RPO_BOUND, why, remedy + gone()));
   }
 
   /** What is left when nothing comes back: an order at the very site that is kept from the role. */
-  private static String gone(ServiceView v) {
-    return "; if that is gone for good, give up what only it has, at "
-        + v.self()
-        + ": mpp takeover "
-        + v.service().name()
-        + " --force";
+  private String gone() {
+    return "; if that is gone for good, give up what only it has, at %s: mpp takeover %s --force"
+        .formatted(state.self(), state.name());
   }
 }

@@ -6,6 +6,7 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.Gap;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.Kept;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts;
@@ -19,9 +20,11 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -39,10 +42,11 @@ import org.jspecify.annotations.Nullable;
  * is its data an older copy of what it had? {@link #gone}        both positions
  * which candidate lacks what others have?   {@link #behind}      polls since the ACTIVE was well
  * has it what the ACTIVE lacks?             {@link Comparison}   polls of both, one after the other
- * may rows be missing all the same?         {@link Memory}       polls of any time ({@code Doubt})
+ * may rows be missing all the same?         {@link #doubts}      polls of any time ({@link Memory})
  * has it all that clients were told is      {@link #lacks}       polls that began after the server
  * saved, and who has the rest?              {@link #donor}       that told them was closed, or that
  *                                                                show its acknowledger stopped
+ * all of that together: is nothing lost?    {@link #everything}
  * </pre>
  *
  * <p>Under {@code rpo: zero} {@link EligibilityRule} opens no server by itself that lacks a
@@ -117,7 +121,7 @@ public final class Evidence {
    * The ACTIVE server other than {@code node}, if a fresh view of the site with the role shows one.
    */
   public Optional<Sighting> active(NodeAddress node, StepContext turn) {
-    SiteId self = state.config.self();
+    SiteId self = state.self();
     for (Sighting s : state.servers(self, turn)) {
       if (s.state() == State.ACTIVE && !s.node().equals(node)) {
         return Optional.of(s).filter(own -> own.facts().isPresent());
@@ -154,7 +158,7 @@ public final class Evidence {
     if (site == null) {
       return;
     }
-    boolean own = site.equals(state.config.self());
+    boolean own = site.equals(state.self());
     if (!own) {
       if (!lease.learnt()) {
         return; // what the ledger replays may have been overtaken
@@ -219,7 +223,7 @@ public final class Evidence {
     if (last != null
         && last.node().equals(active.node())
         && wasReset(last.executed(), active.known().executed())) {
-      for (Sighting here : state.servers(state.config.self(), turn)) {
+      for (Sighting here : state.servers(state.self(), turn)) {
         if (!here.node().equals(active.node())) {
           memory.doubt(
               here.node(),
@@ -244,19 +248,12 @@ public final class Evidence {
    * What a server here had as ACTIVE, by this site's disk; without a time by this process's clock.
    */
   private @Nullable ActivePosition kept(Sighting s) {
-    return memory
-        .of(s.node())
-        .active()
+    Kept kept = memory.of(s.node());
+    long never = LeaseClock.NEVER;
+    return kept.active()
         .map(
             had ->
-                new ActivePosition(
-                    s.site(),
-                    s.node(),
-                    had,
-                    LeaseClock.NEVER,
-                    memory.of(s.node()).wallMillis(),
-                    false,
-                    LeaseClock.NEVER))
+                new ActivePosition(s.site(), s.node(), had, never, kept.wallMillis(), false, never))
         .orElse(null);
   }
 
@@ -359,7 +356,7 @@ public final class Evidence {
     OlderCopy copy = gone(node) > 0 ? older : null;
     ActivePosition last = copy == null ? reference(polledAt) : copy.had();
     boolean same =
-        former.equals(state.config.self())
+        former.equals(state.self())
             && (last == null ? state.service.pool().nodes().size() == 1 : last.node().equals(node));
     if (same && (last == null || executed.contains(last.executed()))) {
       return DataAtRisk.without(DataAtRisk.Case.SAME, "");
@@ -428,8 +425,9 @@ public final class Evidence {
    * moment later. One that was read afterwards, of that server itself or of the one that
    * acknowledged, has everything.
    */
-  public Gap lacks(NodeAddress node, Optional<ServerFacts> facts) {
-    if (!state.service.rpoZero() || state.cluster() || !wroteLast() || wrote(node)) {
+  Gap lacks(NodeTrack t) {
+    Optional<ServerFacts> facts = t.facts();
+    if (!state.service.rpoZero() || state.cluster() || !wroteLast() || wrote(t.address)) {
       return Gap.NOTHING;
     }
     RelayLog listed = lease.entry().relayLog();
@@ -444,6 +442,51 @@ public final class Evidence {
       return Gap.NOTHING;
     }
     return new Gap.Exactly(all(confirmed.getFirst().known()).beyond(has));
+  }
+
+  /**
+   * Whether nothing that was confirmed to a client is missing in what it has. In pair mode a holder
+   * that is alone may have gone on without saying so, unless {@code rpo: zero} forbids it.
+   */
+  boolean everything(NodeTrack t) {
+    boolean said =
+        state.service.rpoZero()
+            || (state.service.semiSync() && state.pair.isEmpty() && state.tracks().size() == 1);
+    return said
+        && lease.entry().inSync().contains(state.self())
+        && doubts(t).isEmpty()
+        && lacks(t) instanceof Gap.Nothing
+        && received(t);
+  }
+
+  /** Why its rows may not be what its position says; those that it wrote itself mostly are. */
+  Map<Doubt, String> doubts(NodeTrack t) {
+    Map<Doubt, String> all = new TreeMap<>();
+    t.facts().ifPresent(f -> all.putAll(f.copying().doubts()));
+    all.remove(Doubt.OLDER_COPY); // as it is now
+    if (wroteLast() && wrote(t.address)) {
+      all.keySet().removeIf(d -> !d.ofAll());
+    }
+    if (gone(t.address) > 0) {
+      all.put(Doubt.OLDER_COPY, Long.toString(gone(t.address)));
+    }
+    return all;
+  }
+
+  /**
+   * What it acknowledged is in its data, or in the relay log that it had when its site was listed
+   * as in sync. That its threads run now proves nothing: whoever started them may have thrown that
+   * relay log away.
+   */
+  boolean received(NodeTrack t) {
+    ServerFacts f = t.facts().orElse(null);
+    if (f == null || wroteLast()) {
+      return f != null;
+    }
+    RelayLog listed = lease.entry().relayLog();
+    return listed.known()
+        ? f.copying().relayLog().continues(listed)
+        : f.receives() || f.replication().filter(r -> r.applierRunning()).isPresent();
   }
 
   /** The position by which a server here {@linkplain #lacks lacks} nothing; empty without one. */
@@ -494,13 +537,13 @@ public final class Evidence {
 
   /** Since when a server here is known to confirm nothing more; NEVER while it may. */
   private long closedAt(@Nullable NodeAddress node) {
-    NodeTrack t = node == null ? null : state.trackOrNull(node);
+    NodeTrack t = state.trackOrNull(node);
     return t == null ? LeaseClock.NEVER : t.closedAt;
   }
 
   /** Whether servers here took the last writes, whichever of them. */
   public boolean wroteLast() {
-    return lease.entry().wroteLast(state.config.self());
+    return lease.entry().wroteLast(state.self());
   }
 
   /** Whether that server took the last writes that were taken here. */
@@ -525,14 +568,10 @@ public final class Evidence {
       return;
     }
     if (here.stream().noneMatch(n -> n.address().equals(writer))) {
-      unknown =
-          () ->
-              writer
-                  + ", which took the last writes, is not in mpp.yml any more"
-                  + (here.size() == 1
-                      ? " (if this is the same server with another address, mpp takeover --force loses"
-                          + " nothing)"
-                      : "");
+      String moved =
+          " (if this is the same server with another address, mpp takeover --force loses nothing)";
+      String gone = ", which took the last writes, is not in mpp.yml any more";
+      unknown = () -> writer + gone + (here.size() == 1 ? moved : "");
       return;
     }
     long closed = closedAt(writer);

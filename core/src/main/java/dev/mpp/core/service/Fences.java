@@ -10,6 +10,7 @@ import dev.mpp.core.model.State;
 import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,20 +34,20 @@ final class Fences {
 
   /** Whether a server here may be writable now. */
   void judge(StepContext turn) {
-    ServiceView v = state.view(turn.now());
-    boolean active = v.pool().active().isPresent();
+
+    boolean active = state.pool().active().isPresent();
     lost &= active;
-    String stop = Wanted.closed(v, lost);
+    String stop = Wanted.closed(state, lost, turn.now());
     boolean writer = active || state.openings.current() != null || state.openings.waits();
-    boolean allowed = stop.isEmpty() && (writer || state.role.ready(v, turn.now()));
-    if (allowed == v.pool().allowed() && (allowed || !writer)) {
+    boolean allowed = stop.isEmpty() && (writer || state.role.ready(turn.now()));
+    if (allowed == state.pool().allowed() && (allowed || !writer)) {
       return;
     }
     String why =
         allowed
-            ? "lease of epoch " + v.lease().entry().epoch()
-            : stop.isEmpty() ? state.role.unready(v, turn.now()) : stop;
-    if (allowed != v.pool().allowed()) {
+            ? "lease of epoch " + state.entry().epoch()
+            : stop.isEmpty() ? state.eligibility.judge(turn.now()).reason() : stop;
+    if (allowed != state.pool().allowed()) {
       state.step(new PoolEvent.Permission(allowed, why), turn);
     }
     if (!allowed) {
@@ -56,6 +57,48 @@ final class Fences {
         }
       }
     }
+  }
+
+  // ---- who may be writable --------------------------------------------------------------------
+
+  private @Nullable NodeTrack first(Predicate<NodeTrack> is) {
+    for (NodeTrack t : state.tracks()) {
+      if (is.test(t)) {
+        return t;
+      }
+    }
+    return null;
+  }
+
+  /** Whether something here may be writable that must not be, as far as is known. */
+  boolean any() {
+    return first(t -> t.fence.isPending() || t.writableInFlight) != null;
+  }
+
+  /** Whether a server here must be fenced and may be writable: not one that has had its time. */
+  boolean mayWrite(long now) {
+    return first(t -> t.fence.waits(now) || t.staysOpen() || t.writableInFlight) != null;
+  }
+
+  /** A server that takes writes, must not, and cannot be fenced; null when there is none. */
+  @Nullable NodeTrack open() {
+    return state.cluster() ? null : first(NodeTrack::staysOpen);
+  }
+
+  /** No server here can be writable, by everything that was commanded and answered. */
+  boolean noWriterPossible(long now) {
+    return state.openings.opening() == null
+        && state.pool().nodes().stream().noneMatch(n -> mayWrite(n, now));
+  }
+
+  private boolean mayWrite(PoolState.Node n, long now) {
+    NodeTrack t = state.track(n);
+    return n.pending() != PoolState.Pending.NONE
+        || n.state() == State.ACTIVE
+        || t.writableInFlight
+        || t.staysOpen()
+        || (n.state() == State.STANDBY && t.fence.isPending())
+        || (n.state() == State.UNKNOWN && t.fence.waits(now));
   }
 
   // ---- until it is verified ------------------------------------------------------------------
@@ -77,14 +120,8 @@ final class Fences {
 
   void hookDone(SiteEvent.HookDone e, StepContext turn) {
     NodeTrack t = state.trackOrNull(e.node());
-    state.journal(
-        turn,
-        "fence",
-        e.node().toString(),
-        "HOOK",
-        e.verified() ? "FENCED" : "FAILED",
-        (t == null ? "another site's server: " : "") + e.detail(),
-        "");
+    String detail = (t == null ? "another site's server: " : "") + e.detail();
+    state.journal(turn, "fence", e.node(), "HOOK", e.verified() ? "FENCED" : "FAILED", detail);
     if (t != null
         && t.fence.hookAnswered(e, turn.now())
         && e.verified()
@@ -120,12 +157,8 @@ final class Fences {
           && !t.staysOpen()
           && !t.writableInFlight
           && state.pending(t.address, PoolState.Pending.FENCING)) {
-        state.journal(
-            turn,
-            "fence",
-            t.address,
-            "DEAD-MAN",
-            t.fence.reason() + " — not verified (" + t.fence.lastFailure() + "): " + unverified(t));
+        String why = t.fence.reason() + " — not verified (" + t.fence.lastFailure() + "): ";
+        state.journal(turn, "fence", t.address, "DEAD-MAN", why + unverified(t));
         state.openings.end(t, turn);
         state.step(new PoolEvent.Fenced(t.address, "by its dead-man"), turn);
       }
@@ -138,16 +171,12 @@ final class Fences {
    * there: who fences it stops the service.
    */
   private boolean isActiveOf(NodeTrack t, StepContext turn) {
-    LeaseEntry g = state.lease.entry();
+    LeaseEntry g = state.entry();
     return g.serving()
         && !state.lease.claimable(turn.now())
-        && g
-            .holder()
-            .filter(s -> !s.equals(state.config.self()))
-            .flatMap(s -> state.shown(s, turn))
-            .stream()
-            .flatMap(p -> p.nodes().stream())
-            .anyMatch(n -> n.state() == State.ACTIVE && n.address().equals(t.address));
+        && state.heldByAnother()
+        && state.servers(g.holder().orElseThrow(), turn).stream()
+            .anyMatch(s -> s.state() == State.ACTIVE && s.node().equals(t.address));
   }
 
   /** An operator vouches for a server that does not answer. */
@@ -198,11 +227,10 @@ final class Fences {
             .filter(pool -> own == null && pool.getValue().contains(e.node()))
             .findFirst()
             .map(Map.Entry::getKey)
-            .orElse(state.config.self());
-    long epoch = state.lease.entry().epoch();
+            .orElse(state.self());
+    long epoch = state.entry().epoch();
     turn.add(
-        new SiteCommand.FenceHook(
-            state.service.name(), site, e.node(), id, epoch, failed, e.outcome()));
+        new SiteCommand.FenceHook(state.name(), site, e.node(), id, epoch, failed, e.outcome()));
     String why = "the operator's commands are run: " + e.outcome() + ": " + e.detail();
     state.journal(turn, "fence", e.node(), "HOOK", why);
   }

@@ -7,17 +7,14 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /** Guards as they are found, as many as a view may carry; the last one counts the others. */
-public final class GuardList implements EligibilityRule.Listener {
-  private final List<Guard> guards = new ArrayList<>();
-  private int more;
+public final class GuardList {
+  /** Its sentence is made only when somebody reads it. */
+  record Found(Guard.Kind kind, Supplier<String> what, String remedy) {}
 
-  @Override
-  public void fails(Guard.Kind kind, Supplier<String> what, String remedy) {
-    if (guards.size() < PoolView.GUARDS - 1) {
-      guards.add(new Guard(kind, what.get(), remedy));
-    } else {
-      more++;
-    }
+  final List<Found> all = new ArrayList<>();
+
+  void fails(Guard.Kind kind, Supplier<String> what, String remedy) {
+    all.add(new Found(kind, what, remedy));
   }
 
   public void add(Guard guard) {
@@ -29,11 +26,15 @@ public final class GuardList implements EligibilityRule.Listener {
   }
 
   public List<Guard> list() {
-    if (more == 0) {
-      return guards;
+    List<Guard> guards = new ArrayList<>();
+    for (Found f : all.subList(0, Math.min(all.size(), PoolView.GUARDS - 1))) {
+      guards.add(new Guard(f.kind(), f.what().get(), f.remedy()));
     }
-    List<Guard> all = new ArrayList<>(guards);
-    all.add(new Guard(Guard.Kind.OTHER, "and " + more + " more", "mpp status has every server"));
-    return all;
+    int more = all.size() - guards.size();
+    if (more > 0) {
+      guards.add(
+          new Guard(Guard.Kind.OTHER, "and " + more + " more", "mpp status has every server"));
+    }
+    return guards;
   }
 }

@@ -86,7 +86,7 @@ public final class HoldDown {
           asked
               ? "the operator returned the pool to service"
               : "the pool was well again for " + seconds(turn.now() - healthySince);
-      state.journal(turn, "pool", state.service.pool().name(), "FAIL", "OK", proof, "");
+      state.journal(turn, "pool", state.service.pool().name(), "FAIL", "OK", proof);
       state.step(new PoolEvent.Returned(proof), turn);
       return raw;
     }
@@ -102,7 +102,7 @@ public final class HoldDown {
   }
 
   private long due(long now) {
-    boolean vacant = state.lease.learnt() && state.lease.claimable(now);
+    boolean vacant = state.lease.claimable(now);
     long holdDown = state.service.holdDown();
     return vacant ? Math.min(holdDown, state.config.timing().duration()) : holdDown;
   }
@@ -137,12 +137,10 @@ public final class HoldDown {
 
   /** Nobody is ACTIVE, and nothing is lost by opening this one. */
   private boolean needed(NodeTrack t, long now) {
-    ServiceView v = state.view(now);
-    ServiceView.Server s = v.server(t.address);
-    return s.facts().isPresent()
-        && !v.cluster()
-        && v.lease().claimable()
-        && (state.risk(s, now).nothing() || v.everything(s));
+    return t.facts().isPresent()
+        && !state.cluster()
+        && state.lease.claimable(now)
+        && (state.risk(t, now).nothing() || state.evidence.everything(t));
   }
 
   private Optional<String> proof(NodeTrack t, StepContext turn) {
@@ -160,7 +158,7 @@ public final class HoldDown {
               "its transactions are all on ACTIVE " + active.get().node() + ", which it follows")
           : Optional.empty();
     }
-    return state.lease.learnt() && state.lease.claimable(turn.now()) && !t.errant
+    return state.lease.claimable(turn.now()) && !t.errant
         ? Optional.of(
             needed(t, turn.now())
                 ? "read-only, with every acknowledged write, while no site is ACTIVE"

@@ -9,7 +9,6 @@ import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.pool.PoolState;
-import dev.mpp.core.pool.RoleRule;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -110,7 +109,7 @@ public final class LeftOpen {
     boolean underWay = command != 0;
     if (active != null && (told || underWay)) {
       List<NodeAddress> others = former.stream().filter(n -> !n.equals(active.address())).toList();
-      before.add(new SiteEvent.LeftOpenBefore(state.service.name(), active.address(), others));
+      before.add(new SiteEvent.LeftOpenBefore(state.name(), active.address(), others));
     }
     changed();
     if (underWay) {
@@ -121,11 +120,11 @@ public final class LeftOpen {
   /** The server was left open and goes on: what it was told is in force if the pool is the same. */
   public void found(NodeTrack t) {
     changed();
-    Optional<Set<NodeAddress>> others = couldReplace(t).map(Set::copyOf);
+
     told =
         before.size() == 1
             && before.getFirst().node().equals(t.address)
-            && others.equals(Optional.of(Set.copyOf(before.getFirst().followers())));
+            && Set.copyOf(couldReplace(t)).equals(Set.copyOf(before.getFirst().followers()));
   }
 
   public void before(SiteEvent.LeftOpenBefore e) {
@@ -139,28 +138,18 @@ public final class LeftOpen {
 
   /** Tells the ACTIVE node that it may stay open without this process. */
   public void tell(StepContext turn) {
-    if (!state.alone()) {
-      return;
-    }
-    NodeTrack t = state.pool().active().map(state::track).orElse(null);
+    // The other nodes of a cluster are open, too, and each would have to be told.
+    NodeTrack t = state.alone() && !state.cluster() ? state.active() : null;
     if (t == null || t.fence.isPending() || t.pollsSincePromoted < 1 || turn.now() < nextTry) {
       return;
     }
-    Optional<List<NodeAddress>> others = couldReplace(t);
-    if (others.isPresent()) {
-      nextTry = turn.now() + RETRY;
-      command = state.ids.next();
-      turn.add(new SiteCommand.LeaveOpen(state.service.name(), t.address, command, others.get()));
-    }
+    nextTry = turn.now() + RETRY;
+    command = state.ids.next();
+    turn.add(new SiteCommand.LeaveOpen(state.name(), t.address, command, couldReplace(t)));
   }
 
-  /** Empty where a node has to be closed without another one being opened. */
-  private Optional<List<NodeAddress>> couldReplace(NodeTrack active) {
-    if (state.service.pool().roles() instanceof RoleRule.Cluster) {
-      return Optional.empty(); // its other nodes are open, too, and each would have to be told
-    }
-    return Optional.of(
-        state.tracks().stream().filter(t -> t != active).map(t -> t.address).toList());
+  private List<NodeAddress> couldReplace(NodeTrack active) {
+    return state.tracks().stream().filter(t -> t != active).map(t -> t.address).toList();
   }
 
   public void changeDone(SiteEvent.ChangeDone done, StepContext turn) {
@@ -198,7 +187,7 @@ public final class LeftOpen {
       }
     }
     if (!state.mayBeOpen.isEmpty() && !state.mayBeOpen.equals(former)) {
-      state.journal(turn, "left-open", state.config.self(), "WAITS", state.mayBeOpen);
+      state.journal(turn, "left-open", state.self(), "WAITS", state.mayBeOpen);
     }
   }
 
@@ -303,7 +292,7 @@ public final class LeftOpen {
     if (other.trouble != null || !recent) {
       return "%s does not answer, and may receive from %s".formatted(other.address, open);
     }
-    if (other.followCommand == 0 && (!other.receives || receivesElsewhere(other, open))) {
+    if (!other.changing() && (!other.receives || receivesElsewhere(other, open))) {
       return "";
     }
     if (lasts && !other.fence.isPending()) {
@@ -388,14 +377,14 @@ public final class LeftOpen {
     if (problem.isEmpty()) {
       return true;
     }
-    state.journal(turn, "left-open", state.config.self(), "FENCED", problem);
+    state.journal(turn, "left-open", state.self(), "FENCED", problem);
     over();
     return false;
   }
 
   private String judge(StepContext turn) {
     long waited = turn.now() - lookingSince;
-    if (state.siteOrders.of(state.config.self()).isPresent()) {
+    if (state.siteOrder().isPresent()) {
       return "an operator has taken this site out of service";
     }
     List<NodeTrack> writers = state.tracks().stream().filter(NodeTrack::takesWrites).toList();
@@ -412,12 +401,8 @@ public final class LeftOpen {
     }
     if (found == null && compared(writer)) {
       found = writer;
-      state.journal(
-          turn,
-          "left-open",
-          writer.address,
-          "FOUND",
-          "it has taken writes while this process was away, and goes on");
+      String why = "it has taken writes while this process was away, and goes on";
+      state.journal(turn, "left-open", writer.address, "FOUND", why);
     }
     return found == null && waited > COMPARE
         ? "what %s has could not be compared with the other servers".formatted(writer.address)
@@ -460,17 +445,14 @@ public final class LeftOpen {
     if (other.facts().isEmpty()) {
       return "";
     }
-    ServerFacts has = writer.facts().orElseThrow();
+    ServerFacts has = writer.known();
     if (!has.executed().comparable(other.facts().get().executed())) {
       return "the transactions of another family";
     }
     Gap gap =
         comparisons
             .computeIfAbsent(other.address, n -> new Comparison(state::settle))
-            .compare(
-                other.facts().get(),
-                Sighting.active(state.config.self(), writer.address, has),
-                now);
+            .compare(other.facts().get(), Sighting.active(state.self(), writer.address, has), now);
     return gap instanceof Gap.Exactly e ? e.missing().set() : "";
   }
 

@@ -1,13 +1,9 @@
 package dev.mpp.core.service;
 
-import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.StepContext;
-import dev.mpp.core.lease.LeaseClock;
-import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.Gap;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerFacts;
-import dev.mpp.core.pool.PoolState;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +23,9 @@ public final class LossRecord {
 
   private long epoch;
 
+  /** What the last promotion here may have lost, until the former ACTIVE was seen again. */
+  String atRisk = "";
+
   public LossRecord(ServiceController state) {
     this.state = state;
     this.comparison = new Comparison(state::settle);
@@ -40,7 +39,7 @@ public final class LossRecord {
     GtidSet executed = p.executed().orElse(null);
     DataAtRisk risk =
         executed == null
-            ? state.risk(state.view(turn.now()).server(p.node()), turn.now())
+            ? state.risk(p.track, turn.now())
             : state.evidence.risk(p.node(), executed, Optional.empty(), turn.now(), turn.now());
     boolean bounded = !p.inSync && !state.lossAccepted(turn.now());
     p.weighed(
@@ -54,16 +53,8 @@ public final class LossRecord {
         !leftOut.isEmpty()
             ? new Gap.Unknown("this server left rows out, by " + leftOut)
             : p.inSync ? Gap.NOTHING : exact.gap();
-    turn.add(
-        new SiteCommand.Journal(
-                state.service.name().name(),
-                KIND,
-                p.node().toString(),
-                exact.former().map(f -> f.node().toString()).orElse(""),
-                summary(p, exact),
-                state.lease.entry().epoch(),
-                text(p, exact))
-            .lost(gap));
+    String from = exact.former().map(f -> f.node().toString()).orElse("");
+    turn.add(state.line(KIND, p.node(), from, summary(p, exact), text(p, exact), "").lost(gap));
   }
 
   /** It is writable: what it may have lost is shown until the former ACTIVE is back. */
@@ -74,7 +65,7 @@ public final class LossRecord {
     }
     epoch = p.epoch;
     boolean all = risk.nothing() && leftOut(p, risk).isEmpty();
-    state.atRisk = all ? Optional.empty() : Optional.of(summary(p, risk));
+    atRisk = all ? "" : summary(p, risk);
     former = risk.former().orElse(null);
     comparison.forget();
   }
@@ -105,52 +96,36 @@ public final class LossRecord {
     if (!p.inSync || risk.nothing()) {
       return risk.text();
     }
-    LeaseEntry g = state.lease.entry();
-    return "none acknowledged: this site was in sync, so whatever was confirmed to a client before"
-        + " epoch "
-        + g.epoch()
-        + " is here; not confirmed to anybody: "
-        + risk.text();
+    return "none acknowledged: this site was in sync, so whatever was confirmed to a client before epoch %d is here; not confirmed to anybody: %s"
+        .formatted(state.entry().epoch(), risk.text());
   }
 
   /** Once the former ACTIVE shows what it has, that is compared with what the new one has. */
   public void watch(StepContext turn) {
     ActivePosition f = former;
-    if (f == null || !state.lease.mayAct(turn.now()) || !state.lease.entry().serving()) {
+    if (f == null || !state.lease.mayAct(turn.now()) || !state.entry().serving()) {
       return;
     }
-    PoolState.Node active = state.pool().active().orElse(null);
-    if (active == null || active.address().equals(f.node())) {
+    NodeTrack own = state.active();
+    if (own == null || own.address.equals(f.node())) {
       return;
     }
-    NodeTrack own = state.track(active);
     ServerFacts back = state.evidence.readOnlyNow(f, turn).orElse(null);
-    if (back == null || own.facts().isEmpty() || own.factsAt == LeaseClock.NEVER) {
+    if (back == null || own.facts().isEmpty()) {
       return;
     }
-    Sighting now = Sighting.active(state.config.self(), own.address, own.facts().get());
-    switch (comparison.compare(back, now, turn.now())) {
-      case Gap.Unknown _ -> {}
-      case Gap.Exactly lacking ->
-          over(
-              f,
-              "errant",
-              "the former ACTIVE of before epoch %d is back; it has, and this server lacks: %s"
-                  .formatted(epoch, lacking.missing()),
-              turn);
-      case Gap.Nothing _ ->
-          over(
-              f,
-              "none",
-              "the former ACTIVE of before epoch %d is back, and everything that it has is here: nothing was lost"
-                  .formatted(epoch),
-              turn);
+    Sighting now = Sighting.active(state.self(), own.address, own.facts().get());
+    Gap gap = comparison.compare(back, now, turn.now());
+    if (!(gap instanceof Gap.Unknown)) {
+      former = null;
+      atRisk = "";
+      String text =
+          gap instanceof Gap.Exactly lacking
+              ? "; it has, and this server lacks: " + lacking.missing()
+              : ", and everything that it has is here: nothing was lost";
+      String who = "the former ACTIVE of before epoch " + epoch + " is back";
+      state.journal(
+          turn, KIND, f.node(), gap instanceof Gap.Exactly ? "errant" : "none", who + text);
     }
-  }
-
-  private void over(ActivePosition f, String outcome, String text, StepContext turn) {
-    former = null;
-    state.atRisk = Optional.empty();
-    state.journal(turn, KIND, f.node(), outcome, text);
   }
 }

@@ -4,8 +4,6 @@ import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.State;
 import dev.mpp.core.pool.PoolState;
-import dev.mpp.core.service.ServiceView.Server;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -17,29 +15,28 @@ public final class NodeGuards {
   private NodeGuards() {}
 
   /** One for each server, in the order in which they would be opened. */
-  public static List<Guard> of(ServiceView v) {
-    boolean onlyPinned = !v.cluster() && v.pool().pinned();
-    List<Guard> all = new ArrayList<>();
-    for (PoolState.Node n : v.pool().byPriority()) {
-      all.add(node(n, v.server(n.address()), onlyPinned));
-    }
-    return all;
+  public static List<Guard> of(ServiceController state) {
+    boolean onlyPinned = !state.cluster() && state.pool().pinned();
+    return state.pool().byPriority().stream()
+        .map(n -> node(n, state.track(n), onlyPinned))
+        .toList();
   }
 
-  static String text(ServiceView v) {
-    return of(v).stream().map(Guard::what).collect(Collectors.joining("; "));
+  static String text(ServiceController state) {
+    return of(state).stream().map(Guard::what).collect(Collectors.joining("; "));
   }
 
-  /** The first of {@link ServiceView#candidate}'s conditions that it fails. */
-  private static Guard node(PoolState.Node n, Server s, boolean onlyPinned) {
+  /** The first of {@link Candidates#next}'s conditions that it fails. */
+  private static Guard node(PoolState.Node n, NodeTrack s, boolean onlyPinned) {
     String is = n.address() + " is " + n.state() + ", " + n.status();
     String said = n.message().isEmpty() ? "" : ": " + n.message();
-    if (s.fencing()) {
-      String last = s.lastFailure();
+    if (s.fence.isPending()) {
+      String last = s.fence.lastFailure();
       return new Guard(
           Guard.Kind.NOT_FENCED,
           "%s is not verified read-only (%s%s)"
-              .formatted(n.address(), s.reason(), last.isEmpty() ? "" : "; last attempt: " + last),
+              .formatted(
+                  n.address(), s.fence.reason(), last.isEmpty() ? "" : "; last attempt: " + last),
           "MPP repeats the fence; if this stays, look at that server");
     }
     if (n.override().state().filter(State::failed).isPresent()) {
@@ -79,7 +76,7 @@ public final class NodeGuards {
 
   /** Of one that has not failed. */
   private static Guard busy(
-      PoolState.Node n, Server s, boolean onlyPinned, String is, String said) {
+      PoolState.Node n, NodeTrack s, boolean onlyPinned, String is, String said) {
     if (n.pending() != PoolState.Pending.NONE) {
       String what = n.pending() == PoolState.Pending.FENCING ? "fenced" : "promoted";
       return guard(n.address() + " is being " + what, "wait: it is under way");

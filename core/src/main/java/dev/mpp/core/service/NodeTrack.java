@@ -107,12 +107,9 @@ public final class NodeTrack {
   public long followCommand;
   public long followCommandAt = LeaseClock.NEVER;
 
-  /**
-   * When it was told something about its replication that it has not answered yet; {@link
-   * LeaseClock#NEVER} when there is no such command.
-   */
-  public long changingSince() {
-    return followCommand == 0 ? LeaseClock.NEVER : followCommandAt;
+  /** Whether it was told something about its replication that it has not answered yet. */
+  boolean changing() {
+    return followCommand != 0;
   }
 
   /** When the server was last told to wait for acknowledgements, or not to. */
@@ -141,6 +138,21 @@ public final class NodeTrack {
     return answer;
   }
 
+  /** Of one that has answered a poll. */
+  ServerFacts known() {
+    return answer.orElseThrow();
+  }
+
+  /** Whether nothing but an operator can say that it takes no writes any more. */
+  boolean unsure(long now) {
+    return fence.deadManPassed(now) && !staysOpen() && facts != null && !facts.deadMan();
+  }
+
+  /** By its last poll: why it could not take writes; empty when nothing says so. */
+  String unable() {
+    return facts == null ? "" : facts.vitals().unable();
+  }
+
   /**
    * Counts who acknowledges its writes by its last answer.
    *
@@ -151,7 +163,7 @@ public final class NodeTrack {
     int seen = s.sourceEnabled() ? Math.max(0, s.clients() - known) : 0;
     strangersAway = seen == 0;
     if (seen > 0) {
-      strangersSince = strangersSince == LeaseClock.NEVER ? now : strangersSince;
+      strangersSince = LeaseClock.since(true, strangersSince, now);
       strangersSeen = now;
       strangers = seen;
     } else if (known == Integer.MAX_VALUE || now - strangersSeen >= CONNECTS_ANEW) {

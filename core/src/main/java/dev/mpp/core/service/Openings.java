@@ -17,7 +17,6 @@ import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.pool.PoolStep;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +35,7 @@ import org.jspecify.annotations.Nullable;
 public final class Openings {
   private static final long QUICK_POLL = 50_000_000L;
   private static final long CLOSE_RETRY = 2_000_000_000L;
+  private static final long PAUSE = 3_000_000_000L;
 
   private final ServiceController state;
   private final Deque<PoolCommand.Promote> waiting = new ArrayDeque<>();
@@ -55,6 +55,11 @@ public final class Openings {
 
   /** The last promotion here failed. */
   private boolean lastFailed;
+
+  /** Why the last promotion or adoption failed; no other one begins before that instant. */
+  private String failure = "";
+
+  private long pausedUntil = LeaseClock.NEVER;
 
   /** Until then another instance of this site may still finish a promotion that it began. */
   private long quietUntil = LeaseClock.NEVER;
@@ -81,9 +86,23 @@ public final class Openings {
   }
 
   /** The server that is on its way to ACTIVE; of a cluster, the first one. */
-  Optional<ServiceView.Opening> opening() {
-    return Optional.ofNullable(promotion != null ? promotion : adoption)
-        .map(p -> new ServiceView.Opening(p.node(), p.step()));
+  @Nullable Promotion opening() {
+    return promotion != null ? promotion : adoption;
+  }
+
+  /** Whether one has failed a moment ago. */
+  boolean pauses(long now) {
+    return now < pausedUntil;
+  }
+
+  /** Empty once one has succeeded. */
+  String failure() {
+    return failure;
+  }
+
+  private void failed(String why, long now) {
+    failure = why;
+    pausedUntil = now + PAUSE;
   }
 
   /** Nothing is opened before that. */
@@ -102,7 +121,7 @@ public final class Openings {
       }
       if (n.candidate() && before.behind().contains(n.address())) {
         String why =
-            Candidates.isUnable(state.track(n))
+            !state.track(n).unable().isEmpty()
                 ? "promoted before %s, which could not take writes"
                 : "promoted before %s, which lacks transactions that it has";
         state.journal(turn, "position", wanted.node(), "", why.formatted(n.address()));
@@ -123,24 +142,21 @@ public final class Openings {
    * Why clients could miss writes that they were told are saved, if the node were opened; empty
    * when they would not.
    */
-  private String lacks(NodeAddress node, StepContext turn) {
-    ServiceView v = state.view(turn.now());
-    if (state.cluster()
-        || state.pool().nodes().size() == 1
-        || v.first().isPresent()
-        || state.lossAccepted(turn.now())) {
+  private String lacks(NodeTrack t, long now) {
+    boolean first = state.candidates.first().isPresent();
+    if (state.cluster() || state.tracks().size() == 1 || first || state.lossAccepted(now)) {
       return "";
     }
-    ServiceView.Server server = v.server(node);
-    String unsent = unsent(server);
-    if (!unsent.isEmpty() || !state.service.rpoZero() || v.lease().entry().inSync().isEmpty()) {
+    String unsent = unsent(t);
+    if (!unsent.isEmpty() || !state.service.rpoZero() || state.entry().inSync().isEmpty()) {
       return unsent;
     }
-    if (!(server.lacks() instanceof Gap.Nothing)) {
-      return EligibilityRule.lacks(server.lacks());
+    Gap gap = state.evidence.lacks(t);
+    if (!(gap instanceof Gap.Nothing)) {
+      return EligibilityRule.lacks(gap);
     }
-    return server.facts().filter(v::received).isPresent()
-        ? Doubt.text(v.doubts(server))
+    return state.evidence.received(t)
+        ? Doubt.text(state.evidence.doubts(t))
         : "may lack confirmed writes: another server acknowledged them";
   }
 
@@ -148,10 +164,10 @@ public final class Openings {
    * A server that stood down in good health still sends what it has: none of that is given up,
    * whatever {@code rpo} says.
    */
-  private String unsent(ServiceView.Server next) {
-    NodeTrack t = stoodDown == null ? null : state.trackOrNull(stoodDown);
+  private String unsent(NodeTrack next) {
+    NodeTrack t = state.trackOrNull(stoodDown);
     if (t == null
-        || t.address.equals(next.node())
+        || t == next
         || !state.evidence.wroteLast()
         || state.pool().node(t.address).filter(PoolState.Node::candidate).isEmpty()) {
       return "";
@@ -159,7 +175,7 @@ public final class Openings {
     boolean all =
         t.closedAt != LeaseClock.NEVER
             && t.askedAt >= t.closedAt
-            && next.facts().filter(f -> f.reaches(t.facts().orElseThrow().executed())).isPresent();
+            && next.facts().filter(f -> f.reaches(t.known().executed())).isPresent();
     return all ? "" : "has not received all that " + t.address + " has";
   }
 
@@ -167,14 +183,12 @@ public final class Openings {
    * Whether there is hope that it has them soon: the server that had them is asked, or still sends.
    */
   private boolean waits(String lacks, StepContext turn) {
-    if (!lacks.isEmpty() && lacksSince == LeaseClock.NEVER) {
-      lacksSince = turn.now();
-    }
+    lacksSince = LeaseClock.since(!lacks.isEmpty(), lacksSince, turn.now());
     if (lacks.isEmpty() || turn.now() - lacksSince >= Evidence.ASKED_FOR) {
       lacksSince = LeaseClock.NEVER;
       return false;
     }
-    state.tracks().forEach(t -> state.pollWithin(t.address, QUICK_POLL, turn));
+    state.pollAll(QUICK_POLL, turn);
     return true;
   }
 
@@ -183,9 +197,9 @@ public final class Openings {
     ServerFacts f = t.facts().orElse(null);
     if (f == null
         || fetches
-        || t.followCommand != 0
+        || t.changing()
         || !state.managed()
-        || !(state.evidence.lacks(t.address, t.facts()) instanceof Gap.Exactly gap)) {
+        || !(state.evidence.lacks(t) instanceof Gap.Exactly gap)) {
       return;
     }
     NodeAddress donor = state.evidence.donor(f).orElse(null);
@@ -209,18 +223,16 @@ public final class Openings {
         fetches = false;
         continue;
       }
-      String lacks = lacks(next.node(), turn);
-      NodeTrack t = Objects.requireNonNull(state.trackOrNull(next.node()));
-      if (waits(lacks, turn) || (lacks.isEmpty() && fetches && t.followCommand != 0)) {
+      NodeTrack t = state.track(next.node());
+      String lacks = lacks(t, turn.now());
+      if (waits(lacks, turn) || (lacks.isEmpty() && fetches && t.changing())) {
         fetch(t, turn);
         waiting.addFirst(next);
         return;
       }
       fetches = false;
-      ServiceView v = state.view(turn.now());
-      ServiceView.Server s = v.server(next.node());
-      boolean everything = v.everything(s);
-      boolean own = everything && v.wroteLast() && s.wrote();
+      boolean everything = state.evidence.everything(t);
+      boolean own = everything && state.evidence.wroteLast() && state.evidence.wrote(t.address);
       promotion =
           new Promotion(state, t, next.reason(), false, everything, own, lastFailed, turn.now());
       if (!lacks.isEmpty()) {
@@ -257,8 +269,8 @@ public final class Openings {
       }
       p.pursue(turn);
       if (t.writableInFlight) {
-        t.closedAt =
-            LeaseClock.NEVER; // whatever it answers, clients may be told things from now on
+        // Whatever it answers, clients may be told things from now on.
+        t.closedAt = LeaseClock.NEVER;
       }
     }
     if (p.stage() == Promotion.Stage.FAILED) {
@@ -315,7 +327,7 @@ public final class Openings {
   }
 
   private void promoted(Promotion p, NodeTrack t, StepContext turn) {
-    state.failure = state.failure.over();
+    failure = "";
     lastFailed = false;
     state.leftOpen.changed();
     state.losses.promoted(p);
@@ -351,7 +363,7 @@ public final class Openings {
       return;
     }
     if (p.stage() == Promotion.Stage.FAILED) {
-      state.failure = ServiceView.Failure.of(p.failure(), turn.now());
+      failed(p.failure(), turn.now());
       lastFailed = true;
       state.journal(turn, "promotion", t.address, "FAILED", p.failure());
       state.step(new PoolEvent.PromotionFailed(t.address, p.failure()), turn);
@@ -378,24 +390,23 @@ public final class Openings {
     }
     closeReplicas(turn);
     Promotion a = adoption;
-    ServiceView v = state.view(turn.now());
-    boolean may = v.lease().mayAct() && v.verdict().ok() && !v.releasing();
+    Optional<NodeTrack> adoptable = state.candidates.adoptable();
+    boolean may = state.lease.mayAct(turn.now()) && state.verdict.ok() && !state.releasing();
     boolean still =
         a != null
-            && a.epoch == state.lease.entry().epoch()
-            && (a.maybeWritable() || v.adoptable().filter(s -> adopting(s.node())).isPresent());
+            && a.epoch == state.entry().epoch()
+            && (a.maybeWritable() || adoptable.filter(t -> adopting(t.address)).isPresent());
     if (a != null && !(may && still)) {
       adoption = null;
       if (a.maybeWritable()) {
-        turn.add(new SiteCommand.DropDeadMan(state.service.name(), a.node()));
+        turn.add(new SiteCommand.DropDeadMan(state.name(), a.node()));
       }
       return;
     }
-    if (a == null && may && !state.failure.pauses(turn.now())) {
+    if (a == null && may && !pauses(turn.now())) {
       adoption =
-          v.adoptable()
-              .filter(s -> standsBy(s.node(), turn))
-              .map(s -> Objects.requireNonNull(state.trackOrNull(s.node())))
+          adoptable
+              .filter(t -> standsBy(t.address, turn))
               .map(t -> new Promotion(state, t, turn.now()))
               .orElse(null);
     }
@@ -413,21 +424,16 @@ public final class Openings {
     }
     NodeTrack t = adoption.track;
     adoption = null;
-    state.journal(
-        turn,
-        "adoption",
-        e.node(),
-        e.ok() ? "WRITABLE" : "FAILED",
-        e.ok()
-            ? "it took writes before MPP came: it goes on as ACTIVE, and fences itself from now on"
-                + " if MPP loses it"
-            : e.detail());
     if (e.ok()) {
+      String why =
+          "it took writes before MPP came: it goes on as ACTIVE, and fences itself from now on if MPP loses it";
+      state.journal(turn, "adoption", e.node(), "WRITABLE", why);
       t.closedAt = LeaseClock.NEVER;
       isActive(t, new PoolEvent.Adopted(e.node()), turn);
     } else {
-      state.failure = ServiceView.Failure.of(e.detail(), turn.now());
-      turn.add(new SiteCommand.DropDeadMan(state.service.name(), e.node()));
+      state.journal(turn, "adoption", e.node(), "FAILED", e.detail());
+      failed(e.detail(), turn.now());
+      turn.add(new SiteCommand.DropDeadMan(state.name(), e.node()));
     }
     state.pollWithin(e.node(), 0, turn);
   }
@@ -435,9 +441,9 @@ public final class Openings {
   /** Before anybody is ACTIVE: replicas that take writes do so no longer; their readers stay. */
   private void closeReplicas(StepContext turn) {
     for (NodeTrack t : state.candidates.writableReplicas()) {
-      if (t.followCommand == 0 && turn.now() >= t.followCommandAt + CLOSE_RETRY) {
+      if (!t.changing() && turn.now() >= t.followCommandAt + CLOSE_RETRY) {
         long id = state.replication.told(t, turn);
-        turn.add(new SiteCommand.SetReadOnly(state.service.name(), t.address, id));
+        turn.add(new SiteCommand.SetReadOnly(state.name(), t.address, id));
         String why = "a replica that takes writes: read-only";
         state.journal(turn, "guard", t.address, "", why);
       }
@@ -492,7 +498,7 @@ public final class Openings {
     for (NodeTrack t : state.tracks()) {
       boolean writes = state.isActive(t.address) || opens(promotion, t) || opens(adoption, t);
       if (writes && !t.fence.isPending()) {
-        turn.add(new SiteCommand.HoldDeadMan(state.service.name(), t.address, until));
+        turn.add(new SiteCommand.HoldDeadMan(state.name(), t.address, until));
       }
     }
   }
@@ -510,6 +516,6 @@ public final class Openings {
   /** The lock that another process holds becomes this one's. */
   void takeLock(NodeAddress node, StepContext turn) {
     lockIsCurrent();
-    turn.add(new SiteCommand.TakeDeadMan(state.service.name(), node, heldUntil));
+    turn.add(new SiteCommand.TakeDeadMan(state.name(), node, heldUntil));
   }
 }

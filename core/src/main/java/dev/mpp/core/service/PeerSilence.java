@@ -22,6 +22,16 @@ public final class PeerSilence {
     this.state = state;
   }
 
+  /** Whether it is silent on every way. */
+  private boolean cut() {
+    return state.pair.isPresent() && state.pair.get().cut();
+  }
+
+  /** Whether it is not heard, so that nobody can agree to a claim. */
+  boolean silent() {
+    return state.pair.isPresent() && !state.pair.get().heard();
+  }
+
   /** The ACTIVE server was seen writable. */
   public void serves(long now) {
     servedAt = now;
@@ -29,7 +39,7 @@ public final class PeerSilence {
 
   /** The ACTIVE server was found read-only. */
   public void foundReadOnly() {
-    fenced |= state.peerCut();
+    fenced |= cut();
   }
 
   /** Pair mode: what is known of the peer changed. */
@@ -39,12 +49,9 @@ public final class PeerSilence {
     fenced &= !snapshot.heard();
     Optional<String> after = claimBlocker();
     if (!before.equals(after)) {
-      state.journal(
-          turn,
-          "pair",
-          state.config.self(),
-          "",
-          after.map(why -> "does not take over: " + why).orElse("may take over if it has to"));
+      String what =
+          after.map(why -> "does not take over: " + why).orElse("may take over if it has to");
+      state.journal(turn, "pair", state.self(), "", what);
     }
   }
 
@@ -68,29 +75,23 @@ public final class PeerSilence {
       return;
     }
     fenced |=
-        state.peerCut()
-            && state.lease.entry().serving()
+        cut()
+            && state.entry().serving()
             && state.pool().active().isEmpty()
             && servedAt != LeaseClock.NEVER
             && now - servedAt > state.config.timing().duration();
   }
 
-  private Optional<String> claimBlocker() {
-    return state.pair.flatMap(p -> p.claimBlocker(state.service.name()));
+  /** Why the agreement would not grant this site the role now. */
+  Optional<String> claimBlocker() {
+    return state.pair.flatMap(p -> p.claimBlocker(state.name()));
   }
 
   public void overlap(SiteEvent.PairOverlap e, StepContext turn) {
-    state.journal(
-        turn,
-        "overlap",
-        state.config.self().name(),
-        String.valueOf(e.ownEpoch()),
-        String.valueOf(e.peerEpoch()),
-        ("the other site took the role while this one held it (%s): both may have been writable %s."
-                + " What was written here then is not there; the GTID comparison names it")
-            .formatted(
-                e.forcedBy().isEmpty() ? "by its evidence" : "forced by " + e.forcedBy(),
-                e.window()),
-        "");
+    String by = e.forcedBy().isEmpty() ? "by its evidence" : "forced by " + e.forcedBy();
+    String what =
+        "the other site took the role while this one held it (%s): both may have been writable %s. What was written here then is not there; the GTID comparison names it"
+            .formatted(by, e.window());
+    state.journal(turn, "overlap", state.self(), e.ownEpoch(), e.peerEpoch(), what);
   }
 }

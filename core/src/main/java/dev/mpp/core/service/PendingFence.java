@@ -178,13 +178,14 @@ public final class PendingFence {
         && (asking == 0 || (deafSince != LeaseClock.NEVER && now - deafSince >= deadMan + asking));
   }
 
+  /** Whether it is neither verified nor covered by the server's dead-man. */
+  boolean waits(long now) {
+    return isPending && !deadManPassed(now);
+  }
+
   /** Of a site that is alone: whether every server that could receive from it has stopped. */
   public void nobodyReceives(boolean nobody, long now) {
-    if (!nobody) {
-      deafSince = LeaseClock.NEVER;
-    } else if (deafSince == LeaseClock.NEVER) {
-      deafSince = now;
-    }
+    deafSince = LeaseClock.since(nobody, deafSince, now);
   }
 
   public long startedAt() {

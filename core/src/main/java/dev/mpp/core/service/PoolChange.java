@@ -94,23 +94,21 @@ public final class PoolChange {
     if (!all.isEmpty()) {
       return all;
     }
-    if (next.isEmpty() && state.lease.entry().holder().equals(Optional.of(state.config.self()))) {
+    if (next.isEmpty() && state.entry().holder().equals(Optional.of(state.self()))) {
       return List.of(
           Answer.refused(
-              state.config.self() + " has the role of " + state.service.name(),
+              state.self() + " has the role of " + state.name(),
               "move it first (mpp switchover), or end it (mpp release), then reload again"));
     }
     if (state.leftOpen.looks()) {
       return List.of(
           Answer.refused(
-              "MPP has just started and looks which server of "
-                  + state.service.name()
-                  + " takes writes",
+              "MPP has just started and looks which server of " + state.name() + " takes writes",
               AGAIN));
     }
     for (NodeTrack t : state.tracks()) {
       boolean out = !stay.contains(t.address);
-      boolean open = t.fence.isPending() && !t.fence.deadManPassed(now);
+      boolean open = t.fence.waits(now);
       if ((out || state.alone())
           && (open || t.writableInFlight || state.openings.adopting(t.address))) {
         all.add(
@@ -132,9 +130,8 @@ public final class PoolChange {
   private static @Nullable Answer leaves(
       NodeTrack t, ServiceController state, boolean goesOn, Set<NodeAddress> stay) {
     PoolState pool = state.pool();
-    boolean elsewhere =
-        state.lease.entry().holder().filter(h -> !h.equals(state.config.self())).isPresent();
-    if (pool.paused() && !elsewhere && pool.keepers().contains(t.address)) {
+
+    if (pool.paused() && !state.heldByAnother() && pool.keepers().contains(t.address)) {
       return Answer.refused(
           t.address + " keeps the role while the service is paused",
           "mpp resume first, then reload again");
@@ -164,14 +161,14 @@ public final class PoolChange {
     }
     // One acknowledgement is enough for the ACTIVE server, whoever sends it.
     boolean acknowledges =
-        !state.several() || t.followCommand != 0 || (f != null && f.semiSync().acknowledging());
+        !state.several() || t.changing() || (f != null && f.semiSync().acknowledging());
     return goesOn && state.service.rpoZero() && t.trouble == null && t.receives && acknowledges
         ? Answer.refused(
             t.address
                 + " receives, and would acknowledge writes that no server of the pool has (rpo:"
                 + " zero)",
             "mpp pause %s, stop replication on it, reload again, then mpp resume"
-                .formatted(state.service.name()))
+                .formatted(state.name()))
         : null;
   }
 

@@ -169,10 +169,10 @@ public final class Promotion {
       boolean own,
       boolean patient,
       long now) {
-    LeaseEntry g = state.lease.entry();
+    LeaseEntry g = state.entry();
     this.state = state;
-    this.service = state.service.name();
-    this.self = state.config.self();
+    this.service = state.name();
+    this.self = state.self();
     this.track = track;
     this.epoch = g.epoch();
     this.reason = reason;
@@ -238,7 +238,7 @@ public final class Promotion {
    */
   void begin(Optional<GtidSet> confirmed, StepContext turn) {
     needed = required.or(() -> confirmed);
-    LeaseEntry g = state.lease.entry();
+    LeaseEntry g = state.entry();
     boolean released = state.lease.afterRelease();
     if (required.isPresent() && state.sync != null) {
       // The server that handed over is told to acknowledge without being called.
@@ -285,13 +285,11 @@ public final class Promotion {
     if (done.ok() || (own && done.executed().isPresent())) {
       prepared = true;
       executed = done.executed();
-      needed
-          .filter(r -> executed.filter(e -> e.contains(r)).isEmpty())
-          .ifPresent(
-              r ->
-                  fail(
-                      "it lacks transactions of the former ACTIVE: "
-                          + executed.map(r::missingFrom).orElse(r.toString())));
+      GtidSet all = needed.orElse(null);
+      if (all != null && executed.filter(e -> e.contains(all)).isEmpty()) {
+        String missing = executed.map(all::missingFrom).orElse(all.toString());
+        fail("it lacks transactions of the former ACTIVE: " + missing);
+      }
     } else if (required.isEmpty() && !done.applies().isEmpty()) {
       applies = done.applies();
       prepare(turn);
@@ -431,7 +429,7 @@ public final class Promotion {
   }
 
   private boolean roomToOpen(long now) {
-    freshSince = freshSince == LeaseClock.NEVER ? now : freshSince;
+    freshSince = LeaseClock.since(true, freshSince, now);
     return state.lease.deadManUntil() - now >= Math.min(ROOM, state.lease.deadManLasts() / 2)
         || now - freshSince >= ROOM_WITHIN;
   }
@@ -446,7 +444,7 @@ public final class Promotion {
       return;
     }
     track.writableInFlight = true;
-    boolean first = state.lease.entry().servedBy().isEmpty();
+    boolean first = state.entry().servedBy().isEmpty();
     turn.add(
         new SiteCommand.MakeWritable(service, node(), commandId, epoch, first, writableBudget));
   }

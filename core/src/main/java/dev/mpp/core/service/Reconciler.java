@@ -62,7 +62,7 @@ public final class Reconciler {
       return; // whoever paused may be working on it; a cluster replicates by itself
     }
     boolean pair = !state.managed() && !state.several();
-    ServiceView v = pair ? null : state.view(turn.now());
+
     for (NodeTrack t : state.tracks()) {
       if (state.isActive(t.address)) {
         alone(t, turn);
@@ -74,11 +74,7 @@ public final class Reconciler {
           && !t.errant) {
         t.channel.shown(true, turn.now()); // nearly always: this is asked after every event
       } else if (idle(t)) {
-        state
-            .evidence
-            .active(t.address, turn)
-            .ifPresent(
-                active -> replica(t, v == null ? state.view(turn.now()) : v, active, call, turn));
+        state.evidence.active(t.address, turn).ifPresent(active -> replica(t, active, call, turn));
       }
     }
   }
@@ -103,9 +99,9 @@ public final class Reconciler {
 
   private void stopReceiver(Call call, StepContext turn) {
     NodeTrack t = state.trackOrNull(call.server());
-    if (t != null && t.followCommand == 0 && !state.openings.promoting(t.address)) {
+    if (t != null && !t.changing() && !state.openings.promoting(t.address)) {
       obeyed = call;
-      turn.add(new SiteCommand.StopReceiver(state.service.name(), t.address, told(t, turn)));
+      turn.add(new SiteCommand.StopReceiver(state.name(), t.address, told(t, turn)));
       String why = "the ACTIVE server does not answer, and shall confirm nothing more";
       state.journal(turn, "follow", t.address, "STOPPED", why);
     }
@@ -130,15 +126,14 @@ public final class Reconciler {
   private boolean idle(NodeTrack t) {
     return !t.fence.isPending()
         && !t.writableInFlight
-        && t.followCommand == 0
+        && !t.changing()
         && !state.openings.promoting(t.address);
   }
 
-  private void replica(
-      NodeTrack t, ServiceView v, Sighting active, Optional<Call> call, StepContext turn) {
+  private void replica(NodeTrack t, Sighting active, Optional<Call> call, StepContext turn) {
     ServerFacts f = t.facts().filter(ServerFacts::readOnly).orElse(null);
     boolean open = call.isPresent() && open(call.get(), turn);
-    Wanted wanted = Wanted.of(t.address, v, active, call, open);
+    Wanted wanted = Wanted.of(t, state, active, call, open);
     NodeAddress source = wanted.source().map(s -> detours(t, s) ? active.node() : s).orElse(null);
     if (t.trouble != null) {
       t.channel.forget(); // it may come back with other data
@@ -187,7 +182,7 @@ public final class Reconciler {
     if (step instanceof ChannelRule.Leave && (called || later(t.followCommandAt, turn))) {
       counts(t, f.semiSync(), wanted.acknowledges(), budget, turn);
     }
-    if (called && t.followCommand != 0 && !(step instanceof ChannelRule.Stop)) {
+    if (called && t.changing() && !(step instanceof ChannelRule.Stop)) {
       obeyed = call.orElseThrow();
     }
   }
@@ -306,12 +301,7 @@ public final class Reconciler {
   public void start(NodeTrack t, Acknowledge how, long budget, String why, StepContext turn) {
     turn.add(
         new SiteCommand.StartReplication(
-            state.service.name(),
-            t.address,
-            told(t, turn),
-            how,
-            active(t, turn),
-            Math.max(budget, START)));
+            state.name(), t.address, told(t, turn), how, active(t, turn), Math.max(budget, START)));
     state.journal(turn, "follow", t.address, "", why);
   }
 
@@ -322,7 +312,7 @@ public final class Reconciler {
     t.channel.attempted(turn.now());
     turn.add(
         new SiteCommand.FollowSource(
-            state.service.name(),
+            state.name(),
             t.address,
             told(t, turn),
             source,
@@ -331,7 +321,7 @@ public final class Reconciler {
             Math.max(budget, FOLLOW)));
     String former =
         t.facts().flatMap(ServerFacts::replication).map(ServerFacts.Replication::source).orElse("");
-    state.journal(turn, "follow", t.address.toString(), former, source.toString(), why, "");
+    state.journal(turn, "follow", t.address, former, source, why);
   }
 
   private Optional<GtidSet> active(NodeTrack t, StepContext turn) {
@@ -340,8 +330,8 @@ public final class Reconciler {
 
   /** What it receives would be mixed with what only it has; nothing while it is told already. */
   public void stop(NodeTrack t, String why, StepContext turn) {
-    if (t.followCommand == 0 && later(t.followCommandAt, turn)) {
-      turn.add(new SiteCommand.StopReplication(state.service.name(), t.address, told(t, turn)));
+    if (!t.changing() && later(t.followCommandAt, turn)) {
+      turn.add(new SiteCommand.StopReplication(state.name(), t.address, told(t, turn)));
       state.journal(turn, "follow", t.address, "STOPPED", why);
     }
   }
@@ -349,8 +339,7 @@ public final class Reconciler {
   /** Left on by an earlier role: nobody acknowledges here, its applier would wait for ever. */
   public void stopWaiting(NodeTrack t, StepContext turn) {
     t.semiSyncCommandAt = turn.now();
-    turn.add(
-        new SiteCommand.SemiSync(state.service.name(), t.address, state.ids.next(), Waiting.OFF));
+    turn.add(new SiteCommand.SemiSync(state.name(), t.address, state.ids.next(), Waiting.OFF));
   }
 
   /** It counts as busy until it has answered. */

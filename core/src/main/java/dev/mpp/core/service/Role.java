@@ -2,6 +2,8 @@ package dev.mpp.core.service;
 
 import dev.mpp.core.lease.SwitchoverPhase;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.State;
+import dev.mpp.core.pool.PoolState;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -98,7 +100,10 @@ public sealed interface Role {
   /** It has the role, and looks which server takes it. */
   record Choosing() implements Role {}
 
-  record Promoting(ServiceView.Opening opening) implements Role {}
+  /**
+   * @param step what it is at, as the end of a sentence
+   */
+  record Promoting(NodeAddress node, String step) implements Role {}
 
   record Active(NodeAddress node) implements Role {}
 
@@ -110,38 +115,35 @@ public sealed interface Role {
   /** MPP stops managing the service: nothing is fenced any more. */
   record LettingGo() implements Role {}
 
-  static Role of(ServiceView v) {
-    if (v.letsGo()) {
+  static Role of(ServiceController state, long now) {
+    PoolState pool = state.pool();
+    boolean active = pool.active().isPresent();
+    if (state.letsGo) {
       return new LettingGo();
     }
-    boolean active = v.pool().active().isPresent();
-    if (!v.lease().holds()) {
-      return without(v, active || v.mayWrite());
+    if (!state.lease.holds(now)) {
+      if (active || state.fences.mayWrite(now)) {
+        return new SteppingDown();
+      }
+      // A lease that has ended may still be renewed, until somebody claims the role.
+      Role rests = state.lease.lapsed(now) ? new SteppingDown() : new Standby();
+      return state.role.claims() ? new Claiming() : rests;
     }
-    if (v.switchover().fences()) {
-      return new SwitchingOver(v.switchover());
+    if (state.switchover.fences()) {
+      return new SwitchingOver(state.switchover);
     }
-    if (v.releasing() || !v.lease().mayAct()) {
+    if (state.releasing() || !state.lease.mayAct(now)) {
       return new SteppingDown();
     }
-    Optional<NodeAddress> writer = v.writer();
-    if (writer.isPresent()) {
-      return new Active(writer.get());
+    Optional<PoolState.Node> writer = // of a cluster, the first one
+        pool.first(n -> n.state() == State.ACTIVE && n.pending() == PoolState.Pending.NONE);
+    if (writer.isPresent() && pool.allowed()) {
+      return new Active(writer.get().address());
     }
-    Optional<ServiceView.Opening> opening = v.opening().filter(o -> !v.server(o.node()).fencing());
-    if (!active && opening.isPresent()) {
-      return new Promoting(opening.get());
+    Promotion p = state.openings.opening();
+    if (!active && p != null && !p.track.fence.isPending()) {
+      return new Promoting(p.node(), p.step());
     }
-    return active || v.fencing() ? new SteppingDown() : new Choosing();
-  }
-
-  /** Without a lease. One that has ended may still be renewed, until somebody claims the role. */
-  private static Role without(ServiceView v, boolean maybeWritable) {
-    if (maybeWritable) {
-      return new SteppingDown();
-    }
-    return v.claims().asked()
-        ? new Claiming()
-        : v.lease().lapsed() ? new SteppingDown() : new Standby();
+    return active || state.fences.any() ? new SteppingDown() : new Choosing();
   }
 }

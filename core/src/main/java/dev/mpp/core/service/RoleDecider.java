@@ -1,5 +1,7 @@
 package dev.mpp.core.service;
 
+import static dev.mpp.core.service.Decision.NOTHING;
+
 import dev.mpp.core.event.Eligibility;
 import dev.mpp.core.event.Ranking;
 import dev.mpp.core.event.Ranking.Candidate;
@@ -9,17 +11,16 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.Guard;
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.Decision.Ask;
 import dev.mpp.core.service.Decision.Turn;
-import dev.mpp.core.service.Decision.Words;
-import dev.mpp.core.service.ServiceView.Server;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.Set;
+import java.util.function.Supplier;
 
 /**
  * What a service does in its role: one method for each, and each way out of it has its sentence.
@@ -58,27 +59,74 @@ public final class RoleDecider {
   /** A role that was handed over to another site is left to it that long. */
   private static final long MEANT_FOR_ANOTHER = 1_500_000_000L;
 
+  /** Between two proposals of the same. */
+  private static final long RETRY = 700_000_000L;
+
   private final ServiceController state;
-  private final EligibilityRule eligibility;
-  private Decision last;
+  private Decision last =
+      new Decision(new Role.Standby(), () -> "has just begun", NOTHING, Optional.empty());
+
+  /** This site has asked for the role since it had it last, and may still get it. */
+  private boolean claims;
+
+  /** When it began to weigh whether it is its turn; NEVER while it does not. */
+  private long weighsSince = LeaseClock.NEVER;
+
+  /**
+   * A server is opened by polls that are younger than that: what made this site eligible may have
+   * changed since it proposed its claim, or gave its server up for a switchover.
+   */
+  private long pollsFrom = LeaseClock.NEVER;
+
+  /** The epoch that is being given up, which is final, and why. */
+  private long released = -1;
+
+  private String releasedFor = "";
 
   /** The epoch whose release the journal has. */
-  private long released;
+  private long told;
+
+  private long nextClaim = LeaseClock.NEVER;
+  private long nextConfirm = LeaseClock.NEVER;
+  private long nextRelease = LeaseClock.NEVER;
 
   RoleDecider(ServiceController state) {
     this.state = state;
-    this.eligibility = state.eligibility;
-    this.last =
-        new Decision(
-            state.view(LeaseClock.NEVER),
-            v -> "has just begun",
-            Decision.NOTHING,
-            Optional.empty());
   }
 
   /** What was decided last. */
   Decision last() {
     return last;
+  }
+
+  boolean claims() {
+    return claims;
+  }
+
+  boolean releases() {
+    return released == epoch();
+  }
+
+  /** No server is opened by what was polled until now. */
+  void looksAgain(long now) {
+    pollsFrom = now;
+  }
+
+  /**
+   * The epoch is given up as soon as nothing here can be writable.
+   *
+   * @param notBefore until then another process may act on a lease that it had
+   */
+  void givesUp(String why, long notBefore) {
+    released = epoch();
+    releasedFor = why;
+    nextRelease = notBefore;
+  }
+
+  /** Whether this site could ask for the role, if only the lease counts. */
+  private boolean free(long now) {
+    return !state.lease.holds(now)
+        && (state.lease.claimable(now) || state.leftOpen.found().isPresent());
   }
 
   /**
@@ -88,42 +136,39 @@ public final class RoleDecider {
    */
   void pursue(boolean mayRelease, StepContext turn) {
     while (true) {
-      ServiceView v = state.view(turn.now());
-      if (v.claims().asked() && !v.free()) {
-        state.claims = v.claims().over();
-        v = state.view(turn.now());
-      }
-      last = decide(v, turn);
-      state.claims = state.claims.weighing(last.claim().since());
+      claims &= free(turn.now());
+      settle(turn);
+      weighsSince = last.claim().since();
       Ask ask = last.ask().orElse(null);
       if (ask == null || (ask instanceof Ask.Release && !mayRelease)) {
         return;
       }
-      ask(ask, v, turn);
+      ask(ask, turn);
     }
   }
 
-  private void ask(Ask ask, ServiceView v, StepContext turn) {
-    ServiceName service = state.service.name();
-    String self = state.config.self().name();
-    LeaseEntry g = v.lease().entry();
+  private void ask(Ask ask, StepContext turn) {
+    ServiceName service = state.name();
+    LeaseEntry g = state.entry();
     switch (ask) {
       case Ask.Claim c -> {
-        state.claims = state.claims.asked(turn.now());
+        nextClaim = turn.now() + RETRY;
         turn.propose(o -> new LedgerCommand.Claim(o, service, g.epoch(), g.renewal()));
-        if (!v.claims().asked()) {
-          state.journal(turn, "claim", self, "", c.why());
+        if (!claims) {
+          claims = true;
+          state.journal(turn, "claim", state.self(), "", c.why());
         }
       }
       case Ask.Confirm c -> {
-        state.tenure = state.tenure.confirming(turn.now());
-        turn.propose(o -> new LedgerCommand.ConfirmActive(o, service, g.epoch(), v.writer()));
+        nextConfirm = turn.now() + RETRY;
+        Optional<NodeAddress> writer = Optional.of(c.writer());
+        turn.propose(o -> new LedgerCommand.ConfirmActive(o, service, g.epoch(), writer));
       }
       case Ask.Release r -> {
-        state.tenure = state.tenure.releasing(g.epoch(), r.why(), turn.now());
-        if (released != g.epoch()) {
-          released = g.epoch();
-          state.journal(turn, "release", self, "", r.why());
+        givesUp(releases() ? releasedFor : r.why(), turn.now() + RETRY);
+        if (told != g.epoch()) {
+          told = g.epoch();
+          state.journal(turn, "release", state.self(), "", r.why());
         }
         turn.propose(o -> new LedgerCommand.Release(o, service, g.epoch()));
       }
@@ -135,51 +180,45 @@ public final class RoleDecider {
    * time until the next event.
    */
   void settle(StepContext turn) {
-    ServiceView v = state.view(turn.now());
-    if (!last.view().equals(v)) {
-      last = decide(v, turn);
-    }
+    last = decide(Role.of(state, turn.now()), turn);
   }
 
-  private Decision decide(ServiceView view, StepContext turn) {
+  private Decision decide(Role role, StepContext turn) {
     long now = turn.now();
-    return switch (Role.of(view)) {
-      case Role.Standby _ -> without(view, false, turn);
-      case Role.Claiming _ -> without(view, false, turn);
+    return switch (role) {
+      case Role.Standby _, Role.Claiming _ -> without(role, turn);
       case Role.Choosing _ -> {
-        Words does = v -> "holds epoch " + epoch(v) + " and looks which server takes it";
-        yield new Decision(view, does, v -> ": " + own(v, now), release(view, now));
+        Supplier<String> does = () -> "holds epoch " + epoch() + " and looks which server takes it";
+        yield new Decision(role, does, () -> ": " + own(now), release(now));
       }
       case Role.Promoting r -> {
-        String next = r.opening().node() + " " + r.opening().step();
-        Words why =
-            v ->
-                v.open()
-                    .map(s -> ", once " + s.node() + " takes no writes: it cannot be fenced")
-                    .orElse(".");
-        Words does = v -> "holds epoch %d and promotes %s".formatted(epoch(v), next);
-        yield new Decision(view, does, why, Optional.empty());
+        NodeTrack open = state.fences.open();
+        String why =
+            open == null ? "." : ", once " + open.address + " takes no writes: it cannot be fenced";
+        Supplier<String> does =
+            () -> "holds epoch " + epoch() + " and promotes " + r.node() + " " + r.step();
+        yield new Decision(role, does, () -> why, Optional.empty());
       }
       case Role.Active r -> {
-        Words does = v -> "is ACTIVE in epoch " + epoch(v) + " with " + r.node();
+        Supplier<String> does = () -> "is ACTIVE in epoch " + epoch() + " with " + r.node();
         boolean confirms =
-            (!view.lease().entry().serving() || view.lease().entry().writer().isEmpty())
-                && now >= view.tenure().nextConfirm()
-                && view.adoptable().isEmpty(); // the other nodes of a cluster first
-        Optional<Ask> ask = confirms ? Optional.of(new Ask.Confirm()) : Optional.empty();
-        yield new Decision(view, does, RoleDecider::complete, ask);
+            (!state.entry().serving() || state.entry().writer().isEmpty())
+                && now >= nextConfirm
+                && state.candidates.adoptable().isEmpty(); // the other nodes of a cluster first
+        Optional<Ask> ask = confirms ? Optional.of(new Ask.Confirm(r.node())) : Optional.empty();
+        yield new Decision(role, does, this::complete, ask);
       }
       case Role.SwitchingOver r -> {
-        Words does = v -> "hands epoch %d over (%s)".formatted(epoch(v), r.phase());
-        yield new Decision(view, does, Decision.NOTHING, release(view, now));
+        Supplier<String> does = () -> "hands epoch %d over (%s)".formatted(epoch(), r.phase());
+        yield new Decision(role, does, NOTHING, release(now));
       }
       case Role.SteppingDown _ ->
-          view.lease().holds()
-              ? new Decision(view, RoleDecider::stops, Decision.NOTHING, release(view, now))
-              : without(view, true, turn);
+          state.lease.holds(now)
+              ? new Decision(role, () -> stops(now), NOTHING, release(now))
+              : without(role, turn);
       case Role.LettingGo _ -> {
-        Words does = v -> "lets the servers of " + v.service().name() + " go, as they are";
-        yield new Decision(view, does, Decision.NOTHING, Optional.empty());
+        Supplier<String> does = () -> "lets the servers of " + state.name() + " go, as they are";
+        yield new Decision(role, does, NOTHING, Optional.empty());
       }
     };
   }
@@ -187,174 +226,149 @@ public final class RoleDecider {
   // ---- with the lease -----------------------------------------------------------------------
 
   /** Who could take over without loss, and what the last takeover may have lost. */
-  private static String complete(ServiceView v) {
-    LeaseEntry g = v.lease().entry();
-    String others =
-        g.inSync().size() > 1
-            ? "; in sync: " + g.inSync()
-            : "; no other site has every acknowledged write";
-    return others
-        + v.atRisk()
-            .map(lost -> "; at risk since its promotion: " + lost + " (mpp journal)")
-            .orElse("");
+  private String complete() {
+    Set<SiteId> inSync = state.entry().inSync();
+    String lost = state.losses.atRisk;
+    return (inSync.size() > 1
+            ? "; in sync: " + inSync
+            : "; no other site has every acknowledged write")
+        + (lost.isEmpty() ? "" : "; at risk since its promotion: " + lost + " (mpp journal)");
   }
 
-  private static String stops(ServiceView v) {
-    for (Server s : v.servers()) {
-      if (s.fencing()) {
-        return "fences " + s.node() + ": " + s.reason() + resists(s);
+  private String stops(long now) {
+    for (NodeTrack t : state.tracks()) {
+      if (t.fence.isPending()) {
+        return "fences " + t.address + ": " + t.fence.reason() + resists(t, now);
       }
     }
-    if (v.lease().lapsed()) {
-      return "lost epoch " + epoch(v) + ": its lease has ended without a renewal";
+    if (state.lease.lapsed(now)) {
+      return "lost epoch " + epoch() + ": its lease has ended without a renewal";
     }
-    if (v.releasing()) {
-      String why = v.tenure().why();
-      return "gives epoch " + epoch(v) + " up" + (why.isEmpty() ? "" : ": " + why);
+    if (releases()) {
+      return "gives epoch " + epoch() + " up" + (releasedFor.isEmpty() ? "" : ": " + releasedFor);
     }
-    String stopped = v.pool().permissionReason();
-    return "stands down in epoch "
-        + epoch(v)
-        + ": "
-        + (stopped.isEmpty() ? "its lease is about to end without a renewal" : stopped);
+    String stopped = state.pool().permissionReason();
+    String why = stopped.isEmpty() ? "its lease is about to end without a renewal" : stopped;
+    return "stands down in epoch " + epoch() + ": " + why;
   }
 
   /** Why the fence does not end by itself. */
-  private static String resists(Server s) {
-    return s.open()
-        ? "; that fails (" + s.lastFailure() + "), and it takes writes"
-        : s.unsure() ? "; it does not answer, and its dead-man was off" : "";
+  private static String resists(NodeTrack t, long now) {
+    return t.staysOpen()
+        ? "; that fails (" + t.fence.lastFailure() + "), and it takes writes"
+        : t.unsure(now) ? "; it does not answer, and its dead-man was off" : "";
   }
 
   /**
    * The role is given up as soon as no server here can be writable and none can become ACTIVE.
    * Under a pause too: nobody but this site can claim it then, and its next process at once.
    */
-  private Optional<Ask> release(ServiceView v, long now) {
+  private Optional<Ask> release(long now) {
     boolean due =
-        now >= v.tenure().nextRelease()
-            && v.noWriterPossible()
-            && (v.releasing() || cannotServe(v, now));
-    return due ? Optional.of(new Ask.Release(whyReleased(v, now))) : Optional.empty();
+        now >= nextRelease
+            && state.fences.noWriterPossible(now)
+            && (releases() || cannotServe(now));
+    return due ? Optional.of(new Ask.Release(whyReleased(now))) : Optional.empty();
   }
 
-  private String whyReleased(ServiceView v, long now) {
-    ServiceView.Failure failure = v.failure();
-    if (v.verdict().ok() && failure.pauses(now) && !failure.error().isEmpty()) {
-      return failure.error();
+  private String whyReleased(long now) {
+    if (state.verdict.ok() && state.openings.pauses(now) && !state.openings.failure().isEmpty()) {
+      return state.openings.failure();
     }
-    Eligibility own = eligibility.judge(v, now);
-    boolean nobody = v.verdict().ok() && v.candidate().isEmpty();
-    return own.ok() || nobody ? NodeGuards.text(v) : own.reason();
+    Eligibility own = state.eligibility.judge(now);
+    boolean nobody = state.verdict.ok() && state.candidates.next() == null;
+    return own.ok() || nobody ? NodeGuards.text(state) : own.reason();
   }
 
-  private boolean cannotServe(ServiceView v, long now) {
-    if (!v.verdict().ok() || v.failure().pauses(now)) {
+  private boolean cannotServe(long now) {
+    if (!state.verdict.ok() || state.openings.pauses(now)) {
       return true;
     }
-    if (v.goesOn().isPresent()) {
+    if (state.candidates.goesOn().isPresent()) {
       return false;
     }
-    long from = v.tenure().pollsFrom();
     boolean anybody =
-        v.pool().nodes().stream()
+        state.pool().nodes().stream()
             .anyMatch(n -> n.candidate() || (n.override().pins() && !n.state().failed()));
     return !anybody
-        || (!v.switchover().fences() // it fenced the server: that it is not ready is meant
-            && from != LeaseClock.NEVER
-            && now - from > READY_WITHIN
-            && !ready(v, now)
-            && candidates(v)
-                .noneMatch(s -> s.changing() && now - s.changingSince() < BUSY_AT_MOST));
-  }
-
-  private static Stream<Server> candidates(ServiceView v) {
-    return v.pool().nodes().stream()
-        .filter(PoolState.Node::candidate)
-        .map(n -> v.server(n.address()));
+        || (!state.switchover.fences() // it fenced the server: that it is not ready is meant
+            && pollsFrom != LeaseClock.NEVER
+            && now - pollsFrom > READY_WITHIN
+            && !ready(now)
+            && state.candidates.all().stream()
+                .noneMatch(t -> t.changing() && now - t.followCommandAt < BUSY_AT_MOST));
   }
 
   /** Whether a server may be opened now, by polls that are younger than the grant. */
-  public boolean ready(ServiceView v, long now) {
-    long from = v.tenure().pollsFrom();
-    return from != LeaseClock.NEVER
-        && v.goesOn().isEmpty()
-        && v.candidate().filter(s -> s.factsAt() > from).isPresent()
-        && (now - from > POSITIONS_WITHIN
-            || !v.service().managed()
-            || v.cluster()
+  boolean ready(long now) {
+    NodeTrack next = state.candidates.next();
+    return pollsFrom != LeaseClock.NEVER
+        && state.candidates.goesOn().isEmpty()
+        && next != null
+        && next.factsAt > pollsFrom
+        && (now - pollsFrom > POSITIONS_WITHIN
+            || !state.managed()
             // Every candidate has said since then what it has; the most advanced one is opened.
-            || candidates(v).allMatch(s -> s.factsAt() > from))
-        && eligibility.judge(v, now).ok();
-  }
-
-  /** Why this site, which has the role, could not take it now. */
-  public String unready(ServiceView v, long now) {
-    return eligibility.judge(v, now).reason();
+            || state.candidates.all().stream().allMatch(t -> t.factsAt > pollsFrom))
+        && state.eligibility.judge(now).ok();
   }
 
   // ---- without ------------------------------------------------------------------------------
 
-  /**
-   * @param stops its servers are fenced still, or its lease has ended and may be renewed after all
-   */
-  private Decision without(ServiceView view, boolean stops, StepContext turn) {
-    Turn own = judge(view, turn);
+  /** Stepping down, its servers are fenced still, or its lease may be renewed after all. */
+  private Decision without(Role role, StepContext turn) {
+    Turn own = judge(turn);
     long now = turn.now();
     Optional<Ask> ask =
-        own.due() && now >= view.claims().next()
-            ? Optional.of(new Ask.Claim(own.reason()))
-            : Optional.empty();
-    return stops
-        ? new Decision(
-            view,
-            RoleDecider::stops,
-            v -> v.fencing() || !v.lease().lapsed() ? "" : "; " + standsBy(v, own, now),
-            ask,
-            own)
-        : new Decision(view, Decision.NOTHING, v -> standsBy(v, own, now), ask, own);
+        own.due() && now >= nextClaim ? Optional.of(new Ask.Claim(own.reason())) : Optional.empty();
+    if (role instanceof Role.SteppingDown) {
+      boolean lapsed = !state.fences.any() && state.lease.lapsed(now);
+      Supplier<String> why = lapsed ? () -> "; " + standsBy(own, now) : NOTHING;
+      return new Decision(role, () -> stops(now), why, ask, own);
+    }
+    return new Decision(role, NOTHING, () -> standsBy(own, now), ask, own);
   }
 
-  private Turn judge(ServiceView v, StepContext turn) {
-    if (!v.free() || v.claimBlocker().isPresent()) {
+  private Turn judge(StepContext turn) {
+    if (!free(turn.now()) || state.peer.claimBlocker().isPresent()) {
       return Turn.NONE;
     }
-    Eligibility own = eligibility.toClaim(v, turn.now());
+    Eligibility own = state.eligibility.toClaim(turn.now());
     if (!own.ok()) {
       return Turn.NONE;
     }
     // The process before this one had the lease, and there is no other site.
-    return v.found().isPresent()
-        ? new Turn(true, LeaseClock.NEVER, own.reason(), Optional.empty())
-        : ownTurn(v, own, turn);
+    boolean found = state.leftOpen.found().isPresent();
+    return found ? Turn.now(LeaseClock.NEVER, own.reason()) : ownTurn(own, turn);
   }
 
-  private String standsBy(ServiceView v, Turn claim, long now) {
-    LeaseEntry g = v.lease().entry();
-    Optional<String> withheld = v.claimBlocker();
+  private String standsBy(Turn claim, long now) {
+    LeaseEntry g = state.entry();
+    Optional<String> withheld = state.peer.claimBlocker();
     if (withheld.isPresent()) {
+      String holder = g.holder().map(SiteId::name).orElse("nobody");
       return "%s held epoch %d as far as is known here; %s does not take over: %s"
-          .formatted(
-              g.holder().map(SiteId::name).orElse("nobody"), g.epoch(), v.self(), withheld.get());
+          .formatted(holder, g.epoch(), state.self(), withheld.get());
     }
-    String own = v.self() + " " + own(v, now);
-    return g.holder().isPresent() && !v.lease().claimable()
+    String own = state.self() + " " + own(now);
+    // Why it claims, or does not yet; a server that was left open goes on without a turn.
+    boolean turns = !claim.reason().isEmpty() && state.leftOpen.found().isEmpty();
+    return g.holder().isPresent() && !state.lease.claimable(now)
         ? g.holder().get() + " holds epoch " + g.epoch() + "; " + own
-        : "nobody holds the lease (epoch " + g.epoch() + "); " + own + waits(v, claim);
+        : "nobody holds the lease (epoch "
+            + g.epoch()
+            + "); "
+            + own
+            + (turns ? "; " + claim.reason() : "");
   }
 
-  /** Why it claims, or does not yet; a server that was left open goes on without a turn. */
-  private static String waits(ServiceView v, Turn claim) {
-    return claim.reason().isEmpty() || v.found().isPresent() ? "" : "; " + claim.reason();
-  }
-
-  private String own(ServiceView v, long now) {
-    Eligibility e = eligibility.toClaim(v, now);
+  private String own(long now) {
+    Eligibility e = state.eligibility.toClaim(now);
     return e.ok() ? e.reason() : "not eligible: " + e.reason();
   }
 
-  private static long epoch(ServiceView v) {
-    return v.lease().entry().epoch();
+  private long epoch() {
+    return state.entry().epoch();
   }
 
   // ---- whose turn it is -----------------------------------------------------------------------
@@ -362,22 +376,23 @@ public final class RoleDecider {
   /**
    * @param own of this site, which is eligible
    */
-  private Turn ownTurn(ServiceView v, Eligibility own, StepContext turn) {
-    LeaseEntry entry = v.lease().entry();
-    long since = v.claims().since();
+  private Turn ownTurn(Eligibility own, StepContext turn) {
+    LeaseEntry entry = state.entry();
+    long since = weighsSince;
     Optional<SiteId> meant =
         entry
             .switchover()
             .filter(m -> entry.holder().isEmpty() && m.position().isPresent())
             .map(SwitchoverEntry::target);
-    if (meant.equals(Optional.of(state.config.self()))) {
-      return new Turn(true, since, "the role was handed over to this site", Optional.empty());
+    if (meant.equals(Optional.of(state.self()))) {
+      return Turn.now(since, "the role was handed over to this site");
     }
-    if (meant.isPresent() && turn.now() - v.lease().claimableSince() < MEANT_FOR_ANOTHER) {
+    if (meant.isPresent() && turn.now() - state.lease.claimableSince() < MEANT_FOR_ANOTHER) {
       String reason = "the role was handed over to " + meant.get();
       return waits(since, reason, Guard.Kind.MOVING, reason, "wait: a switchover is under way");
     }
-    if (!everyPeerHeard(turn) && turn.now() - v.lease().learntAt() < START_GRACE) {
+    if (state.others().anyMatch(s -> turn.fresh(s).isEmpty())
+        && turn.now() - state.lease.learntAt() < START_GRACE) {
       return waits(
           since,
           "waiting for the other sites' views after the start",
@@ -385,8 +400,8 @@ public final class RoleDecider {
           "it has just started and waits for the other sites' views, 3 s at most",
           "wait");
     }
-    boolean starting = turn.now() - v.lease().learntAt() < 10 * START_GRACE;
-    return ranked(since == LeaseClock.NEVER ? turn.now() : since, entry, own, starting, turn);
+    boolean starting = turn.now() - state.lease.learntAt() < 10 * START_GRACE;
+    return ranked(LeaseClock.since(true, since, turn.now()), entry, own, starting, turn);
   }
 
   private static Turn waits(long since, String reason, Guard.Kind kind, String what, String how) {
@@ -399,32 +414,24 @@ public final class RoleDecider {
     // site that is still starting gets its time.
     boolean first = entry.epoch() == 0;
     List<Candidate> eligible = new ArrayList<>();
-    eligible.add(candidate(state.config.self(), own.advance(), entry));
-    for (SiteId peer : state.service.pools().keySet()) {
-      if (!peer.equals(state.config.self())) {
-        state
-            .shown(peer, turn)
-            .filter(p -> p.eligible() || (first && starting))
-            .map(p -> p.eligible() ? p.advance() : own.advance()) // it does not say yet
-            .ifPresent(advance -> eligible.add(candidate(peer, advance, entry)));
-      }
+    eligible.add(candidate(state.self(), own.advance(), entry));
+    for (SiteId peer : state.others().toList()) {
+      state
+          .shown(peer, turn)
+          .filter(p -> p.eligible() || (first && starting))
+          .map(p -> p.eligible() ? p.advance() : own.advance()) // it does not say yet
+          .ifPresent(advance -> eligible.add(candidate(peer, advance, entry)));
     }
     List<SiteId> ranked = Ranking.order(eligible);
-    int rank = ranked.indexOf(state.config.self());
+    int rank = ranked.indexOf(state.self());
     if (rank == 0) {
-      String reason = "best of " + ranked.size() + " eligible sites";
-      return new Turn(true, since, reason, Optional.empty());
+      return Turn.now(since, "best of " + ranked.size() + " eligible sites");
     }
     String reason =
         ranked.getFirst() + " is ahead; claiming in its place after " + rank + " staggers";
     long stagger = state.config.timing().stagger() * (first ? 10 : 1);
     Guard waits = new Guard(Guard.Kind.RANK, reason, "wait: whoever claims first gets the role");
     return new Turn(turn.now() - since >= rank * stagger, since, reason, Optional.of(waits));
-  }
-
-  private boolean everyPeerHeard(StepContext turn) {
-    return state.service.pools().keySet().stream()
-        .allMatch(s -> s.equals(state.config.self()) || turn.fresh(s).isPresent());
   }
 
   private Candidate candidate(SiteId site, long advance, LeaseEntry entry) {

@@ -121,7 +121,7 @@ final class ServerPolls {
           String by = "it received from " + source.address + ", which did";
           state.memory.doubt(t.address, Doubt.LEFT_ROWS_OUT, by);
           remember(t.address, turn);
-          t.completed(state.memory.complete(t.address, t.facts().orElseThrow()));
+          t.completed(state.memory.complete(t.address, t.known()));
           state.polled();
         }
       }
@@ -131,7 +131,6 @@ final class ServerPolls {
   /** The newest view of the site with the role that had come by then. */
   private SiteView.Name heard(long instant, StepContext turn) {
     return state
-        .lease
         .entry()
         .written()
         .flatMap(turn::fresh)
@@ -140,7 +139,7 @@ final class ServerPolls {
   }
 
   private PollResult judged(NodeTrack t, boolean mayWrite, Optional<Sighting> seen, long now) {
-    ServerFacts facts = t.facts().orElseThrow();
+    ServerFacts facts = t.known();
     if (mayWrite) {
       return new NodeWarnings(state.service.stallFails(), state.service.rpoZero())
           .active(facts, t.strangers(now));
@@ -162,13 +161,8 @@ final class ServerPolls {
       return;
     }
     t.lackingTold = its;
-    state.journal(
-        turn,
-        "errant",
-        t.address,
-        "",
-        "it has, and ACTIVE %s of %s lacks: %s"
-            .formatted(seen.get().node(), seen.get().site(), t.lacking));
+    String what = "it has, and ACTIVE " + seen.get() + " lacks: " + t.lacking;
+    state.journal(turn, "errant", t.address, "", what);
   }
 
   /** The journal has when a node's polls began to fail, of what, and when that was over. */
@@ -177,14 +171,8 @@ final class ServerPolls {
     PollTrouble before = t.trouble;
     if (now != before) {
       t.trouble = now;
-      state.journal(
-          turn,
-          "poll",
-          t.address.toString(),
-          before == null ? "" : before.code(),
-          now == null ? "answered" : now.code(),
-          error,
-          "");
+      String to = now == null ? "answered" : now.code();
+      state.journal(turn, "poll", t.address, before == null ? "" : before.code(), to, error);
     }
   }
 
@@ -234,12 +222,9 @@ final class ServerPolls {
   void remember(NodeAddress node, StepContext turn) {
     if (state.memory.write(node, turn)) {
       Map<Doubt, String> doubts = state.memory.of(node).doubts();
-      state.journal(
-          turn,
-          "left-out",
-          node,
-          doubts.isEmpty() ? "WHOLE" : "LACKS ROWS",
-          doubts.isEmpty() ? "what it has counts as all there is" : "it " + Doubt.text(doubts));
+      String what =
+          doubts.isEmpty() ? "what it has counts as all there is" : "it " + Doubt.text(doubts);
+      state.journal(turn, "left-out", node, doubts.isEmpty() ? "WHOLE" : "LACKS ROWS", what);
     }
   }
 
@@ -248,13 +233,13 @@ final class ServerPolls {
    * listed yet, and the listed one as soon as its ACTIVE is gone. They are asked, for a while.
    */
   void ask(StepContext turn) {
-    LeaseEntry g = state.lease.entry();
+    LeaseEntry g = state.entry();
     boolean vacant =
         state.service.rpoZero()
             && state.several()
-            && g.inSync().contains(state.config.self())
+            && g.inSync().contains(state.self())
             && g.servedBy()
-                .filter(s -> !s.equals(state.config.self()))
+                .filter(s -> !s.equals(state.self()))
                 .flatMap(s -> state.shown(s, turn))
                 .filter(p -> p.nodes().stream().noneMatch(ServerPolls::serves))
                 .isPresent();
@@ -316,7 +301,7 @@ final class ServerPolls {
     // From then on a peer's view was taken after the trouble began.
     long settled = state.service.pollInterval() + VIEW;
     for (SiteId site : state.service.pools().keySet()) {
-      boolean own = site.equals(state.config.self());
+      boolean own = site.equals(state.self());
       for (Sighting s : state.servers(site, turn)) {
         GtidSet received = s.facts().map(f -> received(f, poll.node())).orElse(null);
         if (received == null || s.node().equals(poll.node()) || (own && s.at() < silentSince)) {

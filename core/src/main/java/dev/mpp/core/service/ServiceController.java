@@ -5,6 +5,7 @@ import dev.mpp.core.event.Overrides;
 import dev.mpp.core.event.PeerTrack;
 import dev.mpp.core.event.PoolVerdict;
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteCommand.Journal;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteOrders;
 import dev.mpp.core.event.SiteSettings;
@@ -13,11 +14,13 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerOutcome;
+import dev.mpp.core.lease.SiteOrder;
 import dev.mpp.core.lease.SwitchoverPhase;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
@@ -39,6 +42,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,7 +85,7 @@ public final class ServiceController {
   public final SiteOrders siteOrders;
   private final boolean cluster;
   private final Map<NodeAddress, NodeTrack> tracks = new LinkedHashMap<>();
-  private @Nullable ServiceView view;
+
   private PoolState pool;
 
   /** The servers of a site, made once for as long as {@code by} is the same object. */
@@ -107,12 +111,6 @@ public final class ServiceController {
   /** Another site waits to hear what the servers here have. */
   public boolean asked;
 
-  /** Whether an operator accepts whatever loss there is. */
-  public ServiceView.AcceptedLoss accepted = ServiceView.AcceptedLoss.NONE;
-
-  /** What the last promotion here may have lost, until the former ACTIVE was seen again. */
-  public Optional<String> atRisk = Optional.empty();
-
   /** Where a planned move would leave the ACTIVE server unable to follow, and why. */
   public Map<SiteId, String> strands = Map.of();
 
@@ -127,15 +125,6 @@ public final class ServiceController {
 
   /** MPP leaves the servers to themselves, as they are. */
   boolean letsGo;
-
-  /** What was done for a role that this site does not hold. */
-  public Claims claims = Claims.NONE;
-
-  /** What was done with the roles that it held. */
-  public Tenure tenure = Tenure.NONE;
-
-  /** Of the last promotion here. */
-  public ServiceView.Failure failure = ServiceView.Failure.NONE;
 
   /** A site that is alone: which server may be open, and what is waited for; empty for none. */
   public String mayBeOpen = "";
@@ -166,7 +155,7 @@ public final class ServiceController {
   public final Succession succession = new Succession(this);
 
   /** What the service does in its role. */
-  final RoleDecider role;
+  final RoleDecider role = new RoleDecider(this);
 
   /** What promotions may have lost. */
   final LossRecord losses = new LossRecord(this);
@@ -208,7 +197,6 @@ public final class ServiceController {
     this.leftOpen = new LeftOpen(this, restored.keepers());
     this.sync = service.acknowledged() ? new SyncKeeper(this, new Calls(this)) : null;
     track();
-    this.role = new RoleDecider(this);
   }
 
   /** Remembers something of exactly the servers of the pool, in their order. */
@@ -268,57 +256,32 @@ public final class ServiceController {
     return pool;
   }
 
-  /**
-   * Everything at this instant, which does not change with what happens next. It is asked for
-   * several times an event, and the same object while nothing has changed.
-   */
-  public ServiceView view(long now) {
-    ServiceView before = view;
-    List<ServiceView.Server> servers = new ArrayList<>(tracks.size());
-    for (NodeTrack t : tracks.values()) {
-      boolean fencing = t.fence.isPending();
-      servers.add(
-          new ServiceView.Server(
-              t.address,
-              fencing,
-              fencing && t.fence.deadManPassed(now),
-              fencing ? t.fence.reason() : "",
-              fencing ? t.fence.lastFailure() : "",
-              fencing && t.staysOpen(),
-              t.writableInFlight,
-              t.changingSince(),
-              t.facts(),
-              t.factsAt,
-              t.errant || t.leftRowsOut(),
-              evidence.gone(t.address),
-              evidence.wrote(t.address),
-              evidence.lacks(t.address, t.facts())));
-    }
-    ServiceView next =
-        new ServiceView(
-            config.self(),
-            service,
-            lease.at(now),
-            verdict,
-            pool,
-            servers,
-            openings.opening(),
-            switchover,
-            claims,
-            tenure,
-            pair,
-            siteOrders.of(config.self()),
-            candidates.first(),
-            leftOpen.found().map(t -> t.address),
-            accepted,
-            failure,
-            atRisk,
-            letsGo);
-    if (before != null && before.equals(next)) {
-      return before;
-    }
-    view = next;
-    return next;
+  SiteId self() {
+    return config.self();
+  }
+
+  ServiceName name() {
+    return service.name();
+  }
+
+  /** What the ledger has of the service, as it was applied here. */
+  LeaseEntry entry() {
+    return lease.entry();
+  }
+
+  /** The other sites that have servers of the service. */
+  Stream<SiteId> others() {
+    return service.pools().keySet().stream().filter(site -> !site.equals(self()));
+  }
+
+  /** Whether the ledger names another site as the holder, however long ago. */
+  boolean heldByAnother() {
+    return entry().holder().filter(h -> !h.equals(self())).isPresent();
+  }
+
+  /** Of an operator, about this site as a whole. */
+  Optional<SiteOrder> siteOrder() {
+    return siteOrders.of(self());
   }
 
   public boolean cluster() {
@@ -357,10 +320,9 @@ public final class ServiceController {
   }
 
   /** What opening that server now may lose; of one that was polled. */
-  public DataAtRisk risk(ServiceView.Server s, long now) {
-    ServerFacts f = s.facts().orElseThrow();
-    Optional<GtidSet> received = f.replication().map(ServerFacts.Replication::received);
-    return evidence.risk(s.node(), f.executed(), received, s.factsAt(), now);
+  DataAtRisk risk(NodeTrack t, long now) {
+    Optional<GtidSet> received = t.known().replication().map(ServerFacts.Replication::received);
+    return evidence.risk(t.address, t.known().executed(), received, t.factsAt, now);
   }
 
   /** What another site shows of the service; empty when it was not heard lately. */
@@ -420,13 +382,22 @@ public final class ServiceController {
     seen.remove(config.self());
   }
 
-  @Nullable
-  public NodeTrack trackOrNull(NodeAddress node) {
+  /** Null where it is no server here. */
+  @Nullable NodeTrack trackOrNull(@Nullable NodeAddress node) {
     return tracks.get(node);
   }
 
+  NodeTrack track(NodeAddress node) {
+    return Objects.requireNonNull(tracks.get(node));
+  }
+
+  /** The ACTIVE server here; of a cluster, the first one. */
+  @Nullable NodeTrack active() {
+    return pool.active().map(this::track).orElse(null);
+  }
+
   public NodeTrack track(PoolState.Node node) {
-    return Objects.requireNonNull(tracks.get(node.address()));
+    return track(node.address());
   }
 
   public boolean isActive(NodeAddress node) {
@@ -437,14 +408,9 @@ public final class ServiceController {
     return pool.node(node).filter(n -> n.pending() == what).isPresent();
   }
 
-  /** Pair mode: the peer is silent on every way. */
-  public boolean peerCut() {
-    return pair.isPresent() && pair.get().cut();
-  }
-
   /** Whether the present epoch is being given up: that is final. */
   public boolean releasing() {
-    return tenure.released() == lease.entry().epoch();
+    return role.releases();
   }
 
   public boolean paused() {
@@ -471,17 +437,11 @@ public final class ServiceController {
     candidates.look(turn);
     for (PoolStep.Transition c : step.transitions()) {
       openings.changed(c);
-      journal(
-          turn,
-          "state",
-          c.node().toString(),
-          c.from().name(),
-          c.to().name(),
-          c.reason() + ", " + c.status() + "/" + c.req(),
-          "");
+      String why = c.reason() + ", " + c.status() + "/" + c.req();
+      journal(turn, "state", c.node(), c.from(), c.to(), why);
     }
     for (PoolCommand c : step.commands()) {
-      NodeTrack t = Objects.requireNonNull(tracks.get(c.node()));
+      NodeTrack t = track(c.node());
       switch (c) {
         case PoolCommand.Promote p -> openings.add(p, before, turn);
         case PoolCommand.Fence f -> t.fence.request(f.reason(), turn);
@@ -520,28 +480,28 @@ public final class ServiceController {
   }
 
   public boolean lossAccepted(long now) {
-    return accepted.inForce(now);
+    return orders.lossAccepted(now);
   }
 
   public void pollWithin(NodeAddress node, long delay, StepContext turn) {
     turn.add(new SiteCommand.PollWithin(service.name(), node, delay));
   }
 
-  public void journal(StepContext turn, String kind, Object subject, String to, String reason) {
-    journal(turn, kind, subject.toString(), "", to, reason, "");
+  void pollAll(long delay, StepContext turn) {
+    tracks.keySet().forEach(node -> pollWithin(node, delay, turn));
   }
 
-  public void journal(
-      StepContext turn,
-      String kind,
-      String subject,
-      String from,
-      String to,
-      String reason,
-      String by) {
-    turn.add(
-        new SiteCommand.Journal(
-            service.name().name(), kind, subject, from, to, lease.entry().epoch(), reason, by));
+  void journal(StepContext turn, String kind, Object subject, String to, String reason) {
+    journal(turn, kind, subject, "", to, reason);
+  }
+
+  void journal(StepContext turn, String kind, Object subject, Object from, Object to, String why) {
+    turn.add(line(kind, subject, from, to, why, ""));
+  }
+
+  /** For the journal. */
+  Journal line(String kind, Object of, Object from, Object to, String why, String by) {
+    return new Journal(name().name(), kind, of + "", from + "", to + "", entry().epoch(), why, by);
   }
 
   /** What the service is doing here, as it was decided last. */
@@ -569,11 +529,7 @@ public final class ServiceController {
 
   /** The role that a former instance held was taken over only to be given up. */
   public void giveUp(long now) {
-    tenure =
-        tenure.givingUp(
-            lease.entry().epoch(),
-            "another process of this site had it",
-            now + config.timing().claimAfter());
+    role.givesUp("another process of this site had it", now + config.timing().claimAfter());
   }
 
   // ---- events -------------------------------------------------------------------------------
@@ -628,8 +584,8 @@ public final class ServiceController {
       moves.handoverOutcome(h.origin().sequence(), outcome, turn);
     }
     if (own && accepted && command instanceof LedgerCommand.Claim) {
-      tenure = tenure.looksAgain(turn.now());
-      tracks().forEach(t -> pollWithin(t.address, 0, turn));
+      role.looksAgain(turn.now());
+      pollAll(0, turn);
     }
     if (own && accepted && command instanceof LedgerCommand.ConfirmActive) {
       servingSince = turn.now();
@@ -706,31 +662,31 @@ public final class ServiceController {
     back.servers(turn);
     role.settle(turn);
     snapshot.changed();
-    dueAt = due(role.last().view(), turn.now());
+    dueAt = due(turn.now());
   }
 
   /** When the service has to be looked at again though nothing happens to it. */
-  private long due(ServiceView v, long now) {
+  private long due(long now) {
     boolean busy =
-        v.opening().isPresent()
-            || v.fencing()
-            || v.releasing()
+        openings.opening() != null
+            || fences.any()
+            || releasing()
             || openings.waits()
-            || v.switchover() != SwitchoverPhase.NONE
+            || switchover != SwitchoverPhase.NONE
             || back.waiting()
             || succession.busy()
             || leftOpen.looks();
     if (busy) {
       return now + BUSY;
     }
-    if (v.lease().mayAct()) {
+    if (lease.mayAct(now)) {
       long end = lease.validUntil() - config.timing().fenceBudget();
       return Math.min(end, now + (sync != null && sync.busy ? SYNCING : IDLE));
     }
-    if (v.lease().holds() || v.lease().claimable()) {
+    if (lease.holds(now) || lease.claimable(now)) {
       return now + BUSY;
     }
-    return v.lease().learnt() ? Math.min(lease.claimableSince(), now + IDLE) : now + IDLE;
+    return lease.learnt() ? Math.min(lease.claimableSince(), now + IDLE) : now + IDLE;
   }
 
   // ---- snapshots -----------------------------------------------------------------------------

@@ -4,6 +4,7 @@ import dev.mpp.core.event.Eligibility;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.Management;
 import dev.mpp.core.model.Answer;
@@ -17,7 +18,6 @@ import dev.mpp.core.pool.PoolCommand;
 import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.pool.PoolStep;
-import dev.mpp.core.service.ServiceView.AcceptedLoss;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -34,7 +34,15 @@ public final class ServiceOrders {
   /** As long as a forced claim may take. */
   private static final long LOSS_ACCEPTED = 60_000_000_000L;
 
+  private static final String FORCE = "takeover --force";
+
   private final ServiceController state;
+
+  /** Until then an operator accepts whatever loss there is. */
+  private long acceptedUntil = LeaseClock.NEVER;
+
+  /** Sites that were not heard when that was said: it is about what only they have. */
+  private Set<SiteId> givenUp = Set.of();
 
   ServiceOrders(ServiceController state) {
     this.state = state;
@@ -54,7 +62,7 @@ public final class ServiceOrders {
         if (!trial && !Answer.noneAccepted(answers)) {
           OverrideView view = new OverrideView(merged, e.untilWallMillis(), e.by(), e.reason());
           state.overrides.put(e.node(), view, e.lasts(), turn.now());
-          turn.add(new SiteCommand.KeepOverride(state.service.name(), e.node(), Optional.of(view)));
+          turn.add(new SiteCommand.KeepOverride(state.name(), e.node(), Optional.of(view)));
         }
         yield said("set " + e.what(), e.node(), e.by(), e.reason(), answers, trial, turn);
       }
@@ -96,7 +104,7 @@ public final class ServiceOrders {
       StepContext turn) {
     if (!trial) {
       String why = (reason.isEmpty() ? "" : reason + " — ") + Answer.lines(answers);
-      state.journal(turn, "operator", subject.toString(), "", what, why, by);
+      turn.add(state.line("operator", subject, "", what, why, by));
     }
     return answers;
   }
@@ -138,20 +146,21 @@ public final class ServiceOrders {
         || state.isActive(node)) {
       return Optional.empty();
     }
-    String doubts = Doubt.text(t.facts().get().copying().doubts());
-    return cannot(
-        node,
-        state.paused()
-            ? state.service.name() + " is paused; mpp resume"
-            : !t.deadManAlive()
-                ? NodeTrack.NO_DEAD_MAN
-                : Candidates.isUnable(t)
-                    ? "it could not take writes: " + t.facts().get().vitals().unable()
-                    : !doubts.isEmpty()
-                        ? "it " + doubts
-                        : t.caughtUp
-                            ? ""
-                            : "it has not all that the ACTIVE server has; try again soon");
+    return cannot(node, notReady(t));
+  }
+
+  private String notReady(NodeTrack t) {
+    String doubts = Doubt.text(t.known().copying().doubts());
+    if (state.paused()) {
+      return state.name() + " is paused; mpp resume";
+    } else if (!t.deadManAlive()) {
+      return NodeTrack.NO_DEAD_MAN;
+    } else if (!t.unable().isEmpty()) {
+      return "it could not take writes: " + t.unable();
+    } else if (!doubts.isEmpty()) {
+      return "it " + doubts;
+    }
+    return t.caughtUp ? "" : "it has not all that the ACTIVE server has; try again soon";
   }
 
   /** One that is pinned and cannot follow the ACTIVE one. */
@@ -176,7 +185,7 @@ public final class ServiceOrders {
     PoolEvent event = new PoolEvent.SetOverride(node, NodeOverride.NONE);
     List<Answer> answers = pool(event, none, trial, turn);
     if (!trial && state.overrides.remove(node).isPresent()) {
-      turn.add(new SiteCommand.KeepOverride(state.service.name(), node, Optional.empty()));
+      turn.add(new SiteCommand.KeepOverride(state.name(), node, Optional.empty()));
       state.pollWithin(node, 0, turn);
     }
     return answers;
@@ -198,15 +207,9 @@ public final class ServiceOrders {
     for (NodeAddress node : state.overrides.ended(turn.now())) {
       OverrideView was = state.overrides.of(node).orElseThrow();
       String lifted = Answer.lines(lift(node, false, turn));
-      String why = "its time is over; it was set by %s: %s — %s";
-      state.journal(
-          turn,
-          "override",
-          node.toString(),
-          was.what().toString(),
-          "",
-          why.formatted(was.by(), was.reason(), lifted),
-          "");
+      String why =
+          "its time is over; it was set by %s: %s — %s".formatted(was.by(), was.reason(), lifted);
+      state.journal(turn, "override", node, was.what(), "", why);
     }
     for (PoolState.Node n : state.pool().nodes()) {
       Optional<OverrideView> wanted = state.overrides.of(n.address());
@@ -263,25 +266,24 @@ public final class ServiceOrders {
 
   // ---- mpp takeover --force: an operator answers for what the rules cannot know ---------------
 
+  boolean lossAccepted(long now) {
+    return now < acceptedUntil;
+  }
+
   private Answer take(SiteEvent.OperatorTakeover e, boolean trial, StepContext turn) {
-    AcceptedLoss before = state.accepted;
+    long untilBefore = acceptedUntil;
+    Set<SiteId> before = givenUp;
     Answer answer = takeover(turn);
     if (trial || !answer.accepted()) {
-      state.accepted = before;
+      acceptedUntil = untilBefore;
+      givenUp = before;
     }
     List<Answer> unused =
-        said(
-            "takeover --force",
-            state.service.name(),
-            e.by(),
-            e.reason(),
-            List.of(answer),
-            trial,
-            turn);
+        said(FORCE, state.name(), e.by(), e.reason(), List.of(answer), trial, turn);
     if (trial) {
       state.lookAtFirst(turn);
-    } else if (answer.accepted() && alone()) {
-      turn.add(new SiteCommand.ForceTakeover(state.service.name(), e.by(), e.reason()));
+    } else if (answer.accepted() && state.peer.silent()) {
+      turn.add(new SiteCommand.ForceTakeover(state.name(), e.by(), e.reason()));
     }
     return answer;
   }
@@ -295,32 +297,23 @@ public final class ServiceOrders {
       return;
     }
     if (state.lease.holds(turn.now())) {
-      if (state.lease.entry().serving()) {
-        state.accepted = AcceptedLoss.NONE;
+      if (state.entry().serving()) {
+        acceptedUntil = LeaseClock.NEVER;
       }
       return;
     }
-    Optional<SiteId> changed =
-        state.service.pools().keySet().stream()
-            .filter(s -> !s.equals(state.config.self()) && changed(s, turn))
-            .findFirst();
-    if (changed.isPresent()) {
-      state.accepted = AcceptedLoss.NONE;
-      state.journal(
-          turn,
-          "operator",
-          state.service.name().name(),
-          "takeover --force",
-          "",
-          "the order is over: %s is %s, and %s does not hold the role. If what only its servers had"
-                  .formatted(
-                      changed.get(),
-                      silent(changed.get(), turn) ? "silent now" : "heard again",
-                      state.config.self())
-              + " is gone for good, order it again",
-          "");
-    } else if (heldByAnother() && !alone() && !state.lease.claimable(turn.now())) {
-      state.accepted = AcceptedLoss.NONE;
+    SiteId changed = state.others().filter(s -> changed(s, turn)).findFirst().orElse(null);
+    if (changed != null) {
+      acceptedUntil = LeaseClock.NEVER;
+      String why =
+          "the order is over: %s is %s, and %s does not hold the role. If what only its servers had is gone for good, order it again"
+              .formatted(
+                  changed, silent(changed, turn) ? "silent now" : "heard again", state.self());
+      state.journal(turn, "operator", state.name(), FORCE, "", why);
+    } else if (state.heldByAnother()
+        && !state.peer.silent()
+        && !state.lease.claimable(turn.now())) {
+      acceptedUntil = LeaseClock.NEVER;
     }
   }
 
@@ -329,81 +322,62 @@ public final class ServiceOrders {
    * is the other one of a pair, was asked, and may go on alone now.
    */
   private boolean changed(SiteId site, StepContext turn) {
-    return state.accepted.silent().contains(site)
+    return givenUp.contains(site)
         ? !silent(site, turn)
         : state.pair.filter(p -> !p.acknowledged()).isPresent();
   }
 
-  private boolean heldByAnother() {
-    return state.lease.entry().holder().filter(h -> !h.equals(state.config.self())).isPresent();
-  }
-
-  /** Pair mode: whether the other site is silent, so that nobody can agree to a claim. */
-  private boolean alone() {
-    return state.pair.filter(p -> !p.heard()).isPresent();
-  }
-
   private boolean silent(SiteId site, StepContext turn) {
-    return state.pair.isPresent() ? alone() : turn.fresh(site).isEmpty();
+    return state.pair.isPresent() ? state.peer.silent() : turn.fresh(site).isEmpty();
   }
 
   private Answer takeover(StepContext turn) {
-    state.accepted = AcceptedLoss.NONE; // an order before this one answers no question
+    acceptedUntil = LeaseClock.NEVER; // an order before this one answers no question
     Answer vain = vain(turn);
     if (vain != null) {
       return vain;
     }
-    Set<SiteId> silent =
-        state.service.pools().keySet().stream()
-            .filter(s -> !s.equals(state.config.self()) && silent(s, turn))
-            .collect(Collectors.toSet());
-    state.accepted = new AcceptedLoss(turn.now() + LOSS_ACCEPTED, silent);
+    givenUp = state.others().filter(s -> silent(s, turn)).collect(Collectors.toSet());
+    acceptedUntil = turn.now() + LOSS_ACCEPTED;
     state.lookAtFirst(turn);
-    ServiceView v = state.view(turn.now());
-    Eligibility own = state.eligibility.toClaim(v, turn.now());
+    Eligibility own = state.eligibility.toClaim(turn.now());
     if (!own.ok()) {
       boolean failed =
-          state.lease.entry().paused().isEmpty()
+          state.entry().paused().isEmpty()
               && state.pool().nodes().stream().anyMatch(n -> n.state().failed());
       return Answer.refused(
-          "%s cannot serve: %s".formatted(state.config.self(), own.reason()),
+          "%s cannot serve: %s".formatted(state.self(), own.reason()),
           failed
               ? "if the data of a failed server is what you want to go on with: mpp recover for it,"
                   + " then order this again"
               : "mpp why-not names what is to be done");
     }
+    NodeTrack next = state.candidates.next();
+    String risk = next == null ? "not known" : state.risk(next, turn.now()).text();
+    // Who is silent cannot resume it.
+    Optional<String> pause =
+        state
+            .entry()
+            .paused()
+            .map(p -> ", and ends the pause of " + p.by() + " (" + p.reason() + ")");
+    String how = state.peer.silent() ? " without the other site" + pause.orElse("") : "";
     return Answer.begun(
-        "%s claims %s%s; at risk: %s"
-            .formatted(
-                state.config.self(),
-                state.service.name(),
-                alone() ? " without the other site" + pause() : "",
-                v.candidate().map(s -> state.risk(s, turn.now()).text()).orElse("not known")));
-  }
-
-  /** Who is silent cannot resume it. */
-  private String pause() {
-    return state
-        .lease
-        .entry()
-        .paused()
-        .map(p -> ", and ends the pause of " + p.by() + " (" + p.reason() + ")")
-        .orElse("");
+        "%s claims %s%s; at risk: %s".formatted(state.self(), state.name(), how, risk));
   }
 
   /** Why the order would change nothing; null when it may. */
   private @Nullable Answer vain(StepContext turn) {
-    LeaseEntry g = state.lease.entry();
+    LeaseEntry g = state.entry();
     if (state.lease.holds(turn.now())) {
-      return Answer.refused(state.config.self() + " holds the role already", "");
+      return Answer.refused(state.self() + " holds the role already", "");
     }
     if (g.settings().is(Management.Mode.RELEASING)
-        && !g.servedBy().equals(Optional.of(state.config.self()))) {
+        && !g.servedBy().equals(Optional.of(state.self()))) {
       return Answer.refused(
           g.service() + " is being released: nobody takes it over",
-          ServiceStatus.release(g, alone()));
+          ServiceStatus.release(g, state.peer.silent()));
     }
-    if (!alone()) {
+    if (!state.peer.silent()) {
       return needless(turn);
     }
     return state.pair.filter(p -> !p.met()).isPresent()
@@ -425,8 +399,8 @@ public final class ServiceOrders {
               + " its MPP");
     }
     if (!state.lease.claimable(now)) {
-      SiteId self = state.config.self();
-      SiteId holder = state.lease.entry().holder().orElse(null);
+      SiteId self = state.self();
+      SiteId holder = state.entry().holder().orElse(null);
       if (holder == null) {
         return Answer.refused(
             self + " has not caught up with the ledger since it started",
@@ -435,20 +409,20 @@ public final class ServiceOrders {
       if (state.paused()) {
         return Answer.refused(
             holder + " holds the lease, and a pause keeps the role there",
-            "mpp resume " + state.service.name());
+            "mpp resume " + state.name());
       }
       return Answer.refused(
           holder + " holds the lease",
           holder.equals(self) || silent(holder, turn)
               ? "order this again when its lease is over, in seconds (mpp watch)"
-              : "to move the role: mpp switchover " + state.service.name());
+              : "to move the role: mpp switchover " + state.name());
     }
     if (!state.hadActive()) {
       return null;
     }
-    if (state.eligibility.toClaim(state.view(now), now).ok()) {
+    if (state.eligibility.toClaim(now).ok()) {
       return Answer.refused(
-          state.config.self() + " takes over by itself: there is nothing to force",
+          state.self() + " takes over by itself: there is nothing to force",
           "how far it is: mpp watch");
     }
     return state.service.rpoZero() || state.service.bound().isPresent()
@@ -456,6 +430,6 @@ public final class ServiceOrders {
         : Answer.refused(
             "no loss keeps a site from taking over under rpo: availability: there is nothing to"
                 + " force",
-            "what keeps this one from it: mpp why-not " + state.service.name());
+            "what keeps this one from it: mpp why-not " + state.name());
   }
 }

@@ -8,7 +8,6 @@ import dev.mpp.core.lease.Restart;
 import dev.mpp.core.lease.SwitchoverPhase;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
-import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.SiteView.OverrideView;
@@ -23,7 +22,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** What a service shows to peers and operators; put together when it is read, and kept. */
-public final class ServiceStatus {
+final class ServiceStatus {
   private final ServiceController state;
   private @Nullable String sentence;
   private @Nullable PoolView view;
@@ -31,21 +30,23 @@ public final class ServiceStatus {
   /** No poll of the servers in that view was left out, as nearly always. */
   private boolean polled;
 
-  public ServiceStatus(ServiceController state) {
+  ServiceStatus(ServiceController state) {
     this.state = state;
   }
 
   /** Something may be different from what was shown. */
-  public void changed() {
+  void changed() {
     sentence = null;
     view = null;
   }
 
   /** What was decided last and why, in one sentence. */
-  public String sentence(Decision decided) {
+  String sentence(Decision decided) {
     String s = sentence;
     if (s == null) {
-      s = decided.sentence() + (state.mayBeOpen.isEmpty() ? "" : " " + state.mayBeOpen + ".");
+      s =
+          decided.sentence(state.self())
+              + (state.mayBeOpen.isEmpty() ? "" : " " + state.mayBeOpen + ".");
       if (state.switchover != SwitchoverPhase.NONE) {
         s = "SWITCHOVER %s: %s".formatted(state.switchover, s);
       }
@@ -57,7 +58,7 @@ public final class ServiceStatus {
   /**
    * @param site asked when the view is built anew: what the site as a whole has against it
    */
-  public PoolView view(
+  PoolView view(
       Decision decided, Supplier<List<Guard>> site, long now, Map<NodeAddress, Long> skipped) {
     PoolView last = view;
     if (last == null || !sameSkips(last, skipped)) {
@@ -69,35 +70,27 @@ public final class ServiceStatus {
   }
 
   private boolean sameSkips(PoolView view, Map<NodeAddress, Long> skipped) {
-    if (polled && skipped.isEmpty()) {
-      return true;
-    }
-    for (NodeView n : view.nodes()) {
-      if (n.skipped() != skipped.getOrDefault(n.address(), 0L)) {
-        return false;
-      }
-    }
-    return true;
+    return (polled && skipped.isEmpty())
+        || view.nodes().stream()
+            .allMatch(n -> n.skipped() == skipped.getOrDefault(n.address(), 0L));
   }
 
   private PoolView build(
       Decision decided, List<Guard> site, long now, Map<NodeAddress, Long> skipped) {
-    ServiceView v = state.view(now);
-    Eligibility e = state.eligibility.toClaim(v, now);
+    Eligibility e = state.eligibility.toClaim(now);
     PoolState pool = state.pool();
     List<NodeView> nodes = new ArrayList<>(pool.nodes().size());
     for (PoolState.Node n : pool.nodes()) {
-      Optional<OverrideView> override =
-          state.overrides.any() ? state.overrides.of(n.address()) : Optional.empty();
+      Optional<OverrideView> override = state.overrides.of(n.address());
       nodes.add(state.track(n).view(n, skipped.getOrDefault(n.address(), 0L), override));
     }
     return new PoolView(
-        state.service.name(),
+        state.name(),
         pool.config().name(),
         state.verdict.ok() ? Status.OK : Status.FAIL,
         e.ok(),
         pool.active().isPresent() ? sentence(decided) : e.reason(),
-        v.candidate().flatMap(ServiceView.Server::facts).map(ServerFacts::executed),
+        Optional.ofNullable(state.candidates.next()).map(t -> t.known().executed()),
         e.advance(),
         nodes,
         state.switchover == SwitchoverPhase.NONE ? "" : state.switchover.name(),
@@ -120,8 +113,6 @@ public final class ServiceStatus {
     if (decided.role() instanceof Role.Active) {
       return List.of();
     }
-    ServiceView v = state.view(now);
-    SiteId self = state.config.self();
     GuardList found = new GuardList();
     site.forEach(found::add);
     if (!state.verdict.ok() && site.stream().allMatch(g -> g.kind() == Guard.Kind.CUT_OFF)) {
@@ -130,16 +121,14 @@ public final class ServiceStatus {
           state.verdict.reason(),
           "wait, or at once: mpp recover --pool NAME");
     }
-    does(decided, found);
-    if (!v.lease().holds()) {
-      lease(decided, v, now, found);
-      v.order()
-          .ifPresent(
-              order ->
-                  found.add(
-                      Guard.Kind.SITE_ORDER,
-                      SiteOrders.text(self, order),
-                      "mpp site return " + self + ", once whoever ordered it agrees"));
+    does(decided, now, found);
+    if (!state.lease.holds(now)) {
+      lease(decided, now, found);
+      SiteId self = state.self();
+      String remedy = "mpp site return " + self + ", once whoever ordered it agrees";
+      state
+          .siteOrder()
+          .ifPresent(o -> found.add(Guard.Kind.SITE_ORDER, SiteOrders.text(self, o), remedy));
     }
     if (!state.mayBeOpen.isEmpty()) {
       found.add(
@@ -147,34 +136,32 @@ public final class ServiceStatus {
           state.mayBeOpen,
           "let this process reach that server, or switch it off");
     }
-    state.eligibility.check(v, now, found);
-    if (v.candidate().isEmpty()) {
-      NodeGuards.of(v).forEach(found::add);
+    state.eligibility.check(now, found);
+    if (state.candidates.next() == null) {
+      NodeGuards.of(state).forEach(found::add);
     }
     return found.list();
   }
 
   /** What is under way at this site itself. */
-  private static void does(Decision decided, GuardList found) {
-    String does = "it " + decided.does();
+  private void does(Decision decided, long now, GuardList found) {
+    String does = "it " + decided.doing().get();
     String wait = "wait: it is under way";
     switch (decided.role()) {
       case Role.SwitchingOver _ ->
           found.add(Guard.Kind.MOVING, does, wait + "; mpp switchover --help says how to end it");
-      case Role.Promoting _ -> found.add(Guard.Kind.PROMOTING, does, wait);
-      case Role.Choosing _ -> found.add(Guard.Kind.PROMOTING, does, wait);
-      case Role.SteppingDown _ ->
-          found.add(
-              Guard.Kind.RELEASING,
-              does,
-              decided.view().servers().stream()
-                  .filter(ServiceView.Server::unsure)
-                  .findFirst()
-                  .map(
-                      o ->
-                          "make sure that it is off, then: mpp server set %s --state FAILED_OFFLINE --reason off"
-                              .formatted(o.node()))
-                  .orElse("another site takes over, or this one again when it can"));
+      case Role.Promoting _, Role.Choosing _ -> found.add(Guard.Kind.PROMOTING, does, wait);
+      case Role.SteppingDown _ -> {
+        String off =
+            "make sure that it is off, then: mpp server set %s --state FAILED_OFFLINE --reason off";
+        String remedy =
+            state.tracks().stream()
+                .filter(t -> t.unsure(now))
+                .findFirst()
+                .map(t -> off.formatted(t.address))
+                .orElse("another site takes over, or this one again when it can");
+        found.add(Guard.Kind.RELEASING, does, remedy);
+      }
       case Role.LettingGo _ ->
           found.add(Guard.Kind.OBSERVED, does, wait + "; mpp observe end has MPP act again then");
       case Role.Active _, Role.Claiming _, Role.Standby _ -> {}
@@ -182,35 +169,37 @@ public final class ServiceStatus {
   }
 
   /** Why the role is not free for this site. */
-  private void lease(Decision decided, ServiceView v, long now, GuardList found) {
-    LeaseEntry g = v.lease().entry();
-    SiteId self = state.config.self();
-    if (!v.lease().learnt()) {
+  private void lease(Decision decided, long now, GuardList found) {
+    LeaseEntry g = state.entry();
+    Optional<String> withheld = state.peer.claimBlocker();
+    SiteId self = state.self();
+    if (!state.lease.learnt()) {
       found.add(
           Guard.Kind.LEDGER_NOT_CAUGHT_UP,
           "it has not caught up with the ledger since it started",
           "a majority of the sites and witnesses must reach each other (mpp list site)");
-    } else if (g.holder().isPresent() && !v.lease().claimable()) {
+    } else if (g.holder().isPresent() && !state.lease.claimable(now)) {
       held(g, g.holder().get(), found);
-    } else if (v.claimBlocker().isEmpty()) {
+    } else if (withheld.isEmpty()) {
       decided.claim().waits().ifPresent(found::add);
     }
     // Pair mode: the other site is silent, and nothing proves that it is gone.
-    v.claimBlocker()
-        .ifPresent(
-            why ->
-                found.add(
-                    Guard.Kind.PEER_NOT_PROVEN_DOWN,
-                    why + atRisk(v, now),
-                    "bring the other site or a way to it back; if it is gone for good and you made"
-                        + " sure of it, at %s: mpp takeover %s --force"
-                            .formatted(self, state.service.name())));
+    if (withheld.isPresent()) {
+      NodeTrack next = state.cluster() ? null : state.candidates.next();
+      String risk =
+          next == null ? "" : "; a takeover would put at risk: " + state.risk(next, now).text();
+      found.add(
+          Guard.Kind.PEER_NOT_PROVEN_DOWN,
+          withheld.get() + risk,
+          "bring the other site or a way to it back; if it is gone for good and you made sure of it, at %s: mpp takeover %s --force"
+              .formatted(self, state.name()));
+    }
     // Only the site that served last can end that.
     if (g.settings().is(Management.Mode.RELEASING) && !g.servedBy().equals(Optional.of(self))) {
       found.add(
           Guard.Kind.OBSERVED,
           g.service() + " is " + g.settings().management().orElseThrow().text(),
-          release(g, state.pair.filter(p -> !p.heard()).isPresent()));
+          release(g, state.peer.silent()));
     }
   }
 
@@ -226,13 +215,6 @@ public final class ServiceStatus {
             : "mpp release " + g.service() + " --force --keep-accounts");
   }
 
-  private String atRisk(ServiceView v, long now) {
-    return v.candidate()
-        .filter(s -> !v.cluster())
-        .map(s -> "; a takeover would put at risk: " + state.risk(s, now).text())
-        .orElse("");
-  }
-
   private void held(LeaseEntry g, SiteId holder, GuardList found) {
     Optional<Restart> restart = g.settings().restart();
     if (restart.isPresent()) {
@@ -242,7 +224,7 @@ public final class ServiceStatus {
           "wait: its next process goes on; if none comes, the lease is free after lease.duration"
               + " and"
               + " %d s".formatted(restart.get().grace() / 1_000_000_000));
-    } else if (holder.equals(state.config.self())) {
+    } else if (holder.equals(state.self())) {
       found.add(
           Guard.Kind.LEASE_HELD,
           "an earlier run of this process (" + g.incarnation() + ") held epoch " + g.epoch(),

@@ -148,7 +148,7 @@ public final class Succession {
       state.openings.quietUntil(left.opensUntil());
       // A released role is somebody else's at once; and the servers have to be polled first.
       releaseFrom = Math.max(now + POLLED_WITHIN, left.opensUntil());
-      state.tenure = state.tenure.looksAgain(now);
+      state.role.looksAgain(now);
     } else {
       fenceAtStart = true;
       state.leftOpen.begin();
@@ -167,8 +167,7 @@ public final class Succession {
       state.openings.lockIsCurrent();
       state.serves(now);
       tolerated(active(), left.openUntil());
-      state.journal(
-          turn, "restart", state.config.self(), "BACK", "goes on with its servers as they are");
+      state.journal(turn, "restart", state.self(), "BACK", "goes on with its servers as they are");
     }
   }
 
@@ -196,7 +195,7 @@ public final class Succession {
 
   /** Why the role cannot outlive a restart of this process now; empty when it can. */
   public Optional<String> restartObstacle(long now) {
-    LeaseEntry g = state.lease.entry();
+    LeaseEntry g = state.entry();
     if (state.pair.isPresent()) {
       return Optional.of("in pair mode a restart gives the role up");
     }
@@ -219,7 +218,7 @@ public final class Succession {
   }
 
   private boolean settled(long now) {
-    return state.openings.opening().isEmpty()
+    return state.openings.opening() == null
         && (state.sync == null || !state.sync.unsettled(now))
         && !state.releasing()
         && state.tracks().stream().noneMatch(t -> t.writableInFlight);
@@ -242,15 +241,15 @@ public final class Succession {
     for (NodeTrack t : state.tracks()) {
       turn.add(
           state.isActive(t.address)
-              ? new SiteCommand.HoldDeadMan(state.service.name(), t.address, turn.now())
-              : new SiteCommand.DropDeadMan(state.service.name(), t.address));
+              ? new SiteCommand.HoldDeadMan(state.name(), t.address, turn.now())
+              : new SiteCommand.DropDeadMan(state.name(), t.address));
     }
   }
 
   /** Whether this instance can have made nothing writable, and every ACTIVE node was fenced. */
   public boolean over(long now) {
     return !state.lease.mayAct(now)
-        && state.openings.opening().isEmpty()
+        && state.openings.opening() == null
         && state.pool().active().isEmpty()
         && state.tracks().stream().noneMatch(t -> t.writableInFlight);
   }
@@ -291,7 +290,7 @@ public final class Succession {
 
   /** Whether something of it is under way. */
   boolean busy() {
-    return keeping() || state.lease.entry().settings().restart().isPresent();
+    return keeping() || state.entry().settings().restart().isPresent();
   }
 
   /** Whether this process may end. */
@@ -341,7 +340,7 @@ public final class Succession {
   }
 
   private void extend(List<NodeTrack> active, StepContext turn) {
-    Optional<Restart> agreed = state.lease.entry().settings().restart();
+    Optional<Restart> agreed = state.entry().settings().restart();
     if (first != 0 && agreed.filter(r -> r.sequence() >= first).isPresent()) {
       tolerate(active, turn);
     } else if (turn.now() >= nextTry) {
@@ -352,14 +351,12 @@ public final class Succession {
   }
 
   private long propose(Optional<SiteEvent.OperatorRestart> restart, StepContext turn) {
-    long epoch = state.lease.entry().epoch();
     return turn.propose(
-        origin ->
-            new LedgerCommand.Extend(
-                origin,
-                state.service.name(),
-                epoch,
-                restart.map(r -> new Restart(r.grace(), origin.sequence(), r.by(), r.reason()))));
+        origin -> {
+          var next =
+              restart.map(r -> new Restart(r.grace(), origin.sequence(), r.by(), r.reason()));
+          return new LedgerCommand.Extend(origin, state.name(), state.entry().epoch(), next);
+        });
   }
 
   private void tolerate(List<NodeTrack> active, StepContext turn) {
@@ -379,7 +376,7 @@ public final class Succession {
     for (NodeTrack t : nodes) {
       long id = state.ids.next();
       commands.add(id);
-      turn.add(new SiteCommand.Tolerate(state.service.name(), t.address, id, until));
+      turn.add(new SiteCommand.Tolerate(state.name(), t.address, id, until));
     }
   }
 
@@ -400,7 +397,7 @@ public final class Succession {
                 .formatted(
                     order.by(),
                     order.reason().isEmpty() ? "" : ", " + order.reason(),
-                    state.lease.entry().epoch(),
+                    state.entry().epoch(),
                     (state.lease.toleratedUntil() - turn.now()) / 1e9),
             turn);
       }
@@ -423,7 +420,7 @@ public final class Succession {
   // ---- after the start ----------------------------------------------------------------------
 
   private void back(StepContext turn) {
-    if (state.lease.entry().settings().restart().isEmpty() || turn.now() < nextTry) {
+    if (state.entry().settings().restart().isEmpty() || turn.now() < nextTry) {
       return;
     }
     boolean over = turn.now() >= overAt;
@@ -441,6 +438,6 @@ public final class Succession {
   }
 
   private void journal(String to, String why, StepContext turn) {
-    state.journal(turn, "restart", state.config.self().name(), "", to, why, order.by());
+    turn.add(state.line("restart", state.self(), "", to, why, order.by()));
   }
 }

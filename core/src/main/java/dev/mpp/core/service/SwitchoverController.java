@@ -87,8 +87,8 @@ public final class SwitchoverController {
 
   /** Looks at the ledger's order and goes as far as it can at this instant. */
   public void pursue(StepContext turn) {
-    Optional<SwitchoverEntry> move = state.lease.entry().switchover();
-    boolean target = move.filter(m -> m.target().equals(state.config.self())).isPresent();
+    Optional<SwitchoverEntry> move = state.entry().switchover();
+    boolean target = move.filter(m -> m.target().equals(state.self())).isPresent();
     boolean holder = state.lease.holds(turn.now()) && !target;
     if (move.isPresent() && target) {
       takeOver(turn);
@@ -108,7 +108,7 @@ public final class SwitchoverController {
     return state.switchover == SwitchoverPhase.HANDOVER
         && m.id().equals(id)
         && m.position().isPresent()
-        && state.lease.entry().holder().isEmpty();
+        && state.entry().holder().isEmpty();
   }
 
   /**
@@ -117,8 +117,8 @@ public final class SwitchoverController {
    * once, and only by the process that fenced the server.
    */
   private void follow(SwitchoverEntry m, StepContext turn) {
-    NodeTrack t = source == null ? null : state.trackOrNull(source);
-    if (t == null || t.followCommand != 0 || t.fence.isPending() || state.cluster()) {
+    NodeTrack t = state.trackOrNull(source);
+    if (t == null || t.changing() || t.fence.isPending() || state.cluster()) {
       return;
     }
     // Its source is the node that the target shows as the first to be promoted.
@@ -153,14 +153,14 @@ public final class SwitchoverController {
         .flatMap(p -> p.nodes().stream())
         .filter(n -> n.state() == State.STANDBY && n.facts().isPresent())
         .map(NodeView::address)
-        .min(Comparator.comparing(n -> !state.lease.entry().relayLog().isOf(n)));
+        .min(Comparator.comparing(n -> !state.entry().relayLog().isOf(n)));
   }
 
   private void over(StepContext turn) {
     if (fencing() && state.lease.holds(turn.now())) {
       // The node was fenced a moment ago: it is looked at again before it is judged.
-      state.tenure = state.tenure.looksAgain(turn.now());
-      state.tracks().forEach(t -> state.pollWithin(t.address, 0, turn));
+      state.role.looksAgain(turn.now());
+      state.pollAll(0, turn);
     }
     if (state.switchover != SwitchoverPhase.NONE) {
       state.switchover = SwitchoverPhase.NONE;
@@ -177,14 +177,13 @@ public final class SwitchoverController {
       state.switchover = SwitchoverPhase.TAKE_OVER;
       turn.add(new SiteCommand.Show());
     }
-    ServiceView.Server s = state.view(turn.now()).candidate().orElse(null);
+    NodeTrack s = state.candidates.next();
     if (s == null || state.openings.current() != null) {
       return;
     }
-    state.pollWithin(s.node(), QUICK_POLL, turn);
-    GtidSet executed = s.facts().map(ServerFacts::executed).orElse(null);
-    if (executed != null && !executed.equals(shown)) {
-      shown = executed;
+    state.pollWithin(s.address, QUICK_POLL, turn);
+    if (!s.known().executed().equals(shown)) {
+      shown = s.known().executed();
       turn.add(new SiteCommand.Show());
     }
   }
@@ -201,7 +200,7 @@ public final class SwitchoverController {
 
   private void enter(SwitchoverPhase next, SwitchoverEntry m, String why, StepContext turn) {
     state.switchover = next;
-    state.journal(turn, "switchover", m.target().name(), "", next.name(), why, "");
+    state.journal(turn, "switchover", m.target(), next.name(), why);
   }
 
   private void hold(SwitchoverEntry m, StepContext turn) {
@@ -262,13 +261,9 @@ public final class SwitchoverController {
     if (!pool.get().eligible()) {
       return Optional.of(m.target() + " is not ready: " + pool.get().reason());
     }
+    NodeTrack active = state.active();
     long mine =
-        state
-            .pool()
-            .active()
-            .flatMap(n -> state.track(n).facts())
-            .map(f -> f.executed().advance())
-            .orElse(0L);
+        active == null || active.facts().isEmpty() ? 0 : active.known().executed().advance();
     long behind = mine - pool.get().advance();
     return behind > CLOSE
         ? Optional.of("%s is %d transactions behind".formatted(m.target(), behind))
@@ -276,14 +271,14 @@ public final class SwitchoverController {
   }
 
   private void fence(SwitchoverEntry m, StepContext turn) {
-    if (state.view(turn.now()).noWriterPossible()) {
+    if (state.fences.noWriterPossible(turn.now())) {
       quietAt = turn.now();
       enter(SwitchoverPhase.POSITION, m, "no server here takes writes", turn);
     }
   }
 
   private void position(SwitchoverEntry m, StepContext turn) {
-    NodeTrack t = source == null ? null : state.trackOrNull(source);
+    NodeTrack t = state.trackOrNull(source);
     if (t == null) {
       end(m, "its server is gone", turn);
       return;
@@ -292,7 +287,7 @@ public final class SwitchoverController {
       state.pollWithin(t.address, 0, turn);
       return;
     }
-    ServerFacts f = t.facts().orElseThrow();
+    ServerFacts f = t.known();
     if (f.readOnly()) {
       position = GtidSet.parse(f.executed().toString()); // the ledger's text knows no gaps
       enter(SwitchoverPhase.DRAIN, m, "everything up to " + position, turn);
@@ -317,12 +312,11 @@ public final class SwitchoverController {
       return;
     }
     nextProposal = turn.now() + RETRY;
-    long epoch = state.lease.entry().epoch();
+    long epoch = state.entry().epoch();
     String move = id;
     GtidSet at = Objects.requireNonNull(position);
     proposed =
-        turn.propose(
-            origin -> new LedgerCommand.Handover(origin, state.service.name(), epoch, move, at));
+        turn.propose(origin -> new LedgerCommand.Handover(origin, state.name(), epoch, move, at));
   }
 
   /** The ledger refused the newest proposal: the role stays here after all. */
@@ -330,7 +324,7 @@ public final class SwitchoverController {
     if (state.switchover == SwitchoverPhase.HANDOVER
         && sequence == proposed
         && outcome instanceof LedgerOutcome.Refused r) {
-      state.journal(turn, "switchover", "", "HANDOVER", "REFUSED", r.reason(), "");
+      state.journal(turn, "switchover", "", "HANDOVER", "REFUSED", r.reason());
       over(turn);
     }
   }
@@ -340,8 +334,7 @@ public final class SwitchoverController {
     if (ended.isEmpty()) {
       ended = why;
       nextProposal = LeaseClock.NEVER;
-      state.journal(
-          turn, "switchover", m.target().name(), state.switchover.name(), "ROLL BACK", why, "");
+      state.journal(turn, "switchover", m.target(), state.switchover, "ROLL BACK", why);
     }
   }
 
@@ -351,10 +344,7 @@ public final class SwitchoverController {
     }
     nextProposal = turn.now() + RETRY;
     String why = PlainText.line(ended, LedgerBounds.TEXT - 1); // it may name transactions
-    long unused =
-        turn.propose(
-            origin ->
-                new LedgerCommand.CancelSwitchover(origin, state.service.name(), m.id(), why));
+    turn.propose(o -> new LedgerCommand.CancelSwitchover(o, state.name(), m.id(), why));
   }
 
   // ---- ordered by policy --------------------------------------------------------------------
@@ -375,18 +365,16 @@ public final class SwitchoverController {
    * @param settled whether the role has been served here for a while
    */
   public void consider(boolean settled, StepContext turn) {
-    LeaseEntry g = state.lease.entry();
+    LeaseEntry g = state.entry();
     if (!settled || g.switchover().isPresent() || g.paused().isPresent()) {
       readySince = LeaseClock.NEVER;
       settledSince = settled ? settledSince : LeaseClock.NEVER;
       return;
     }
     settledSince = LeaseClock.since(true, settledSince, turn.now());
-    Optional<SiteOrder> drained =
-        state.siteOrders.of(state.config.self()).filter(o -> o.mode() == SiteOrder.Mode.DRAIN);
+    Optional<SiteOrder> drained = state.siteOrder().filter(o -> o.mode() == SiteOrder.Mode.DRAIN);
     if (drained.isPresent()) {
-      bestOther(turn)
-          .ifPresent(t -> order(t, SiteOrders.text(state.config.self(), drained.get()), turn));
+      bestOther(turn).ifPresent(t -> order(t, SiteOrders.text(state.self(), drained.get()), turn));
     } else if (state.service.siteFailback()) {
       failback(g, turn);
     }
@@ -394,15 +382,17 @@ public final class SwitchoverController {
 
   private void failback(LeaseEntry g, StepContext turn) {
     // Where the role belongs: the preferred site, or the first of the highest priority.
-    SiteId self = state.config.self();
+    SiteId self = state.self();
+    int own = state.config.priority(self);
+    Optional<SiteId> highest =
+        state
+            .others()
+            .filter(s -> state.config.priority(s) > own)
+            .max(Comparator.comparingInt(state.config::priority));
     Optional<SiteId> home =
         g.settings()
             .preferred()
-            .or(
-                () ->
-                    state.service.pools().keySet().stream()
-                        .filter(s -> state.config.priority(s) > state.config.priority(self))
-                        .max(Comparator.comparingInt(state.config::priority)))
+            .or(() -> highest)
             .filter(s -> !s.equals(self) && ready(s, turn) && !state.strands.containsKey(s));
     readySince = LeaseClock.since(home.isPresent(), readySince, turn.now());
     if (home.isPresent()
@@ -417,8 +407,9 @@ public final class SwitchoverController {
   }
 
   private Optional<SiteId> bestOther(StepContext turn) {
-    return state.service.pools().keySet().stream()
-        .filter(s -> !s.equals(state.config.self()) && ready(s, turn))
+    return state
+        .others()
+        .filter(s -> ready(s, turn))
         .max(
             Comparator.<SiteId, Boolean>comparing(s -> !state.strands.containsKey(s))
                 .thenComparingLong(s -> state.shown(s, turn).orElseThrow().advance())
@@ -431,12 +422,10 @@ public final class SwitchoverController {
       return;
     }
     nextOrder = turn.now() + ORDER_RETRY;
-    String name = "%s-%s-%d".formatted(state.config.self(), state.config.incarnation(), ++ordered);
+    String name = "%s-%s-%d".formatted(state.self(), state.config.incarnation(), ++ordered);
     SwitchoverEntry move = new SwitchoverEntry(name, target, BUDGET, "mpp", why, Optional.empty());
-    long epoch = state.lease.entry().epoch();
+    long epoch = state.entry().epoch();
     state.journal(turn, "switchover", target.name(), "ORDERED", why);
-    long unused =
-        turn.propose(
-            origin -> new LedgerCommand.StartSwitchover(origin, state.service.name(), epoch, move));
+    turn.propose(o -> new LedgerCommand.StartSwitchover(o, state.name(), epoch, move));
   }
 }

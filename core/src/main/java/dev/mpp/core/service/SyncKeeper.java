@@ -132,7 +132,7 @@ public final class SyncKeeper {
 
   SyncKeeper(ServiceController state, Calls calls) {
     this.state = state;
-    this.self = state.config.self();
+    this.self = state.self();
     this.calls = calls;
   }
 
@@ -183,7 +183,7 @@ public final class SyncKeeper {
 
   /** Called after every event. */
   void pursue(StepContext turn) {
-    NodeTrack active = state.pool().active().map(state::track).orElse(null);
+    NodeTrack active = state.active();
     boolean acts = state.lease.mayAct(turn.now());
     if (acts && active != null && !active.fence.isPending()) {
       if (active.pollsSincePromoted >= 1 && active.facts().isPresent()) {
@@ -200,16 +200,46 @@ public final class SyncKeeper {
   }
 
   private LeaseEntry entry() {
-    return state.lease.entry();
+    return state.entry();
   }
 
+  private boolean listed() {
+    return entry().inSync().size() > 1 || entry().relayLog().known();
+  }
+
+  /** Or a proposal that lists a server may still be committed. */
+  private boolean maybeListed() {
+    return listed() || listing != 0;
+  }
+
+  /**
+   * What the last polls show of the ACTIVE server and of the one that shall acknowledge.
+   *
+   * @param replica that one, if the ACTIVE is its source
+   * @param settled the ACTIVE's facts are younger than all that it was told
+   * @param own why the ACTIVE cannot go on waiting, whoever acknowledges; empty when it can
+   * @param its what speaks against that replica; empty when nothing does
+   * @param better another one could take its place, and should
+   */
+  private record Look(
+      Optional<Sighting> replica, boolean settled, String own, String its, boolean better) {}
+
   private void keep(NodeTrack active, ServerFacts facts, StepContext turn) {
-    NodeAddress node = active.address;
+    Look look = look(active, facts, turn);
+    // What a called server shows may be the death of the ACTIVE, whose site then needs it listed.
+    troubledSince =
+        LeaseClock.since(state.several() && !look.its().isEmpty(), troubledSince, turn.now());
+    if (active.askedAt >= troubledSince) {
+      act(active, facts, look, turn);
+    } else if (active.trouble == null) {
+      state.pollWithin(active.address, 0, turn);
+    }
+  }
+
+  private Look look(NodeTrack active, ServerFacts facts, StepContext turn) {
     long now = turn.now();
     polls = active.pollsSincePromoted;
     boolean several = state.several();
-    boolean listed = entry().inSync().size() > 1 || entry().relayLog().known();
-    boolean maybeListed = listed || listing != 0;
     boolean waiting = facts.semiSync().sourceEnabled();
     if (!several) {
       calls.withdraw();
@@ -218,51 +248,71 @@ public final class SyncKeeper {
     }
     Optional<Sighting> called = several ? called(turn) : Optional.empty();
     Optional<Sighting> shown = several ? called.filter(Sighting::usable) : other(turn);
-    Optional<Sighting> replica = shown.filter(r -> state.sendsTo(node, r));
+    Optional<Sighting> replica = shown.filter(r -> state.sendsTo(active.address, r));
     if (calls.watch(replica.filter(r -> follows(r, facts)), waiting, turn)) {
       trustFrom = Math.max(trustFrom, polls + 2); // the ACTIVE counts it from the next poll on
       stalledSince = now;
       answeredAt = now;
       waitingFor = null;
-
       held = waiting;
     }
     if (now < clearedAt + COUNTED && facts.semiSync().clients() < 2) {
       active.acknowledgers(Integer.MAX_VALUE, now); // who was too many was a session that ended
     }
-    boolean anew = startedAnew(replica, listed);
+    boolean anew = startedAnew(replica);
     if (!waiting) {
       waitingFor = null; // nobody acknowledged what was committed meanwhile
     }
     boolean settled = commandId == 0 && polls >= trustFrom && now >= notBefore;
     watchForGivingUp(facts.semiSync(), settled);
     String own = waiting ? ofActive(facts) : "";
-    String its =
-        shown.isPresent() && replica.isEmpty() && waiting
-            ? "no server of " + shown.get().site() + " has this one as its source"
-            : anew
-                ? "the replica or its replication was started anew: what it had received and"
-                    + " not applied may be gone"
-                : waiting && own.isEmpty() ? ofReplica(facts, replica, active.factsAt) : "";
-    boolean better = several && calls.better(called, node, facts, turn);
-    if (several && its.isEmpty()) {
+    String its = "";
+    if (shown.isPresent() && replica.isEmpty() && waiting) {
+      its = "no server of " + shown.get().site() + " has this one as its source";
+    } else if (anew) {
       its =
-          better || (maybeListed && !calls.answered()) ? ANOTHER : ofCalled(facts, called, replica);
+          "the replica or its replication was started anew: what it had received and not applied may be gone";
+    } else if (waiting && own.isEmpty()) {
+      its = ofReplica(facts, replica, active.factsAt);
     }
-    // What a replica shows may be the death of the ACTIVE, whose site then needs it listed.
-    troubledSince = LeaseClock.since(several && !its.isEmpty(), troubledSince, now);
-    if (troubledSince != LeaseClock.NEVER && active.askedAt < troubledSince) {
-      if (active.trouble == null) {
-        state.pollWithin(node, 0, turn);
-      }
-      return;
+    boolean better = several && calls.better(called, active.address, facts, turn);
+    if (several && its.isEmpty()) {
+      boolean replaced = better || (maybeListed() && !calls.answered());
+      its = replaced ? ANOTHER : ofCalled(facts, called, replica);
     }
-    String trouble = its.isEmpty() ? own : its;
+    return new Look(replica, settled, own, its, better);
+  }
+
+  /**
+   * One step, the first that fits.
+   *
+   * <pre>
+   * listed   commits  and                                   then
+   * -------  -------  ------------------------------------  ---------------------------------------
+   * perhaps  any      they do not wait, or there is trouble  the ledger lists nobody
+   * nobody   any      of more than two, nobody has answered  {@link #replace}
+   * nobody   wait     there is trouble                       they stop waiting
+   * nobody   wait     they waited when the call was obeyed   {@link #release}
+   * any      wait     a replica too many may acknowledge     nobody is listed, or stays so
+   * nobody   go on    the replica follows closely            they wait
+   * any      wait     by this site's word                    {@link #list}, unless it is listed
+   * nobody   wait     by somebody else's doing               the server is told, as if they did not
+   * </pre>
+   */
+  private void act(NodeTrack active, ServerFacts facts, Look look, StepContext turn) {
+    NodeAddress node = active.address;
+    long now = turn.now();
+    boolean several = state.several();
+    boolean waiting = facts.semiSync().sourceEnabled();
+    boolean maybeListed = maybeListed();
+    boolean settled = look.settled();
+    String trouble = look.its().isEmpty() ? look.own() : look.its();
     if (!settled) {
       state.pollWithin(node, QUICK_POLL, turn);
     }
-    if (!maybeListed && calls.answered() && (better || (polls >= trustFrom && !its.isEmpty()))) {
-      end(better ? ANOTHER : its, turn);
+    boolean unfit = polls >= trustFrom && !look.its().isEmpty();
+    if (!maybeListed && calls.answered() && (look.better() || unfit)) {
+      end(look.better() ? ANOTHER : look.its(), turn);
     }
     boolean vacant = several && !maybeListed && !calls.answered();
     held &= waiting && !maybeListed;
@@ -271,39 +321,46 @@ public final class SyncKeeper {
     if (maybeListed && (!waiting || !trouble.isEmpty())) {
       delist(waiting ? trouble : "semi-sync was switched off", turn);
     } else if (vacant) {
-      replace(node, facts, own, turn);
-    } else if (waiting && !maybeListed && !(several ? own : trouble).isEmpty()) {
+      replace(node, facts, look.own(), turn);
+    } else if (waiting && !maybeListed && !(several ? look.own() : trouble).isEmpty()) {
       // Only after no proposal that lists a server can be committed any more.
       stopWaiting(node, trouble, turn);
     } else if (held && settled) {
-      held = stalledSince < active.factsAt;
-      state.pollWithin(node, QUICK_POLL, turn);
-      if (held && replica.filter(r -> unrepeated(r, facts)).isPresent()) {
-        held = false;
-        command(node, Waiting.ANEW, turn);
-      } else if (held && now - vacantSince >= HOLD + QUICK_POLL) {
-        end(STALLS, turn);
-        stopWaiting(node, STALLS, turn);
-      }
+      release(active, look.replica().filter(r -> unrepeated(r, facts)).isPresent(), turn);
     } else if (waiting && active.mayHaveStrangers()) {
       // A write may be at a replica that never takes over, and nowhere else.
       waitingFor = null;
       if (maybeListed && (several || active.strangers(now) > 0)) {
         delist("a replica too many acknowledges writes", turn);
       }
-    } else if (!waiting
-        && settled
-        && again.due(now)
-        && replica.filter(r -> follows(r, facts)).isPresent()) {
-      command(node, Waiting.ON, turn);
-    } else if (waiting && settled && (on || maybeListed)) {
-      if (!listed || (relayLog.known() && !relayLog.equals(entry().relayLog()))) {
-        // Proposed already or not: a proposal that met a change of leader may never be committed.
-        list(active, facts, replica, turn);
+    } else if (settled && !waiting) {
+      if (again.due(now) && look.replica().filter(r -> follows(r, facts)).isPresent()) {
+        command(node, Waiting.ON, turn);
       }
-    } else if (waiting && settled) {
-      // It waited already when it became ACTIVE, by somebody else's doing.
+    } else if (settled && (on || maybeListed)) {
+      if (!listed() || (relayLog.known() && !relayLog.equals(entry().relayLog()))) {
+        // Proposed already or not: a proposal that met a change of leader may never be committed.
+        list(active, facts, look.replica(), turn);
+      }
+    } else if (settled) {
       command(node, Waiting.ON, turn);
+    }
+  }
+
+  /**
+   * Commits that waited during a call go on by themselves, or are let go.
+   *
+   * @param unrepeated they wait for what the replica had already, and does not acknowledge again
+   */
+  private void release(NodeTrack active, boolean unrepeated, StepContext turn) {
+    held = stalledSince < active.factsAt;
+    state.pollWithin(active.address, QUICK_POLL, turn);
+    if (held && unrepeated) {
+      held = false;
+      command(active.address, Waiting.ANEW, turn);
+    } else if (held && turn.now() - vacantSince >= HOLD + QUICK_POLL) {
+      end(STALLS, turn);
+      stopWaiting(active.address, STALLS, turn);
     }
   }
 
@@ -382,12 +439,12 @@ public final class SyncKeeper {
    * Whether what the replica received before may be gone. Everything until after it was noticed has
    * to be there again before it is listed: what is committed from then on it acknowledges anew.
    */
-  private boolean startedAnew(Optional<Sighting> replica, boolean listed) {
+  private boolean startedAnew(Optional<Sighting> replica) {
     RelayLog now = replica.map(r -> r.known().copying().relayLog()).orElse(RelayLog.UNKNOWN);
     if (!now.known()) {
       return false;
     }
-    boolean anew = listed && entry().relayLog().known() && !now.continues(entry().relayLog());
+    boolean anew = entry().relayLog().known() && !now.continues(entry().relayLog());
     if (anew || (relayLog.known() && !now.continues(relayLog))) {
       waitingFor = null;
       trustFrom = Math.max(trustFrom, polls + 2);
@@ -530,12 +587,11 @@ public final class SyncKeeper {
   private long propose(Set<SiteId> sites, RelayLog by, String why, StepContext turn) {
     if (!why.equals(said)) {
       said = why;
-      String former = entry().inSync().toString();
-      state.journal(turn, "in-sync", self.name(), former, sites.toString(), why, "");
+      state.journal(turn, "in-sync", self, entry().inSync(), sites, why);
     }
     long epoch = entry().epoch();
     return turn.propose(
-        origin -> new LedgerCommand.SetInSyncSites(origin, state.service.name(), epoch, sites, by));
+        origin -> new LedgerCommand.SetInSyncSites(origin, state.name(), epoch, sites, by));
   }
 
   private void command(NodeAddress node, Waiting what, StepContext turn) {
@@ -547,7 +603,7 @@ public final class SyncKeeper {
     commanded = what;
     on = what == Waiting.ON || (on && what != Waiting.OFF);
     trustFrom = Integer.MAX_VALUE;
-    turn.add(new SiteCommand.SemiSync(state.service.name(), node, commandId, what));
+    turn.add(new SiteCommand.SemiSync(state.name(), node, commandId, what));
     state.pollWithin(node, QUICK_POLL, turn);
   }
 

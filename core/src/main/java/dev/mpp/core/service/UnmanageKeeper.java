@@ -43,9 +43,9 @@ public final class UnmanageKeeper {
 
   /** Whether this site has to let its servers go. */
   public boolean due() {
-    LeaseEntry g = state.lease.entry();
+    LeaseEntry g = state.entry();
     return g.settings().is(Management.Mode.RELEASING)
-        && g.servedBy().equals(Optional.of(state.config.self()));
+        && g.servedBy().equals(Optional.of(state.self()));
   }
 
   /**
@@ -68,10 +68,10 @@ public final class UnmanageKeeper {
     if (next != null) {
       asked = next.address;
       command = state.ids.next();
-      turn.add(new SiteCommand.ReleaseServer(state.service.name(), next.address, command));
+      turn.add(new SiteCommand.ReleaseServer(state.name(), next.address, command));
     } else {
-      long epoch = state.lease.entry().epoch();
-      turn.propose(origin -> new LedgerCommand.LetGo(origin, state.service.name(), epoch, false));
+      long epoch = state.entry().epoch();
+      turn.propose(origin -> new LedgerCommand.LetGo(origin, state.name(), epoch, false));
     }
     return true;
   }

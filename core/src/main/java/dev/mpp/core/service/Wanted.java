@@ -54,21 +54,21 @@ public record Wanted(Optional<NodeAddress> source, Acknowledge acknowledges, boo
    *
    * @param lost the ACTIVE server was found read-only
    */
-  static String closed(ServiceView v, boolean lost) {
+  static String closed(ServiceController state, boolean lost, long now) {
     if (lost) {
       return "the ACTIVE server was found read-only";
     }
-    if (!v.verdict().ok()) {
-      return v.verdict().reason();
+    if (!state.verdict.ok()) {
+      return state.verdict.reason();
     }
-    if (v.releasing()) {
+    if (state.releasing()) {
       return "the role is being released";
     }
-    if (v.switchover().fences()) {
+    if (state.switchover.fences()) {
       return "a switchover hands the role over";
     }
-    if (!v.lease().mayAct()) {
-      return v.lease().holds() ? "the lease is about to end without a renewal" : "no lease";
+    if (!state.lease.mayAct(now)) {
+      return state.lease.holds(now) ? "the lease is about to end without a renewal" : "no lease";
     }
     return "";
   }
@@ -80,31 +80,32 @@ public record Wanted(Optional<NodeAddress> source, Acknowledge acknowledges, boo
    * @param open that call may be obeyed, and has not been
    */
   static Wanted of(
-      NodeAddress server, ServiceView v, Sighting active, Optional<Call> call, boolean open) {
-    LeaseEntry g = v.lease().entry();
+      NodeTrack t, ServiceController state, Sighting active, Optional<Call> call, boolean open) {
+    LeaseEntry g = state.entry();
+    NodeAddress server = t.address;
     NodeAddress named = null;
-    for (ServiceView.Server s : v.servers()) {
-      boolean called = call.isPresent() && call.get().asks(s.node());
-      named = called || (named == null && g.relayLog().isOf(s.node())) ? s.node() : named;
+    for (NodeTrack s : state.tracks()) {
+      boolean called = call.isPresent() && call.get().asks(s.address);
+      named = called || (named == null && g.relayLog().isOf(s.address)) ? s.address : named;
     }
     Optional<NodeAddress> source =
-        !v.service().managed() || active.site().equals(v.self())
+        !state.service.managed() || active.site().equals(state.self())
             ? Optional.of(active.node())
-            : source(server, active.node(), members(v, named));
+            : source(server, active.node(), members(state, named));
     boolean listed =
         g.relayLog().server().isEmpty() // of two servers the ledger names the site alone
-            ? g.inSync().contains(v.self())
-                && !active.site().equals(v.self())
-                && (!v.service().managed() || follows(v.server(server), active.node()))
+            ? g.inSync().contains(state.self())
+                && !active.site().equals(state.self())
+                && (!state.service.managed() || follows(t, active.node()))
             : g.relayLog().isOf(server);
     Acknowledge acknowledges =
         open && call.orElseThrow().asks(server)
             ? Acknowledge.ONCE
-            : acknowledges(v.service(), listed || server.equals(named));
-    return new Wanted(source, acknowledges, listed && v.service().semiSync());
+            : acknowledges(state.service, listed || server.equals(named));
+    return new Wanted(source, acknowledges, listed && state.service.semiSync());
   }
 
-  private static boolean follows(ServiceView.Server s, NodeAddress source) {
+  private static boolean follows(NodeTrack s, NodeAddress source) {
     return s.facts().filter(f -> f.replication().isEmpty() || f.hasSource(source)).isPresent();
   }
 
@@ -141,14 +142,14 @@ public record Wanted(Optional<NodeAddress> source, Acknowledge acknowledges, boo
    */
   record Member(NodeAddress address, State state, boolean fit, boolean settled) {}
 
-  private static List<Member> members(ServiceView v, @Nullable NodeAddress first) {
+  private static List<Member> members(ServiceController state, @Nullable NodeAddress first) {
     List<Member> all = new ArrayList<>();
-    for (PoolState.Node n : v.pool().byPriority()) {
-      ServiceView.Server s = v.server(n.address());
-      boolean settled = !s.fencing() && n.pending() == PoolState.Pending.NONE;
+    for (PoolState.Node n : state.pool().byPriority()) {
+      NodeTrack s = state.track(n);
+      boolean settled = !s.fence.isPending() && n.pending() == PoolState.Pending.NONE;
       all.add(
           n.address().equals(first) ? 0 : all.size(),
-          new Member(n.address(), n.state(), !s.differs(), settled));
+          new Member(n.address(), n.state(), !s.errant && !s.leftRowsOut(), settled));
     }
     return all;
   }

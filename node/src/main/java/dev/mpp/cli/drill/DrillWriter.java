@@ -1,5 +1,8 @@
 package dev.mpp.cli.drill;
 
+import dev.mpp.node.mysql.sql.SqlText;
+import dev.mpp.node.mysql.sql.Rows;
+import java.util.stream.Collectors;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.admin.Comparing;
@@ -63,9 +66,7 @@ final class DrillWriter implements AutoCloseable {
     this.account = account;
     this.timeout = timeout;
     this.table =
-        "`"
-            + schema.replace("`", "``")
-            + "`.mpp_drill_"
+        SqlText.identifier(schema) + ".mpp_drill_"
             + Long.toString(System.currentTimeMillis(), 36);
     this.began = began;
     anew.run("CREATE TABLE " + table + " (id BIGINT PRIMARY KEY) ENGINE = InnoDB");
@@ -128,17 +129,14 @@ final class DrillWriter implements AutoCloseable {
     /** A session that fails is given up, by a pool only when it is lost. */
     void run(String sql) throws IOException {
       ServerSession open = open();
-      try (Statement s = open.connection().createStatement()) {
-        boolean unused = s.execute(sql);
+      try { Rows.query(open.connection(), sql);
       } catch (SQLException e) {
         if (!keeps || !READ_ONLY.contains(e.getErrorCode())) {
           drop();
         }
-        throw new IOException(open.address() + ": " + e.getMessage(), e);
-      }
-    }
+        throw open.failed(e); } }
 
-    private ServerSession open() throws IOException {
+private ServerSession open() throws IOException {
       ServerSession open = session;
       if (open == null) {
         if (keeps && known.isPresent() && System.nanoTime() - last < REMEMBERED) {
@@ -159,16 +157,10 @@ final class DrillWriter implements AutoCloseable {
 
     Set<Long> rows() throws IOException {
       ServerSession open = open();
-      Set<Long> there = new HashSet<>();
-      try (Statement s = open.connection().createStatement();
-          ResultSet rows = s.executeQuery("SELECT id FROM " + table)) {
-        while (rows.next()) {
-          there.add(rows.getLong(1));
-        }
-        return there;
+      try { return Rows.column(open.connection(), "SELECT id FROM " + table).stream().map(Long::valueOf).collect(Collectors.toSet());
       } catch (SQLException e) {
         drop();
-        throw new IOException(open.address() + ": " + e.getMessage(), e);
+        throw open.failed(e);
       }
     }
   }
@@ -178,7 +170,7 @@ final class DrillWriter implements AutoCloseable {
     for (NodeAddress server : servers) {
       try {
         ServerSession found = ServerSession.open(server, account, timeout);
-        if (Comparing.writable(found)) {
+        if (found.writable()) {
           return found;
         }
         found.close();

@@ -1,5 +1,6 @@
 package dev.mpp.cli.mysql;
 
+import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.node.mysql.account.Credentials;
 import java.io.Console;
@@ -36,26 +37,33 @@ final class Administrator {
     return user.isPresent();
   }
 
-  String name(String otherwise) {
-    return user.orElse(otherwise);
-  }
+
 
   /**
    * @throws IOException if the password cannot be read; the message does not quote it
    */
-  Credentials credentials(String otherwise, Terminal terminal) throws IOException {
+  Credentials credentials(Terminal terminal) throws IOException {
     String known = password == null ? read(terminal) : password;
     password = known;
     try {
-      return new Credentials(user.orElse(otherwise), () -> known);
+      return new Credentials(user.orElse("root"), () -> known);
     } catch (IllegalArgumentException e) {
       throw new IOException("--admin: " + e.getMessage(), e);
     }
   }
 
-  private String read(Terminal terminal) throws IOException {
+  /** Protected as the sessions of that server's service are. */
+Credentials at(Server server, Terminal terminal) throws IOException { return credentials(terminal).with(server.encryption()); }
+
+/** The same where one was named; otherwise MPP's own. */
+Credentials orManager(Server server, Terminal terminal) throws IOException { return given() ? at(server, terminal) : server.manager(); }
+
+/** Where files have a password. */
+static String firstLine(Path file) throws IOException { return Files.readString(file).lines().findFirst().orElse(""); }
+
+private String read(Terminal terminal) throws IOException {
     if (file.isPresent()) {
-      return Files.readString(file.get()).lines().findFirst().orElse("");
+      return firstLine(file.get());
     }
     if (variable.isPresent()) {
       String value = System.getenv(variable.get());

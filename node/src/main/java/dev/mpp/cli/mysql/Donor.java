@@ -60,10 +60,7 @@ final class Donor {
       this.rebuild = rebuild;
     }
 
-    /** The administrator's session on the server that is replaced. */
-    ServerSession server() {
-      return server;
-    }
+
 
     /** What is given up, exactly: in as many orders to MPP of its site as it takes. */
     void journal(Cli cli, Lacking lacking) {
@@ -96,7 +93,7 @@ final class Donor {
       PrintWriter out = cli.terminal().out();
       out.printf("copying the data of %s to %s%n", from, server.address());
       out.flush();
-      CloneRebuild.End end = rebuild.run(Duration.ofMinutes(limit));
+      Rebuild.End end = rebuild.run(Duration.ofMinutes(limit));
       server.close();
       out.println(
           switch (end) {

@@ -1,5 +1,6 @@
 package dev.mpp.cli.mysql;
 
+import dev.mpp.node.config.ServiceConfig;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -50,7 +51,7 @@ import picocli.CommandLine.Parameters;
       "",
       "Exit status: 0 no error, 1 errors, 2 wrong usage, 3 a server cannot be reached.",
     })
-public final class MySqlCheckCommand implements Callable<Integer> {
+public final class MySqlCheckCommand extends ServersCommand {
   private static final Finding UNPROVEN =
       new Finding(
           Level.WARNING,
@@ -59,7 +60,6 @@ public final class MySqlCheckCommand implements Callable<Integer> {
               + " itself, as MySQL does after each of its starts, does not get it",
           "mpp mysql trust --all, or mysql.tls: verify-identity in mpp.yml");
 
-  private final Cli cli;
 
   @Parameters(
       arity = "0..*",
@@ -72,11 +72,11 @@ public final class MySqlCheckCommand implements Callable<Integer> {
   @Option(names = "--verbose", description = "Print what is as it should be, too.")
   private boolean verbose;
 
-  @Mixin private ConfiguredServers servers = new ConfiguredServers();
+  
   @Mixin private Administrator administrator = new Administrator();
 
   public MySqlCheckCommand(Cli cli) {
-    this.cli = cli;
+    super(cli, "mpp mysql check");
   }
 
   /** What came of one server; a problem when it could not be looked at. */
@@ -84,20 +84,11 @@ public final class MySqlCheckCommand implements Callable<Integer> {
       Server server, String version, Identity identity, List<Finding> findings, String problem) {}
 
   @Override
-  public Integer call() {
-    List<Server> chosen;
-    try {
-      chosen = servers.chosen(nodes, cli.terminal().err());
-    } catch (Unusable e) {
-      cli.terminal().err().println("mpp mysql check: " + e.getMessage());
-      return CliFailure.USAGE;
-    }
-    List<Looked> looked = among(chosen.stream().map(this::look).toList());
+  int run() throws Unusable { List<Looked> looked = servers.chosen(nodes, err).stream().map(this::look).toList(); looked.forEach(l -> among(l, looked));
     if (output.data()) {
       output.print(cli.terminal(), () -> json(looked), () -> "");
     } else {
-      looked.forEach(l -> print(cli.terminal().out(), l));
-      cli.terminal().out().flush();
+      looked.forEach(this::print);
     }
     if (looked.stream().anyMatch(l -> !l.problem().isEmpty())) {
       return CliFailure.UNREACHABLE;
@@ -106,13 +97,7 @@ public final class MySqlCheckCommand implements Callable<Integer> {
   }
 
   private Looked look(Server server) {
-    try {
-      Credentials account =
-          administrator.given()
-              ? administrator.credentials("root", cli.terminal()).with(server.encryption())
-              : server.manager();
-      try (ServerSession session =
-          ServerSession.open(server.address(), account, servers.timeout())) {
+    try (ServerSession session = open(server.address(), administrator.orManager(server, cli.terminal()))) {
         ServerCheck.Report report = ServerCheck.of(session, server.wanted());
         List<Finding> findings = new ArrayList<>(report.findings());
         if (UnprovenServers.has(server)
@@ -120,36 +105,21 @@ public final class MySqlCheckCommand implements Callable<Integer> {
           findings.add(UNPROVEN);
         }
         return new Looked(server, session.version(), report.identity(), findings, "");
-      }
     } catch (IOException | UncheckedIOException e) {
-      return new Looked(server, "", Identity.NONE, List.of(), String.valueOf(e.getMessage()));
+      return new Looked(server, "", Identity.NONE, new ArrayList<>(), String.valueOf(e.getMessage()));
     }
   }
 
   /** Adds what several servers of one service say together. */
-  private static List<Looked> among(List<Looked> looked) {
-    return looked.stream()
-        .map(
-            l -> {
-              Map<NodeAddress, Identity> service = new LinkedHashMap<>();
-              looked.stream()
-                  .filter(o -> o.problem().isEmpty())
-                  .filter(o -> o.server().service().name().equals(l.server().service().name()))
-                  .forEach(o -> service.put(o.server().address(), o.identity()));
-              List<Finding> all = new ArrayList<>(l.findings());
-              all.addAll(
-                  ServerCheck.among(
-                      l.server().address(), service, l.server().service().followers()));
-              return new Looked(l.server(), l.version(), l.identity(), all, l.problem());
-            })
-        .toList();
-  }
+private static void among(Looked one, List<Looked> all) { ServiceConfig service = one.server().service(); Map<NodeAddress, Identity> identities = new LinkedHashMap<>();
+all.stream().filter(o -> o.problem().isEmpty() && o.server().service().name().equals(service.name())).forEach(o -> identities.put(o.server().address(), o.identity()));
+one.findings().addAll(ServerCheck.among(one.server().address(), identities, service.followers())); }
 
   private static long count(Looked l, Level level) {
     return l.findings().stream().filter(f -> f.level() == level).count();
   }
 
-  private void print(PrintWriter out, Looked l) {
+  private void print( Looked l) {
     if (!l.problem().isEmpty()) {
       out.println(l.problem());
       return;

@@ -51,10 +51,9 @@ import picocli.CommandLine.Option;
       "Exit status: 0 ready for MPP, 1 not ready: it failed, a restart is needed, or something is"
           + " to be decided, as the last line says; 2 wrong usage, 3 a server cannot be reached.",
     })
-public final class MySqlPrepareCommand implements Callable<Integer> {
+public final class MySqlPrepareCommand extends ServersCommand {
   private static final int ROUNDS = 3;
 
-  private final Cli cli;
 
   @Option(
       names = "--dry-run",
@@ -123,26 +122,16 @@ public final class MySqlPrepareCommand implements Callable<Integer> {
               + " where nobody can be between. Another one than before is never accepted here.")
   private boolean acceptNew;
 
-  @Mixin private NamedServers servers = new NamedServers();
+  @Mixin private NamedServers named = new NamedServers();
   @Mixin private Administrator administrator = new Administrator();
 
   public MySqlPrepareCommand(Cli cli) {
-    this.cli = cli;
+    super(cli, "mpp mysql prepare");
   }
 
   @Override
-  public Integer call() {
-    PrintWriter err = cli.terminal().err();
-    List<Server> chosen;
-    try {
-      chosen = servers.chosen(err);
-    } catch (Unusable e) {
-      err.println("mpp mysql prepare: " + e.getMessage());
-      return CliFailure.USAGE;
-    }
-    int status = 0;
-    for (Server server : chosen) {
-      status = Math.max(status, prepare(server));
+  int run() throws Unusable { int status = 0; for (Server server : named.chosen(servers, err)) {
+      status = Math.max(status, orElse(CliFailure.UNREACHABLE, () -> prepare(server)));
       if (narrow && status != 0) {
         return status; // what locks MPP out of one server must not reach the next
       }
@@ -150,38 +139,13 @@ public final class MySqlPrepareCommand implements Callable<Integer> {
     return status;
   }
 
-  private int prepare(Server server) {
-    PrintWriter out = cli.terminal().out();
-    try (ServerSession session = open(server)) {
-      Preparation plan = plan(server, session);
-      out.println(server.address() + " (" + session.version() + ")");
-      try {
-        if (dry) {
-          print(plan);
-        } else {
-          // What was taken may have covered a right that it needs: then there is more to do.
-          int rounds = 1;
-          while (applied(plan) && narrow && rounds++ < ROUNDS) {
-            plan = plan(server, session);
-          }
-        }
-        lines(plan, session.section());
-        if (!plan.advice().isEmpty()) {
-          out.println("  " + plan.advice());
-        }
-        int status = verdict(server, plan);
-        return entered(server) || !narrow ? status : CliFailure.REFUSED;
-      } catch (IOException e) {
-        cli.terminal().err().println("mpp mysql prepare: " + e.getMessage());
-        return CliFailure.REFUSED;
-      } finally {
-        out.flush();
-      }
-    } catch (IOException | UncheckedIOException e) {
-      cli.terminal().err().println("mpp mysql prepare: " + e.getMessage());
-      return CliFailure.UNREACHABLE;
-    }
-  }
+private int prepare(Server server) throws IOException { try (ServerSession session = open(server)) { Preparation first = plan(server, session); out.println(server.address() + " (" + session.version() + ")"); return orElse(CliFailure.REFUSED, () -> prepare(server, session, first)); } }
+
+private int prepare(Server server, ServerSession session, Preparation first) throws IOException { Preparation plan = first;
+if (dry) { print(plan); } else {
+// What was taken may have covered a right that it needs: then there is more to do.
+int rounds = 1; while (applied(plan) && narrow && rounds++ < ROUNDS) { plan = plan(server, session); } }
+lines(plan, session.section()); if (!plan.advice().isEmpty()) { out.println("  " + plan.advice()); } int status = verdict(server, plan); return entered(server) || !narrow ? status : CliFailure.REFUSED; }
 
   private Preparation plan(Server server, ServerSession session) throws IOException {
     return Preparation.plan(
@@ -200,7 +164,7 @@ public final class MySqlPrepareCommand implements Callable<Integer> {
 
   /** Whether there was anything to do. */
   private boolean applied(Preparation plan) throws IOException {
-    PrintWriter out = cli.terminal().out();
+    
     plan.steps().forEach(s -> out.println("  " + firstLine(s.shown())));
     Preparation.Outcome outcome = plan.apply();
     out.printf(
@@ -215,12 +179,12 @@ public final class MySqlPrepareCommand implements Callable<Integer> {
    * and that one is in the statements.
    */
   private ServerSession open(Server server) throws IOException {
-    Credentials account = administrator.credentials("root", cli.terminal());
+    Credentials account = administrator.credentials(cli.terminal());
     if (!dry && server.known().of(server.address()).isEmpty()) {
-      new Introduction(cli.terminal(), servers.configured().timeout(), acceptNew).demand(server);
+      new Introduction(cli.terminal(), servers.timeout(), acceptNew).demand(server);
     }
-    return ServerSession.open(
-        server.address(), account.with(server.encryption()), servers.configured().timeout());
+    return open(
+        server.address(), account.with(server.encryption()));
   }
 
   /** A password that works is not set again. */
@@ -242,8 +206,8 @@ public final class MySqlPrepareCommand implements Callable<Integer> {
 
   private boolean works(Server server, Credentials account) {
     try (ServerSession unused =
-        ServerSession.open(
-            server.address(), account.presentOnly(), servers.configured().timeout())) {
+        open(
+            server.address(), account.presentOnly())) {
       return true;
     } catch (IOException e) {
       return false;
@@ -251,7 +215,7 @@ public final class MySqlPrepareCommand implements Callable<Integer> {
   }
 
   private void print(Preparation plan) {
-    PrintWriter out = cli.terminal().out();
+    
     if (plan.steps().isEmpty()) {
       out.println("  nothing to do");
       return;
@@ -261,37 +225,15 @@ public final class MySqlPrepareCommand implements Callable<Integer> {
     out.println("DELIMITER ;");
   }
 
-  private void lines(Preparation plan, String section) {
-    lines(
-        plan,
-        When.RESTART,
-        "needs a restart: add to the server's own configuration, section " + section + ":");
-    lines(
-        plan,
-        When.NEXT,
-        "no restart is needed for this now; for the next one add to section " + section + ":");
-    lines(
-        plan,
-        When.MANAGED,
-        "once MPP manages it (mpp status names an ACTIVE), and not before, add to section "
-            + section
-            + ", if it is not there: a primary that restarts earlier would stay read-only, a"
-            + " replica would not replicate:");
-  }
+private void lines(Preparation plan, String section) { for (When when : When.values()) {
+List<Line> lines = plan.lines().stream().filter(l -> l.when() == when).toList();
+if (!lines.isEmpty()) { out.println("  " + title(when).formatted(section)); }
+for (Line l : lines) { out.println(l.why().isEmpty() ? "    " + l.text() : "    %-24s # without it %s".formatted(l.text(), l.why())); } } }
 
-  private void lines(Preparation plan, When when, String title) {
-    PrintWriter out = cli.terminal().out();
-    List<Line> lines = plan.lines().stream().filter(l -> l.when() == when).toList();
-    if (!lines.isEmpty()) {
-      out.println("  " + title);
-      lines.forEach(
-          l ->
-              out.println(
-                  l.why().isEmpty()
-                      ? "    " + l.text()
-                      : "    %-24s # without it %s".formatted(l.text(), l.why())));
-    }
-  }
+private static String title(When when) { return switch (when) {
+case RESTART -> "needs a restart: add to the server's own configuration, section %s:";
+case NEXT -> "no restart is needed for this now; for the next one add to section %s:";
+case MANAGED -> "once MPP manages it (mpp status names an ACTIVE), and not before, add to section %s, if it is not there: a primary that restarts earlier would stay read-only, a replica would not replicate:"; }; }
 
   private int verdict(Server server, Preparation plan) {
     boolean restart = plan.lines().stream().anyMatch(l -> l.when() == When.RESTART);
@@ -299,8 +241,7 @@ public final class MySqlPrepareCommand implements Callable<Integer> {
         !plan.undecided().isEmpty()
             ? plan.undecided()
             : restart ? "it needs a restart with the lines above" : "";
-    cli.terminal()
-        .out()
+    out
         .println(
             why.isEmpty()
                 ? "  %s %s ready for MPP; no restart is needed"
@@ -314,8 +255,7 @@ public final class MySqlPrepareCommand implements Callable<Integer> {
     if (dry || works(server, server.manager())) {
       return true;
     }
-    cli.terminal()
-        .out()
+    out
         .println(
             "  MPP's account cannot log in from here; if a node of MPP runs on this host, say where it"
                 + " connects from: --manager-host HOST");

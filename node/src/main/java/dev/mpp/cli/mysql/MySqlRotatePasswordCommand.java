@@ -1,12 +1,13 @@
 package dev.mpp.cli.mysql;
 
+import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.node.config.PasswordFile;
 import dev.mpp.node.config.Secret;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.admin.PasswordChange;
-import dev.mpp.node.mysql.admin.PasswordChange.Step;
+import dev.mpp.node.mysql.check.Preparation.Step;
 import dev.mpp.node.mysql.admin.ReplicaPassword;
 import dev.mpp.node.mysql.check.Preparation;
 import dev.mpp.node.mysql.check.ServerSession;
@@ -61,12 +62,11 @@ import picocli.CommandLine.Option;
       "",
       "Exit status: 0 done, 1 refused or failed, 2 wrong usage, 3 a server cannot be reached.",
     })
-public final class MySqlRotatePasswordCommand implements Callable<Integer> {
+public final class MySqlRotatePasswordCommand extends ServersCommand {
   private static final String LETTERS = "ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz23456789";
 
   private static final int LONGEST_OF_REPLICATION = 32;
 
-  private final Cli cli;
 
   @Option(
       names = "--finish",
@@ -101,68 +101,39 @@ public final class MySqlRotatePasswordCommand implements Callable<Integer> {
       description = "Look at every server, print the SQL without passwords, and change nothing.")
   private boolean dry;
 
-  @Mixin private ConfiguredServers servers = new ConfiguredServers();
+  
   @Mixin private Administrator administrator = new Administrator();
 
   public MySqlRotatePasswordCommand(Cli cli) {
-    this.cli = cli;
+    super(cli, "mpp mysql rotate-password");
   }
 
   /** One account, which has one password, and the servers that know it. */
-  private record Account(String user, Secret secret, List<Server> servers) {}
+  private record Account(String user, Secret secret, List<Server> servers) { String origin() { return secret.origin(); } }
 
   /** A server with an administrator's session, and what it takes. */
   private record Opened(Server server, ServerSession session, PasswordChange change) {}
 
   @Override
-  public Integer call() {
-    List<Opened> opened = new ArrayList<>();
-    try {
-      Account account = account();
-      int status = open(account, opened);
-      if (status != 0) {
-        return status;
-      }
-      if (finish) {
-        finish(account, opened);
-      } else {
-        begin(account, opened);
-      }
-      return 0;
-    } catch (Unusable e) {
-      say(e.getMessage());
-      return CliFailure.USAGE;
-    } catch (IOException e) {
-      say(e.getMessage());
-      return CliFailure.REFUSED;
-    } catch (UncheckedIOException e) {
-      say(Objects.requireNonNullElse(e.getCause(), e).getMessage());
-      return CliFailure.REFUSED;
-    } finally {
-      opened.forEach(o -> o.session().close());
-      cli.terminal().out().flush();
-    }
-  }
+int run() throws Unusable { Account account = account(); List<Opened> opened = new ArrayList<>();
+try {
+// All of them, before anything is changed anywhere.
+int status = 0; for (Server server : account.servers()) { status = Math.max(status, orElse(CliFailure.UNREACHABLE, () -> open(account, server, opened))); }
+if (status != 0) { return failed(status, "nothing was changed: every server of the account has to answer first"); }
+if (finish) { finish(account, opened); } else { begin(account, opened); } return 0;
+} catch (IOException e) { return refused(e.getMessage()); } catch (UncheckedIOException e) { return refused(Objects.requireNonNullElse(e.getCause(), e).getMessage()); } finally { opened.forEach(o -> o.session().close()); } }
 
-  private void say(@Nullable String problem) {
-    cli.terminal().err().println("mpp mysql rotate-password: " + problem);
-  }
+
 
   private Account account() throws Unusable {
     Map<String, Account> accounts = new LinkedHashMap<>();
     Map<String, String> examples = new LinkedHashMap<>();
-    for (Server server : servers.all(cli.terminal().err()).values()) {
+    for (Server server : servers.all(err).values()) {
       String name = server.service().name().name();
       if (service.isPresent() && !service.get().equals(name)) {
         continue;
       }
-      account(server)
-          .ifPresent(
-              a -> {
-                String key = a.user() + " with the password of " + a.secret().origin();
-                accounts.computeIfAbsent(key, k -> a).servers().add(server);
-                examples.putIfAbsent(key, name);
-              });
+      Account a = account(server).orElse(null); if (a != null) { String key = a.user() + " with the password of " + a.secret().origin(); accounts.computeIfAbsent(key, k -> a).servers().add(server); examples.putIfAbsent(key, name); }
     }
     if (accounts.isEmpty()) {
       throw new Unusable(
@@ -175,69 +146,27 @@ public final class MySqlRotatePasswordCommand implements Callable<Integer> {
     return accounts.values().iterator().next();
   }
 
-  private Optional<Account> account(Server server) {
-    return replication
-        ? server
-            .service()
-            .replication()
-            .filter(r -> !server.follower()) // Its node gives it the password when it is refused.
-            .map(r -> new Account(r.user(), r.password(), new ArrayList<>()))
-        : Optional.of(
-            new Account(
-                server.service().mysql().user(),
-                server.service().mysql().password(),
-                new ArrayList<>()));
-  }
+private Optional<Account> account(Server server) { ServiceConfig its = server.service();
+if (!replication) { return Optional.of(new Account(its.mysql().user(), its.mysql().password(), new ArrayList<>())); }
+return its.replication().filter(r -> !server.follower()) // Its node gives it the password when it is refused.
+.map(r -> new Account(r.user(), r.password(), new ArrayList<>())); }
 
-  /** All of them, before anything is changed anywhere. */
-  private int open(Account account, List<Opened> opened) throws IOException {
-    int status = 0;
-    for (Server server : account.servers()) {
-      ServerSession session;
-      try {
-        Credentials admin = administrator.credentials("root", cli.terminal());
-        if (server.known().of(server.address()).isEmpty()) {
-          new Introduction(cli.terminal(), servers.timeout(), false).demand(server);
-        }
-        session =
-            ServerSession.open(
-                server.address(), admin.with(server.encryption()), servers.timeout());
-      } catch (IOException e) {
-        say(e.getMessage());
-        status = CliFailure.UNREACHABLE;
-        continue;
-      }
-      try {
-        opened.add(new Opened(server, session, PasswordChange.of(session, account.user())));
-      } catch (IOException e) {
-        session.close();
-        say(e.getMessage());
-        status = Math.max(status, CliFailure.REFUSED);
-      }
-    }
-    if (status != 0) {
-      say("nothing was changed: every server of the account has to answer first");
-    }
-    return status;
-  }
+/** Returns the exit status for that server. */
+private int open(Account account, Server server, List<Opened> opened) throws IOException { Credentials admin = administrator.at(server, cli.terminal());
+if (server.known().of(server.address()).isEmpty()) { new Introduction(cli.terminal(), servers.timeout(), false).demand(server); }
+ServerSession session = open(server.address(), admin);
+try { opened.add(new Opened(server, session, PasswordChange.of(session, account.user()))); return 0; } catch (IOException e) { session.close(); return refused(e.getMessage()); } }
 
   private void begin(Account account, List<Opened> opened) throws IOException {
     Optional<PasswordFile> file = file(account);
     Optional<String> pending = file.isPresent() ? file.get().pending() : Optional.empty();
     Optional<String> given = given();
     if (pending.isEmpty() && given.isEmpty()) {
-      Optional<Opened> unfinished =
-          opened.stream().filter(o -> o.change().unfinished()).findFirst();
-      if (unfinished.isPresent()) {
-        throw new IOException(
-            unfinished.get().server().address()
-                + " takes two passwords: the last change was not finished. When every site has the"
-                + " new one run: mpp mysql rotate-password --finish, with the same options");
-      }
+      for (Opened o : opened) { if (o.change().unfinished()) { throw new IOException(o.server().address() + " takes two passwords: the last change was not finished. When every site has the new one run: mpp mysql rotate-password --finish, with the same options"); } }
       if (file.isEmpty()) {
         throw new IOException(
             "the password is kept in "
-                + account.secret().origin()
+                + account.origin()
                 + ", which MPP cannot change: give the new one with --new-password-file or"
                 + " --new-password-env");
       }
@@ -271,19 +200,18 @@ public final class MySqlRotatePasswordCommand implements Callable<Integer> {
     if (file.isPresent()) {
       file.get().replace();
     }
-    cli.terminal()
-        .out()
+    out
         .printf(
             "%s%nThen take the old password away, with the same options: mpp mysql rotate-password"
                 + " --finish%s%n",
             file.isPresent()
-                ? account.secret().origin()
+                ? account.origin()
                     + " has the new password. Copy it to every other host on which MPP runs, with"
                     + " the same owner and mode; MPP reads it by itself."
                 : "Now put the new password into "
-                    + account.secret().origin()
+                    + account.origin()
                     + " at every site"
-                    + (account.secret().origin().startsWith("variable")
+                    + (account.origin().startsWith("variable")
                         ? " and restart MPP there, one after the other."
                         : "."),
             replication ? " --replication" : "");
@@ -320,10 +248,7 @@ public final class MySqlRotatePasswordCommand implements Callable<Integer> {
     }
   }
 
-  private void line(Opened o, String what) {
-    cli.terminal().out().println(o.server().address() + " " + what);
-    cli.terminal().out().flush();
-  }
+private void line(Opened o, String what) { say(o.server().address() + " " + what); }
 
   /** By a login with that password and no other. */
   private void prove(Account account, Opened o, String password) throws IOException {
@@ -333,14 +258,14 @@ public final class MySqlRotatePasswordCommand implements Callable<Integer> {
     Credentials login =
         new Credentials(account.user(), () -> password).with(o.server().encryption());
     try (ServerSession unused =
-        ServerSession.open(o.server().address(), login, servers.timeout())) {
+        open(o.server().address(), login)) {
       return;
     } catch (IOException e) {
       throw new IOException(
           e.getMessage()
               + (finish
                   ? "; the password of "
-                      + account.secret().origin()
+                      + account.origin()
                       + " has to work on every server first: run it without --finish"
                   : "; both passwords stay where they are. Mend that and run it again"),
           e);
@@ -348,7 +273,7 @@ public final class MySqlRotatePasswordCommand implements Callable<Integer> {
   }
 
   private void print(Map<Opened, List<Step>> steps) {
-    PrintWriter out = cli.terminal().out();
+    
     steps.forEach(
         (o, s) -> {
           out.println(o.server().address() + " (" + o.session().version() + ")");
@@ -366,14 +291,7 @@ public final class MySqlRotatePasswordCommand implements Callable<Integer> {
 
   private Optional<String> given() throws IOException {
     if (newFile.isPresent()) {
-      return Optional.of(Files.readString(newFile.get()).lines().findFirst().orElse(""))
-          .filter(p -> !p.isEmpty())
-          .or(
-              () -> {
-                throw new UncheckedIOException(
-                    new IOException("the first line of " + newFile.get() + " is empty"));
-              });
-    }
+      String line = Administrator.firstLine(newFile.get()); if (line.isEmpty()) { throw new IOException("the first line of " + newFile.get() + " is empty"); } return Optional.of(line); }
     if (newVariable.isPresent()) {
       String value = System.getenv(newVariable.get());
       if (value == null || value.isEmpty()) {

@@ -37,8 +37,7 @@ import picocli.CommandLine.Option;
       "",
       "Exit status: 0 all are known, 1 one is not, 2 wrong usage, 3 a server cannot be reached.",
     })
-public final class MySqlTrustCommand implements Callable<Integer> {
-  private final Cli cli;
+public final class MySqlTrustCommand extends ServersCommand {
 
   @Option(
       names = "--yes",
@@ -53,80 +52,24 @@ public final class MySqlTrustCommand implements Callable<Integer> {
               + " one that it will get, or that you read on its host.")
   private Optional<String> fingerprint = Optional.empty();
 
-  @Mixin private NamedServers servers = new NamedServers();
+  @Mixin private NamedServers named = new NamedServers();
 
   public MySqlTrustCommand(Cli cli) {
-    this.cli = cli;
+    super(cli, "mpp mysql trust");
   }
 
   @Override
-  public Integer call() {
-    List<Server> chosen;
-    Optional<String> print = fingerprint.flatMap(Fingerprint::parse);
-    try {
-      if (fingerprint.isPresent() && (print.isEmpty() || servers.named() != 1)) {
-        throw new Unusable(
-            "--fingerprint takes the 64 digits that openssl x509 -noout -fingerprint -sha256"
-                + " prints, and one NODE");
-      }
-      chosen = servers.chosen(cli.terminal().err());
-    } catch (Unusable e) {
-      cli.terminal().err().println("mpp mysql trust: " + e.getMessage());
-      return CliFailure.USAGE;
-    }
-    int status = 0;
-    for (Server server : chosen) {
-      status = Math.max(status, print.isPresent() ? given(server, print.get()) : shown(server));
-    }
-    cli.terminal().out().flush();
-    return status;
-  }
+int run() throws Unusable { Optional<String> print = fingerprint.flatMap(Fingerprint::parse);
+if (fingerprint.isPresent() && (print.isEmpty() || named.named() != 1)) { throw new Unusable("--fingerprint takes the 64 digits that openssl x509 -noout -fingerprint -sha256 prints, and one NODE"); }
+int status = 0; for (Server server : named.chosen(servers, err)) { status = Math.max(status, print.isPresent() ? orElse(CliFailure.REFUSED, () -> given(server, print.get())) : orElse(CliFailure.UNREACHABLE, () -> shown(server))); } return status; }
 
-  private int given(Server server, String print) {
-    try {
-      server.known().accept(server.address(), print, "", false);
-      line(server, "may show this certificate from now on");
-      return 0;
-    } catch (IOException e) {
-      return failed(e, CliFailure.REFUSED);
-    }
-  }
+private int given(Server server, String print) throws IOException { server.known().accept(server.address(), print, "", false); return said(0, server, "may show this certificate from now on"); }
 
-  private int shown(Server server) {
-    try {
-      return switch (new Introduction(cli.terminal(), servers.configured().timeout(), yes)
-          .of(server)) {
-        case KNOWN -> {
-          line(
-              server,
-              switch (server.service().mysql().tls()) {
-                case VERIFY_CA, VERIFY_IDENTITY -> "is verified by an authority";
-                case DISABLED -> "is logged in to without TLS: mysql.tls is disabled in mpp.yml";
-                case PREFERRED, REQUIRED -> "is known";
-              });
-          yield 0;
-        }
-        case ACCEPTED -> 0;
-        case DECLINED -> {
-          line(server, "is not remembered");
-          yield CliFailure.REFUSED;
-        }
-        case NOTHING_SHOWN -> {
-          line(server, "shows no certificate that could be remembered");
-          yield CliFailure.REFUSED;
-        }
-      };
-    } catch (IOException | UncheckedIOException e) {
-      return failed(e, CliFailure.UNREACHABLE);
-    }
-  }
+private int shown(Server server) throws IOException {
+String known = switch (server.service().mysql().tls()) { case VERIFY_CA, VERIFY_IDENTITY -> "is verified by an authority"; case DISABLED -> "is logged in to without TLS: mysql.tls is disabled in mpp.yml"; case PREFERRED, REQUIRED -> "is known"; };
+return switch (new Introduction(cli.terminal(), servers.timeout(), yes).of(server)) { case KNOWN -> said(0, server, known); case ACCEPTED -> 0; case DECLINED -> said(CliFailure.REFUSED, server, "is not remembered"); case NOTHING_SHOWN -> said(CliFailure.REFUSED, server, "shows no certificate that could be remembered"); }; }
 
-  private void line(Server server, String what) {
-    cli.terminal().out().println(server.address() + " " + what);
-  }
+private int said(int status, Server server, String what) { say(server.address() + " " + what); return status; }
 
-  private int failed(Exception e, int status) {
-    cli.terminal().err().println("mpp mysql trust: " + e.getMessage());
-    return status;
-  }
+
 }

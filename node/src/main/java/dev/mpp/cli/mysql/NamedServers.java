@@ -18,9 +18,9 @@ final class NamedServers {
   @Option(names = "--all", description = "Every server of mpp.yml.")
   private boolean all;
 
-  @Mixin private ConfiguredServers servers = new ConfiguredServers();
 
-  List<Server> chosen(PrintWriter err) throws Unusable {
+
+  List<Server> chosen(ConfiguredServers servers, PrintWriter err) throws Unusable {
     if (all == !nodes.isEmpty()) {
       throw new Unusable("name servers, or say --all");
     }
@@ -32,7 +32,5 @@ final class NamedServers {
     return nodes.size();
   }
 
-  ConfiguredServers configured() {
-    return servers;
-  }
+
 }

@@ -1,5 +1,7 @@
 package dev.mpp.cli.mysql;
 
+import dev.mpp.node.mysql.Lacking;
+import dev.mpp.node.mysql.statements.Channel;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.model.NodeAddress;
@@ -72,10 +74,9 @@ import picocli.CommandLine.Parameters;
       "Exit status: 0 it follows, 1 it does not (yet), or refused, 2 wrong usage, 3 a server cannot"
           + " be reached.",
     })
-public final class RejoinCommand implements Callable<Integer> {
+public final class RejoinCommand extends ServersCommand {
   private static final Duration LOOK = Duration.ofMillis(250);
 
-  private final Cli cli;
 
   @Parameters(paramLabel = "SERVER", description = "HOST:PORT as in mpp.yml.")
   private String node = "";
@@ -101,7 +102,7 @@ public final class RejoinCommand implements Callable<Integer> {
       names = "--out",
       paramLabel = "FILE",
       description = "Where the errant transactions are written; required with --discard-errant.")
-  private @Nullable Path out;
+  private @Nullable Path file;
 
   @Option(
       names = "--replication-user",
@@ -131,84 +132,43 @@ public final class RejoinCommand implements Callable<Integer> {
       description = "How long to wait until it follows (default: ${DEFAULT-VALUE}).")
   private int wait = 90;
 
-  @Mixin private ConfiguredServers servers = new ConfiguredServers();
+  
   @Mixin private Administrator administrator = new Administrator();
   @Mixin private Donor donor = new Donor();
 
   public RejoinCommand(Cli cli) {
-    this.cli = cli;
+    super(cli, "mpp rejoin");
   }
 
   @Override
-  public Integer call() {
-    PrintWriter err = cli.terminal().err();
-    Server server;
-    try {
-      server = servers.one(node, err);
-      if (discard && out == null) {
-        throw new Unusable("--discard-errant needs --out FILE: nothing is given up without a copy");
-      }
-      if (!user.isEmpty() && passwordFile == null) {
-        throw new Unusable("--replication-user needs --replication-password-file FILE");
-      }
-    } catch (Unusable e) {
-      err.println("mpp rejoin: " + e.getMessage());
-      return CliFailure.USAGE;
-    }
-    try (ServerSession session =
-            ServerSession.open(server.address(), server.manager(), servers.timeout());
-        ServerSession active = ActiveServer.find(server, servers.timeout())) {
-      return rejoin(server, session, active);
-    } catch (IOException | UncheckedIOException e) {
-      err.println("mpp rejoin: " + e.getMessage());
-      return CliFailure.UNREACHABLE;
-    } finally {
-      cli.terminal().out().flush();
-    }
-  }
+int run() throws Unusable, IOException { Server server = servers.one(node, err);
+if (discard && file == null) { throw new Unusable("--discard-errant needs --out FILE: nothing is given up without a copy"); }
+if (!user.isEmpty() && passwordFile == null) { throw new Unusable("--replication-user needs --replication-password-file FILE"); }
+try (ServerSession session = open(server.address(), server.manager()); ServerSession active = Divergence.findActive(server, servers.timeout())) { return orElse(CliFailure.REFUSED, () -> rejoin(Divergence.of(server, session, active, out))); } }
 
-  private int rejoin(Server server, ServerSession session, ServerSession active) {
-    try {
-      Comparing compared = Comparing.of(session, active);
-      if (!compared.readOnly()) {
-        return refused(server.address() + " is writable; MPP fences it, or it is the ACTIVE");
-      }
-      ErrantCommand.print(cli, server, active, compared);
-      return compared.lacking().isEmpty() && !copy
-          ? follow(server, session, active, false)
-          : diverged(server, session, active, compared);
-    } catch (FileAlreadyExistsException e) {
-      return refused(e.getMessage() + " exists; name another file");
-    } catch (IOException | UncheckedIOException e) {
-      return refused(String.valueOf(e.getMessage()));
-    }
-  }
+private int rejoin(Divergence d) throws IOException { if (!d.compared().readOnly()) { return refused(d.address() + " is writable; MPP fences it, or it is the ACTIVE"); } d.print(); return d.errant().isEmpty() && !copy ? follow(d, d.session(), false) : diverged(d); }
 
-  private int refused(String why) {
-    cli.terminal().err().println("mpp rejoin: " + why);
-    return CliFailure.REFUSED;
-  }
+
 
   private int diverged(
-      Server server, ServerSession session, ServerSession active, Comparing compared)
+      Divergence d)
       throws IOException {
-    TakeBack.Sessions there = () -> asAdministrator(server, server.address());
-    Optional<TakeBack> plan =
+    TakeBack.Sessions there = asAdministrator(d, d.address()); Optional<TakeBack> plan =
         !copy && discard && administrator.given()
-            ? Optional.of(TakeBack.plan(there, compared))
+            ? Optional.of(TakeBack.plan(there, d.compared()))
             : Optional.empty();
     if (!copy
         && plan.filter(TakeBack::changesRows).isEmpty()
-        && settled(server, session, active, compared)) {
-      return follow(server, session, active, false);
+        && settled(d)) {
+      return follow(d, d.session(), false);
     }
-    boolean errant = !compared.lacking().isEmpty();
+    boolean errant = !d.errant().isEmpty();
     if (!discard && errant) {
       return refused(
           "refused: look at them ("
-              + ErrantCommand.command(server, Optional.empty())
+              + d.command(null)
               + "), then add --discard-errant --out discarded.sql to give them up"
-              + (administrator.given() || new BinlogReader(session).allowed()
+              + (administrator.given() || new BinlogReader(d.session()).allowed()
                   ? ""
                   : "; if they may be a FLUSH or the like, which loses nothing, give --admin"
                       + " USER"));
@@ -221,38 +181,37 @@ public final class RejoinCommand implements Callable<Integer> {
     if (plan.isPresent()) {
       Optional<String> why = plan.get().obstacle();
       if (why.isEmpty()) {
-        return tookBack(server, session, active, compared, plan.get());
+        return tookBack(d, plan.get());
       }
-      cli.terminal().out().println("it needs a copy of the data, as " + why.get());
+      out.println("it needs a copy of the data, as " + why.get());
     }
-    return rebuilt(server, session, active, compared);
+    return rebuilt(d);
   }
 
   private int tookBack(
-      Server server, ServerSession session, ServerSession active, Comparing compared, TakeBack plan)
+      Divergence d, TakeBack plan)
       throws IOException {
-    if (!agreed(server, session, active, compared, plan.first())) {
-      return unconfirmed(compared);
+    if (!agreed(d, plan.first())) {
+      return unconfirmed(d);
     }
-    PrintWriter to = cli.terminal().out();
+    
     Map<NodeAddress, TakeBack.Sessions> others = new LinkedHashMap<>();
-    server.others().forEach(other -> others.put(other, () -> asAdministrator(server, other)));
-    others.remove(active.address());
-    try (ServerSession there = asAdministrator(server, active.address())) {
+    NodeAddress active = d.active().address(); d.server().others().forEach(other -> others.put(other, asAdministrator(d, other))); others.remove(active);
+    try (ServerSession there = asAdministrator(d, active).open()) {
       Map<NodeAddress, String> awaited = plan.run(there, others);
-      to.println("they are taken back: its rows are as they were before");
+      out.println("they are taken back: its rows are as they were before");
       if (!awaited.isEmpty()) {
-        awaited.forEach((other, why) -> to.println(other + " " + why));
+        awaited.forEach((other, why) -> out.println(other + " " + why));
         return refused(
-            server.address()
+            d.address()
                 + " follows when no server has them any more: run mpp rejoin for each of those, and"
                 + " for this one again if it does not follow then. Take a server that is gone for"
                 + " good out of mpp.yml");
       }
-      int status = follow(server, session, active, false);
+      int status = follow(d, d.session(), false);
       if (status == 0) {
         int same = plan.compare(there, Duration.ofSeconds(wait));
-        to.printf("compared with %s: %d of the rows, all the same%n", active.address(), same);
+        out.printf("compared with %s: %d of the rows, all the same%n", active, same);
       }
       return status;
     }
@@ -260,82 +219,60 @@ public final class RejoinCommand implements Callable<Integer> {
 
   /** They are written to the file first; nothing else may have changed until the answer. */
   private boolean agreed(
-      Server server,
-      ServerSession session,
-      ServerSession active,
-      Comparing compared,
+      Divergence d,
       Optional<BinlogReader.Transaction> first)
       throws IOException {
-    if (!compared.lacking().isEmpty()) {
-      TakeBack.Sessions there = () -> asAdministrator(server, server.address());
-      ErrantCommand.write(cli, there, active, compared, first, Optional.ofNullable(out));
+    if (!d.errant().isEmpty()) {
+      d.write(asAdministrator(d, d.address()), first, file);
     }
-    if (!yes && !confirmed(server, compared)) {
+    if (!yes && !confirmed(d)) {
       return false;
     }
-    Comparing now = Comparing.of(session, active);
+    Comparing now = Comparing.of(d.session(), d.active());
     if (!now.readOnly()
-        || !Comparing.writable(active)
-        || !now.lacking().items().equals(compared.lacking().items())) {
+        || !d.active().writable()
+        || !now.lacking().items().equals(d.errant().items())) {
       throw new IOException("the servers have changed meanwhile: run this again");
     }
     return true;
   }
 
   /** Whether they were statements that change no row, and the two servers agree again. */
-  private boolean settled(
-      Server server, ServerSession session, ServerSession active, Comparing compared)
-      throws IOException {
-    if (!administrator.given()) {
-      return session.mariaDb()
-          && new BinlogReader(session).allowed()
-          && settle(session, session, active, compared);
-    }
-    try (ServerSession reader = asAdministrator(server, server.address());
-        ServerSession writer = asAdministrator(server, active.address())) {
-      return settle(reader, session.mariaDb() ? reader : session, writer, compared);
-    }
-  }
+private boolean settled(Divergence d) throws IOException { ServerSession own = d.session();
+if (!administrator.given()) { return own.mariaDb() && new BinlogReader(own).allowed() && settle(own, own, d.active(), d.errant()); }
+try (ServerSession reader = asAdministrator(d, d.address()).open(); ServerSession writer = asAdministrator(d, d.active().address()).open()) { return settle(reader, own.mariaDb() ? reader : own, writer, d.errant()); } }
 
-  private ServerSession asAdministrator(Server server, NodeAddress there) throws IOException {
-    return ServerSession.open(
-        there,
-        administrator.credentials("root", cli.terminal()).with(server.encryption()),
-        servers.timeout());
-  }
+private TakeBack.Sessions asAdministrator(Divergence d, NodeAddress there) { return () -> open(there, administrator.at(d.server(), cli.terminal())); }
 
   private boolean settle(
-      ServerSession reader, ServerSession server, ServerSession active, Comparing compared)
+      ServerSession reader, ServerSession server, ServerSession active, Lacking errant)
       throws IOException {
-    Optional<HarmlessErrants> harmless = HarmlessErrants.of(reader, compared.lacking());
+    Optional<HarmlessErrants> harmless = HarmlessErrants.of(reader, errant);
     if (harmless.isPresent()) {
-      HarmlessErrants.settle(server, active, compared.lacking());
-      cli.terminal()
-          .out()
+      HarmlessErrants.settle(server, active, errant);
+      out
           .println("they change no row, so no copy of the data is needed: " + harmless.get());
     }
     return harmless.isPresent();
   }
 
   private int rebuilt(
-      Server server, ServerSession session, ServerSession active, Comparing compared)
+      Divergence d)
       throws IOException {
-    Credentials account =
-        administrator.credentials("root", cli.terminal()).with(server.encryption());
-    Donor.Copy copy = donor.plan(server, active, account, servers.timeout(), !plain);
+    Server server = d.server(); ServerSession active = d.active(); Credentials account = administrator.at(server, cli.terminal()); Donor.Copy copy = donor.plan(server, active, account, servers.timeout(), !plain);
     try (copy) {
-      if (!agreed(server, session, active, compared, Optional.empty())) {
-        return unconfirmed(compared);
+      if (!agreed(d, Optional.empty())) {
+        return unconfirmed(d);
       }
-      session.close();
-      copy.journal(cli, compared.lacking());
+      d.session().close();
+      copy.journal(cli, d.errant());
       try (ServerSession rebuilt = copy.run(cli, server, servers.timeout())) {
         clean(rebuilt, active, "the copy did not come about; look at its error log");
-        int status = follow(server, rebuilt, active, true);
+        int status = follow(d, rebuilt, true);
         // MPP may have started it when it followed whom the donor does.
         clean(rebuilt, active, "it followed another server: run this again");
         if (status == 0) {
-          String which = server.address().toString();
+          String which = d.address().toString();
           String reason = "has a new copy of the data";
           cli.order(
               Order.newBuilder().setUnsetServer(Order.OfServer.newBuilder().setServer(which)),
@@ -362,23 +299,12 @@ public final class RejoinCommand implements Callable<Integer> {
     }
   }
 
-  private boolean confirmed(Server server, Comparing compared) throws IOException {
-    cli.terminal()
-        .out()
-        .print(
-            (compared.lacking().isEmpty()
-                    ? "The data of this server are replaced by a copy. "
-                    : "These transactions will be lost to the service; look at " + out + ". ")
-                + "Type the server's address to go on: ");
-    cli.terminal().out().flush();
-    String line = cli.terminal().in().readLine();
-    return line != null && line.strip().equals(server.address().toString());
-  }
+private boolean confirmed(Divergence d) { String warning = d.errant().isEmpty() ? "The data of this server are replaced by a copy. " : "These transactions will be lost to the service; look at " + file + ". "; return cli.terminal().confirms(warning + "Type the server's address to go on: ", d.address().toString()); }
 
   /** The same command can be given again. */
-  private int unconfirmed(Comparing compared) throws IOException {
-    if (out != null && !compared.lacking().isEmpty()) {
-      Files.deleteIfExists(out);
+  private int unconfirmed(Divergence d) throws IOException {
+    if (file != null && !d.errant().isEmpty()) {
+      Files.deleteIfExists(file);
     }
     return refused("not confirmed; nothing was done");
   }
@@ -386,10 +312,9 @@ public final class RejoinCommand implements Callable<Integer> {
   /**
    * @param copied its configuration of replication is the donor's, who follows somebody else
    */
-  private int follow(Server server, ServerSession session, ServerSession active, boolean copied)
-      throws IOException {
+  private int follow(Divergence d, ServerSession session, boolean copied) throws IOException { Server server = d.server(); ServerSession active = d.active();
     if (ReplicaSetup.completeState(session, active, ReplicaSetup.BY_MPP)) {
-      cli.terminal().out().println("it was made from a copy: its GTID state is completed");
+      out.println("it was made from a copy: its GTID state is completed");
     }
     ReplicaSetup.Shown shown = ReplicaSetup.read(session);
     boolean follows = shown.follows(active.address()) || wired(server, shown);
@@ -413,15 +338,8 @@ public final class RejoinCommand implements Callable<Integer> {
                 + (shown.source().isEmpty() || shown.byGtid() ? "" : ", not by GTID")
                 + "; give --replication-user and --replication-password-file");
       }
-      ReplicaSetup.follow(
-          session,
-          active.address(),
-          user.isEmpty()
-              ? own.map(ReplicationAccount::credentials)
-              : Optional.of(new Credentials(user, this::password)),
-          own.map(ReplicationAccount::tls).orElse(offered && !plain));
-      cli.terminal()
-          .out()
+      Optional<Credentials> login = user.isEmpty() ? own.map(ReplicationAccount::credentials) : Optional.of(new Credentials(user, this::password)); boolean tls = own.map(ReplicationAccount::tls).orElse(offered && !plain); session.tell(c -> Channel.follow(c, active.address(), login, tls));
+      out
           .println(
               "configured to follow "
                   + active.address()
@@ -442,7 +360,7 @@ public final class RejoinCommand implements Callable<Integer> {
     try {
       return passwordFile == null
           ? ""
-          : Files.readString(passwordFile).lines().findFirst().orElse("");
+          : Administrator.firstLine(passwordFile);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -453,16 +371,14 @@ public final class RejoinCommand implements Callable<Integer> {
     long end = System.nanoTime() + Duration.ofSeconds(wait).toNanos();
     ReplicaSetup.Shown shown = ReplicaSetup.read(session);
     if (!shown.running()) {
-      cli.terminal().out().printf("waiting until MPP has started it, for up to %d s%n", wait);
-      cli.terminal().out().flush();
+      say("waiting until MPP has started it, for up to " + wait + " s");
     }
-    while (!shown.running() && !refused(shown) && System.nanoTime() < end) {
+    while (!shown.running() && !hopeless(shown) && System.nanoTime() < end) {
       LockSupport.parkNanos(LOOK.toNanos());
       shown = ReplicaSetup.read(session);
     }
     if (shown.running()) {
-      cli.terminal()
-          .out()
+      out
           .printf(
               "%s follows %s. A failed server is taken back after the hold-down, or at once with:"
                   + " mpp recover %s%n",
@@ -479,7 +395,7 @@ public final class RejoinCommand implements Callable<Integer> {
   }
 
   /** Waiting for longer does not help. */
-  private static boolean refused(ReplicaSetup.Shown shown) {
+  private static boolean hopeless(ReplicaSetup.Shown shown) {
     return shown.connecting() && (shown.denied() || shown.withoutTls());
   }
 

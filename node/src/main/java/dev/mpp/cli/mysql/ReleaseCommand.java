@@ -53,10 +53,9 @@ import picocli.CommandLine.Parameters;
       "Exit status: 0 done, 1 refused, or something is left on a server, 2 wrong usage, 3 a node or"
           + " a server cannot be reached.",
     })
-public final class ReleaseCommand implements Callable<Integer> {
+public final class ReleaseCommand extends ServersCommand {
   private static final Duration CAUGHT_UP = Duration.ofSeconds(30);
 
-  private final Cli cli;
 
   @Parameters(
       paramLabel = "SERVICE",
@@ -80,15 +79,15 @@ public final class ReleaseCommand implements Callable<Integer> {
   private boolean force;
 
   @Mixin private OperatorOptions who = new OperatorOptions();
-  @Mixin private ConfiguredServers servers = new ConfiguredServers();
+  
   @Mixin private Administrator administrator = new Administrator();
 
   public ReleaseCommand(Cli cli) {
-    this.cli = cli;
+    super(cli, "mpp release");
   }
 
   @Override
-  public Integer call() {
+  int run() throws Unusable, IOException {
     String reason = dry ? who.reason() : who.needReason("mpp release", cli.terminal());
     Map<NodeAddress, ServerSession> sessions = new LinkedHashMap<>();
     try {
@@ -96,7 +95,7 @@ public final class ReleaseCommand implements Callable<Integer> {
       // Before anything is changed: what cannot be finished is not begun.
       if (!keep) {
         for (Server s : chosen) {
-          sessions.put(s.address(), open(s));
+          sessions.put(s.address(), open(s.address(), administrator.at(s, cli.terminal())));
         }
       }
       String name = chosen.getFirst().service().name().name();
@@ -105,22 +104,15 @@ public final class ReleaseCommand implements Callable<Integer> {
           Order.newBuilder().setRelease(release).setReason(reason).setUser(who.user()).build();
       Answers.give(cli.terminal(), cli.nodes(), order, dry);
       return keep ? 0 : clean(chosen, sessions);
-    } catch (Unusable e) {
-      return failed(String.valueOf(e.getMessage()), CliFailure.USAGE);
-    } catch (IOException e) {
-      return failed(String.valueOf(e.getMessage()), CliFailure.UNREACHABLE);
     } finally {
       sessions.values().forEach(ServerSession::close);
     }
   }
 
-  private int failed(String why, int status) {
-    cli.terminal().err().println("mpp release: " + why);
-    return status;
-  }
+
 
   private List<Server> chosen() throws Unusable {
-    List<Server> all = servers.chosen(List.of(), cli.terminal().err());
+    List<Server> all = servers.chosen(List.of(), err);
     List<String> names = all.stream().map(s -> s.service().name().name()).distinct().toList();
     if (service.isEmpty() && names.size() > 1) {
       throw new Unusable("name the service: " + String.join(", ", names));
@@ -135,12 +127,7 @@ public final class ReleaseCommand implements Callable<Integer> {
     return mine;
   }
 
-  private ServerSession open(Server server) throws IOException {
-    return ServerSession.open(
-        server.address(),
-        administrator.credentials("root", cli.terminal()).with(server.encryption()),
-        servers.timeout());
-  }
+
 
   private int clean(List<Server> chosen, Map<NodeAddress, ServerSession> sessions)
       throws IOException {
@@ -148,7 +135,7 @@ public final class ReleaseCommand implements Callable<Integer> {
     for (ServerSession s : sessions.values()) {
       positions.put(s.address().toString(), Removal.position(s));
     }
-    PrintWriter out = cli.terminal().out();
+    
     List<String> left = new ArrayList<>();
     for (Server server : chosen) {
       ServerSession session = Objects.requireNonNull(sessions.get(server.address()));
@@ -159,20 +146,17 @@ public final class ReleaseCommand implements Callable<Integer> {
       }
       if (!server.follower()) {
         out.println("  in its configuration, section " + session.section() + ":");
-        Removal.inFiles(session.mariaDb(), Comparing.writable(session))
+        Removal.inFiles(session.mariaDb(), session.writable())
             .forEach(l -> out.println("    " + l));
       }
     }
-    out.flush();
-    return left.isEmpty()
-        ? 0
-        : failed(String.join("; ", left) + ". Run it again", CliFailure.REFUSED);
+    out.flush(); return left.isEmpty() ? 0 : refused(String.join("; ", left) + ". Run it again");
   }
 
   /** Why something of MPP is left there; empty when nothing is. */
   private String clean(Server server, ServerSession session, Map<String, String> positions)
       throws IOException {
-    PrintWriter out = cli.terminal().out();
+    
     Removal removal = Removal.plan(session, server.service().mysql().user());
     if (removal.statements().isEmpty()) {
       out.println("  nothing of MPP is there");

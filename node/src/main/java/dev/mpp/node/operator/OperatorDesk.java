@@ -1,5 +1,9 @@
 package dev.mpp.node.operator;
 
+import dev.mpp.node.api.control.NodeControl.MemberChange;
+import dev.mpp.node.api.control.NodeControl.Pool;
+import dev.mpp.node.api.control.NodeControl.Stored;
+import dev.mpp.node.api.control.NodeControl.Voter;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.explain.FailoverPlan;

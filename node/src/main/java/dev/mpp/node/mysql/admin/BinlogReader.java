@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.admin;
 
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.Lacking;
@@ -27,8 +28,7 @@ public final class BinlogReader {
   /** Events of one answer: the server holds up commits while it reads its newest file. */
   private static final int PAGE = 2_000;
 
-  /** ER_SPECIFIC_ACCESS_DENIED_ERROR. */
-  private static final int DENIED = 1227;
+
 
   private static final Pattern GTID = Pattern.compile("GTID(?:_NEXT=)? '?([^\\s']+)");
 
@@ -56,17 +56,10 @@ public final class BinlogReader {
   }
 
   /** Whether the session's account may read it. */
-  public boolean allowed() throws IOException {
-    try {
-      var unused = Rows.query(server.connection(), "SHOW BINLOG EVENTS LIMIT 1");
-      return true;
-    } catch (SQLException e) {
-      if (e.getErrorCode() == DENIED) {
-        return false;
-      }
-      throw new IOException(server.address() + ": " + e.getMessage(), e);
-    }
-  }
+public boolean allowed() throws IOException { return server.ask(c -> ServerError.NO_PRIVILEGE.means(false, () -> !Rows.query(c, "SHOW BINLOG EVENTS LIMIT 1").isEmpty())); }
+
+/** The names of its files, the oldest first. */
+public static List<String> files(Connection c) throws SQLException { return Rows.list(c, "SHOW BINARY LOGS").stream().map(r -> Rows.text(r, "Log_name")).toList(); }
 
   /**
    * Hands over every transaction of the ranges that the binary log still has, the oldest first.
@@ -86,10 +79,7 @@ public final class BinlogReader {
   public Optional<String> read(
       Lacking wanted, Optional<Transaction> from, Consumer<Transaction> each) throws IOException {
     try {
-      List<String> files =
-          Rows.list(server.connection(), "SHOW BINARY LOGS").stream()
-              .map(r -> Rows.text(r, "Log_name"))
-              .toList();
+      List<String> files = files(server.connection());
       for (String file : files) {
         if (!FILE.matcher(file).matches()) {
           throw new SQLException("\"" + PlainText.line(file, 80) + "\" is not the name of one");
@@ -108,7 +98,7 @@ public final class BinlogReader {
           server.address()
               + ": its binary log cannot be read: "
               + e.getMessage()
-              + (e.getErrorCode() == DENIED
+              + (ServerError.NO_PRIVILEGE.is(e)
                   ? "; give --admin USER, an account with "
                       + (server.mariaDb() ? "BINLOG MONITOR" : "REPLICATION SLAVE")
                   : ""),
@@ -137,7 +127,8 @@ public final class BinlogReader {
     throw new SQLException("file " + file + " does not begin with a list of GTIDs");
   }
 
-  private static List<Map<String, String>> events(Connection c, String file, long from, int limit)
+  /** At most that many, from a position on. */
+public static List<Map<String, String>> events(Connection c, String file, long from, int limit)
       throws SQLException {
     return Rows.list(
         c, "SHOW BINLOG EVENTS IN " + SqlText.literal(file) + " FROM " + from + " LIMIT " + limit);

@@ -1,5 +1,8 @@
 package dev.mpp.node.mysql.admin;
 
+import dev.mpp.node.mysql.sql.ServerError;
+import dev.mpp.node.mysql.statements.Dialect;
+import dev.mpp.node.mysql.sql.Denied;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerSession;
@@ -27,12 +30,17 @@ import java.util.concurrent.locks.LockSupport;
  * again and end every session but the manager's: so it is the manager's account that copies, with a
  * privilege that goes with the old accounts; and what was refused is begun again.
  */
-public final class CloneRebuild implements Rebuild {
+public record CloneRebuild(
+      ServerSession server,
+      Credentials manager,
+      Duration timeout,
+      NodeAddress donor,
+      Credentials account,
+      boolean tls) implements Rebuild {
   /** ER_RESTART_SERVER_FAILED: nothing supervises mysqld, which ends instead of restarting. */
   private static final int NOT_SUPERVISED = 3707;
 
-  /** ER_OPTION_PREVENTS_STATEMENT: the server was closed again while it dropped its schemas. */
-  private static final int READ_ONLY = 1290;
+
 
   private static final int ATTEMPTS = 200;
 
@@ -41,30 +49,9 @@ public final class CloneRebuild implements Rebuild {
   private static final Duration LOOK = Duration.ofMillis(500);
   private static final String LIST = "clone_valid_donor_list";
 
-  private static final String PLUGIN =
-      "SELECT PLUGIN_STATUS AS status FROM information_schema.PLUGINS WHERE PLUGIN_NAME = 'clone'";
 
-  private final ServerSession server;
-  private final Credentials manager;
-  private final Duration timeout;
-  private final NodeAddress donor;
-  private final Credentials account;
-  private final boolean tls;
 
-  private CloneRebuild(
-      ServerSession server,
-      Credentials manager,
-      Duration timeout,
-      NodeAddress donor,
-      Credentials account,
-      boolean tls) {
-    this.server = server;
-    this.manager = manager;
-    this.timeout = timeout;
-    this.donor = donor;
-    this.account = account;
-    this.tls = tls;
-  }
+
 
   /**
    * What MPP's account needs while it copies: a fence spares its sessions, and nobody else's. The
@@ -72,15 +59,7 @@ public final class CloneRebuild implements Rebuild {
    */
   private static final String RIGHTS = "CLONE_ADMIN, SYSTEM_VARIABLES_ADMIN";
 
-  /** How the copying ended; the server has the donor's data, or will once it runs again. */
-  public enum End {
-    /** It restarts by itself. */
-    RESTARTS,
-    /** It has ended: somebody has to start it. */
-    ENDED,
-    /** It never went away. */
-    READY
-  }
+
 
   /**
    * Looks whether it can be done; changes nothing.
@@ -102,7 +81,7 @@ public final class CloneRebuild implements Rebuild {
       boolean tls)
       throws IOException {
     for (ServerSession s : List.of(server, donor)) {
-      if (!Rows.text(row(s, PLUGIN), "status").equals("ACTIVE")) {
+      if (!s.ask(Dialect::clones)) {
         throw new IOException(
             s.address()
                 + ": the clone plugin is not loaded: plugin-load-add=mysql_clone.so in its"
@@ -115,24 +94,9 @@ public final class CloneRebuild implements Rebuild {
     return new CloneRebuild(server, manager, timeout, donor.address(), account, tls);
   }
 
-  private static void privilege(ServerSession session, String wanted) throws IOException {
-    try {
-      Set<String> has = Privileges.granted(session.connection(), "").everywhere();
-      if (!has.contains(wanted) && !has.contains("ALL PRIVILEGES")) {
-        throw new IOException(
-            session.address()
-                + ": the account given lacks "
-                + wanted.replace(' ', '_')
-                + " ON *.*, which CLONE needs");
-      }
-    } catch (SQLException e) {
-      throw new IOException(session.address() + ": " + e.getMessage(), e);
-    }
-  }
+private static void privilege(ServerSession session, String wanted) throws IOException { if (!session.ask(c -> Privileges.may(c, wanted))) { throw new IOException("%s: the account given lacks %s ON *.*, which CLONE needs".formatted(session.address(), wanted.replace(' ', '_'))); } }
 
-  private static Map<String, String> row(ServerSession session, String sql) throws IOException {
-    return session.ask(c -> Rows.row(c, sql));
-  }
+
 
   @Override
   public End run(Duration limit) throws IOException {
@@ -147,7 +111,7 @@ public final class CloneRebuild implements Rebuild {
         return copy(limit);
       } catch (SQLException e) {
         last = e;
-        if (e.getErrorCode() != READ_ONLY && LinkException.of(e).kind() == LinkException.Kind.SQL) {
+        if (!ServerError.READ_ONLY.is(e) && LinkException.of(e).kind() == LinkException.Kind.SQL) {
           break;
         }
       }
@@ -164,7 +128,7 @@ public final class CloneRebuild implements Rebuild {
   private void grant() throws SQLException, IOException {
     try (ServerSession known = ServerSession.open(server.address(), manager, timeout);
         ServerSession administrator = ServerSession.open(server.address(), account, timeout)) {
-      String grantee = grantee(known);
+      String grantee = Denied.account(known.connection());
       Connection c = administrator.connection();
       Rows.query(c, "SET SESSION sql_log_bin = 0");
       Rows.query(c, "STOP REPLICA");
@@ -198,10 +162,7 @@ public final class CloneRebuild implements Rebuild {
     }
   }
 
-  /** The session's account, as in a GRANT: its host part may differ from where it came from. */
-  private static String grantee(ServerSession session) throws SQLException {
-    return SqlText.account(Rows.value(session.connection(), "SELECT CURRENT_USER()"));
-  }
+
 
   /** The accounts are the server's own still, so that MPP's loses what it was given. */
   private void close(SQLException failed) {
@@ -214,7 +175,7 @@ public final class CloneRebuild implements Rebuild {
           "SET GLOBAL super_read_only = 0;REVOKE "
               + RIGHTS
               + " ON *.* FROM "
-              + grantee(known)
+              + Denied.account(known.connection())
               + ";SET GLOBAL super_read_only = 1");
       close(known);
     } catch (SQLException | IOException e) {
@@ -249,13 +210,5 @@ public final class CloneRebuild implements Rebuild {
   }
 
   /** Its configuration may not have it boot read-only: MPP fences it as well. */
-  private static void close(ServerSession session) throws IOException {
-    if (Comparing.writable(session)) {
-      try {
-        boolean unused = new Fencing(session.dialect()).close(session.connection());
-      } catch (SQLException e) {
-        throw new IOException(session.address() + ": " + e.getMessage(), e);
-      }
-    }
-  }
+private static void close(ServerSession session) throws IOException { if (session.writable()) { session.tell(new Fencing(session.dialect())::close); } }
 }

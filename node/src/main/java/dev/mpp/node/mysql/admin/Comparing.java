@@ -30,9 +30,9 @@ public record Comparing(GtidSet has, Lacking lacking, boolean readOnly) {
           "%s is %s and %s is %s: one family cannot follow the other"
               .formatted(server.address(), server.version(), active.address(), active.version()));
     }
-    Map<String, String> row = state(server);
+    Map<String, String> row = server.state();
     GtidSet has = GtidSet.parse(Rows.text(row, "state"));
-    GtidSet theirs = GtidSet.parse(Rows.text(state(active), "state"));
+    GtidSet theirs = GtidSet.parse(Rows.text(active.state(), "state"));
     boolean readOnly = Rows.on(row, "read_only");
     if (server.mariaDb()) {
       return new Comparing(has, mariaDb(has, theirs, active), readOnly);
@@ -51,15 +51,7 @@ public record Comparing(GtidSet has, Lacking lacking, boolean readOnly) {
         c -> new Lacking.OfMariaDb(mine.rangesMissingFrom(KnownGaps.read(c).with(others))));
   }
 
-  /** Whether clients may write there now. */
-  public static boolean writable(ServerSession server) throws IOException {
-    return !Rows.on(state(server), "read_only");
-  }
 
-  private static Map<String, String> state(ServerSession server) throws IOException {
-    Dialect d = server.dialect();
-    // It counts as read-only when administrators of MySQL cannot write either.
-    String sql = "SELECT " + d.executed() + " AS state, " + d.closed() + " AS read_only";
-    return server.ask(c -> Rows.row(c, sql));
-  }
+
+
 }

@@ -23,7 +23,7 @@ import java.util.Set;
  */
 public final class ErrantFile implements AutoCloseable {
   private final BufferedWriter out;
-  private int written;
+  private int written; private Optional<Transaction> first = Optional.empty();
 
   private ErrantFile(BufferedWriter out) {
     this.out = out;
@@ -62,7 +62,7 @@ public final class ErrantFile implements AutoCloseable {
         out.write(statement);
         out.write(";\n");
       }
-      written++;
+      written++; first = first.or(() -> Optional.of(t));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -100,7 +100,9 @@ public final class ErrantFile implements AutoCloseable {
     }
   }
 
-  /** How many transactions are in it. */
+  public Optional<Transaction> first() { return first; }
+
+/** How many transactions are in it. */
   public int written() {
     return written;
   }

@@ -142,8 +142,8 @@ public final class Follower implements AutoCloseable {
   }
 
   private void follow(ServerSession own, NodeAddress active) throws SQLException, IOException {
-    Channel now = Channel.own(own.connection(), own.dialect()).orElse(null);
-    String start = own.dialect().either("START SLAVE", "START REPLICA");
+    Channel now = own.channel().orElse(null);
+    String start = own.dialect().start();
     if (now == null || !now.byGtid()) {
       is(State.STOPPED, "its default channel has no source by GTID; have it follow " + active);
     } else if (!now.applies() && !moving) {
@@ -189,7 +189,7 @@ public final class Follower implements AutoCloseable {
       throw new IOException(refusal);
     }
     try (ServerSession source = ServerSession.open(active, manager, CONNECT)) {
-      if (Rows.value(source.connection(), "SELECT @@global.read_only").equals("1")) {
+      if (Rows.isSet(source.connection(), "read_only")) {
         return; // The role is on its way elsewhere.
       }
       moving = true;

@@ -86,19 +86,7 @@ public record HarmlessErrants(List<Transaction> transactions) {
    */
   public static void settle(ServerSession server, ServerSession active, Lacking lacking)
       throws IOException {
-    ServerSession changed = server.mariaDb() ? server : active;
-    try {
-      switch (lacking) {
-        case Lacking.OfMariaDb m -> forget(server.connection(), m);
-        case Lacking.OfMySql m -> {
-          for (String range : m.items()) {
-            empty(active.connection(), range);
-          }
-        }
-      }
-    } catch (SQLException e) {
-      throw new IOException(changed.address() + ": " + e.getMessage(), e);
-    }
+    switch (lacking) { case Lacking.OfMariaDb m -> server.tell(c -> forget(c, m)); case Lacking.OfMySql m -> { for (String range : m.items()) { active.tell(c -> empty(c, range)); } } }
   }
 
   /**

@@ -32,32 +32,20 @@ import java.util.stream.Stream;
  * read-only. Passwords go through files that only this user can read and that are gone afterwards,
  * and only to servers that have shown who they are.
  */
-public final class MariaDbCopy implements Rebuild {
-  private static final int LONGEST_ERROR = 400;
-  private static final Duration GREETING = Duration.ofSeconds(5);
-  private static final String REVOKES = "SET GLOBAL automatic_sp_privileges = ";
-
-  private final Sessions server;
-  private final Sessions other;
-  private final NodeAddress address;
-  private final NodeAddress donor;
-  private final Credentials account;
-  private final boolean plain;
-
-  private MariaDbCopy(
+public record MariaDbCopy(
       Sessions server,
       Sessions other,
       NodeAddress address,
       NodeAddress donor,
       Credentials account,
-      boolean plain) {
-    this.server = server;
-    this.other = other;
-    this.address = address;
-    this.donor = donor;
-    this.account = account;
-    this.plain = plain;
-  }
+      boolean plain) implements Rebuild {
+  private static final int LONGEST_ERROR = 400;
+  private static final Duration GREETING = Duration.ofSeconds(5);
+  private static final String DATA = "--flush-privileges --single-transaction --master-data=1 --gtid --triggers --ignore-table=mysql.proc --ignore-table=mysql.event";
+private static final String PROGRAMS = "--no-data --no-create-db --no-create-info --skip-triggers --routines --events";
+private static final String REVOKES = "SET GLOBAL automatic_sp_privileges = ";
+
+
 
   /**
    * Looks whether it can be done; changes nothing.
@@ -121,13 +109,12 @@ public final class MariaDbCopy implements Rebuild {
   }
 
   @Override
-  public CloneRebuild.End run(Duration limit) throws IOException {
+  public End run(Duration limit) throws IOException {
     FileAttribute<?> mine =
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
     Path dir = Files.createTempDirectory("mpp-copy", mine);
     try {
-      Path from = options(dir.resolve("from"), donor);
-      Path to = options(dir.resolve("to"), address);
+      options(dir.resolve("from"), donor); options(dir.resolve("to"), address);
       List<String> schemas;
       try (ServerSession session = other.open()) {
         schemas = schemas(session);
@@ -136,53 +123,21 @@ public final class MariaDbCopy implements Rebuild {
           schemas.stream().filter(name -> !List.of("mysql", "mpp").contains(name)).toList();
       String revokes = empty();
       // MPP's procedures last: with them it starts replication, which needs the position first.
-      List<String> load =
-          List.of("mariadb", "--defaults-file=" + to, "--init-command=SET SESSION sql_log_bin = 0");
       if (!own.isEmpty()) {
-        // Views may call functions.
-        copy(
-            dump(from, own, "--no-data", "--no-create-info", "--skip-triggers", "--routines"),
-            load,
-            dir,
-            limit);
-      }
-      copy(
-          dump(
-              from,
-              schemas,
-              "--flush-privileges",
-              "--single-transaction",
-              "--master-data=1",
-              "--gtid",
-              "--triggers",
-              "--ignore-table=mysql.proc",
-              "--ignore-table=mysql.event"),
-          load,
-          dir,
-          limit);
+// Views may call functions.
+copy(own, "--no-data --no-create-info --skip-triggers --routines", dir, limit); }
+      copy(schemas, DATA, dir, limit);
       try (ServerSession session = server.open();
           ServerSession donor = other.open()) {
         var unused = ReplicaSetup.completeState(session, donor, ReplicaSetup.BY_ADMINISTRATOR);
       }
-      copy(
-          dump(
-              from,
-              schemas,
-              "--no-data",
-              "--no-create-db",
-              "--no-create-info",
-              "--skip-triggers",
-              "--routines",
-              "--events"),
-          load,
-          dir,
-          limit);
+      copy(schemas, PROGRAMS, dir, limit);
       try (ServerSession session = server.open()) {
         Rows.query(session.connection(), REVOKES + revokes);
       } catch (SQLException e) {
         throw new IOException(address + ": " + e.getMessage() + "; run " + REVOKES + revokes, e);
       }
-      return CloneRebuild.End.READY;
+      return End.READY;
     } finally {
       for (String name : List.of("from", "to", "err0", "err1", "out")) {
         Files.deleteIfExists(dir.resolve(name));
@@ -191,16 +146,10 @@ public final class MariaDbCopy implements Rebuild {
     }
   }
 
-  private static List<String> dump(Path from, List<String> schemas, String... options) {
-    List<String> command = new ArrayList<>(List.of("mariadb-dump", "--defaults-file=" + from));
-    command.addAll(List.of(options));
-    command.add("--databases");
-    command.addAll(schemas);
-    return command;
-  }
 
-  private Path options(Path file, NodeAddress to) throws IOException {
-    return Files.writeString(
+
+  private void options(Path file, NodeAddress to) throws IOException {
+    Files.writeString(
         file,
         "[client]\nhost=%s\nport=%d\nprotocol=tcp\nuser=\"%s\"\npassword=\"%s\"\n%s"
             .formatted(
@@ -216,16 +165,7 @@ public final class MariaDbCopy implements Rebuild {
     return value.replace("\\", "\\\\").replace("\"", "\\\"");
   }
 
-  private static List<String> schemas(ServerSession at) throws IOException {
-    return at.ask(
-        c ->
-            Rows.list(c, "SHOW DATABASES").stream()
-                .map(row -> Rows.text(row, "Database"))
-                .filter(
-                    name ->
-                        !List.of("information_schema", "performance_schema", "sys").contains(name))
-                .toList());
-  }
+private static List<String> schemas(ServerSession at) throws IOException { return at.ask(c -> Rows.column(c, "SHOW DATABASES")).stream().filter(name -> !List.of("information_schema", "performance_schema", "sys").contains(name)).toList(); }
 
   /**
    * From here on what the server had is lost.
@@ -236,7 +176,7 @@ public final class MariaDbCopy implements Rebuild {
   private String empty() throws IOException {
     try (ServerSession session = server.open()) {
       Connection c = session.connection();
-      if (Comparing.writable(session)) {
+      if (session.writable()) {
         throw new IOException(address + " takes writes: nothing was done");
       }
       Rows.query(c, "SET SESSION sql_log_bin = 0, foreign_key_checks = 0");
@@ -255,8 +195,10 @@ public final class MariaDbCopy implements Rebuild {
     }
   }
 
-  private void copy(List<String> dump, List<String> load, Path dir, Duration limit)
-      throws IOException {
+  private void copy(List<String> schemas, String options, Path dir, Duration limit) throws IOException {
+List<String> dump = new ArrayList<>(List.of("mariadb-dump", "--defaults-file=" + dir.resolve("from")));
+dump.addAll(List.of((options + " --databases").split(" ", -1))); dump.addAll(schemas);
+List<String> load = List.of("mariadb", "--defaults-file=" + dir.resolve("to"), "--init-command=SET SESSION sql_log_bin = 0");
     List<List<String>> commands = List.of(dump, load);
     List<ProcessBuilder> builders = new ArrayList<>();
     for (List<String> command : commands) {

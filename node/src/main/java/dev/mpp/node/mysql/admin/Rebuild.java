@@ -11,5 +11,17 @@ public interface Rebuild {
    * @param limit of the whole copy
    * @throws IOException if it failed; the server may have no data then: run it again
    */
-  CloneRebuild.End run(Duration limit) throws IOException;
+  End run(Duration limit) throws IOException;
+
+  /** How the copying ended; the server has the donor's data, or will once it runs again. */
+  enum End {
+    /** It restarts by itself. */
+    RESTARTS,
+    /** It has ended: somebody has to start it. */
+    ENDED,
+    /** It never went away. */
+    READY
+  }
+
+
 }

@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.admin;
 
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.check.Preparation;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
@@ -19,19 +20,17 @@ import java.util.Optional;
  * the procedures, the schema {@code mpp}, its accounts; and unlocks the accounts that a fence
  * locked. Who can write stays as it is. Nothing is written to the binary log, and all of it may be
  * run again.
+ *
+ * @param statements what is to be run, in order; empty when nothing of MPP is left
  */
-public final class Removal {
+public record Removal(ServerSession server, List<String> statements) {
   private static final String BLOCKED = "SELECT user, host FROM mpp.blocked";
 
-  private final ServerSession server;
-  private final boolean mariaDb;
-  private final List<String> statements;
 
-  private Removal(ServerSession server, List<String> statements) {
-    this.server = server;
-    this.mariaDb = server.mariaDb();
-    this.statements = List.copyOf(statements);
-  }
+
+
+
+
 
   /**
    * Looks what is there; changes nothing.
@@ -61,30 +60,18 @@ public final class Removal {
       }
       return new Removal(administrator, found);
     } catch (SQLException e) {
-      throw new IOException(administrator.address() + ": " + e.getMessage(), e);
+      throw administrator.failed(e);
     }
   }
 
   /** None where the table is not there. */
-  private static List<Map<String, String>> some(Connection c, String sql) throws SQLException {
-    try {
-      return Rows.list(c, sql);
-    } catch (SQLException e) {
-      if (e.getErrorCode() == 1049 || e.getErrorCode() == 1146) {
-        return List.of();
-      }
-      throw e;
-    }
-  }
+private static List<Map<String, String>> some(Connection c, String sql) throws SQLException { return ServerError.NO_TABLE.means(List.of(), () -> Rows.list(c, sql)); }
 
   private static String account(Map<String, String> row, String user, String host) {
     return SqlText.account(Rows.text(row, user), Rows.text(row, host));
   }
 
-  /** What is to be run, in order; empty when nothing of MPP is left. */
-  public List<String> statements() {
-    return statements;
-  }
+
 
   /** Whether the dead-man would still make the server read-only without a manager. */
   public boolean armed() throws IOException {
@@ -94,13 +81,12 @@ public final class Removal {
   /** Everything that the server has executed, in its family's notation. */
   public static String position(ServerSession server) throws IOException {
     String what = server.mariaDb() ? "@@global.gtid_current_pos" : "@@global.gtid_executed";
-    return server.ask(c -> Rows.text(Rows.row(c, "SELECT " + what + " AS position"), "position"));
+    return server.ask(c -> Rows.value(c, "SELECT " + what));
   }
 
   /** {@code HOST:PORT} that it receives from now; empty when it receives nothing. */
   public static Optional<String> source(ServerSession server) throws IOException {
-    return server.ask(
-        c -> Channel.own(c, server.dialect()).filter(Channel::receives).map(Channel::source));
+    return server.ask(c -> server.channel()).filter(Channel::receives).map(Channel::source);
   }
 
   /**
@@ -109,16 +95,7 @@ public final class Removal {
    *
    * @return whether it has
    */
-  public boolean applied(String position, Duration within) throws IOException {
-    String wait = mariaDb ? "MASTER_GTID_WAIT(?, ?)" : "WAIT_FOR_EXECUTED_GTID_SET(?, ?)";
-    return server.ask(
-        c ->
-            position.isEmpty()
-                || Rows.text(
-                        Rows.row(c, "SELECT " + wait + " AS verdict", position, within.toSeconds()),
-                        "verdict")
-                    .equals("0"));
-  }
+public boolean applied(String position, Duration within) throws IOException { return position.isEmpty() || server.ask(c -> server.dialect().applied(c, position, (double) within.toSeconds())); }
 
   /**
    * Runs it.
@@ -134,7 +111,7 @@ public final class Removal {
     try {
       Rows.query(c, "SET SESSION sql_log_bin = 0");
       Rows.query(c, "SET SESSION lock_wait_timeout = 10");
-      boolean closed = !mariaDb && Rows.value(c, "SELECT @@global.super_read_only").equals("1");
+      boolean closed = !server.mariaDb() && Rows.isSet(c, "super_read_only");
       try {
         if (closed) {
           // read_only stays on: applications cannot write meanwhile.

@@ -30,12 +30,7 @@ public final class ReplicaPassword {
    * @return what was done, as the end of a sentence that begins with the server
    */
   public static String update(ServerSession administrator, Credentials account) throws IOException {
-    Connection c = administrator.connection();
-    try {
-      return administrator.mariaDb() ? mariaDb(c, account) : mySql(c, account);
-    } catch (SQLException e) {
-      throw new IOException(administrator.address() + ": " + e.getMessage(), e);
-    }
+    return administrator.ask(c -> administrator.mariaDb() ? mariaDb(c, account) : mySql(c, account));
   }
 
   /** With its applier running it keeps its relay log. */
@@ -72,13 +67,13 @@ public final class ReplicaPassword {
     if (!Rows.on(row, "Slave_SQL_Running") || !Rows.on(row, "Slave_IO_Running")) {
       return "keeps the old password for its source, as its replication does not run";
     }
-    if (Rows.on(Rows.row(c, "SELECT @@global.general_log AS g"), "g")) {
+    if (Rows.isSet(c, "general_log")) {
       return "keeps the old password for its source: general_log is ON and would have the new one";
     }
     Rows.query(c, "SET SESSION long_query_time = 31536000");
     Rows.query(c, "STOP SLAVE IO_THREAD");
     Map<String, String> stopped = Rows.row(c, "SHOW SLAVE STATUS");
-    if (!applied(c, Rows.text(stopped, "Gtid_IO_Pos"))) {
+    if (!Dialect.of(true).applied(c, Rows.text(stopped, "Gtid_IO_Pos"), (double) PATIENCE.toSeconds())) {
       Rows.query(c, "START SLAVE IO_THREAD");
       return "keeps the old password for its source, as it did not apply all it had received within"
           + " "
@@ -94,13 +89,5 @@ public final class ReplicaPassword {
     return "has the new password for its source";
   }
 
-  /**
-   * @param received by the receiver, which does not run any more
-   */
-  private static boolean applied(Connection c, String received) throws SQLException {
-    return Rows.number(
-            Rows.row(c, "SELECT MASTER_GTID_WAIT(?, ?) AS result", received, PATIENCE.toSeconds()),
-            "result")
-        == 0;
-  }
+
 }

@@ -67,15 +67,7 @@ public final class ReplicaSetup {
   }
 
   public static Shown read(ServerSession server) throws IOException {
-    try {
-      return Channel.own(server.connection(), server.dialect())
-          .map(ReplicaSetup::shown)
-          .orElse(Shown.NONE);
-    } catch (IllegalArgumentException e) {
-      return Shown.NONE;
-    } catch (SQLException e) {
-      throw new IOException(server.address() + ": " + e.getMessage(), e);
-    }
+    try { return server.ask(c -> server.channel()).map(ReplicaSetup::shown).orElse(Shown.NONE); } catch (IllegalArgumentException e) { return Shown.NONE; }
   }
 
   private static Shown shown(Channel c) {
@@ -116,12 +108,10 @@ public final class ReplicaSetup {
         return false;
       }
       Map<String, String> theirs = Rows.row(active.connection(), states);
-      String has = before(Rows.text(theirs, "state"), Rows.text(own, "position"));
-      Connection c = server.connection();
-      var unused = Deeds.run(c, say, has);
+      Deeds.run(server.connection(), say, before(Rows.text(theirs, "state"), Rows.text(own, "position")));
       return true;
     } catch (SQLException e) {
-      throw new IOException(server.address() + ": " + e.getMessage(), e);
+      throw server.failed(e);
     }
   }
 
@@ -144,19 +134,5 @@ public final class ReplicaSetup {
     return new MariaDbGtidSet(has).toString();
   }
 
-  /**
-   * Has the server follow the source from where its own data is, once it is started.
-   *
-   * @param account empty: the one that is configured
-   * @param tls demand an encrypted session with the source
-   */
-  public static void follow(
-      ServerSession server, NodeAddress source, Optional<Credentials> account, boolean tls)
-      throws IOException {
-    try {
-      Channel.follow(server.connection(), source, account, tls);
-    } catch (SQLException e) {
-      throw new IOException(server.address() + ": " + e.getMessage(), e);
-    }
-  }
+
 }

@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.admin;
 
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MySqlGtidSet;
 import dev.mpp.core.model.NodeAddress;
@@ -44,8 +45,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class TakeBack {
-  /** ER_OPTION_PREVENTS_STATEMENT: MPP or the dead-man closed the server again meanwhile. */
-  private static final int READ_ONLY = 1290;
+
 
   private static final int ATTEMPTS = 50;
   private static final Duration AGAIN = Duration.ofMillis(20);
@@ -113,7 +113,7 @@ public final class TakeBack {
         Throwable cause = e instanceof IOException && e.getCause() != null ? e.getCause() : e;
         LinkException why = LinkException.of(cause);
         boolean ended =
-            why.errorCode() == READ_ONLY
+            ServerError.READ_ONLY.is(why.errorCode())
                 || (why.kind() == LinkException.Kind.LOST && !(cause instanceof IOException));
         if (!ended || left == 1) {
           throw e instanceof IOException io ? io : new IOException(e.getMessage(), e);
@@ -199,16 +199,7 @@ public final class TakeBack {
   }
 
   /** GTIDs, one by one and as they were listed; none is ever given twice. */
-  private static Set<String> taken(Connection server) throws SQLException {
-    String there =
-        "SELECT COUNT(*) AS n FROM information_schema.TABLES"
-            + " WHERE TABLE_SCHEMA = 'mpp' AND TABLE_NAME = 'taken_back'";
-    return Rows.number(Rows.row(server, there), "n") == 0
-        ? Set.of()
-        : Rows.list(server, "SELECT gtid FROM mpp.taken_back").stream()
-            .map(row -> Rows.text(row, "gtid"))
-            .collect(Collectors.toSet());
-  }
+private static Set<String> taken(Connection server) throws SQLException { String sql = "SELECT gtid FROM mpp.taken_back"; return Set.copyOf(ServerError.NO_TABLE.means(List.<String>of(), () -> Rows.column(server, sql))); }
 
   /**
    * Takes them back, and has the two servers agree about what was executed.
@@ -267,7 +258,7 @@ public final class TakeBack {
   }
 
   private static String received(ServerSession server) throws SQLException {
-    return Channel.own(server.connection(), server.dialect()).map(Channel::received).orElse("");
+    return server.channel().map(Channel::received).orElse("");
   }
 
   /** Also those that other servers took back before, and wait with. */
@@ -350,9 +341,9 @@ public final class TakeBack {
   /** Nobody may ever get from here what the ACTIVE has as empty transactions. */
   private static void purge(Connection server) throws SQLException, IOException {
     Rows.query(server, "FLUSH LOCAL BINARY LOGS");
-    String newest = logs(server).getLast();
+    String newest = BinlogReader.files(server).getLast();
     // A session that sent the log outlives its replica, until it has something to send.
-    for (int left = ATTEMPTS; logs(server).size() > 1; left--) {
+    for (int left = ATTEMPTS; BinlogReader.files(server).size() > 1; left--) {
       if (left == 0) {
         throw new IOException(
             "a replica still reads its old binary logs: stop that one, then run this again");
@@ -362,11 +353,7 @@ public final class TakeBack {
     }
   }
 
-  private static List<String> logs(Connection server) throws SQLException {
-    return Rows.list(server, "SHOW BINARY LOGS").stream()
-        .map(row -> Rows.text(row, "Log_name"))
-        .toList();
-  }
+
 
   /**
    * Compares the rows that were changed with the ACTIVE's, until they are the same.

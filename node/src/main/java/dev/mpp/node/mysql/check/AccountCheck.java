@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.check;
 
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.Denied;
 import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.mysql.sql.PrepareSql;
@@ -122,7 +123,7 @@ final class AccountCheck {
       Rows.query(c, "SELECT 1 FROM " + names.table() + " LIMIT 1");
       return true;
     } catch (SQLException e) {
-      if (!Denied.refused(e)) {
+      if (!ServerError.DENIED.is(e)) {
         throw e;
       }
       return false;

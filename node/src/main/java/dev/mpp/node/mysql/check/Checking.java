@@ -109,10 +109,7 @@ record Checking(Dialect dialect) {
     return dialect.mariaDb();
   }
 
-  /** The section of the configuration file that the server reads. */
-  String section() {
-    return dialect.either("[mariadb]", "[mysqld]");
-  }
+
 
   /**
    * The settings MPP relies on.
@@ -381,11 +378,9 @@ record Checking(Dialect dialect) {
                       + " configuration has init-rpl-role=SLAVE"))
           : List.of();
     }
-    String clone =
-        "SELECT PLUGIN_STATUS AS status FROM information_schema.PLUGINS WHERE PLUGIN_NAME ="
-            + " 'clone'";
+    
     return List.of(
-        Rows.value(c, clone).equals("ACTIVE")
+        Dialect.clones(c)
             ? Finding.of("OK CLONE | the clone plugin is loaded")
             : Finding.of(
                 "WARNING CLONE | the clone plugin is not loaded: mpp rejoin --discard-errant cannot"

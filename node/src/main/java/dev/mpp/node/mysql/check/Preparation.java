@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.check;
 
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.mysql.sql.Privileges;
@@ -24,8 +25,7 @@ import org.jspecify.annotations.Nullable;
  * log.
  */
 public final class Preparation {
-  /** ER_OPTION_PREVENTS_STATEMENT: a node of MPP closed the server again. */
-  private static final int READ_ONLY = 1290;
+
 
   private static final int ATTEMPTS = 10;
 
@@ -393,7 +393,7 @@ public final class Preparation {
                   running.done,
                   steps().size(),
                   running.at.lines().findFirst().orElse(""),
-                  e.getErrorCode() == READ_ONLY
+                  ServerError.READ_ONLY.is(e)
                       ? "; MPP closes or opens this server just now: run it again"
                       : ""),
           e);
@@ -425,7 +425,7 @@ public final class Preparation {
       }
       running.at = i < made.size() ? made.get(i).shown() : "";
       // A node of MPP that polls while the flag is down closes the server again.
-      if (e.getErrorCode() != READ_ONLY || opening.isEmpty() || ++attempts >= ATTEMPTS) {
+      if (!ServerError.READ_ONLY.is(e) || opening.isEmpty() || ++attempts >= ATTEMPTS) {
         closeAfter(c, e);
         throw e;
       }

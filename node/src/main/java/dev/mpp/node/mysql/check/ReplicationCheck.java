@@ -218,7 +218,7 @@ final class ReplicationCheck {
           error.isEmpty() ? "" : "repair what the error says, then ",
           start(),
           WHILE_IT_ANSWERS);
-    } else if (Rows.value(c, "SELECT @@global.read_only").equals("1")) {
+    } else if (Rows.isSet(c, "read_only")) {
       say(
           "WARNING REPLICATION | %s | MPP starts it when its data are those of the ACTIVE: mpp"
               + " status says what keeps it from that; do not start it by hand",

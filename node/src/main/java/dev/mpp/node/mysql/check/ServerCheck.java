@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.check;
 
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.Checking.Setting;
@@ -227,7 +228,7 @@ public final class ServerCheck {
    * @param accounts the table that has them
    */
   private static Finding names(Connection c, String accounts) throws SQLException {
-    if (Rows.value(c, "SELECT @@global.skip_name_resolve").equals("1")) {
+    if (Rows.isSet(c, "skip_name_resolve")) {
       return Finding.of("OK SKIP_NAME_RESOLVE | is ON");
     }
     String off =
@@ -244,7 +245,7 @@ public final class ServerCheck {
     try {
       named = Rows.list(c, byName).stream().map(row -> Rows.text(row, "account")).toList();
     } catch (SQLException e) {
-      if (!Denied.refused(e)) {
+      if (!ServerError.DENIED.is(e)) {
         throw e;
       }
       return Finding.of(
@@ -281,7 +282,7 @@ public final class ServerCheck {
               + " --switch-events",
           cannot.get(), running.isEmpty() ? resting : running);
     }
-    boolean closed = Rows.value(c, "SELECT @@global.read_only").equals("1");
+    boolean closed = Rows.isSet(c, "read_only");
     String wrong = closed ? running : resting;
     return wrong.isEmpty()
         ? Finding.of(

@@ -80,8 +80,7 @@ public final class Connector {
    */
   public Session connect(int readTimeoutMillis, Function<Dialect, String> setup)
       throws LinkException {
-    return connect(
-        readTimeoutMillis, setup, LoginLimiter.Permit.unlimited(), new LoginProgress(false));
+    return connect(readTimeoutMillis, setup, new LoginProgress());
   }
 
   /**
@@ -89,22 +88,18 @@ public final class Connector {
    *
    * @param readTimeoutMillis of the session once it is made; the belt to the callers' deadlines
    * @param setup further assignments for SET SESSION, empty or starting with a comma
-   * @param permit taken for each login, not for reaching the host
    * @param progress is told how far it has come
    */
   Session connect(
       int readTimeoutMillis,
-      Function<Dialect, String> setup,
-      LoginLimiter.Permit permit,
-      LoginProgress progress)
+      Function<Dialect, String> setup, LoginProgress progress)
       throws LinkException {
-    try {
-      return inTurn(readTimeoutMillis, setup, permit, progress).session();
+    Attempt attempt = new Attempt(readTimeoutMillis, setup, progress); try { return inTurn(attempt).session();
     } catch (LinkException e) {
       if (e.errorCode() != FULL || !room.getAsBoolean()) {
         throw e;
       }
-      return inTurn(readTimeoutMillis, setup, permit, progress).session();
+      return inTurn(attempt).session();
     }
   }
 
@@ -122,130 +117,63 @@ public final class Connector {
    */
   public record Proof(Session session, boolean present) {}
 
-  public Proof prove() throws LinkException {
-    Made made =
-        inTurn(
-            (int) options.pollTimeout().toMillis(),
-            dialect -> "",
-            LoginLimiter.Permit.unlimited(),
-            new LoginProgress(false));
-    return new Proof(
-        made.session(), made.password().equals(options.credentials().password().get()));
-  }
+public Proof prove() throws LinkException {
+int millis = (int) options.pollTimeout().toMillis();
+Made made = inTurn(new Attempt(millis, dialect -> "", new LoginProgress()));
+return new Proof(made.session(), made.password().equals(options.credentials().password().get())); }
 
-  private record Made(Session session, String password) {}
+private record Attempt(int readTimeoutMillis, Function<Dialect, String> setup, LoginProgress progress) {}
 
-  private Made inTurn(
-      int readTimeoutMillis,
-      Function<Dialect, String> setup,
-      LoginLimiter.Permit permit,
-      LoginProgress progress)
-      throws LinkException {
-    boolean alone = passwords.limited() && turn();
-    try {
-      return tried(readTimeoutMillis, setup, permit, progress);
-    } finally {
-      if (alone) {
-        oneByOne.unlock();
-      }
-    }
-  }
+private record Made(Session session, String password) {}
 
-  /** Several logins at once would be refused at once, and lock the account. */
-  private boolean turn() throws LinkException {
-    try {
-      return oneByOne.tryLock(TURN_MILLIS, TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new LinkException(LinkException.Kind.TIMEOUT, "interrupted");
-    }
-  }
+/** Several logins at once would be refused at once, and lock the account. */
+private Made inTurn(Attempt attempt) throws LinkException {
+boolean alone = false;
+try { alone = passwords.limited() && oneByOne.tryLock(TURN_MILLIS, TimeUnit.MILLISECONDS); return tried(attempt); }
+catch (InterruptedException e) { throw LinkException.interrupted(); }
+finally { if (alone) { oneByOne.unlock(); } } }
 
-  private Made tried(
-      int readTimeoutMillis,
-      Function<Dialect, String> setup,
-      LoginLimiter.Permit permit,
-      LoginProgress progress)
-      throws LinkException {
-    Set<String> sent = new HashSet<>();
-    while (true) {
-      Optional<String> password = next(sent);
-      if (password.isEmpty()) {
-        throw sent.isEmpty() ? knock(permit, progress) : Objects.requireNonNull(refusal);
-      }
-      Login login = new Login(options.credentials().user(), password.get());
-      try {
-        Session made = connect(login, readTimeoutMillis, setup, permit, progress);
-        passwords.accepted(login.password());
-        return new Made(made, login.password());
-      } catch (LinkException e) {
-        if (!ErrorClassifier.passwordRefused(e.errorCode())) {
-          throw e;
-        }
-        refusal = e;
-        sent.add(login.password());
-        passwords.refused(login.password());
-      }
-    }
-  }
+private Made tried(Attempt attempt) throws LinkException {
+Set<String> sent = new HashSet<>();
+for (Optional<String> next = next(sent); next.isPresent(); next = next(sent)) {
+String password = next.get();
+try { Session made = connect(options.credentials().user(), password, attempt); passwords.accepted(password); return new Made(made, password); }
+catch (LinkException e) { if (!ErrorClassifier.passwordRefused(e.errorCode())) { throw e; } refusal = e; sent.add(password); passwords.refused(password); } }
+throw sent.isEmpty() ? knock(attempt.progress()) : Objects.requireNonNull(refusal); }
 
-  private Optional<String> next(Set<String> sent) throws LinkException {
-    try {
-      return passwords.next(sent);
-    } catch (RuntimeException e) {
-      throw LinkException.of(e);
-    }
-  }
+private Optional<String> next(Set<String> sent) throws LinkException { try { return passwords.next(sent); } catch (RuntimeException e) { throw LinkException.of(e); } }
 
-  /**
-   * Every password was refused, and another refusal might lock the account: logs in as nobody,
-   * which tells whether the server is alive and is counted against no account. (To hang up after
-   * the greeting would be counted against this host, which is blocked after a hundred.)
-   */
-  private LinkException knock(LoginLimiter.Permit permit, LoginProgress progress) {
-    try {
-      connect(new Login(GuardedLogin.NOBODY, ""), 1000, dialect -> "", permit, progress).abort();
-    } catch (LinkException e) {
-      if (!ErrorClassifier.passwordRefused(e.errorCode())) {
-        return e;
-      }
-    }
-    return Objects.requireNonNull(refusal);
-  }
+/**
+ * Every password was refused, and another refusal might lock the account: logs in as nobody,
+ * which tells whether the server is alive and is counted against no account. (To hang up after
+ * the greeting would be counted against this host, which is blocked after a hundred.)
+ */
+private LinkException knock(LoginProgress progress) {
+try { connect(GuardedLogin.NOBODY, "", new Attempt(1000, dialect -> "", progress)).abort(); } catch (LinkException e) { if (!ErrorClassifier.passwordRefused(e.errorCode())) { return e; } } return Objects.requireNonNull(refusal); }
 
-  /** What a login says of who it is. */
-  private record Login(String user, String password) {}
+private Session connect(String user, String password, Attempt attempt) throws LinkException {
+LoginProgress progress = attempt.progress();
+Socket socket;
+try { socket = GreetedSocket.open(options.address(), (int) options.pollTimeout().toMillis(), progress); } catch (IOException e) { throw LinkException.of(e); }
+try { progress.permit.enter(); } catch (InterruptedException e) { GreetedSocket.discard(socket); throw LinkException.interrupted(); }
+try { return login(socket, properties(user, password), attempt); } catch (LinkException e) { GreetedSocket.discard(socket); throw e; } finally { progress.permit.leave(); } }
 
-  private Session connect(
-      Login login,
-      int readTimeoutMillis,
-      Function<Dialect, String> setup,
-      LoginLimiter.Permit permit,
-      LoginProgress progress)
-      throws LinkException {
-    Socket socket;
-    try {
-      socket =
-          GreetedSocket.open(options.address(), (int) options.pollTimeout().toMillis(), progress);
-    } catch (IOException e) {
-      throw LinkException.of(e);
-    }
-    try {
-      permit.enter();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      close(socket);
-      throw new LinkException(LinkException.Kind.TIMEOUT, "interrupted");
-    }
-    try {
-      return login(socket, login, readTimeoutMillis, setup);
-    } catch (LinkException e) {
-      close(socket);
-      throw e;
-    } finally {
-      permit.leave();
-    }
-  }
+
+
+
+
+
+
+
+
+
+
+
+
+
+
+
+
 
   /** What it knows of the account's passwords on this server. */
   public LoginPasswords passwords() {
@@ -265,16 +193,9 @@ public final class Connector {
     return literal ? Thread.ofVirtual() : Thread.ofPlatform().daemon();
   }
 
-  private static void close(Socket socket) {
-    try {
-      socket.close();
-    } catch (IOException e) {
-      // It is of no use either way.
-    }
-  }
 
-  private Session login(
-      Socket socket, Login login, int readTimeoutMillis, Function<Dialect, String> setup)
+
+  private Session login(Socket socket, Properties login, Attempt attempt)
       throws LinkException {
     Connection connection;
     try {
@@ -284,7 +205,7 @@ public final class Connector {
                   options.address().port(),
                   options.credentials().encryption().identity(options.address()),
                   new Bounds(options.pollTimeout().multipliedBy(STEPS), PACKET, ANSWER, share))
-              .open(socket, properties(login));
+              .open(socket, login);
     } catch (SQLException | IOException | RuntimeException e) {
       throw LinkException.of(e);
     }
@@ -301,7 +222,7 @@ public final class Connector {
                   ", max_execution_time = 0, transaction_read_only = 0, transaction_isolation ="
                       + " 'REPEATABLE-READ'")
               + ", sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'"
-              + setup.apply(dialect));
+              + attempt.setup().apply(dialect));
       long id;
       String version;
       try (ResultSet r = s.executeQuery("SELECT CONNECTION_ID(), @@version")) {
@@ -309,7 +230,7 @@ public final class Connector {
         id = r.getLong(1);
         version = PlainText.line(String.valueOf(r.getString(2)), LONGEST_VERSION);
       }
-      connection.setNetworkTimeout(Runnable::run, readTimeoutMillis);
+      connection.setNetworkTimeout(Runnable::run, attempt.readTimeoutMillis());
       return new Session(connection, id, version);
     } catch (LinkException | SQLException | RuntimeException e) {
       Session.abort(connection);
@@ -317,11 +238,11 @@ public final class Connector {
     }
   }
 
-  private Properties properties(Login login) {
+  private Properties properties(String user, String password) {
     String millis = Long.toString(options.pollTimeout().toMillis());
     Properties p = new Properties();
-    p.setProperty("user", login.user());
-    p.setProperty("password", login.password());
+    p.setProperty("user", user);
+    p.setProperty("password", password);
     p.setProperty("connectTimeout", millis);
     p.setProperty("socketTimeout", millis);
     p.setProperty("allowMultiQueries", "true");

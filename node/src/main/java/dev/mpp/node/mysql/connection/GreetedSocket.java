@@ -34,7 +34,7 @@ final class GreetedSocket extends Socket {
       throws IOException {
     IOException failure = new IOException("no address");
     InetAddress[] hosts = InetAddress.getAllByName(address.host());
-    boolean patient = progress.patient() && hosts.length == 1;
+    boolean patient = progress.patient && hosts.length == 1;
     for (InetAddress host : hosts) {
       GreetedSocket socket = new GreetedSocket();
       try {
@@ -83,4 +83,14 @@ final class GreetedSocket extends Socket {
   public InputStream getInputStream() {
     return in;
   }
+
+  static void discard(Socket socket) {
+    try {
+      socket.close();
+    } catch (IOException e) {
+      // It is of no use either way.
+    }
+  }
+
+
 }

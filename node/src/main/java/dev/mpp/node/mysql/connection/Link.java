@@ -36,7 +36,7 @@ public final class Link implements AutoCloseable {
 
   /** A login under way. */
   private record Attempt(
-      FutureTask<Session> task, LoginLimiter.Permit permit, LoginProgress progress) {}
+      FutureTask<Session> task, LoginProgress progress) {}
 
   /** A link whose logins wait for nobody. */
   public Link(Connector connector, String threadName, int readTimeoutMillis, LongSupplier clock) {
@@ -167,51 +167,50 @@ public final class Link implements AutoCloseable {
         throw new LinkException(LinkException.Kind.TIMEOUT, "the previous call has not ended");
       }
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new LinkException(LinkException.Kind.TIMEOUT, "interrupted");
+      
+      throw LinkException.interrupted();
     }
   }
 
   private Made connect(long deadline) throws LinkException {
     Attempt a = attempt;
     if (a == null) {
-      LoginLimiter.Permit permit = places.get();
-      LoginProgress progress = new LoginProgress(true);
-      a = new Attempt(new FutureTask<>(() -> make(permit, progress)), permit, progress);
+      LoginProgress progress = new LoginProgress(true, places.get());
+      a = new Attempt(new FutureTask<>(() -> make(progress)), progress);
       attempt = a;
       connector.thread().name(threadName).start(a.task());
     }
-    long before = a.permit().waited();
+    LoginLimiter.Permit permit = a.progress().permit; long before = permit.waited();
     while (true) {
-      long queued = a.permit().waited() - before;
+      long queued = permit.waited() - before;
       long left = deadline + queued - clock.getAsLong();
       try {
         Session made =
             a.task()
-                .get(Math.max(a.permit().waiting() ? QUEUE_LOOK : 0, left), TimeUnit.NANOSECONDS);
+                .get(Math.max(permit.waiting() ? QUEUE_LOOK : 0, left), TimeUnit.NANOSECONDS);
         attempt = null;
         session = made;
-        return new Made(made, a.permit().waited() - before);
+        return new Made(made, permit.waited() - before);
       } catch (ExecutionException e) {
         attempt = null;
-        throw LinkException.of(e.getCause() == null ? e : e.getCause());
+        throw LinkException.of(e);
       } catch (TimeoutException e) {
-        if (a.permit().waited() - before == queued && !a.permit().waiting()) {
+        if (permit.waited() - before == queued && !permit.waiting()) {
           PollTrouble missing = a.progress().missing();
           throw new LinkException(LinkException.Kind.TIMEOUT, missing, missing.wording());
         }
       } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new LinkException(LinkException.Kind.TIMEOUT, "interrupted");
+        
+        throw LinkException.interrupted();
       }
     }
   }
 
-  private Session make(LoginLimiter.Permit permit, LoginProgress progress) throws LinkException {
+  private Session make( LoginProgress progress) throws LinkException {
     if (closed) {
       throw new LinkException(LinkException.Kind.LOST, "closed");
     }
-    Session made = connector.connect(readTimeoutMillis, dialect -> "", permit, progress);
+    Session made = connector.connect(readTimeoutMillis, dialect -> "", progress);
     if (closed) {
       made.abort();
       throw new LinkException(LinkException.Kind.LOST, "closed");

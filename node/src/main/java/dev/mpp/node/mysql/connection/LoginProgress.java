@@ -15,22 +15,23 @@ import org.jspecify.annotations.Nullable;
 public final class LoginProgress {
   public static final Duration PATIENCE = Duration.ofMinutes(10);
 
-  private final boolean patient;
+  /** Taken for each login, not for reaching the host. */
+final LoginLimiter.Permit permit;
+
+/** Whether it waits for the greeting of a server that is frozen; otherwise for the poll time-out. */
+final boolean patient;
+
+
   private volatile PollTrouble missing = PollTrouble.CONNECT_TIMEOUT;
   private volatile @Nullable Socket socket;
   private volatile boolean abandoned;
 
-  /**
-   * @param patient whether to wait for the greeting of a server that is frozen; otherwise for the
-   *     poll time-out
-   */
-  LoginProgress(boolean patient) {
-    this.patient = patient;
-  }
+/** Of a login that waits for nobody. */
+LoginProgress() { this(false, LoginLimiter.Permit.unlimited()); }
 
-  boolean patient() {
-    return patient;
-  }
+LoginProgress(boolean patient, LoginLimiter.Permit permit) { this.patient = patient; this.permit = permit; }
+
+
 
   void connected(Socket connected) throws IOException {
     socket = connected;
@@ -54,11 +55,7 @@ public final class LoginProgress {
     abandoned = true;
     Socket s = socket;
     if (s != null) {
-      try {
-        s.close();
-      } catch (IOException e) {
-        // It is of no use either way.
-      }
+      GreetedSocket.discard(s);
     }
   }
 }

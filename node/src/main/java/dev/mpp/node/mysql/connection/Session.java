@@ -30,15 +30,15 @@ public record Session(Connection connection, long id, String version) {
     try {
       return task.get(Math.max(0, nanos), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
-      throw LinkException.of(e.getCause() == null ? e : e.getCause());
+      throw LinkException.of(e);
     } catch (TimeoutException e) {
       abort();
       throw new LinkException(
           LinkException.Kind.TIMEOUT, PollTrouble.NO_ANSWER, PollTrouble.NO_ANSWER.wording());
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+      
       abort();
-      throw new LinkException(LinkException.Kind.TIMEOUT, "interrupted");
+      throw LinkException.interrupted();
     }
   }
 

@@ -73,7 +73,7 @@ public record ShownCertificate(String print, String subject, LocalDate until, bo
       NodeAddress address, Duration timeout, Question question) throws IOException {
     Duration limit = timeout.multipliedBy(2);
     try (Socket wire =
-        GreetedSocket.open(address, (int) timeout.toMillis(), new LoginProgress(false))) {
+        GreetedSocket.open(address, (int) timeout.toMillis(), new LoginProgress())) {
       return question.ask(wire, new Bounds(limit, limit, limit, SHARE));
     } catch (IOException | SQLException | RuntimeException e) {
       throw new IOException(address + ": " + LinkException.of(e).getMessage(), e);

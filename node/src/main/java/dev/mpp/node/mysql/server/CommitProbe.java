@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.server;
 
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.core.model.ServerFacts.Commits;
 import dev.mpp.core.model.ServerFacts.Commits.Outcome;
 import dev.mpp.core.model.ServerFacts.SemiSync;
@@ -43,8 +44,7 @@ final class CommitProbe implements AutoCloseable {
   /** A commit that takes longer hangs. */
   private static final long HANGS_MILLIS = 1500;
 
-  /** ER_OPTION_PREVENTS_STATEMENT: MySQL says it before it looks for rows. */
-  private static final int READ_ONLY = 1290;
+
 
   private static final long NEVER = Long.MIN_VALUE;
   private static final Duration LOOK_BUDGET = Duration.ofMillis(500);
@@ -168,8 +168,8 @@ final class CommitProbe implements AutoCloseable {
   }
 
   private static Commits refused(LinkException e) {
-    String lacking = CommitStates.lacking(e.errorCode(), e.getMessage());
-    return e.errorCode() == READ_ONLY
+    String lacking = CommitStates.lacking(e);
+    return ServerError.READ_ONLY.is(e.errorCode())
         ? Commits.NONE
         : lacking.isEmpty()
             ? new Commits(Outcome.FAILED, 0, CommitStates.refused(e))
@@ -195,7 +195,7 @@ final class CommitProbe implements AutoCloseable {
         last = changed ? new Commits(Outcome.DONE, millis, "") : Commits.NONE;
         return;
       } catch (ExecutionException e) {
-        throw LinkException.of(e.getCause() == null ? e : e.getCause());
+        throw LinkException.of(e);
       } catch (TimeoutException e) {
         if (closed || s.lock.holder() != holder) {
           s.end(s.admin, there.id(), LOOK_BUDGET);

@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.server;
 
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.account.FenceOptions;
 import dev.mpp.node.mysql.account.FenceOptions.Account;
 import dev.mpp.node.mysql.sql.Deeds;
@@ -32,11 +33,9 @@ final class LoginBlock {
 
   private static final Duration AFTER = Duration.ofMillis(300);
 
-  /** ER_SP_DOES_NOT_EXIST, ER_PROCACCESS_DENIED_ERROR. */
-  private static final List<Integer> NOT_PREPARED = List.of(1305, 1370);
 
-  /** ER_OPTION_PREVENTS_STATEMENT. */
-  private static final int READ_ONLY = 1290;
+
+
 
   private static final String NOTED =
       "SELECT GROUP_CONCAT(user, '@', host ORDER BY user, host SEPARATOR ', ') AS accounts"
@@ -172,10 +171,10 @@ final class LoginBlock {
   }
 
   private static String refused(SQLException e) throws SQLException {
-    if (NOT_PREPARED.contains(e.getErrorCode())) {
+    if (ServerError.NO_PROCEDURE.is(e)) {
       return "accounts not locked (run mpp mysql prepare: " + e.getMessage() + ")";
     }
-    if (e.getErrorCode() == READ_ONLY) {
+    if (ServerError.READ_ONLY.is(e)) {
       return "accounts not locked (the server was read-only already)";
     }
     throw e;

@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.server;
 
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.ServerFacts.Login;
 import dev.mpp.node.mysql.account.PasswordSource;
@@ -49,10 +50,9 @@ final class LoginProof implements AutoCloseable {
   /** Whoever lets go of a server, or is about to open it, holds the lock no longer. */
   private static final long MOMENT_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** No such procedure, or no right to call it: {@code mpp mysql check} says so. */
-  private static final List<Integer> NOT_PREPARED = List.of(1305, 1370);
 
-  private static final int LOCK_WAIT_TIMEOUT = 1205;
+
+
   private static final String LOCKS =
       "SELECT GET_LOCK(CONCAT('mpp_try_', CONNECTION_ID()), 0) AS got,"
           + " RELEASE_LOCK(CONCAT('mpp_try_', CONNECTION_ID())) AS released";
@@ -246,7 +246,7 @@ final class LoginProof implements AutoCloseable {
       if (e.kind() != LinkException.Kind.SQL) {
         throw e;
       }
-      return NOT_PREPARED.contains(e.errorCode()) ? "" : CommitStates.refused(e);
+      return ServerError.NO_PROCEDURE.is(e.errorCode()) ? "" : CommitStates.refused(e);
     }
   }
 
@@ -299,7 +299,7 @@ final class LoginProof implements AutoCloseable {
   private String tryDisk(Connection c) throws SQLException {
     Map<String, String> row = Rows.row(c, "CALL mpp.try_disk()");
     if (s.dialect().mariaDb()) {
-      return Rows.number(row, "code") == LOCK_WAIT_TIMEOUT ? "" : Rows.text(row, "problem");
+      return ServerError.LOCKED.is((int) Rows.number(row, "code")) ? "" : Rows.text(row, "problem");
     }
     // A thread of the server writes the file. One that takes longer is looked at the next time.
     String dump = "SHOW GLOBAL STATUS LIKE 'Innodb_buffer_pool_dump_status'";

@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.server;
 
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServerFacts;
@@ -81,7 +82,7 @@ public final class ObservedServer implements MySqlServer {
         less = false;
         return all;
       } catch (SQLException e) {
-        if (!Denied.refused(e)) {
+        if (!ServerError.DENIED.is(e)) {
           throw e;
         }
         less = true;
@@ -111,7 +112,7 @@ public final class ObservedServer implements MySqlServer {
       replication =
           Channel.own(Rows.list(c, Channel.statement(d, looks)), d).map(o -> o.facts(executed));
     } catch (SQLException e) {
-      if (!Denied.refused(e)) {
+      if (!ServerError.DENIED.is(e)) {
         throw e;
       }
       grant = d.either("SLAVE MONITOR", "REPLICATION CLIENT");

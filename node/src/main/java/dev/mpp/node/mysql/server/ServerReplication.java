@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.server;
 
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.core.event.SiteCommand.SemiSync.Waiting;
 import dev.mpp.core.model.Acknowledge;
 import dev.mpp.core.model.GtidSet;
@@ -38,8 +39,7 @@ final class ServerReplication {
   /** The relay log that replication is to go on with cannot be opened: MariaDB; MySQL. */
   private static final Set<Integer> NO_RELAY_LOG = Set.of(1201, 1872);
 
-  /** It is not there, or not for this account. */
-  private static final Set<Integer> NO_PROCEDURE = Set.of(1305, 1370);
+
 
   /** Left for switching the variable off again. */
   private static final long UNDOING = 1_000_000_000L;
@@ -253,7 +253,7 @@ final class ServerReplication {
         Deeds.replicate(c, "stop receiver");
         SemiSyncNames.acknowledge(c, on);
       } catch (SQLException e) {
-        if (!NO_PROCEDURE.contains(e.getErrorCode())) {
+        if (!ServerError.NO_PROCEDURE.is(e)) {
           throw e;
         }
         log.warn(

@@ -124,7 +124,7 @@ final class ServerStats implements AutoCloseable {
       if (known.kind() != LinkException.Kind.SQL) {
         throw e;
       }
-      String lacking = CommitStates.lacking(known.errorCode(), known.getMessage());
+      String lacking = CommitStates.lacking(known);
       return without(connections, new Commits(Commits.Outcome.UNKNOWN, 0, lacking));
     }
   }

@@ -1,5 +1,7 @@
 package dev.mpp.node.mysql.server;
 
+import dev.mpp.node.mysql.sql.ServerError;
+import dev.mpp.node.mysql.admin.BinlogReader;
 import dev.mpp.node.mysql.admin.HarmlessErrants;
 import dev.mpp.node.mysql.connection.Link;
 import dev.mpp.node.mysql.sql.LinkException;
@@ -32,11 +34,10 @@ final class StrayRepair {
   private static final int MOST = 5_000;
 
   private static final int NAMED = 5;
-  private static final int NO_PROCEDURE = 1305;
-  private static final int NOT_GRANTED = 1370;
 
-  /** ER_SPECIFIC_ACCESS_DENIED_ERROR. */
-  private static final int DENIED = 1227;
+
+
+
 
   private static final Pattern GTID = Pattern.compile("GTID [0-9]+-[0-9]+-[0-9]+");
 
@@ -75,7 +76,7 @@ final class StrayRepair {
       if (e.kind() == LinkException.Kind.SQL) {
         judged = stray.last(); // asked at every poll, it would refuse every time
         note.set(
-            e.errorCode() == DENIED
+            ServerError.NO_PRIVILEGE.is(e.errorCode())
                 ? stray.last()
                     + " was written on this replica itself, and its applier stops there; MPP's"
                     + " account may not read the binary log: mpp rejoin for it, with --admin USER,"
@@ -84,7 +85,7 @@ final class StrayRepair {
                     .formatted(
                         stray.last(),
                         e.getMessage(),
-                        e.errorCode() == NO_PROCEDURE || e.errorCode() == NOT_GRANTED
+                        ServerError.NO_PROCEDURE.is(e.errorCode())
                             ? "run mpp mysql prepare --repair-logs for it"
                             : "stop whoever reads its binary log"));
       }
@@ -136,11 +137,9 @@ final class StrayRepair {
   private static List<Map<String, String>> events(Connection c, Stray stray) throws SQLException {
     List<Map<String, String>> all = new ArrayList<>();
     long from = stray.position();
-    for (Map<String, String> log : Rows.list(c, "SHOW BINARY LOGS")) {
-      String file = Rows.text(log, "Log_name");
+    for (String file : BinlogReader.files(c)) {
       if (file.compareTo(stray.file()) >= 0) {
-        String sql = "SHOW BINLOG EVENTS IN '%s' FROM %d LIMIT %d".formatted(file, from, MOST);
-        List<Map<String, String>> events = Rows.list(c, sql);
+        List<Map<String, String>> events = BinlogReader.events(c, file, from, MOST);
         if (events.size() == MOST) {
           return List.of();
         }

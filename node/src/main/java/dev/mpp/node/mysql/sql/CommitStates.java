@@ -56,17 +56,7 @@ public final class CommitStates {
   }
 
   /** What the server lacks for heartbeats, as a sentence; empty when that is not why it refused. */
-  public static String lacking(int errorCode, String said) {
-    return switch (errorCode) {
-      // No such database, table or column; no right to the database, the table or a column.
-      case 1044, 1049, 1054, 1142, 1143, 1146 ->
-          "no heartbeats, and lag only by the server's own word: run mpp mysql prepare for this"
-              + " server ("
-              + said
-              + ")";
-      default -> "";
-    };
-  }
+public static String lacking(LinkException e) { return ServerError.UNPREPARED.is(e.errorCode()) ? "no heartbeats, and lag only by the server's own word: run mpp mysql prepare for this server (" + e.getMessage() + ")" : ""; }
 
   /** Of a commit, or of a look at it. */
   public static String refused(LinkException e) {

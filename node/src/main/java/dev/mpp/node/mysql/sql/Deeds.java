@@ -13,18 +13,13 @@ import java.util.stream.Collectors;
  * MPP's account may only call them.
  */
 public final class Deeds {
-  /** ER_DBACCESS_DENIED, ER_BAD_DB, ER_SP_DOES_NOT_EXIST, ER_PROCACCESS_DENIED. */
-  private static final Set<Integer> NO_PROCEDURE = Set.of(1044, 1049, 1305, 1370);
 
-  /** No such schema, column or table; no right to the schema, the table or a column. */
-  private static final Set<Integer> UNPREPARED = Set.of(1044, 1049, 1054, 1142, 1143, 1146);
+
+
 
   private Deeds() {}
 
-  /** Whether that says that a table of the prepare SQL is not there, or not as it makes it. */
-  public static boolean unprepared(SQLException e) {
-    return UNPREPARED.contains(e.getErrorCode());
-  }
+
 
   /**
    * @param call {@code CALL mpp.…}, which says all that it does in its result or by an error
@@ -35,7 +30,7 @@ public final class Deeds {
     try {
       return Rows.query(c, call, parameters);
     } catch (SQLException e) {
-      throw NO_PROCEDURE.contains(e.getErrorCode())
+      throw ServerError.NO_PROCEDURE_OR_SCHEMA.is(e)
           ? new SQLException(
               e.getMessage() + ": run mpp mysql prepare for this server",
               e.getSQLState(),
@@ -69,13 +64,13 @@ public final class Deeds {
     try {
       return Rows.query(c, statement);
     } catch (SQLException e) {
-      if (!Denied.refused(e)) {
+      if (!ServerError.DENIED.is(e)) {
         throw e;
       }
       try {
         return Rows.query(c, call);
       } catch (SQLException none) {
-        throw NO_PROCEDURE.contains(none.getErrorCode()) ? e : none;
+        throw ServerError.NO_PROCEDURE_OR_SCHEMA.is(none) ? e : none;
       }
     }
   }
@@ -84,9 +79,7 @@ public final class Deeds {
   public static Set<String> may(Connection c) throws SQLException {
     String procedures =
         "SELECT ROUTINE_NAME AS name FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'mpp'";
-    return Rows.list(c, procedures).stream()
-        .map(row -> Rows.text(row, "name"))
-        .collect(Collectors.toSet());
+    return Set.copyOf(Rows.column(c, procedures));
   }
 
   /** Ends sessions; returns how many of them did not end by themselves before. */
@@ -99,14 +92,5 @@ public final class Deeds {
    * Whether MPP has had an ACTIVE server with these data. Before that a server has to start by
    * itself: what an MPP later does after a restart nobody does yet.
    */
-  public static boolean managed(Connection c) throws SQLException {
-    try {
-      return !Rows.list(c, "SELECT 1 FROM mpp.canary WHERE epoch > 0 LIMIT 1").isEmpty();
-    } catch (SQLException e) {
-      if (!unprepared(e)) {
-        throw e;
-      }
-      return false;
-    }
-  }
+public static boolean managed(Connection c) throws SQLException { return ServerError.UNPREPARED.means(false, () -> Rows.any(c, "SELECT 1 FROM mpp.canary WHERE epoch > 0 LIMIT 1")); }
 }

@@ -13,8 +13,7 @@ import java.util.regex.Pattern;
  * finding with the grant that is missing, and the other parts are looked at.
  */
 public final class Denied {
-  /** ER_DBACCESS_DENIED, TABLEACCESS, COLUMNACCESS, SPECIFIC_ACCESS, PROCACCESS. */
-  private static final Set<Integer> CODES = Set.of(1044, 1142, 1143, 1227, 1370);
+
 
   /**
    * {@code you need (at least one of) the SUPER, SLAVE MONITOR privilege(s) for this operation}.
@@ -29,9 +28,7 @@ public final class Denied {
     List<Finding> look() throws SQLException;
   }
 
-  public static boolean refused(SQLException e) {
-    return CODES.contains(e.getErrorCode());
-  }
+
 
   /**
    * @param check what this part is called when it cannot be seen
@@ -41,7 +38,7 @@ public final class Denied {
     try {
       return part.look();
     } catch (SQLException e) {
-      if (!refused(e)) {
+      if (!ServerError.DENIED.is(e)) {
         throw e;
       }
       String said = String.valueOf(e.getMessage());

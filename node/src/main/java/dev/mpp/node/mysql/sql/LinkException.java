@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.sql;
 
+import java.util.concurrent.ExecutionException;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.text.PlainText;
 import java.sql.SQLException;
@@ -76,7 +77,8 @@ public final class LinkException extends Exception {
     if (problem instanceof LinkException already) {
       return already;
     }
-    PollTrouble trouble = ErrorClassifier.of(problem);
+    if (problem instanceof ExecutionException && problem.getCause() != null) { return of(problem.getCause()); }
+PollTrouble trouble = ErrorClassifier.of(problem);
     if (trouble == PollTrouble.REFUSED) {
       return new LinkException(Kind.REFUSED, trouble, trouble.wording(), 0, problem);
     }
@@ -128,4 +130,7 @@ public final class LinkException extends Exception {
     // A server's words must not steer a terminal, nor fill a log.
     return PlainText.line(first, MOST);
   }
+
+/** Of a thread that was interrupted while it waited; it stays so. */
+public static LinkException interrupted() { Thread.currentThread().interrupt(); return new LinkException(Kind.TIMEOUT, "interrupted"); }
 }

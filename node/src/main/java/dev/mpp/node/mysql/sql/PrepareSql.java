@@ -70,18 +70,8 @@ public final class PrepareSql {
     if (!own.find()) {
       throw new IllegalStateException(FILE + " says no version");
     }
-    try {
-      String version =
-          Rows.text(Rows.row(c, "SELECT version FROM mpp.version WHERE id = 1"), "version");
-      if (version.equals(own.group(1))) {
-        return "";
-      }
-    } catch (SQLException e) {
-      if (!Deeds.unprepared(e)) {
-        throw e;
-      }
-    }
-    return "it was not prepared by this version of MPP: run mpp mysql prepare for this server";
+    String sql = "SELECT version FROM mpp.version WHERE id = 1";
+return ServerError.UNPREPARED.means("", () -> Rows.value(c, sql)).equals(own.group(1)) ? "" : "it was not prepared by this version of MPP: run mpp mysql prepare for this server";
   }
 
   /** The same for a server that may be told to follow these only. */
@@ -234,12 +224,5 @@ public final class PrepareSql {
    *
    * @throws SQLException at the first statement that fails; running all of it again is safe
    */
-  public void apply(Connection administrator) throws SQLException {
-    try (Statement s = administrator.createStatement()) {
-      s.setEscapeProcessing(false);
-      for (String statement : statements()) {
-        s.execute(statement);
-      }
-    }
-  }
+public void apply(Connection administrator) throws SQLException { Rows.verbatim(administrator, statements()); }
 }

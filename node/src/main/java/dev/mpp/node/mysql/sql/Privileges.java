@@ -55,22 +55,16 @@ public record Privileges(Map<String, Set<String>> on) {
   /** Of the account, {@code 'user'@'host'} quoted; empty: of the session's own. */
   public static Privileges granted(Connection c, String account) throws SQLException {
     String sql = account.isEmpty() ? "SHOW GRANTS" : "SHOW GRANTS FOR " + account;
-    return of(Rows.list(c, sql).stream().map(row -> row.values().iterator().next()).toList());
+    return of(Rows.column(c, sql));
   }
 
   /**
    * Whether the account has what the GRANT statement gives; not when there is none of that name.
    */
-  public static boolean has(Connection c, String grant) throws SQLException {
-    try {
-      return granted(c, grantee(grant)).missing(of(List.of(grant))).isEmpty();
-    } catch (SQLException e) {
-      if (e.getErrorCode() == 1141 || e.getErrorCode() == 1396) {
-        return false;
-      }
-      throw e;
-    }
-  }
+public static boolean has(Connection c, String grant) throws SQLException { return ServerError.NO_ACCOUNT.means(false, () -> granted(c, grantee(grant)).missing(of(List.of(grant))).isEmpty()); }
+
+/** Whether the session's own account has one of these on everything. */
+public static boolean may(Connection c, String... privileges) throws SQLException { Set<String> own = granted(c, "").everywhere(); return Stream.of(privileges).anyMatch(privilege -> has(own, privilege)); }
 
   /** The grantee of a GRANT statement as it is written, empty when it is none. */
   public static String grantee(String statement) {

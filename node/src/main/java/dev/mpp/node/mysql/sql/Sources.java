@@ -28,18 +28,7 @@ public final class Sources {
   }
 
   /** As the server has it; empty where nothing restricts it. */
-  public static Optional<String> noted(Connection c) throws SQLException {
-    try {
-      return Rows.list(c, "SELECT servers FROM mpp.sources WHERE id = 1").stream()
-          .map(row -> Rows.text(row, "servers"))
-          .findFirst();
-    } catch (SQLException e) {
-      if (!Deeds.unprepared(e)) {
-        throw e;
-      }
-      return Optional.empty();
-    }
-  }
+public static Optional<String> noted(Connection c) throws SQLException { String sql = "SELECT servers FROM mpp.sources WHERE id = 1"; return ServerError.UNPREPARED.means(List.<String>of(), () -> Rows.column(c, sql)).stream().findFirst(); }
 
   /** Why it would refuse to follow one of them, with the remedy; empty when it would not. */
   public static String refusal(Connection c, Collection<NodeAddress> servers) throws SQLException {

@@ -233,7 +233,7 @@ public record Channel(boolean mariaDb, Map<String, String> row) {
    * it, too, however long it takes.
    */
   public static void unlogged(Connection c) throws SQLException {
-    if (Rows.value(c, "SELECT @@global.general_log").equals("1")) {
+    if (Rows.isSet(c, "general_log")) {
       throw new SQLException(
           "general_log is ON here and would have the password of the replication account: SET"
               + " GLOBAL general_log = OFF, or configure the source by hand");

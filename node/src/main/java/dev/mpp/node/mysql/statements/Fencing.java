@@ -69,7 +69,7 @@ public record Fencing(Dialect dialect) {
 
   /** Whether administrators only may log in. */
   public boolean offline(Connection c) throws SQLException {
-    return !dialect.mariaDb() && Rows.value(c, "SELECT @@global.offline_mode").equals("1");
+    return !dialect.mariaDb() && Rows.isSet(c, "offline_mode");
   }
 
   /** Undoes {@link #goOffline}. */

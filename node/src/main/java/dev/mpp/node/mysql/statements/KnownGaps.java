@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.statements;
 
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.core.model.GtidGap;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet;
@@ -30,8 +31,7 @@ public final class KnownGaps {
 
   private static final String GAPS = "SELECT gaps FROM mpp.canary WHERE gaps <> ''";
 
-  /** ER_LOCK_WAIT_TIMEOUT: somebody has locked the table. A poll waits for nobody. */
-  private static final int LOCKED = 1205;
+
 
   private Known known = new Known(List.of());
   private long readAt = -LEAP;
@@ -49,13 +49,8 @@ public final class KnownGaps {
       polls = 0;
     } else if (++polls >= POLLS) {
       polls = 0;
-      try {
-        known = read(c, "SET STATEMENT lock_wait_timeout = 0 FOR " + GAPS);
-      } catch (SQLException e) {
-        if (e.getErrorCode() != LOCKED) {
-          throw e;
-        }
-      }
+      // Somebody may have locked the table. A poll waits for nobody.
+known = ServerError.LOCKED.means(known, () -> read(c, "SET STATEMENT lock_wait_timeout = 0 FOR " + GAPS));
     }
     return facts.withExecuted(known.with(executed));
   }
@@ -119,14 +114,10 @@ public final class KnownGaps {
   private static Known read(Connection c, String statement) throws SQLException {
     List<GtidGap> gaps = new ArrayList<>();
     try {
-      for (var row : Rows.list(c, statement)) {
-        for (String gap : Rows.text(row, "gaps").split(";", -1)) {
+      for (String noted : ServerError.UNPREPARED.means(List.<String>of(), () -> Rows.column(c, statement))) {
+        for (String gap : noted.split(";", -1)) {
           gaps.add(GtidGap.parse(gap));
         }
-      }
-    } catch (SQLException e) {
-      if (!Deeds.unprepared(e)) {
-        throw e;
       }
     } catch (IllegalArgumentException e) {
       throw new SQLException("mpp.canary is damaged: " + e.getMessage(), e);

@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.statements;
 
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.core.model.ServerFacts.SemiSync;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.Rows;
@@ -30,8 +31,7 @@ public record SemiSyncNames(String source, String replica) {
   /** The largest the server takes, 49 days: who degrades semi-synchronous commits is MPP. */
   private static final long NEVER_MILLIS = 4_294_967_295L;
 
-  /** ER_UNKNOWN_SYSTEM_VARIABLE: the plugin is not loaded, or has the other name. */
-  private static final int UNKNOWN_VARIABLE = 1193;
+
 
   public static SemiSyncNames read(Connection c) throws SQLException {
     return of(Rows.list(c, SQL), new TreeMap<>());
@@ -161,8 +161,8 @@ public record SemiSyncNames(String source, String replica) {
     if (source.isEmpty() && on) {
       throw new SQLException(
           "the plugin semisync_source is not loaded: plugin-load-add=semisync_source.so",
-          "HY000",
-          UNKNOWN_VARIABLE);
+          "HY000", 1193); // ER_UNKNOWN_SYSTEM_VARIABLE
+
     }
     if (source.isEmpty()) {
       return false;
@@ -196,7 +196,7 @@ public record SemiSyncNames(String source, String replica) {
     try {
       waits(c, "rpl_semi_sync_source", on);
     } catch (SQLException e) {
-      if (e.getErrorCode() != UNKNOWN_VARIABLE) {
+      if (!ServerError.UNKNOWN_VARIABLE.is(e)) {
         throw e;
       }
       waits(c, "rpl_semi_sync_master", on);

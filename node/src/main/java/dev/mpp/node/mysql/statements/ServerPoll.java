@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.statements;
 
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.node.mysql.sql.Deeds;
@@ -33,10 +34,9 @@ public final class ServerPoll {
   /** What costs more than a poll should is read this often. */
   public static final long SELDOM = Duration.ofSeconds(2).toNanos();
 
-  private static final int UNKNOWN_VARIABLE = 1193;
 
-  /** ER_SP_DOES_NOT_EXIST, ER_PROCACCESS_DENIED_ERROR. */
-  private static final Set<Integer> NO_PROCEDURE = Set.of(1305, 1370);
+
+
 
   /** MariaDB 12.3 and newer; no row before. */
   private static final String BINARY_LOG = "SHOW GLOBAL VARIABLES LIKE 'binlog_storage_engine'";
@@ -115,11 +115,11 @@ public final class ServerPoll {
     try {
       return read(c, now, fresh, seldom);
     } catch (SQLException e) {
-      if (!mariaDb && NO_PROCEDURE.contains(e.getErrorCode()) && !fresh) {
+      if (!mariaDb && ServerError.NO_PROCEDURE.is(e) && !fresh) {
         looks = false; // it is being replaced, or gone: the next poll looks anew
         return read(c, now, false, false);
       }
-      if (mariaDb || e.getErrorCode() != UNKNOWN_VARIABLE) {
+      if (mariaDb || !ServerError.UNKNOWN_VARIABLE.is(e)) {
         throw e;
       }
       names = SemiSyncNames.NONE; // A plugin was taken away.

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.admin.HarmlessErrants;
-import dev.mpp.node.mysql.admin.MariaDbPasswords;
+import dev.mpp.node.mysql.admin.PasswordChange;
 import java.lang.management.ManagementFactory;
 import java.sql.SQLException;
 import java.util.List;
@@ -23,7 +23,7 @@ public final class WordsFuzz {
     String text = new String(input, UTF_8);
     long begin = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
     assertNotNull(Privileges.of(List.of(text, "GRANT " + text)));
-    assertNotNull(MariaDbPasswords.ways(text));
+    assertNotNull(PasswordChange.OfMariaDb.ways(text));
     assertNotNull(Denied.wanted(text));
     boolean unused = HarmlessErrants.harmless(text);
     String said = LinkException.of(new SQLException(text, "42000", 1)).getMessage();

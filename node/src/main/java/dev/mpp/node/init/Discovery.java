@@ -22,16 +22,14 @@ final class Discovery implements AutoCloseable {
   /** Two looks at what a server writes are at least that far apart. */
   private static final long LOOK_MILLIS = 1_500;
 
-  /** Opens a session, or says why not, naming the server. */
-  interface Opener {
-    ServerSession open(NodeAddress address) throws IOException;
-  }
 
-  private final Opener opener;
+
+  private final Survey.Opener opener; private final Changes changes;
   private final List<Member> members = new ArrayList<>();
-  private final List<Change> changes = new ArrayList<>();
 
-  Discovery(Opener opener) {
+
+  /** @param changes is told what is met on the way */
+Discovery(Survey.Opener opener, Changes changes) { this.changes = changes;
     this.opener = opener;
   }
 
@@ -40,14 +38,11 @@ final class Discovery implements AutoCloseable {
     return members;
   }
 
-  /** What was met on the way. */
-  List<Change> changes() {
-    return changes;
-  }
+
 
   void follow(List<NodeAddress> given) throws InterruptedException {
     for (NodeAddress address : given) {
-      Member unused = visit(address);
+      visit(address);
     }
     for (int i = 0; i < members.size() && members.size() < MOST; i++) {
       Member member = members.get(i);
@@ -56,11 +51,7 @@ final class Discovery implements AutoCloseable {
       }
     }
     if (members.size() >= MOST) {
-      changes.add(
-          Change.error(
-              "TOO_MANY",
-              "there are more than " + MOST + " servers: the rest was not looked at",
-              "describe one service after another, or write the file by hand"));
+      changes.say(List.of(), "ERROR TOO_MANY | there are more than %s servers: the rest was not looked at | describe one service after another, or write the file by hand", MOST);
     }
     members.forEach(this::literal);
     lookAgain();
@@ -76,23 +67,14 @@ final class Discovery implements AutoCloseable {
     if (addresses.size() == 1) {
       member.names().add(new NodeAddress(addresses.getFirst(), best.port()));
     } else if (addresses.size() > 1) {
-      changes.add(
-          Change.warning(
-              "NAME",
-              "its name has several addresses ("
-                  + String.join(", ", addresses)
-                  + "): MPP would talk to one server now and to another one then",
-              "write the server's own address into the file",
-              member));
+      changes.say(member, "WARNING NAME | its name has several addresses (%s): MPP would talk to one server now and to another one then | write the server's own address into the file", String.join(", ", addresses));
     }
   }
 
   private void neighbours(Member member, Portrait portrait) {
-    portrait.unseen().forEach(f -> changes.add(Change.of(f, member)));
+    portrait.unseen().forEach(f -> changes.add(List.of(member), f, List.of()));
     for (Portrait.Source source : portrait.sources()) {
-      if (!tunnel(member, source)) {
-        Member unused = visit(source.address());
-      }
+      if (!tunnel(member, source)) { visit(source.address()); }
     }
     for (Portrait.Replica replica : portrait.replicas()) {
       replica(member, portrait, replica);
@@ -107,37 +89,15 @@ final class Discovery implements AutoCloseable {
 
   /** Loopback, seen from another host, is no address of the source. */
   private boolean tunnel(Member member, Portrait.Source source) {
-    boolean tunnel =
-        Hosts.loopback(source.address().host())
-            && member.names().stream().noneMatch(a -> Hosts.loopback(a.host()));
+    boolean tunnel = tunnelled(member, source);
     if (tunnel && bySource(source).isEmpty()) {
-      changes.add(
-          Change.error(
-              "NAME",
-              "it follows "
-                  + source.address()
-                  + ", which only its own host can resolve to a server: the source was not looked"
-                  + " at",
-              "add the source's own address: --from HOST:PORT",
-              member));
+      changes.say(member, "ERROR NAME | it follows %s, which only its own host can resolve to a server: the source was not looked at | add the source's own address: --from HOST:PORT", source.address());
     }
     return tunnel;
   }
 
   /** The server at an address; one that was met under another name gets this one, too. */
-  private Member visit(NodeAddress address) {
-    Optional<Member> known = at(address);
-    if (known.isPresent()) {
-      return known.get();
-    }
-    try {
-      return look(address);
-    } catch (IOException e) {
-      Member unseen = Member.unseen(address, String.valueOf(e.getMessage()));
-      members.add(unseen);
-      return unseen;
-    }
-  }
+private void visit(NodeAddress address) { try { if (at(address).isEmpty()) { Member unused = look(address); } } catch (IOException e) { members.add(Member.unseen(address, String.valueOf(e.getMessage()))); } }
 
   private Member look(NodeAddress address) throws IOException {
     ServerSession session = opener.open(address);
@@ -201,16 +161,7 @@ final class Discovery implements AutoCloseable {
         tried.add(String.valueOf(e.getMessage()));
       }
     }
-    changes.add(
-        Change.error(
-            "UNREACHABLE",
-            "a replica"
-                + (replica.serverId() == 0 ? "" : " with server_id " + replica.serverId())
-                + " receives from it and was not found"
-                + (tried.isEmpty() ? "" : " (" + String.join("; ", tried) + ")")
-                + ": it is not in the file",
-            "add its own address: --from HOST:PORT",
-            source));
+    changes.say(source, "ERROR UNREACHABLE | a replica%s receives from it and was not found%s: it is not in the file | add its own address: --from HOST:PORT", replica.serverId() == 0 ? "" : " with server_id " + replica.serverId(), tried.isEmpty() ? "" : " (" + String.join("; ", tried) + ")");
   }
 
   private boolean isReplica(Member m, Member source, Portrait.Replica replica) {
@@ -223,7 +174,7 @@ final class Discovery implements AutoCloseable {
         .isPresent();
   }
 
-  private Optional<Member> at(NodeAddress address) {
+  Optional<Member> at(NodeAddress address) {
     return members.stream().filter(m -> m.names().contains(address)).findFirst();
   }
 
@@ -273,9 +224,7 @@ final class Discovery implements AutoCloseable {
             m.sawWrites();
           }
         } catch (IOException e) {
-          changes.add(
-              Change.warning(
-                  "UNREACHABLE", "it answered once and then no more: " + e.getMessage(), "", m));
+          changes.say(m, "WARNING UNREACHABLE | it answered once and then no more: %s", e.getMessage());
         }
       }
     }

@@ -15,33 +15,18 @@ import java.util.stream.Stream;
 final class Draft {
   private static final int WIDTH = 100;
 
-  private final List<Tree> trees;
+  
   private final Sites sites;
-  private final Answers answers;
+  private final Survey.Wish wish;
   private final StringBuilder out = new StringBuilder();
 
-  private Draft(List<Tree> trees, Sites sites, Answers answers) {
-    this.trees = trees;
-    this.sites = sites;
-    this.answers = answers;
-  }
+private Draft(Survey survey) { this.sites = survey.sites(); this.wish = survey.wish(); }
 
-  /**
-   * What the operator answered already.
-   *
-   * @param service name that applications connect to, or the question
-   * @param witness address, or the question
-   * @param asksForKey see {@link Survey.Wish}
-   */
-  record Answers(String service, String witness, boolean asksForKey) {}
+
 
   /**
    * @param day on which it was written
-   * @param changes for the end of the file
-   */
-  static String of(
-      List<Tree> trees, Sites sites, Answers answers, String day, List<String> changes) {
-    Draft draft = new Draft(trees, sites, answers);
+   */ static String of(Survey survey, String day) { List<Tree> trees = survey.trees(); List<String> changes = survey.advice(); Draft draft = new Draft(survey);
     draft.head(day);
     draft.sites();
     draft.line("");
@@ -118,14 +103,12 @@ final class Draft {
           "  - {name: %s, address: %s, witness: true}"
               .formatted(
                   sites.names().contains("witness") ? "third-vote" : "witness",
-                  Yaml.scalar(answers.witness())));
+                  Yaml.scalar(wish.witness().orElse(Question.WITNESS.token()))));
     }
   }
 
   private void service(Tree tree, int number) {
-    line(
-        "  - name: "
-            + Yaml.scalar(number == 1 ? answers.service() : Question.SERVICE.token(number)));
+    String name = number == 1 ? wish.service().orElse(Question.SERVICE.token()) : Question.SERVICE.token(number); line("  - name: " + Yaml.scalar(name));
     say(
         "    ",
         tree.primary().name()
@@ -141,7 +124,7 @@ final class Draft {
     line(
         "    mysql: {user: mpp, password-file: "
             + Question.PASSWORD_FILE.token()
-            + (answers.asksForKey() ? ", insecure-server-key: true}" : "}"));
+            + (wish.asksForKey() ? ", insecure-server-key: true}" : "}"));
     line("    sites:");
     int open = 0;
     for (String site : sites.names()) {

@@ -1,5 +1,6 @@
 package dev.mpp.node.init;
 
+import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.mysql.check.Portrait;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,30 +23,21 @@ final class GtidWay {
     this.seen = tree.members().stream().filter(m -> m.portrait().isPresent()).toList();
   }
 
-  /** Empty when everything is by GTID, as far as it was seen. */
-  static Optional<Change> of(Tree tree) {
+  /** Says the way; false when everything is by GTID, as far as it was seen. */
+static boolean needed(Tree tree, Changes changes) {
     GtidWay way = new GtidWay(tree);
     List<Member> positional = way.seen.stream().filter(GtidWay::positional).toList();
     boolean without = way.seen.stream().anyMatch(m -> !mode(m).equals("ON"));
     if (positional.isEmpty() && !without) {
-      return Optional.empty();
+      return false;
     }
     if (way.seen.getFirst().portrait().orElseThrow().mariaDb()) {
       positional.forEach(way::mariaDb);
     } else {
       way.mySql(positional, without);
     }
-    return Optional.of(
-        Change.error(
-                "GTID",
-                positional.isEmpty()
-                    ? "its transactions have no GTIDs: MPP cannot tell which server has which of"
-                        + " them, and takes over nothing"
-                    : "it replicates by file and position: after a change of the primary nobody"
-                        + " knows where a replica has to go on, so MPP needs GTIDs",
-                "the steps below, in this order; clients notice nothing of them",
-                (positional.isEmpty() ? way.seen : positional).toArray(Member[]::new))
-            .with(way.steps));
+    String what = positional.isEmpty() ? "its transactions have no GTIDs: MPP cannot tell which server has which of them, and takes over nothing" : "it replicates by file and position: after a change of the primary nobody knows where a replica has to go on, so MPP needs GTIDs";
+Finding finding = Finding.of("ERROR GTID | %s | the steps below, in this order; clients notice nothing of them", what); changes.add(positional.isEmpty() ? way.seen : positional, finding, way.steps); return true;
   }
 
   /** Whether its replication, if any, is by file and position. */

@@ -1,5 +1,6 @@
 package dev.mpp.node.init;
 
+import dev.mpp.cli.terminal.Text;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.config.yaml.Question;
 import dev.mpp.node.mysql.check.Portrait;
@@ -18,32 +19,23 @@ import java.util.Set;
 /**
  * What running servers show: who they are, what would have to change before MPP may act, and a
  * first {@code mpp.yml}. Nothing is changed on them.
+ *
+ * @param prepared whether {@code mpp mysql prepare} has nothing to make any more
  */
-public final class Survey {
+public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, boolean prepared) {
   /** Of these the steps to GTID are the whole remedy. */
   private static final Set<String> PART_OF_GTID = Set.of("GTID_MODE", "ENFORCE_GTID_CONSISTENCY");
 
   private static final String NO_GTID = "does not use GTID";
   private static final String MARIADB_NO_GTID = "MASTER_USE_GTID=No";
 
-  private final List<Tree> trees;
-  private final Sites sites;
-  private final Draft.Answers answers;
-  private final List<Change> changes;
-  private final boolean prepared;
 
-  private Survey(
-      List<Tree> trees,
-      Sites sites,
-      Draft.Answers answers,
-      List<Change> changes,
-      boolean prepared) {
-    this.trees = trees;
-    this.sites = sites;
-    this.answers = answers;
-    this.changes = changes;
-    this.prepared = prepared;
-  }
+
+
+
+
+
+
 
   /**
    * What the operator asks for.
@@ -79,7 +71,7 @@ public final class Survey {
    */
   public static Survey of(Wish wish, Opener opener) throws IOException, InterruptedException {
     List<Sites.Said> said = wish.sites().stream().map(Sites.Said::parse).toList();
-    try (Discovery found = new Discovery(opener::open)) {
+    Changes changes = new Changes(); try (Discovery found = new Discovery(opener, changes)) {
       found.follow(wish.from());
       if (found.members().stream().allMatch(m -> m.portrait().isEmpty())) {
         throw new IOException(
@@ -87,7 +79,7 @@ public final class Survey {
       }
       found.members().forEach(Survey::requireAlone);
       List<Tree> trees = new ArrayList<>(Tree.of(found));
-      List<Change> changes = new ArrayList<>(found.changes());
+      
       trees.removeIf(tree -> strangers(tree, changes));
       unused(said, trees, changes);
       Sites ofAll = Sites.of(trees, said);
@@ -95,36 +87,15 @@ public final class Survey {
       Sites sites = Sites.of(trees, said);
       boolean prepared = true;
       for (Tree tree : trees) {
-        changes.addAll(TreeCheck.of(found, tree));
-        List<Change> alone = servers(tree, sites);
-        prepared &= alone.removeIf(Survey::madeByPrepare) ? false : prepared;
-        Optional<Change> gtid = GtidWay.of(tree);
-        if (gtid.isPresent()) {
-          alone.removeIf(Survey::saidByGtid);
-          changes.add(gtid.get());
-        }
-        changes.addAll(alone);
+        new TreeCheck(found, tree, changes).look(); prepared &= servers(tree, sites, GtidWay.needed(tree, changes), changes);
       }
       if (trees.size() > 1) {
-        changes.add(apart(trees));
+        changes.say(trees.stream().map(Tree::primary).toList(), "OK SERVICES | they do not replicate from one another, so the file has %s services; if they are to be one, set up replication first and run this again", trees.size());
       }
       if (sites.guessed() && trees.stream().anyMatch(t -> !t.replicas().isEmpty())) {
-        changes.add(
-            Change.note(
-                "SITES",
-                "which servers are at one site was guessed from their networks ("
-                    + String.join(", ", sites.names())
-                    + "); --site NAME=HOST,HOST says it"));
+        changes.say(List.of(), "OK SITES | which servers are at one site was guessed from their networks (%s); --site NAME=HOST,HOST says it", String.join(", ", sites.names()));
       }
-      return new Survey(
-          trees,
-          sites,
-          new Draft.Answers(
-              wish.service().orElse(Question.SERVICE.token()),
-              wish.witness().orElse(Question.WITNESS.token()),
-              wish.asksForKey()),
-          Change.merged(changes),
-          prepared);
+      return new Survey(wish, trees, sites, changes, prepared);
     }
   }
 
@@ -138,93 +109,56 @@ public final class Survey {
   }
 
   /** Servers that nobody could look at, and that belong to none that was seen. */
-  private static boolean strangers(Tree tree, List<Change> changes) {
+  private static boolean strangers(Tree tree, Changes changes) {
     boolean strange = tree.members().stream().allMatch(m -> m.portrait().isEmpty());
-    if (strange) {
-      tree.members()
-          .forEach(
-              m ->
-                  changes.add(
-                      Change.error(
-                          "UNREACHABLE",
-                          "it could not be looked at, no other server replicates from it, and it is"
-                              + " not in the file: "
-                              + m.problem(),
-                          "make it reachable for this account and run this again with --force; or"
-                              + " RESET SLAVE ALL (MySQL: RESET REPLICA ALL) on a server that is"
-                              + " still configured to follow it, if it is gone",
-                          m)));
-    }
-    return strange;
+    if (!strange) { return false; } for (Member m : tree.members()) {
+                  changes.say(m, "ERROR UNREACHABLE | it could not be looked at, no other server replicates from it, and it is not in the file: %s | make it reachable for this account and run this again with --force; or RESET SLAVE ALL (MySQL: RESET REPLICA ALL) on a server that is still configured to follow it, if it is gone", m.problem()); } return true;
   }
 
-  private static void unused(List<Sites.Said> said, List<Tree> trees, List<Change> changes) {
+  private static void unused(List<Sites.Said> said, List<Tree> trees, Changes changes) {
     for (Sites.Said site : said) {
       if (trees.stream().flatMap(t -> t.members().stream()).noneMatch(site::has)) {
-        changes.add(
-            Change.warning(
-                "SITE",
-                "--site " + site.name() + " names none of the servers that were found",
-                "write the hosts as they are listed above"));
+        changes.say(List.of(), "WARNING SITE | --site %s names none of the servers that were found | write the hosts as they are listed above", site.name());
       }
     }
   }
 
-  private static Change apart(List<Tree> trees) {
-    return Change.note(
-        "SERVICES",
-        "they do not replicate from one another, so the file has "
-            + trees.size()
-            + " services; if they are to be one, set up replication first and run this again",
-        trees.stream().map(Tree::primary).toArray(Member[]::new));
-  }
 
-  /** The rules of {@code mpp mysql check}, for each server that could be looked at. */
-  private static List<Change> servers(Tree tree, Sites sites) {
+
+  /**
+ * The rules of {@code mpp mysql check}, for each server that could be looked at.
+ *
+ * @param withoutGtid the way to GTID was said
+ * @return whether all are prepared
+ */
+private static boolean servers(Tree tree, Sites sites, boolean withoutGtid, Changes changes) {
     Map<Member, ServerCheck.Report> reports = new LinkedHashMap<>();
-    List<Change> changes = new ArrayList<>();
+    
     for (Member m : tree.all()) {
       if (m.session().isPresent()) {
         try {
           reports.put(m, ServerCheck.of(m.session().get(), Policy.wanted(tree, sites, m)));
         } catch (IOException e) {
-          changes.add(
-              Change.error(
-                  "UNREACHABLE",
-                  "its settings could not be checked: " + e.getMessage(),
-                  "run this again",
-                  m));
+          changes.say(m, "ERROR UNREACHABLE | its settings could not be checked: %s | run this again", e.getMessage());
         }
       }
     }
     Map<NodeAddress, ServerCheck.Identity> identities = new LinkedHashMap<>();
     reports.forEach((m, r) -> identities.put(m.address(), r.identity()));
     List<NodeAddress> followers = tree.followers().keySet().stream().map(Member::address).toList();
-    reports.forEach(
-        (m, report) -> {
-          List<Finding> all = new ArrayList<>(report.findings());
-          all.addAll(ServerCheck.among(m.address(), identities, followers));
-          all.stream()
-              .filter(f -> f.level() != Level.OK && !(primary(tree, m) && ofReplicas(f)))
-              .forEach(f -> changes.add(Change.of(f, m)));
-        });
-    return changes;
+    boolean prepared = true; for (Map.Entry<Member, ServerCheck.Report> report : reports.entrySet()) { Member m = report.getKey(); List<Finding> all = new ArrayList<>(report.getValue().findings()); all.addAll(ServerCheck.among(m.address(), identities, followers));
+// That a primary follows nobody is as it should be, also when it is configured to.
+boolean primary = m.equals(tree.primary()) && m.writable(); all.removeIf(f -> f.level() == Level.OK || (primary && f.check().equals("REPLICATION")));
+prepared &= !all.removeIf(f -> f.remedy().startsWith("mpp mysql prepare")); all.removeIf(f -> withoutGtid && saidByGtid(f)); all.forEach(f -> changes.add(List.of(m), f, List.of())); } return prepared;
   }
 
-  private static boolean primary(Tree tree, Member server) {
-    return server.equals(tree.primary()) && server.writable();
-  }
 
-  /** That a primary follows nobody is as it should be, also when it is configured to. */
-  private static boolean ofReplicas(Finding f) {
-    return f.check().equals("REPLICATION");
-  }
 
-  private static boolean madeByPrepare(Change c) {
-    return c.remedy().startsWith("mpp mysql prepare");
-  }
 
-  private static boolean saidByGtid(Change c) {
+
+
+
+  private static boolean saidByGtid(Finding c) {
     return PART_OF_GTID.contains(c.check())
         || (c.check().equals("SOURCE")
             && (c.what().contains(NO_GTID) || c.what().contains(MARIADB_NO_GTID)));
@@ -232,38 +166,87 @@ public final class Survey {
 
   /** The file's text. */
   public String file(String day) {
-    return Draft.of(trees, sites, answers, day, new Listing(this).changes());
+    return Draft.of(this, day);
   }
 
   /** Whether something has to be changed by a person before MPP may act. */
   public boolean inTheWay() {
-    return changes.stream().anyMatch(c -> c.level() == Level.ERROR);
+    return changes.has(Level.ERROR);
   }
 
   /** For a terminal: the servers, and what would have to change. */
   public List<String> text() {
-    return new Listing(this).text();
+    List<String> lines = new ArrayList<>();
+    for (Tree tree : trees) {
+      for (Member m : tree.all()) {
+        lines.add(
+            Text.clean(
+                "%s  %s  %s: %s"
+                    .formatted(m.name(), version(m), sites.of(m, tree), role(m, tree))));
+      }
+    }
+    lines.add("");
+    lines.addAll(advice());
+    return lines;
   }
+
+/** What would have to change. */
+List<String> advice() { List<String> lines = changes.text(); if (!prepared) { lines.add("MPP's account, schema and event are made by mpp mysql prepare --all, once the file is filled in."); } return lines; }
+
+  private static String version(Member m) {
+    return m.portrait()
+        .map(p -> (p.mariaDb() ? "" : "MySQL ") + p.version())
+        .orElse("not looked at");
+  }
+
+  private static String role(Member m, Tree tree) {
+    Member source = tree.sources().get(m);
+    if (m.equals(tree.primary())) {
+      return m.problem().isEmpty()
+          ? m.writable() ? "primary, takes the writes" : "primary, read-only now"
+          : "primary by what the others say";
+    }
+    return source == null ? "replica" : "replica of " + source.name();
+  }
+
+
 
   /** The same for scripts. */
   public Object json() {
-    return new Listing(this).json();
+    Map<String, Object> all = new LinkedHashMap<>();
+    List<Object> servers = new ArrayList<>();
+    int service = 0;
+    for (Tree tree : trees) {
+      service++;
+      for (Member m : tree.all()) {
+        Map<String, Object> one = new LinkedHashMap<>();
+        one.put("node", m.name());
+        one.put("names", m.names().stream().map(Object::toString).toList());
+        one.put("service", service);
+        one.put("site", sites.of(m, tree));
+        one.put("version", m.portrait().map(Portrait::version).orElse(""));
+        one.put("primary", m.equals(tree.primary()));
+        one.put("writable", m.writable());
+        one.put("wrote", m.wrote());
+        Member source = tree.sources().get(m);
+        one.put("follows", source == null ? "" : source.name());
+        one.put("problem", m.problem());
+        servers.add(one);
+      }
+    }
+    all.put("servers", servers);
+    all.put("changes", changes.json());
+    all.put("prepared", prepared);
+    return all;
   }
 
-  List<Tree> trees() {
-    return trees;
-  }
 
-  Sites sites() {
-    return sites;
-  }
 
-  List<Change> changes() {
-    return changes;
-  }
 
-  /** Whether {@code mpp mysql prepare} has nothing to make any more. */
-  boolean prepared() {
-    return prepared;
-  }
+
+
+
+
+
+
 }

@@ -2,7 +2,6 @@ package dev.mpp.node.mysql.admin;
 
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.statements.Dialect;
-import dev.mpp.node.mysql.sql.Denied;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerSession;
@@ -128,7 +127,7 @@ private static void privilege(ServerSession session, String wanted) throws IOExc
   private void grant() throws SQLException, IOException {
     try (ServerSession known = ServerSession.open(server.address(), manager, timeout);
         ServerSession administrator = ServerSession.open(server.address(), account, timeout)) {
-      String grantee = Denied.account(known.connection());
+      String grantee = Privileges.account(known.connection());
       Connection c = administrator.connection();
       Rows.query(c, "SET SESSION sql_log_bin = 0");
       Rows.query(c, "STOP REPLICA");
@@ -175,7 +174,7 @@ private static void privilege(ServerSession session, String wanted) throws IOExc
           "SET GLOBAL super_read_only = 0;REVOKE "
               + RIGHTS
               + " ON *.* FROM "
-              + Denied.account(known.connection())
+              + Privileges.account(known.connection())
               + ";SET GLOBAL super_read_only = 1");
       close(known);
     } catch (SQLException | IOException e) {

@@ -1,12 +1,12 @@
 package dev.mpp.node.mysql.admin;
 
+import dev.mpp.node.mysql.admin.BinlogRows.Change;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MySqlGtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.Lacking;
 import dev.mpp.node.mysql.admin.BinlogReader.Transaction;
-import dev.mpp.node.mysql.admin.BinlogRows.Change;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.LinkException;

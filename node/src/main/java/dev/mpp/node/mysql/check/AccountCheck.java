@@ -1,7 +1,6 @@
 package dev.mpp.node.mysql.check;
 
 import dev.mpp.node.mysql.sql.ServerError;
-import dev.mpp.node.mysql.sql.Denied;
 import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Privileges;
@@ -16,7 +15,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /** The accounts: the manager's and the event's privileges, and who else could undo a fence. */
-final class AccountCheck {
+record AccountCheck(Checking server, Names names, String manager, PrepareSql sql) {
   private static final String PREPARE = "mpp mysql prepare --all";
   private static final String FENCE = "'mppfence'@'localhost'";
   private static final String HOLDER =
@@ -63,22 +62,14 @@ final class AccountCheck {
     }
   }
 
-  private final Connection c;
-  private final Names names;
-  private final String manager;
-  private final Optional<String> replication;
-  private final List<String> grants;
-  private final List<Finding> findings = new ArrayList<>();
 
-  private AccountCheck(
-      Connection c, Names names, String manager, Optional<String> replication, PrepareSql sql) {
-    this.c = c;
-    this.names = names;
-    this.manager = manager;
-    this.replication = replication;
-    this.grants =
-        sql.statements().stream().filter(s -> s.startsWith("GRANT ") && !forComparing(s)).toList();
-  }
+
+
+
+
+
+
+
 
   /** Without these a server is managed as well as with them; TRAITS says that they are missing. */
   private static boolean forComparing(String grant) {
@@ -87,63 +78,36 @@ final class AccountCheck {
         || grant.startsWith("GRANT SHOW");
   }
 
-  private void say(String text, Object... values) {
-    findings.add(Finding.of(text, values));
-  }
+
 
   /**
    * Of a session that may be the manager's or an administrator's.
    *
    * @param replication the account with which servers follow each other, where MPP configures that
    */
-  static List<Finding> of(
-      Connection c, Names names, String manager, Optional<String> replication, PrepareSql sql)
-      throws SQLException {
-    AccountCheck check = new AccountCheck(c, names, manager, replication, sql);
-    if (check.administrator()) {
-      check.asAdministrator();
-    } else {
-      String unseen = " is not visible to the manager's account | mpp mysql check --admin USER";
-      check.privileges("", check.wanted(manager));
-      check.say("UNSEEN FENCE_ACCOUNT | the account of the event" + unseen);
-      replication.ifPresent(
-          user -> check.say("UNSEEN REPLICATION_ACCOUNT | the account '%s'" + unseen, user));
-      check.say(
-          "UNSEEN BYPASS | which accounts have %s, and so %s," + unseen,
-          names.privileges(),
-          names.does());
-    }
-    check.lock();
-    return check.findings;
-  }
+void look(Optional<String> replication) throws SQLException {
+// Whether the session may read the tables of accounts.
+String accounts = "SELECT 1 FROM " + names.table() + " LIMIT 1";
+if (ServerError.DENIED.means(false, () -> Rows.any(server.c(), accounts))) { asAdministrator(replication); } else {
+String unseen = " is not visible to the manager's account | mpp mysql check --admin USER"; privileges("", wanted(manager)); server.say("UNSEEN FENCE_ACCOUNT | the account of the event" + unseen); replication.ifPresent(user -> server.say("UNSEEN REPLICATION_ACCOUNT | the account '%s'" + unseen, user)); server.say("UNSEEN BYPASS | which accounts have %s, and so %s," + unseen, names.privileges(), names.does()); }
+lock(); }
 
-  /** Whether the session may read the tables of accounts. */
-  private boolean administrator() throws SQLException {
-    try {
-      Rows.query(c, "SELECT 1 FROM " + names.table() + " LIMIT 1");
-      return true;
-    } catch (SQLException e) {
-      if (!ServerError.DENIED.is(e)) {
-        throw e;
-      }
-      return false;
-    }
-  }
+
 
   private Privileges wanted(String user) {
     return Privileges.of(
-        grants.stream().filter(g -> Privileges.grantee(g).startsWith("'" + user + "'@")).toList());
+        sql.statements().stream().filter(s -> s.startsWith("GRANT ") && !forComparing(s)).filter(g -> Privileges.grantee(g).startsWith("'" + user + "'@")).toList());
   }
 
-  private void asAdministrator() throws SQLException {
-    List<Map<String, String>> managers = Rows.list(c, names.managers(), manager);
+  private void asAdministrator(Optional<String> replication) throws SQLException {
+    List<Map<String, String>> managers = Rows.list(server.c(), names.managers(), manager);
     if (managers.isEmpty()) {
-      say("ERROR MANAGER | there is no account '%s'@… | " + PREPARE, manager);
+      server.say("ERROR MANAGER | there is no account '%s'@… | " + PREPARE, manager);
     }
     for (Map<String, String> row : managers) {
       privileges(Rows.text(row, "account"), wanted(manager));
       if (Rows.text(row, "plugin").equals("mysql_native_password")) {
-        say(
+        server.say(
             "WARNING MANAGER | %s logs in with mysql_native_password, which MySQL 8.4 switches off"
                 + " and 9 does not have | ALTER USER … IDENTIFIED WITH caching_sha2_password BY …,"
                 + " without the binary log",
@@ -155,15 +119,15 @@ final class AccountCheck {
       replicationAccount(replication.get());
     }
     Set<String> bypass = new TreeSet<>();
-    for (Map<String, String> row : Rows.list(c, names.others(), manager)) {
+    for (Map<String, String> row : Rows.list(server.c(), names.others(), manager)) {
       if (!names.spared().contains(Rows.text(row, "user"))) {
         bypass.add(Rows.text(row, "account"));
       }
     }
     if (bypass.isEmpty()) {
-      say("OK BYPASS | no other account has %s", names.privileges());
+      server.say("OK BYPASS | no other account has %s", names.privileges());
     } else {
-      say(
+      server.say(
           "WARNING BYPASS | these accounts %s: %s | keep it to administrators: REVOKE %s ON *.*"
               + " FROM …; it counts for new sessions",
           names.does(), String.join(", ", bypass), String.join(", ", names.bypass()));
@@ -171,45 +135,45 @@ final class AccountCheck {
   }
 
   private void privileges(String account, Privileges wanted) throws SQLException {
-    Privileges has = Privileges.granted(c, account);
+    Privileges has = Privileges.granted(server.c(), account);
     String name = account.isEmpty() ? "the manager's account" : account;
     List<String> missing = has.missing(wanted);
-    Set<String> excused = ManagerAccounts.excused(c, has);
+    Set<String> excused = server.excused(has);
     List<String> more =
         has.everywhere().stream()
             .filter(p -> names.tooMuch().contains(p) && !excused.contains(p))
             .toList();
     if (!missing.isEmpty()) {
-      say("ERROR MANAGER | %s lacks %s | " + PREPARE, name, String.join(", ", missing));
+      server.say("ERROR MANAGER | %s lacks %s | " + PREPARE, name, String.join(", ", missing));
     } else if (!more.isEmpty()) {
-      say(
+      server.say(
           "WARNING MANAGER | %s has more than it needs: %s ON *.* | mpp mysql prepare --all"
               + " --narrow",
           name, String.join(", ", more));
     } else {
-      say("OK MANAGER | %s has what it needs", name);
+      server.say("OK MANAGER | %s has what it needs", name);
     }
   }
 
   /** What it may read is all data: it should have nothing else. */
   private void replicationAccount(String user) throws SQLException {
     String check = " REPLICATION_ACCOUNT | ";
-    List<Map<String, String>> accounts = Rows.list(c, names.managers(), user);
+    List<Map<String, String>> accounts = Rows.list(server.c(), names.managers(), user);
     if (accounts.isEmpty()) {
-      say("ERROR" + check + "there is no account '%s'@… | " + PREPARE, user);
+      server.say("ERROR" + check + "there is no account '%s'@… | " + PREPARE, user);
     }
     for (Map<String, String> row : accounts) {
       String account = Rows.text(row, "account");
-      Privileges has = Privileges.granted(c, account);
+      Privileges has = Privileges.granted(server.c(), account);
       List<String> missing = has.missing(wanted(user));
       Set<String> more = new TreeSet<>(has.everywhere());
       more.removeAll(Set.of("REPLICATION SLAVE", "USAGE"));
       if (!missing.isEmpty()) {
-        say("ERROR" + check + "%s lacks %s | " + PREPARE, account, String.join(", ", missing));
+        server.say("ERROR" + check + "%s lacks %s | " + PREPARE, account, String.join(", ", missing));
       } else if (more.isEmpty()) {
-        say("OK" + check + "%s has what it needs", account);
+        server.say("OK" + check + "%s has what it needs", account);
       } else {
-        say(
+        server.say(
             "WARNING" + check + "%s has more than it needs: %s ON *.* | REVOKE %2$s ON *.* FROM it",
             account,
             String.join(", ", more));
@@ -218,32 +182,32 @@ final class AccountCheck {
   }
 
   private void fenceAccount() throws SQLException {
-    String sql = "SELECT %s AS locked FROM %s WHERE User = 'mppfence' AND Host = 'localhost'";
-    Map<String, String> row = Rows.row(c, sql.formatted(names.locked(), names.table()));
+    String locked = "SELECT %s AS locked FROM %s WHERE User = 'mppfence' AND Host = 'localhost'";
+    Map<String, String> row = Rows.row(server.c(), locked.formatted(names.locked(), names.table()));
     if (row.isEmpty()) {
-      say("ERROR FENCE_ACCOUNT | there is no account " + FENCE + " | " + PREPARE);
+      server.say("ERROR FENCE_ACCOUNT | there is no account " + FENCE + " | " + PREPARE);
       return;
     }
-    List<String> missing = Privileges.granted(c, FENCE).missing(wanted("mppfence"));
+    List<String> missing = Privileges.granted(server.c(), FENCE).missing(wanted("mppfence"));
     if (!missing.isEmpty()) {
-      say("ERROR FENCE_ACCOUNT | " + FENCE + " lacks %s | " + PREPARE, String.join(", ", missing));
+      server.say("ERROR FENCE_ACCOUNT | " + FENCE + " lacks %s | " + PREPARE, String.join(", ", missing));
     } else if (Rows.text(row, "locked").equals("0")) {
-      say(
+      server.say(
           "ERROR FENCE_ACCOUNT | %1$s is not locked: whoever logs in with it passes the fence |"
               + " ALTER USER %1$s ACCOUNT LOCK",
           FENCE);
     } else {
-      say("OK FENCE_ACCOUNT | %s is locked and has what it needs", FENCE);
+      server.say("OK FENCE_ACCOUNT | %s is locked and has what it needs", FENCE);
     }
   }
 
   private void lock() throws SQLException {
-    Map<String, String> row = Rows.row(c, HOLDER);
+    Map<String, String> row = Rows.row(server.c(), HOLDER);
     String user = Rows.text(row, "user");
     if (row.isEmpty() || user.equals(manager) || user.equals("mppfence")) {
-      say("OK LOCK | %s mpp_lease", row.isEmpty() ? "nobody holds" : user + " holds");
+      server.say("OK LOCK | %s mpp_lease", row.isEmpty() ? "nobody holds" : user + " holds");
     } else {
-      say(
+      server.say(
           "ERROR LOCK | session %s of %s@%s holds mpp_lease, which is MPP's; the dead-man ends such"
               + " sessions | find out who takes that lock, and why",
           Rows.text(row, "id"), user, Rows.text(row, "host"));

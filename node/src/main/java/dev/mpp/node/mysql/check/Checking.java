@@ -1,5 +1,8 @@
 package dev.mpp.node.mysql.check;
 
+import dev.mpp.node.mysql.sql.ServerError;
+import java.util.TreeSet;
+import java.util.Optional;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.Finding;
@@ -21,8 +24,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** What servers of one family need for MPP, and where they show whether they have it. */
-record Checking(Dialect dialect) {
+/**
+ * One look at one server: what its family needs for MPP, and where it shows whether it has that.
+ *
+ * @param findings so far, in the order in which they were made
+ */
+record Checking(Connection c, Dialect dialect, List<Finding> findings) {
   /**
    * The settings MPP relies on: name | values that are right, the first is the one to set, none
    * means any but the empty | live: SET GLOBAL sets it, without harm to a server that is in use;
@@ -74,9 +81,22 @@ record Checking(Dialect dialect) {
 
   private static final String FLUSH = "innodb_flush_log_at_trx_commit=3";
 
-  static Checking of(boolean mariaDb) {
-    return new Checking(Dialect.of(mariaDb));
-  }
+Checking(ServerSession server) { this(server.connection(), server.dialect(), new ArrayList<>()); }
+
+/** Adds a finding, written as {@link Finding#of} has it. */
+void say(String text, Object... values) { findings.add(Finding.of(text, values)); }
+
+interface Part { void look() throws SQLException; }
+
+/**
+ * Looks at a part that the account may not be allowed to see: a refusal becomes its only finding, with the grant that is missing, and the other parts are looked at.
+ *
+ * @param check what this part is called when it cannot be seen
+ */
+void part(String check, Part part) throws SQLException { int before = findings.size();
+try { part.look(); } catch (SQLException e) { if (!ServerError.DENIED.is(e)) { throw e; }
+String said = String.valueOf(e.getMessage()); findings.subList(before, findings.size()).clear();
+say("UNSEEN %s | this account may not look: %s | GRANT %s TO %s", check, said, Privileges.wanted(said), Privileges.account(c)); } }
 
   /**
    * A setting of a server that MPP relies on.
@@ -112,15 +132,11 @@ record Checking(Dialect dialect) {
 
 
   /**
-   * The settings MPP relies on.
-   *
-   * @param semiSync whether the service waits for acknowledgements
-   * @param zero whether it may lose no acknowledged write
-   * @param pair whether every standby acknowledges, as there is one only
-   */
-  List<Setting> settings(Connection c, boolean semiSync, boolean zero, boolean pair)
-      throws SQLException {
-    Map<String, String> replica = replica(c);
+   * The settings MPP relies on. */
+  List<Setting> settings(ServerCheck.Wanted wanted) throws SQLException {
+// Every standby acknowledges where there is one only.
+boolean pair = wanted.servers().size() < 3;
+    Map<String, String> replica = replica();
     // The name in use: with another one the server could not go on replicating.
     String file = Rows.text(replica, "Relay_Log_File").replaceFirst("\\.\\d+$", "");
     String relay = file.isEmpty() ? "relay" : file;
@@ -132,7 +148,7 @@ record Checking(Dialect dialect) {
     String table;
     if (mariaDb()) {
       table =
-          MARIADB.formatted(aheadOfItsSource(c, replica) ? "boot" : "live", acknowledges, relay);
+          MARIADB.formatted(aheadOfItsSource(replica) ? "boot" : "live", acknowledges, relay);
     } else {
       // The plugins of today and of before 8.0.26 do the same. One that is missing can be loaded
       // while the server runs, which plugins() does.
@@ -158,7 +174,7 @@ record Checking(Dialect dialect) {
                     List.of(f[1].split(" ", -1)),
                     f[2].equals("live"),
                     f.length > 5 ? f[5] : f[0].strip() + "=" + f[1].split(" ", -1)[0],
-                    level(f[3], semiSync, zero),
+                    level(f[3], wanted.semiSync(), wanted.zero()),
                     f[4]))
         .toList();
   }
@@ -169,12 +185,12 @@ record Checking(Dialect dialect) {
         : word.endsWith("warn") || (word.endsWith("crash") && !zero) ? Level.WARNING : Level.ERROR;
   }
 
-  private Map<String, String> replica(Connection c) throws SQLException {
+  private Map<String, String> replica() throws SQLException {
     return Channel.own(c, dialect).map(Channel::row).orElse(Map.of());
   }
 
   /** It wrote on its own while it replicated: in strict mode it would stop at once. */
-  private static boolean aheadOfItsSource(Connection c, Map<String, String> replica)
+  private boolean aheadOfItsSource(Map<String, String> replica)
       throws SQLException {
     Map<String, String> row =
         Rows.row(c, "SELECT @@global.gtid_binlog_state AS log, @@global.gtid_slave_pos AS applied");
@@ -187,7 +203,7 @@ record Checking(Dialect dialect) {
    * Statements that load the plugins which are missing, with a SONAME of the server's own. The
    * server notes them, and loads them at every start from then on. MariaDB has them built in.
    */
-  List<String> plugins(Connection c, boolean semiSync) throws SQLException {
+  List<String> plugins(boolean semiSync) throws SQLException {
     if (mariaDb() || !semiSync) {
       return List.of();
     }
@@ -244,9 +260,9 @@ record Checking(Dialect dialect) {
    * By which settings replication leaves out or changes what it receives; empty when by none. A
    * MariaDB server without a source has filters for when it gets one.
    */
-  String leavesOut(Connection c) throws SQLException {
+  String leavesOut() throws SQLException {
     Map<String, String> filters = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-    filters.putAll(replica(c));
+    filters.putAll(replica());
     if (!mariaDb()) {
       return CopyingWatch.leavesOut(
           Rows.row(c, "SELECT " + CopyingWatch.variables(dialect)), filters);
@@ -299,11 +315,11 @@ record Checking(Dialect dialect) {
    * they are missing. Where MariaDB's sessions begin with statements of {@code init_connect}, MPP's
    * must not: they fail on a read-only server, or want rights that it has not.
    */
-  List<String> grants(Connection c, String manager, String host, Preparation.Choices choices)
+  List<String> grants(String manager, String host, Preparation.Choices choices)
       throws SQLException {
     List<String> wanted = new ArrayList<>();
     if (mariaDb()) {
-      if (ManagerAccounts.initConnect(c)) {
+      if (initConnect()) {
         wanted.add("CONNECTION ADMIN ON *.*");
       }
       if (choices.repairLogs()) {
@@ -344,7 +360,7 @@ record Checking(Dialect dialect) {
   }
 
   /** What the server says of the dead-man's event, for {@link ObjectCheck}; empty without one. */
-  Map<String, String> deadMan(Connection c) throws SQLException {
+  Map<String, String> deadMan() throws SQLException {
     return Rows.row(
         c,
         !mariaDb() && Deeds.may(c).contains("look")
@@ -369,32 +385,11 @@ record Checking(Dialect dialect) {
   }
 
   /** What only this family has. */
-  List<Finding> more(Connection c, boolean semiSync) throws SQLException {
-    if (mariaDb()) {
-      return semiSync
-          ? List.of(
-              Finding.of(
-                  "UNSEEN INIT_RPL_ROLE | the server does not tell it | make sure that the"
-                      + " configuration has init-rpl-role=SLAVE"))
-          : List.of();
-    }
-    
-    return List.of(
-        Dialect.clones(c)
-            ? Finding.of("OK CLONE | the clone plugin is loaded")
-            : Finding.of(
-                "WARNING CLONE | the clone plugin is not loaded: mpp rejoin --discard-errant cannot"
-                    + " give this server the data of another one, nor this one's to another |"
-                    + " plugin-load-add=mysql_clone.so in the configuration"));
-  }
+void more(boolean semiSync) throws SQLException { if (mariaDb()) { if (semiSync) { say("UNSEEN INIT_RPL_ROLE | the server does not tell it | make sure that the configuration has init-rpl-role=SLAVE"); } }
+else if (Dialect.clones(c)) { say("OK CLONE | the clone plugin is loaded"); } else { say("WARNING CLONE | the clone plugin is not loaded: mpp rejoin --discard-errant cannot give this server the data of another one, nor this one's to another | plugin-load-add=mysql_clone.so in the configuration"); } }
 
-  /** A query: {@code id}, {@code domain} and {@code uuid}, as far as the family has them. */
-  String identity() {
-    return "SELECT @@global.server_id AS id, "
-        + dialect.either(
-            "@@global.gtid_domain_id AS domain, '' AS uuid",
-            "0 AS domain, @@global.server_uuid AS uuid");
-  }
+/** As far as the family has these. */
+ServerCheck.Identity identity() throws SQLException { String more = dialect.either("@@global.gtid_domain_id AS domain, '' AS uuid", "0 AS domain, @@global.server_uuid AS uuid"); Map<String, String> row = Rows.row(c, "SELECT @@global.server_id AS id, " + more); return new ServerCheck.Identity(Rows.number(row, "id"), Rows.number(row, "domain"), Rows.text(row, "uuid")); }
 
   /**
    * Two queries: {@code state}, {@code own} and {@code read_only}; then the state of replication.
@@ -410,4 +405,33 @@ record Checking(Dialect dialect) {
             dialect.closed(),
             Channel.statement(dialect, false));
   }
+
+  /** What else it may have on everything, where an administrator or the server wants it. */
+  Set<String> excused(Privileges has) throws SQLException {
+    Set<String> excused = new TreeSet<>();
+    if (has.on().containsKey("PROCEDURE mpp.forget")) {
+      excused.add("BINLOG MONITOR");
+    }
+    if (initConnect()) {
+      excused.add("CONNECTION ADMIN");
+    }
+    Set<String> everywhere = has.everywhere();
+    if (everywhere.contains("SET USER ID") || everywhere.contains("SET ANY DEFINER")) {
+      excused.add("EVENT");
+    }
+    return excused;
+  }
+
+  /** Whether sessions of lesser accounts begin with somebody's statements. */
+  boolean initConnect() throws SQLException {
+    return !Rows.value(c, "SELECT @@global.init_connect").isEmpty();
+  }
+
+/** The hosts for which there are accounts of that name; of an administrator's session. */
+List<String> hosts(String user) throws SQLException { return Rows.column(c, "SELECT Host AS host FROM " + accounts().table() + " WHERE User = ? ORDER BY Host", user); }
+
+/** What the server is a member of, whose servers decide among themselves who may write. */
+Optional<String> cluster() throws SQLException { if (mariaDb()) { String galera = "SELECT VARIABLE_VALUE AS name FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = 'wsrep_cluster_status' AND @@global.wsrep_on = 1 AND VARIABLE_VALUE NOT IN ('', 'Disconnected')"; return Rows.any(c, galera) ? Optional.of("a Galera cluster") : Optional.empty(); }
+String group = "SELECT 1 FROM information_schema.PLUGINS WHERE PLUGIN_NAME = 'group_replication' AND PLUGIN_STATUS = 'ACTIVE'"; String ndb = "SELECT 1 FROM information_schema.ENGINES WHERE ENGINE = 'ndbcluster' AND SUPPORT IN ('YES', 'DEFAULT')";
+return Rows.any(c, group) ? Optional.of("a Group Replication cluster") : Rows.any(c, ndb) ? Optional.of("an NDB cluster") : Optional.empty(); }
 }

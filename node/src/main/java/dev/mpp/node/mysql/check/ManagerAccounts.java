@@ -16,30 +16,14 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** MPP's accounts on one server: from where it may log in, and whether they are worth more. */
-final class ManagerAccounts {
-  private final Connection c;
-  private final Checking checking;
-  private final String user;
-  private final List<String> existing;
+/** MPP's accounts on one server: from where it may log in, and whether they are worth more.
+ *
+ * @param existing the hosts that it has accounts for
+ */
+record ManagerAccounts(Checking checking, String user, List<String> existing) {
 
-  private ManagerAccounts(Connection c, Checking checking, String user, List<String> existing) {
-    this.c = c;
-    this.checking = checking;
-    this.user = user;
-    this.existing = existing;
-  }
 
-  /** Of an administrator's session. */
-  static ManagerAccounts read(Connection c, Checking checking, String user) throws SQLException {
-    String hosts =
-        "SELECT Host AS host FROM " + checking.accounts().table() + " WHERE User = ? ORDER BY Host";
-    return new ManagerAccounts(
-        c,
-        checking,
-        user,
-        Rows.list(c, hosts, user).stream().map(row -> Rows.text(row, "host")).toList());
-  }
+
 
   /** Those that the server is to have: nobody who has one loses it, unless it is narrowed. */
   List<String> hosts(Preparation.Choices choices) throws SQLException {
@@ -71,14 +55,9 @@ final class ManagerAccounts {
     return List.copyOf(hosts);
   }
 
-  /** The hosts that it has accounts for. */
-  List<String> existing() {
-    return existing;
-  }
 
-  String user() {
-    return user;
-  }
+
+
 
   /**
    * Has it log in with TLS only, where it does so anyway.
@@ -97,8 +76,7 @@ final class ManagerAccounts {
   }
 
   private boolean requiresTls(String account) throws SQLException {
-    return Rows.row(c, "SHOW CREATE USER " + account).values().stream()
-        .anyMatch(text -> text.matches("(?s).* REQUIRE (SSL|X509|SUBJECT|ISSUER|CIPHER).*"));
+    return Rows.value(checking.c(), "SHOW CREATE USER " + account).matches("(?s).* REQUIRE (SSL|X509|SUBJECT|ISSUER|CIPHER).*");
   }
 
   /**
@@ -116,7 +94,7 @@ final class ManagerAccounts {
         steps.add("DROP USER " + account);
         continue;
       }
-      Privileges has = Privileges.granted(c, account);
+      Privileges has = Privileges.granted(checking.c(), account);
       Set<String> more = more(has, readsLogs);
       if (!more.isEmpty()) {
         steps.add(
@@ -146,7 +124,7 @@ final class ManagerAccounts {
   String advice(List<String> hosts, boolean readsLogs) throws SQLException {
     Set<String> more = new TreeSet<>();
     for (String host : existing) {
-      Privileges has = Privileges.granted(c, SqlText.account(user, host));
+      Privileges has = Privileges.granted(checking.c(), SqlText.account(user, host));
       more.addAll(more(has, readsLogs || has.on().containsKey("PROCEDURE mpp.forget")));
     }
     List<String> advice = new ArrayList<>();
@@ -167,7 +145,7 @@ final class ManagerAccounts {
   private Set<String> more(Privileges has, boolean readsLogs) throws SQLException {
     Set<String> more = new TreeSet<>(has.everywhere());
     more.retainAll(checking.accounts().tooMuch());
-    more.removeAll(excused(c, has));
+    more.removeAll(checking.excused(has));
     if (readsLogs) {
       more.remove("BINLOG MONITOR");
     } else if (has.everywhere().contains("BINLOG MONITOR")) {
@@ -176,26 +154,9 @@ final class ManagerAccounts {
     return more;
   }
 
-  /** What else it may have on everything, where an administrator or the server wants it. */
-  static Set<String> excused(Connection c, Privileges has) throws SQLException {
-    Set<String> excused = new TreeSet<>();
-    if (has.on().containsKey("PROCEDURE mpp.forget")) {
-      excused.add("BINLOG MONITOR");
-    }
-    if (initConnect(c)) {
-      excused.add("CONNECTION ADMIN");
-    }
-    Set<String> everywhere = has.everywhere();
-    if (everywhere.contains("SET USER ID") || everywhere.contains("SET ANY DEFINER")) {
-      excused.add("EVENT");
-    }
-    return excused;
-  }
 
-  /** Whether sessions of lesser accounts begin with somebody's statements. */
-  static boolean initConnect(Connection c) throws SQLException {
-    return !Rows.value(c, "SELECT @@global.init_connect").isEmpty();
-  }
+
+
 
   /** Servers that resolve names show no addresses. */
   private static List<String> addresses(String host) {
@@ -210,18 +171,17 @@ final class ManagerAccounts {
   }
 
   /** Whether an account of that name is for the host of this session. */
-  static boolean fromHere(Connection c, Checking checking, String name) throws SQLException {
-    String host = Rows.text(Rows.row(c, "SELECT SUBSTRING_INDEX(USER(), '@', -1) AS host"), "host");
+  static boolean fromHere(Checking checking, String name) throws SQLException {
+    String host = Rows.value(checking.c(), "SELECT SUBSTRING_INDEX(USER(), '@', -1) AS host");
     List<String> here = host.equals("localhost") ? List.of("127.0.0.1") : addresses(host);
-    return read(c, checking, name).existing().stream()
+    return checking.hosts(name).stream()
         .anyMatch(account -> here.stream().anyMatch(address -> covers(account, address)));
   }
 
   private Set<String> loggedInFrom() throws SQLException {
     Set<String> all = new TreeSet<>();
     String sessions = "SELECT HOST AS host FROM information_schema.PROCESSLIST WHERE USER = ?";
-    for (Map<String, String> row : Rows.list(c, sessions, user)) {
-      String host = Rows.text(row, "host").replaceFirst(":\\d+$", "");
+    for (String from : Rows.column(checking.c(), sessions, user)) { String host = from.replaceFirst(":\\d+$", "");
       all.add(host.equals("localhost") ? "127.0.0.1" : host);
     }
     return all;

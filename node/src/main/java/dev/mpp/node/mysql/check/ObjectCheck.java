@@ -39,12 +39,12 @@ record ObjectCheck(
           + " ROUTINE_DEFINITION AS body FROM information_schema.ROUTINES"
           + " WHERE ROUTINE_SCHEMA = 'mpp' AND ROUTINE_TYPE = 'PROCEDURE'";
 
-  static ObjectCheck of(Connection c, Checking checking, PrepareSql sql) throws SQLException {
+  static ObjectCheck of(Checking server, PrepareSql sql) throws SQLException { Connection c = server.c();
     return new ObjectCheck(
         sql,
         PrepareSql.outdated(c),
         Sources.noted(c).orElse(""),
-        checking.deadMan(c),
+        server.deadMan(),
         changed(Rows.list(c, PROCEDURES), sql.bodies()));
   }
 
@@ -89,41 +89,13 @@ record ObjectCheck(
                 && Rows.text(event, "status").equals("ENABLED")));
   }
 
-  List<Finding> findings() {
-    List<Finding> findings = new ArrayList<>();
-    findings.add(
-        outdated.isEmpty()
-            ? Finding.of("OK PREPARED | by this version of MPP")
-            : Finding.of("ERROR PREPARED | it was not prepared by this version of MPP" + PREPARE));
-    findings.add(guarded() ? guard() : unguarded());
-    if (!changed.isEmpty()) {
-      findings.add(
-          Finding.of(
-              "ERROR PROCEDURES | %s missing, or not of this version of MPP" + PREPARE,
-              String.join(", ", changed)));
-    }
-    findings.add(
-        sources.equals(Sources.ANY)
-            ? Finding.of(
-                "WARNING SOURCES | whoever has MPP's password may have it follow any server"
-                    + PREPARE)
-            : sources.equals(sql.sources())
-                ? Finding.of(
-                    "OK SOURCES | it may be told to follow the other servers of its service")
-                : Finding.of(
-                    "ERROR SOURCES | it may be told to follow %s, and its service has %s" + PREPARE,
-                    sources.isEmpty() ? "nobody" : sources,
-                    sql.sources()));
-    return findings;
-  }
+void tell(Checking server) {
+server.say(outdated.isEmpty() ? "OK PREPARED | by this version of MPP" : "ERROR PREPARED | it was not prepared by this version of MPP" + PREPARE);
+if (guarded()) { server.findings().add(guard()); } else if (event.isEmpty()) { server.say("OK DEAD_MAN | a follower has none"); } else { server.say("ERROR DEAD_MAN | a follower has mpp.dead_man, which may make it read-only" + PREPARE); }
+if (!changed.isEmpty()) { server.say("ERROR PROCEDURES | %s missing, or not of this version of MPP" + PREPARE, String.join(", ", changed)); }
+if (sources.equals(Sources.ANY)) { server.say("WARNING SOURCES | whoever has MPP's password may have it follow any server" + PREPARE); } else if (sources.equals(sql.sources())) { server.say("OK SOURCES | it may be told to follow the other servers of its service"); } else { server.say("ERROR SOURCES | it may be told to follow %s, and its service has %s" + PREPARE, sources.isEmpty() ? "nobody" : sources, sql.sources()); } }
 
-  private Finding unguarded() {
-    return Finding.of(
-        event.isEmpty()
-            ? "OK DEAD_MAN | a follower has none"
-            : "ERROR DEAD_MAN | a follower has mpp.dead_man, which may make it read-only"
-                + PREPARE);
-  }
+
 
   private Finding guard() {
     String wrong = wrong();

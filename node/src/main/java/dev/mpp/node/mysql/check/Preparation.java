@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.check;
 
+import dev.mpp.node.mysql.check.ServerCheck.ReplicationLogin;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.sql.Finding;
@@ -38,7 +39,7 @@ public final class Preparation {
           "(CREATE|ALTER) USER (?:IF NOT EXISTS )?'([^']+)'@'([^']+)'.*", Pattern.DOTALL);
 
   private final ServerSession server;
-  private final Checking checking;
+  private final Connection c; private final Checking checking;
   private final List<String> session = new ArrayList<>();
   private final List<String> opening = new ArrayList<>();
   private final List<Step> made = new ArrayList<>();
@@ -47,6 +48,11 @@ public final class Preparation {
   private final List<Line> lines = new ArrayList<>();
   private String undecided = "";
   private String advice = "";
+
+/** How far {@link #apply} has come, for its message. */
+private int done;
+
+private String at = "";
 
   /**
    * One statement.
@@ -82,7 +88,7 @@ public final class Preparation {
 
   private Preparation(ServerSession server) {
     this.server = server;
-    this.checking = Checking.of(server.mariaDb());
+    this.c = server.connection(); this.checking = new Checking(server);
   }
 
   /**
@@ -125,34 +131,21 @@ public final class Preparation {
       Choices choices)
       throws IOException {
     Preparation p = new Preparation(administrator);
-    try {
-      p.plan(manager, wanted, works, choices);
-    } catch (SQLException e) {
-      throw new IOException(administrator.address() + ": " + e.getMessage(), e);
-    }
+    administrator.tell(c -> p.plan(manager, wanted, works, choices));
     return p;
   }
 
   private void plan(
       Credentials manager, ServerCheck.Wanted wanted, Set<String> works, Choices choices)
-      throws SQLException, IOException {
-    Connection c = server.connection();
-    boolean follower = wanted.use() == ServerCheck.Use.FOLLOWER;
-    if (!follower) {
-      requireScheduler(server, c);
-    }
-    if (!wanted.cluster()) {
-      requireAlone(server, c);
-    }
-    ManagerAccounts accounts = ManagerAccounts.read(c, checking, manager.user());
-    List<String> hosts = accounts.hosts(choices);
-    ServerCheck.Wanted full = replicas(c, wanted);
-    List<String> real = full.sql(checking, manager, hosts).statements();
-    List<String> shown =
-        full.masked()
-            .sql(checking, new Credentials(manager.user(), () -> "***"), hosts)
-            .statements();
-    boolean whole = !ObjectCheck.of(c, checking, wanted.sql(checking)).current();
+      throws SQLException { requireFit(wanted);
+ManagerAccounts accounts = new ManagerAccounts(checking, manager.user(), checking.hosts(manager.user())); List<String> hosts = accounts.hosts(choices);
+Optional<ReplicationLogin> login = wanted.replication();
+if (login.isPresent()) {
+// Accounts for replication that are there stay; what they do not cover gets one more.
+Credentials account = login.get().account(); List<String> from = ManagerAccounts.union(checking.hosts(account.user()), List.of(), login.get().hosts()); login = Optional.of(new ReplicationLogin(account, from)); }
+boolean mariaDb = server.mariaDb(); List<String> real = wanted.sql(mariaDb, manager, hosts, login).statements();
+Credentials masked = ServerCheck.masked(manager.user()); List<String> shown = wanted.sql(mariaDb, masked, hosts, login.map(ReplicationLogin::masked)).statements();
+boolean whole = !ObjectCheck.of(checking, wanted.sql(mariaDb)).current();
     boolean begun = false;
     for (int i = 0; i < real.size(); i++) {
       String sql = real.get(i);
@@ -162,25 +155,25 @@ public final class Preparation {
         (begun ? closing : opening).add(sql);
       } else {
         begun = true;
-        if (needed(c, shown.get(i), whole, works)) {
+        if (needed(shown.get(i), whole, works)) {
           made.add(new Step(shown.get(i), sql));
         }
       }
     }
-    if (follower) {
+    if (wanted.use() == ServerCheck.Use.FOLLOWER) {
       accounts(accounts, hosts, choices);
-      follower(c);
+      follower();
       return;
     }
     for (String host : hosts) {
-      checking.grants(c, accounts.user(), host, choices).forEach(this::make);
+      checking.grants(accounts.user(), host, choices).forEach(this::make);
     }
     accounts(accounts, hosts, choices);
-    checking.plugins(c, wanted.semiSync()).forEach(this::make);
-    for (SettingCheck.Other o : SettingCheck.others(c, checking, wanted.settings(checking, c))) {
-      setting(c, o, choices.startEvents());
+    checking.plugins(wanted.semiSync()).forEach(this::make);
+    for (SettingCheck.Other o : new SettingCheck(checking).others(checking.settings(wanted))) {
+      setting(o, choices.startEvents());
     }
-    reconnect(c);
+    reconnect();
     checking.atManaged(wanted.semiSync()).forEach(l -> lines.add(new Line(When.MANAGED, l, "")));
   }
 
@@ -188,28 +181,18 @@ public final class Preparation {
    * It may have been in a pool, or be a copy of a server that is. No setting is changed: until MPP
    * acts, commits may wait for this very replica.
    */
-  private void follower(Connection c) throws SQLException {
-    if (!checking.deadMan(c).isEmpty()) {
+  private void follower() throws SQLException {
+    if (!checking.deadMan().isEmpty()) {
       make("DROP EVENT IF EXISTS mpp.dead_man");
       make("DROP TABLE IF EXISTS mpp.armed");
     }
-    String line = FollowerCheck.silence(c);
+    String line = new ReplicationCheck(checking).silence();
     if (!line.isEmpty()) {
       lines.add(new Line(When.NEXT, line, "it confirms commits until MPP has seen that it runs"));
     }
   }
 
-  /** Accounts for replication that are there stay; what they do not cover gets one more. */
-  private ServerCheck.Wanted replicas(Connection c, ServerCheck.Wanted wanted) throws SQLException {
-    if (wanted.replication().isEmpty()) {
-      return wanted;
-    }
-    ServerCheck.ReplicationLogin login = wanted.replication().get();
-    List<String> existing = ManagerAccounts.read(c, checking, login.account().user()).existing();
-    return wanted.with(
-        new ServerCheck.ReplicationLogin(
-            login.account(), ManagerAccounts.union(existing, List.of(), login.hosts())));
-  }
+
 
   private void make(String sql) {
     made.add(new Step(sql, sql));
@@ -230,32 +213,18 @@ public final class Preparation {
   /** Whether an account of that name could log in from where this session does. */
   public static boolean fromHere(ServerSession administrator, String name) throws IOException {
     return administrator.ask(
-        c -> ManagerAccounts.fromHere(c, Checking.of(administrator.mariaDb()), name));
+        c -> ManagerAccounts.fromHere(new Checking(administrator), name));
   }
 
-  /** With DISABLED a server refuses to make events, and only a restart changes that. */
-  private static void requireScheduler(ServerSession server, Connection c)
-      throws SQLException, IOException {
-    String scheduler = Rows.value(c, "SELECT @@GLOBAL.event_scheduler");
-    if (scheduler.equalsIgnoreCase("DISABLED")) {
-      throw new IOException(
-          server.address()
-              + ": event_scheduler is DISABLED, and the dead-man is an event: nothing was done"
-              + " here; put event_scheduler=ON into the server's own file, restart it, and run this"
-              + " again");
-    }
-  }
+/** Refuses a server that no statement makes fit. */
+private void requireFit(ServerCheck.Wanted wanted) throws SQLException {
+// With DISABLED a server refuses to make events, and only a restart changes that.
+if (wanted.use() != ServerCheck.Use.FOLLOWER && Rows.value(c, "SELECT @@GLOBAL.event_scheduler").equalsIgnoreCase("DISABLED")) { throw new SQLException("event_scheduler is DISABLED, and the dead-man is an event: nothing was done here; put event_scheduler=ON into the server's own file, restart it, and run this again"); }
+// MPP opens and closes servers, and a cluster's do that by themselves.
+Optional<String> cluster = wanted.cluster() ? Optional.empty() : checking.cluster();
+if (cluster.isPresent()) { throw new SQLException("it is a member of %s, whose servers decide among themselves who may write: nothing was done here; MPP manages servers with ordinary replication, or with logic: cluster every member of one (docs/configuration.md)".formatted(cluster.get())); } }
 
-  /** MPP opens and closes servers, and a cluster's do that by themselves. */
-  private static void requireAlone(ServerSession server, Connection c)
-      throws SQLException, IOException {
-    Optional<String> cluster = ServerPortrait.cluster(c, server.mariaDb());
-    if (cluster.isPresent()) {
-      throw new IOException(
-          "%s: it is a member of %s, whose servers decide among themselves who may write: nothing was done here; MPP manages servers with ordinary replication, or with logic: cluster every member of one (docs/configuration.md)"
-              .formatted(server.address(), cluster.get()));
-    }
-  }
+
 
   /** What is to be run, in order; empty when everything is there. */
   public List<Step> steps() {
@@ -291,7 +260,7 @@ public final class Preparation {
     return undecided;
   }
 
-  private void setting(Connection c, SettingCheck.Other o, boolean startEvents)
+  private void setting(SettingCheck.Other o, boolean startEvents)
       throws SQLException {
     Checking.Setting s = o.setting();
     if (s.waits(checking)) {
@@ -299,7 +268,7 @@ public final class Preparation {
     }
     if (o.wrong() && s.live()) {
       if (s.name().equals("event_scheduler") && !startEvents) {
-        String events = events(c);
+        String events = events();
         if (!events.isEmpty()) {
           undecided =
               "event_scheduler is off, which the dead-man needs, and these events would begin to"
@@ -318,18 +287,10 @@ public final class Preparation {
     lines.add(new Line(unusable ? When.RESTART : When.NEXT, s.line(), s.why()));
   }
 
-  private static String events(Connection c) throws SQLException {
-    return Rows.text(
-        Rows.row(
-            c,
-            "SELECT GROUP_CONCAT(EVENT_SCHEMA, '.', EVENT_NAME ORDER BY 1 SEPARATOR ', ') AS"
-                + " names FROM information_schema.EVENTS WHERE STATUS = 'ENABLED' AND NOT"
-                + " (EVENT_SCHEMA = 'mpp' AND EVENT_NAME = 'dead_man')"),
-        "names");
-  }
+private String events() throws SQLException { return Rows.value(c, "SELECT GROUP_CONCAT(EVENT_SCHEMA, '.', EVENT_NAME ORDER BY 1 SEPARATOR ', ') AS names FROM information_schema.EVENTS WHERE STATUS = 'ENABLED' AND NOT (EVENT_SCHEMA = 'mpp' AND EVENT_NAME = 'dead_man')"); }
 
   /** A receiver that runs learns only when it logs in again that it is to acknowledge. */
-  private void reconnect(Connection c) throws SQLException {
+  private void reconnect() throws SQLException {
     boolean acknowledges =
         set.stream().anyMatch(s -> s.sql().matches(".*_(replica|slave)_enabled = ON"));
     if (acknowledges
@@ -342,25 +303,18 @@ public final class Preparation {
     }
   }
 
-  private boolean needed(Connection c, String sql, boolean whole, Set<String> works)
+  private boolean needed(String sql, boolean whole, Set<String> works)
       throws SQLException {
     Matcher account = ACCOUNT.matcher(sql);
     if (account.matches()) {
-      boolean none =
-          none(
-              c,
-              "SELECT 1 FROM " + checking.accounts().table() + " WHERE User = ? AND Host = ?",
-              account.group(2),
-              account.group(3));
+      String exists = "SELECT 1 FROM " + checking.accounts().table() + " WHERE User = ? AND Host = ?"; boolean none = !Rows.any(c, exists, account.group(2), account.group(3));
       // A login that works may be that of an account for another host.
       return none || (account.group(1).equals("ALTER") && !works.contains(account.group(2)));
     }
     return whole || (sql.startsWith("GRANT ") && !Privileges.has(c, sql));
   }
 
-  private static boolean none(Connection c, String sql, Object... parameters) throws SQLException {
-    return Rows.list(c, sql, parameters).isEmpty();
-  }
+
 
   /**
    * Runs the steps. Whatever is interrupted may be run again.
@@ -369,30 +323,29 @@ public final class Preparation {
    *     the binary log shows that something of it was logged
    */
   public Outcome apply() throws IOException {
-    Connection c = server.connection();
-    Running running = new Running();
+    
     try {
       List<List<Map<String, String>>> before = Rows.query(c, checking.position());
       for (String sql : session) {
-        running.run(c, sql, sql);
+        at = sql; Rows.verbatim(c, List.of(sql));
       }
       if (!made.isEmpty()) {
-        make(c, running);
+        makeAll();
       }
       for (Step step : set) {
-        running.run(c, step.shown(), step.sql());
-        running.done++;
+        at = step.shown(); Rows.verbatim(c, List.of(step.sql()));
+        done++;
       }
-      return new Outcome(running.done, binaryLog(before, Rows.query(c, checking.position())));
+      return new Outcome(done, binaryLog(before, Rows.query(c, checking.position())));
     } catch (SQLException e) {
       throw new IOException(
           "%s: %s (after %d of %d steps; at: %s)%s"
               .formatted(
                   server.address(),
                   e.getMessage(),
-                  running.done,
+                  done,
                   steps().size(),
-                  running.at.lines().findFirst().orElse(""),
+                  at.lines().findFirst().orElse(""),
                   ServerError.READ_ONLY.is(e)
                       ? "; MPP closes or opens this server just now: run it again"
                       : ""),
@@ -400,37 +353,27 @@ public final class Preparation {
     }
   }
 
-  /** Where it is, for the message. */
-  private static final class Running {
-    private int done;
-    private String at = "";
 
-    void run(Connection c, String shown, String sql) throws SQLException {
-      at = shown;
-      Preparation.run(c, sql);
-    }
-  }
 
   /** Whatever happens, the server is as closed afterwards as it was before. */
-  private void make(Connection c, Running running) throws SQLException {
+  private void makeAll() throws SQLException {
     int attempts = 0;
     int i = 0;
     while (i < made.size()) {
-      Sent sent = send(c, made.subList(i, made.size()));
+      Sent sent = send(made.subList(i, made.size()));
       i += sent.done();
-      running.done += sent.done();
+      done += sent.done();
       SQLException e = sent.problem();
       if (e == null) {
         return;
       }
-      running.at = i < made.size() ? made.get(i).shown() : "";
+      at = i < made.size() ? made.get(i).shown() : "";
       // A node of MPP that polls while the flag is down closes the server again.
       if (!ServerError.READ_ONLY.is(e) || opening.isEmpty() || ++attempts >= ATTEMPTS) {
-        closeAfter(c, e);
-        throw e;
-      }
-    }
-    close(c);
+        closeAfter(e);
+        throw e; } }
+// MariaDB lets administrators write at any time: there is nothing to close.
+Rows.verbatim(c, closing);
   }
 
   private record Sent(int done, @Nullable SQLException problem) {}
@@ -439,27 +382,25 @@ public final class Preparation {
    * All steps with what opens the server for them and closes it again, in one text: the server goes
    * on to its end when this process dies.
    */
-  private Sent send(Connection c, List<Step> steps) {
+  private Sent send(List<Step> steps) {
     List<String> all = new ArrayList<>(opening);
     steps.forEach(step -> all.add(step.sql()));
     all.addAll(closing);
-    int done = 0;
-    try (var s = c.createStatement()) {
+    int answered = 0; try (var s = c.createStatement()) {
       s.setEscapeProcessing(false);
       boolean rows = s.execute(String.join(";\n", all));
       while (rows || s.getUpdateCount() != -1) {
-        done++;
-        rows = s.getMoreResults();
+        answered++; rows = s.getMoreResults();
       }
       return new Sent(steps.size(), null);
     } catch (SQLException e) {
-      return new Sent(Math.clamp(done - opening.size(), 0, steps.size()), e);
+      return new Sent(Math.clamp(answered - opening.size(), 0, steps.size()), e);
     }
   }
 
-  private void closeAfter(Connection c, SQLException e) throws SQLException {
+  private void closeAfter(SQLException e) throws SQLException {
     try {
-      close(c);
+      Rows.verbatim(c, closing);
     } catch (SQLException unclosed) {
       SQLException left =
           new SQLException(e.getMessage() + "; " + LEFT_OPEN, e.getSQLState(), e.getErrorCode(), e);
@@ -468,19 +409,9 @@ public final class Preparation {
     }
   }
 
-  /** MariaDB lets administrators write at any time: there is nothing to close. */
-  private void close(Connection c) throws SQLException {
-    for (String sql : closing) {
-      run(c, sql);
-    }
-  }
 
-  private static void run(Connection c, String sql) throws SQLException {
-    try (var s = c.createStatement()) {
-      s.setEscapeProcessing(false);
-      s.execute(sql);
-    }
-  }
+
+
 
   private String binaryLog(
       List<List<Map<String, String>>> before, List<List<Map<String, String>>> after)

@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.check;
 
+import dev.mpp.node.mysql.statements.SemiSyncNames;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.Finding;
@@ -52,31 +53,38 @@ final class ReplicationCheck {
       ORDER BY LOGGED DESC\
       """;
 
-  private final Connection c;
+    private static final String SHARED_DOMAIN =
+      "SELECT @@global.log_bin AND @@global.gtid_strict_mode AND NOT @@global.read_only AND"
+          + " CONCAT(',', @@global.gtid_slave_pos) LIKE CONCAT('%,', @@global.gtid_domain_id, '-%')";
+
+private final Checking server; private final Connection c;
   private final Dialect dialect;
-  private final List<Finding> findings = new ArrayList<>();
 
-  private ReplicationCheck(Connection c, Dialect dialect) {
-    this.c = c;
-    this.dialect = dialect;
+
+ReplicationCheck(Checking server) { this.server = server; this.c = server.c(); this.dialect = server.dialect(); }
+
+/** @param others the service's other servers */
+void look(Set<NodeAddress> others) throws SQLException { channels(Channel.all(c, dialect), others); if (dialect.mariaDb()) { boot(); } }
+
+  /** The line that belongs into a follower's own file; empty when it acknowledges nothing. */
+  String silence() throws SQLException {
+    return SemiSyncNames.acknowledges(c).orElse(false)
+        ? SemiSyncNames.read(c).replica() + "_enabled=OFF"
+        : "";
   }
 
-  private void say(String text, Object... values) {
-    findings.add(Finding.of(text, values));
-  }
 
-  /**
-   * @param others the service's other servers
-   */
-  static List<Finding> of(Connection c, Dialect dialect, Set<NodeAddress> others)
-      throws SQLException {
-    ReplicationCheck check = new ReplicationCheck(c, dialect);
-    check.channels(Channel.all(c, dialect), others);
-    if (dialect.mariaDb()) {
-      check.boot();
-    }
-    return check.findings;
-  }
+/** All that is asked of the settings and the replication of a follower outside of the pools. */
+void follower() throws SQLException { String line = silence();
+if (line.isEmpty()) { server.say("OK ACKNOWLEDGES | it acknowledges nothing"); } else { server.say("ERROR ACKNOWLEDGES | after each of its starts it confirms commits, until MPP switches that off; a failover may lose those | %s in the configuration", line); }
+Channel own = Channel.own(c, dialect).filter(Channel::byGtid).orElse(null);
+if (own == null) { server.say("ERROR SOURCE | its default channel has no source by GTID, and MPP only changes one that is there | have it follow the ACTIVE server once, with %s", dialect.either("MASTER_USE_GTID=slave_pos", "SOURCE_AUTO_POSITION=1")); }
+else if (own.applies()) { server.say("OK SOURCE | it follows %s by GTID", own.source()); } else { server.say("WARNING REPLICATION | its applier does not run, and MPP leaves it so%s | %s", own.error().isEmpty() ? "" : ": " + own.error(), dialect.start()); }
+if (dialect.mariaDb() && Rows.value(c, SHARED_DOMAIN).equals("1")) { server.say("WARNING GTID_DOMAIN_ID | is that of its source: under gtid_strict_mode the first write of its own stops its applier | a gtid_domain_id of its own"); } }
+
+
+
+
 
   /** How a setting of it is changed. */
   private String change(String mariaDbs, String mySqls) {
@@ -85,14 +93,12 @@ final class ReplicationCheck {
         "STOP REPLICA; CHANGE REPLICATION SOURCE TO " + mySqls);
   }
 
-  private String start() {
-    return dialect.either("START SLAVE", "START REPLICA");
-  }
+
 
   private void channels(List<Channel> all, Set<NodeAddress> others) throws SQLException {
     List<String> named = all.stream().filter(Channel::foreign).map(Channel::name).toList();
     if (!named.isEmpty()) {
-      say(
+      server.say(
           "ERROR SOURCE | it has named %1$ss %2$s; MPP steers the default one only | use the"
               + " default %1$s",
           dialect.either("connection", "channel"), named);
@@ -102,7 +108,7 @@ final class ReplicationCheck {
       source(own.get(), others);
       running(own.get());
     } else if (!others.isEmpty()) {
-      say(
+      server.say(
           "WARNING SOURCE | no source is configured: it cannot follow when another server is ACTIVE"
               + " | %s, or mpp rejoin",
           change("… MASTER_USE_GTID=slave_pos", "… SOURCE_AUTO_POSITION=1"));
@@ -113,46 +119,46 @@ final class ReplicationCheck {
     String source = channel.source();
     String using = Rows.text(channel.row(), "Using_Gtid");
     if (!channel.byGtid()) {
-      say(
+      server.say(
           "ERROR SOURCE | replication from %s does not use GTID | %s",
           source, change("MASTER_USE_GTID=slave_pos", "SOURCE_AUTO_POSITION=1"));
     } else if (dialect.mariaDb() && !using.equals("Slave_Pos")) {
-      say(
+      server.say(
           "WARNING SOURCE | replication from %s has MASTER_USE_GTID=%s | %s",
           source, using, change("MASTER_USE_GTID=slave_pos", ""));
     } else if (others.stream().noneMatch(o -> o.toString().equals(source))) {
-      say(
+      server.say(
           "WARNING SOURCE | it follows %s, which is not a server of this service by mpp.yml | %s,"
               + " or use the same address in mpp.yml",
           source, change("MASTER_HOST=…", "SOURCE_HOST=…"));
     } else {
-      say("OK SOURCE | it follows %s by GTID", source);
+      server.say("OK SOURCE | it follows %s by GTID", source);
     }
     long retry = Rows.number(channel.row(), "Connect_Retry");
     if (retry > SLOW_RETRY) {
-      say(
+      server.say(
           "WARNING CONNECT_RETRY | it tries to reach its source every %d s only | %s",
           retry, change("MASTER_CONNECT_RETRY=1", "SOURCE_CONNECT_RETRY=1"));
     }
     long retries = Rows.number(channel.row(), "Source_Retry_Count");
     if (retries > 0 && retries < FEW_RETRIES) {
-      say(
+      server.say(
           "WARNING RETRY_COUNT | it gives up after %d attempts to reach its source | %s",
           retries, change("", "SOURCE_RETRY_COUNT=86400"));
     }
     long delay = Rows.number(channel.row(), "SQL_Delay");
     if (delay > 0) {
-      say(
+      server.say(
           "ERROR DELAY | it applies what it receives %d s late on purpose: its site is not in sync,"
               + " and a takeover would wait | %s%s%s. Or list it under followers: in mpp.yml",
-          delay, change("MASTER_DELAY=0; ", "SOURCE_DELAY=0; "), start(), WHILE_IT_ANSWERS);
+          delay, change("MASTER_DELAY=0; ", "SOURCE_DELAY=0; "), dialect.start(), WHILE_IT_ANSWERS);
     }
   }
 
   private void running(Channel channel) throws SQLException {
     String skipped = skipped();
     if (!skipped.isEmpty()) {
-      say(
+      server.say(
           "WARNING SKIPPED | %s: a transaction of its source may be missing here, and no position"
               + " shows it | compare its tables with those of its source, or copy the data anew",
           skipped);
@@ -166,7 +172,7 @@ final class ReplicationCheck {
     String wanted = configured.substring(configured.lastIndexOf('/') + 1);
     boolean running = channel.receives() || channel.applies();
     if (!running && !file.isEmpty() && !wanted.isEmpty() && !file.equals(wanted)) {
-      say(
+      server.say(
           "ERROR RELAY_LOG | its relay log is %1$s, and the configuration says %2$s: replication"
               + " cannot start | relay-log=%1$s in the configuration and a restart; or leave it to"
               + " MPP, which has it begin a new one when the ACTIVE has all that it received",
@@ -185,8 +191,7 @@ final class ReplicationCheck {
           : "";
     }
     try {
-      return Rows.list(c, ERRORS).stream()
-          .map(row -> SkipWatch.OfMySql.conflict(Rows.text(row, "stopped")))
+      return Rows.column(c, ERRORS).stream().map(SkipWatch.OfMySql::conflict)
           .filter(text -> !text.isEmpty())
           .map(text -> "since the server was started, " + text)
           .findFirst()
@@ -211,15 +216,15 @@ final class ReplicationCheck {
                 channel.applies() ? "runs" : "is stopped",
                 error.isEmpty() ? "" : "; " + error);
     if (!Deeds.managed(c)) {
-      say(
+      server.say(
           "ERROR REPLICATION | %s. It gets older, and nothing else says so | %s%s, unless this is"
               + " the primary%s",
           what,
           error.isEmpty() ? "" : "repair what the error says, then ",
-          start(),
+          dialect.start(),
           WHILE_IT_ANSWERS);
     } else if (Rows.isSet(c, "read_only")) {
-      say(
+      server.say(
           "WARNING REPLICATION | %s | MPP starts it when its data are those of the ACTIVE: mpp"
               + " status says what keeps it from that; do not start it by hand",
           what);
@@ -228,7 +233,7 @@ final class ReplicationCheck {
 
   /** {@code skip-slave-start} is an option and no variable (assumption A11 of docs/safety.md). */
   private void boot() throws SQLException {
-    say(
+    server.say(
         !Deeds.managed(c)
             ? "UNSEEN SKIP_SLAVE_START | the server does not tell it; until MPP manages the server"
                 + " nobody else starts its replication after a restart | skip-slave-start in the"

@@ -4,7 +4,6 @@ import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.Checking.Setting;
-import dev.mpp.node.mysql.sql.Denied;
 import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.mysql.sql.HiddenSql;
 import dev.mpp.node.mysql.sql.PrepareSql;
@@ -85,40 +84,18 @@ public final class ServerCheck {
       return servers.stream().filter(s -> !s.equals(self)).collect(Collectors.toSet());
     }
 
-    Wanted with(ReplicationLogin other) {
-      return new Wanted(
-          manager, semiSync, zero, blocking, Optional.of(other), cluster, servers, use);
-    }
 
-    /** The same, with passwords that may be seen. */
-    Wanted masked() {
-      return new Wanted(
-          manager,
-          semiSync,
-          zero,
-          blocking,
-          replication.map(ReplicationLogin::masked),
-          cluster,
-          servers,
-          use);
-    }
 
-    PrepareSql sql(Checking checking) {
-      return masked().sql(checking, new Credentials(manager, () -> ""), List.of("%"));
-    }
 
-    PrepareSql sql(Checking checking, Credentials account, List<String> hosts) {
-      PrepareSql plain = PrepareSql.of(checking.mariaDb(), account, hosts).withSources(servers);
-      if (use == Use.FOLLOWER) {
-        return plain.forFollower();
-      }
-      PrepareSql sql = blocking ? plain.withAccountBlocking() : plain;
-      return replication.map(r -> sql.withReplicationAccount(r.account(), r.hosts())).orElse(sql);
-    }
 
-    List<Setting> settings(Checking checking, Connection c) throws SQLException {
-      return checking.settings(c, semiSync, zero, servers.size() < 3);
-    }
+
+
+/** What it would make, whatever the passwords are. */
+PrepareSql sql(boolean mariaDb) { return sql(mariaDb, masked(manager), List.of("%"), replication.map(ReplicationLogin::masked)); }
+
+PrepareSql sql(boolean mariaDb, Credentials account, List<String> hosts, Optional<ReplicationLogin> login) { PrepareSql plain = PrepareSql.of(mariaDb, account, hosts).withSources(servers); if (use == Use.FOLLOWER) { return plain.forFollower(); } PrepareSql sql = blocking ? plain.withAccountBlocking() : plain; return login.map(r -> sql.withReplicationAccount(r.account(), r.hosts())).orElse(sql); }
+
+
   }
 
   /**
@@ -128,12 +105,11 @@ public final class ServerCheck {
    */
   public record ReplicationLogin(Credentials account, List<String> hosts) {
     public ReplicationLogin {
-      hosts = List.copyOf(hosts);
-    }
+      hosts = List.copyOf(hosts); }
 
-    ReplicationLogin masked() {
-      return new ReplicationLogin(new Credentials(account.user(), () -> "***"), hosts);
-    }
+ReplicationLogin masked() { return new ReplicationLogin(ServerCheck.masked(account.user()), hosts); }
+
+
   }
 
   /**
@@ -158,145 +134,48 @@ public final class ServerCheck {
    * @throws IOException if the server fails on the way; the message names it
    */
   public static Report of(ServerSession server, Wanted wanted) throws IOException {
-    return server.ask(c -> report(c, server, wanted));
+    return server.ask(c -> report(server, wanted));
   }
 
-  private static Report report(Connection c, ServerSession server, Wanted wanted)
-      throws SQLException {
-    Dialect d = server.dialect();
-    Checking checking = new Checking(d);
-    PrepareSql sql = wanted.sql(checking);
-    List<Finding> findings = new ArrayList<>();
-    if (wanted.use() == Use.FOLLOWER) {
-      findings.addAll(Denied.unless(c, "SOURCE", () -> FollowerCheck.of(c, d)));
-      findings.addAll(objects(c, checking, sql, wanted.manager(), Optional.empty()));
-      findings.removeIf(f -> OF_FENCES.contains(f.check()));
-      return new Report(identity(c, checking), findings);
-    }
-    if (!wanted.cluster()) {
-      ServerPortrait.cluster(c, checking.mariaDb())
-          .ifPresent(
-              what ->
-                  findings.add(
-                      Finding.of(
-                          "ERROR CLUSTER | it is a member of %s, whose servers decide among"
-                              + " themselves who may write | take it out of mpp.yml; or logic:"
-                              + " cluster, with every member in the pool",
-                          what)));
-    }
-    findings.addAll(SettingCheck.of(c, checking, wanted.settings(checking, c)));
-    findings.add(names(c, checking.accounts().table()));
-    findings.addAll(Denied.unless(c, "EVENTS", () -> List.of(events(c, d, wanted.manager()))));
-    Optional<String> replication = wanted.replication().map(r -> r.account().user());
-    findings.addAll(objects(c, checking, sql, wanted.manager(), replication));
-    findings.addAll(
-        Denied.unless(
-            c, "SOURCE", () -> ReplicationCheck.of(c, d, wanted.others(server.address()))));
-    findings.removeIf(f -> wanted.use() == Use.READ_ONLY && f.check().equals("DELAY"));
-    findings.addAll(HiddenSql.of(c));
-    findings.addAll(tables(c, d));
-    findings.addAll(checking.more(c, wanted.semiSync()));
-    boolean encrypted = server.encrypted();
-    findings.add(
-        encrypted || loopback(server.address())
-            ? Finding.of("OK TLS | %s", encrypted ? "this session is encrypted" : "loopback")
-            : Finding.of(
-                "WARNING TLS | this session is not encrypted, nor are MPP's: passwords and"
-                    + " positions can be read | ssl_cert and ssl_key in the configuration"));
-    return new Report(identity(c, checking), findings);
-  }
+private static Report report(ServerSession session, Wanted wanted) throws SQLException { Checking server = new Checking(session);
+if (wanted.use() == Use.FOLLOWER) { server.part("SOURCE", new ReplicationCheck(server)::follower); objects(server, wanted, Optional.empty()); server.findings().removeIf(f -> OF_FENCES.contains(f.check())); return new Report(server.identity(), server.findings()); }
+Optional<String> cluster = wanted.cluster() ? Optional.empty() : server.cluster();
+if (cluster.isPresent()) { server.say("ERROR CLUSTER | it is a member of %s, whose servers decide among themselves who may write | take it out of mpp.yml; or logic: cluster, with every member in the pool", cluster.get()); }
+new SettingCheck(server).look(server.settings(wanted)); names(server); server.part("EVENTS", () -> events(server, wanted.manager()));
+objects(server, wanted, wanted.replication().map(r -> r.account().user()));
+server.part("SOURCE", () -> new ReplicationCheck(server).look(wanted.others(session.address())));
+server.findings().removeIf(f -> wanted.use() == Use.READ_ONLY && f.check().equals("DELAY"));
+server.findings().addAll(HiddenSql.of(server.c())); tables(server); server.more(wanted.semiSync());
+if (session.encrypted()) { server.say("OK TLS | this session is encrypted"); } else if (loopback(session.address())) { server.say("OK TLS | loopback"); } else { server.say("WARNING TLS | this session is not encrypted, nor are MPP's: passwords and positions can be read | ssl_cert and ssl_key in the configuration"); }
+return new Report(server.identity(), server.findings()); }
 
-  /** What the prepare SQL makes: procedures, the dead-man, accounts. */
-  private static List<Finding> objects(
-      Connection c, Checking checking, PrepareSql sql, String manager, Optional<String> replication)
-      throws SQLException {
-    List<Finding> findings =
-        new ArrayList<>(
-            Denied.unless(c, "DEAD_MAN", () -> ObjectCheck.of(c, checking, sql).findings()));
-    findings.addAll(
-        Denied.unless(
-            c,
-            "ACCOUNTS",
-            () -> AccountCheck.of(c, checking.accounts(), manager, replication, sql)));
-    return findings;
-  }
+/** What the prepare SQL makes: procedures, the dead-man, accounts. */
+private static void objects(Checking server, Wanted wanted, Optional<String> replication) throws SQLException { PrepareSql sql = wanted.sql(server.mariaDb()); server.part("DEAD_MAN", () -> ObjectCheck.of(server, sql).tell(server));
+AccountCheck accounts = new AccountCheck(server, server.accounts(), wanted.manager(), sql); server.part("ACCOUNTS", () -> accounts.look(replication)); }
 
-  /**
-   * Whether a server asks a resolver for the name of every client before it lets him in. While that
-   * does not answer nobody gets in, MPP neither.
-   *
-   * @param accounts the table that has them
-   */
-  private static Finding names(Connection c, String accounts) throws SQLException {
-    if (Rows.isSet(c, "skip_name_resolve")) {
-      return Finding.of("OK SKIP_NAME_RESOLVE | is ON");
-    }
-    String off =
-        "WARNING SKIP_NAME_RESOLVE | is OFF: every login waits for a resolver, MPP's too; while"
-            + " that does not answer, nobody logs in and a takeover may hang";
-    String line = "skip-name-resolve in the configuration, and a restart at your leisure";
-    // Of an address only IPv6 has letters, and then colons.
-    String byName =
-        "SELECT CONCAT(QUOTE(User), '@', QUOTE(Host)) AS account FROM "
-            + accounts
-            + " WHERE Host REGEXP '[a-zA-Z]' AND Host NOT LIKE '%:%' AND Host <> 'localhost'"
-            + " ORDER BY User, Host";
-    List<String> named;
-    try {
-      named = Rows.list(c, byName).stream().map(row -> Rows.text(row, "account")).toList();
-    } catch (SQLException e) {
-      if (!ServerError.DENIED.is(e)) {
-        throw e;
-      }
-      return Finding.of(
-          off
-              + " | "
-              + line
-              + "; but not while accounts are defined by host names: --admin USER lists them");
-    }
-    return named.isEmpty()
-        ? Finding.of(
-            off + " | " + line + "; accounts of 'localhost' log in through the socket only, then")
-        : Finding.of(
-            off
-                + ". It cannot be switched on yet: by host name, and so not any more, log in %s%s |"
-                + " give these accounts addresses (RENAME USER … TO 'user'@'10.0.0.%%'), then "
-                + line,
-            named.stream().limit(10).collect(Collectors.joining(", ")),
-            named.size() > 10 ? " and " + (named.size() - 10) + " more" : "");
-  }
+/** With a password that may be seen. */
+static Credentials masked(String user) { return new Credentials(user, () -> "***"); }
+
+
+
+/** Whether a server asks a resolver for the name of every client before it lets him in. While that does not answer nobody gets in, MPP neither. */
+private static void names(Checking server) throws SQLException { if (Rows.isSet(server.c(), "skip_name_resolve")) { server.say("OK SKIP_NAME_RESOLVE | is ON"); return; }
+String off = "WARNING SKIP_NAME_RESOLVE | is OFF: every login waits for a resolver, MPP's too; while that does not answer, nobody logs in and a takeover may hang";
+String line = "skip-name-resolve in the configuration, and a restart at your leisure";
+// Of an address only IPv6 has letters, and then colons.
+String byName = "SELECT CONCAT(QUOTE(User), '@', QUOTE(Host)) AS account FROM " + server.accounts().table() + " WHERE Host REGEXP '[a-zA-Z]' AND Host NOT LIKE '%:%' AND Host <> 'localhost' ORDER BY User, Host";
+Optional<List<String>> seen = ServerError.DENIED.means(Optional.empty(), () -> Optional.of(Rows.column(server.c(), byName)));
+if (seen.isEmpty()) { server.say(off + " | %s; but not while accounts are defined by host names: --admin USER lists them", line); }
+else if (seen.get().isEmpty()) { server.say(off + " | %s; accounts of 'localhost' log in through the socket only, then", line); }
+else { List<String> named = seen.get(); server.say(off + ". It cannot be switched on yet: by host name, and so not any more, log in %s%s | give these accounts addresses (RENAME USER … TO 'user'@'10.0.0.%%'), then %s", named.stream().limit(10).collect(Collectors.joining(", ")), named.size() > 10 ? " and " + (named.size() - 10) + " more" : "", line); } }
 
   /** The application's events: whether they run where it writes, and only there. */
-  private static Finding events(Connection c, Dialect d, String manager) throws SQLException {
-    Events events = new Events(d);
-    Optional<String> cannot = events.leaves(c, manager);
-    List<Map<String, String>> all = events.all(c, false);
-    String resting = names(all, "SIDE_DISABLED");
-    String running = names(all, "ENABLED");
-    if (resting.isEmpty() && running.isEmpty()) {
-      return Finding.of("OK EVENTS | the application has none that are enabled");
-    }
-    if (cannot.isPresent()) {
-      return Finding.of(
-          "WARNING EVENTS | after a failover these run nowhere, as %s: %s | mpp mysql prepare --all"
-              + " --switch-events",
-          cannot.get(), running.isEmpty() ? resting : running);
-    }
-    boolean closed = Rows.isSet(c, "read_only");
-    String wrong = closed ? running : resting;
-    return wrong.isEmpty()
-        ? Finding.of(
-            "OK EVENTS | run here%s", closed ? " after an opening: " + resting : ": " + running)
-        : Finding.of(
-            closed
-                ? "WARNING EVENTS | enabled on a read-only server, where they fail or write past"
-                    + " the flag: %s | MPP disables them within a minute while it manages the"
-                    + " server; or ALTER DEFINER = … EVENT … DISABLE ON SLAVE, without the binary"
-                    + " log"
-                : "WARNING EVENTS | disabled as on a replica, and so run nowhere: %s | ALTER"
-                    + " DEFINER = … EVENT … ENABLE, without the binary log",
-            wrong);
-  }
+private static void events(Checking server, String manager) throws SQLException { Events events = new Events(server.dialect()); Optional<String> cannot = events.leaves(server.c(), manager); List<Map<String, String>> all = events.all(server.c(), false); String resting = names(all, "SIDE_DISABLED"); String running = names(all, "ENABLED"); boolean closed = Rows.isSet(server.c(), "read_only");
+if (resting.isEmpty() && running.isEmpty()) { server.say("OK EVENTS | the application has none that are enabled"); }
+else if (cannot.isPresent()) { server.say("WARNING EVENTS | after a failover these run nowhere, as %s: %s | mpp mysql prepare --all --switch-events", cannot.get(), running.isEmpty() ? resting : running); }
+else if (closed && !running.isEmpty()) { server.say("WARNING EVENTS | enabled on a read-only server, where they fail or write past the flag: %s | MPP disables them within a minute while it manages the server; or ALTER DEFINER = … EVENT … DISABLE ON SLAVE, without the binary log", running); }
+else if (!closed && !resting.isEmpty()) { server.say("WARNING EVENTS | disabled as on a replica, and so run nowhere: %s | ALTER DEFINER = … EVENT … ENABLE, without the binary log", resting); }
+else { server.say("OK EVENTS | run here%s", closed ? " after an opening: " + resting : ": " + running); } }
 
   /**
    * @param status or its end: SLAVESIDE_DISABLED or REPLICA_SIDE_DISABLED, by version
@@ -312,68 +191,18 @@ public final class ServerCheck {
    * Tables that do not survive a failover well. Looks at the names of tables and columns only, for
    * at most 10 s.
    */
-  private static List<Finding> tables(Connection c, Dialect d) throws SQLException {
-    Set<String> may = Privileges.granted(c, "").everywhere();
-    if (!may.contains("SELECT") && !may.contains("ALL PRIVILEGES")) {
-      return List.of(
-          Finding.of(
-              "UNSEEN TABLES | this account may not see whether all tables are InnoDB and have a"
-                  + " primary key | mpp mysql check --admin USER, with SELECT ON *.*"));
-    }
-    try {
-      List<Map<String, String>> rows =
-          Rows.list(
-              c,
-              d.either(
-                      "SET STATEMENT max_statement_time = 10 FOR SELECT",
-                      "SELECT /*+ MAX_EXECUTION_TIME(10000) */")
-                  + TABLES);
-      return List.of(
-          of(
-              "TABLE_ENGINE | all tables are InnoDB",
-              "TABLE_ENGINE | %d table%s not InnoDB: a statement that a fence ends halfway stays"
-                  + " half done there, and the servers differ: %s | ALTER TABLE … ENGINE=InnoDB",
-              List.of(" is", "s are"),
-              rows.stream()
-                  .filter(r -> !Rows.text(r, "engine").equalsIgnoreCase("InnoDB"))
-                  .map(r -> Rows.text(r, "name") + " (" + Rows.text(r, "engine") + ")")
-                  .toList()),
-          of(
-              "PRIMARY_KEY | all tables have one",
-              "PRIMARY_KEY | %d table%s no primary key: a replica looks through the whole table for"
-                  + " each changed row, and a takeover waits until it has applied everything: %s |"
-                  + " ALTER TABLE … ADD PRIMARY KEY",
-              List.of(" has", "s have"),
-              rows.stream()
-                  .filter(r -> Rows.on(r, "bare"))
-                  .map(r -> Rows.text(r, "name"))
-                  .toList()));
-    } catch (SQLException e) {
-      if (!TOOK_TOO_LONG.contains(e.getErrorCode())) {
-        throw e;
-      }
-      return List.of(
-          Finding.of(
-              "UNSEEN TABLES | there are so many tables that a look at them takes longer than 10 s"
-                  + " | make sure that all are InnoDB and have a primary key"));
-    }
-  }
+private static void tables(Checking server) throws SQLException {
+if (!Privileges.may(server.c(), "SELECT")) { server.say("UNSEEN TABLES | this account may not see whether all tables are InnoDB and have a primary key | mpp mysql check --admin USER, with SELECT ON *.*"); return; }
+String select = server.dialect().either("SET STATEMENT max_statement_time = 10 FOR SELECT", "SELECT /*+ MAX_EXECUTION_TIME(10000) */");
+List<String> foreign = new ArrayList<>(); List<String> bare = new ArrayList<>();
+try { for (Map<String, String> row : Rows.list(server.c(), select + TABLES)) { if (!Rows.text(row, "engine").equalsIgnoreCase("InnoDB")) { foreign.add(Rows.text(row, "name") + " (" + Rows.text(row, "engine") + ")"); } if (Rows.on(row, "bare")) { bare.add(Rows.text(row, "name")); } } }
+catch (SQLException e) { if (!TOOK_TOO_LONG.contains(e.getErrorCode())) { throw e; } server.say("UNSEEN TABLES | there are so many tables that a look at them takes longer than 10 s | make sure that all are InnoDB and have a primary key"); return; }
+server.say(foreign.isEmpty() ? "OK TABLE_ENGINE | all tables are InnoDB" : "WARNING TABLE_ENGINE | %s not InnoDB: a statement that a fence ends halfway stays half done there, and the servers differ: %s | ALTER TABLE … ENGINE=InnoDB", foreign.size() == 1 ? "1 table is" : foreign.size() + " tables are", first(foreign));
+server.say(bare.isEmpty() ? "OK PRIMARY_KEY | all tables have one" : "WARNING PRIMARY_KEY | %s no primary key: a replica looks through the whole table for each changed row, and a takeover waits until it has applied everything: %s | ALTER TABLE … ADD PRIMARY KEY", bare.size() == 1 ? "1 table has" : bare.size() + " tables have", first(bare)); }
 
-  private static Finding of(String right, String wrong, List<String> verb, List<String> names) {
-    return names.isEmpty()
-        ? Finding.of("OK " + right)
-        : Finding.of(
-            "WARNING " + wrong,
-            names.size(),
-            verb.get(names.size() == 1 ? 0 : 1),
-            names.stream().limit(NAMED).collect(Collectors.joining(", "))
-                + (names.size() > NAMED ? ", …" : ""));
-  }
+private static String first(List<String> names) { return names.stream().limit(NAMED).collect(Collectors.joining(", ")) + (names.size() > NAMED ? ", …" : ""); }
 
-  static Identity identity(Connection c, Checking checking) throws SQLException {
-    Map<String, String> row = Rows.row(c, checking.identity());
-    return new Identity(Rows.number(row, "id"), Rows.number(row, "domain"), Rows.text(row, "uuid"));
-  }
+
 
   private static boolean loopback(NodeAddress address) {
     return address.host().startsWith("127.") || address.host().equals("::1");
@@ -391,11 +220,7 @@ public final class ServerCheck {
       return List.of();
     }
     List<Finding> findings = new ArrayList<>();
-    servers.forEach(
-        (other, identity) -> {
-          if (other.equals(self)) {
-            return;
-          }
+    for (Map.Entry<NodeAddress, Identity> entry : servers.entrySet()) { NodeAddress other = entry.getKey(); Identity identity = entry.getValue(); if (other.equals(self)) { continue; }
           if (identity.serverId() == own.serverId()) {
             findings.add(
                 Finding.of(
@@ -420,7 +245,6 @@ public final class ServerCheck {
                         + " tested | the same gtid_domain_id everywhere",
                     own.domain(), identity.domain(), other));
           }
-        });
-    return List.copyOf(findings);
+        } return List.copyOf(findings);
   }
 }

@@ -2,7 +2,6 @@ package dev.mpp.node.mysql.check;
 
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet;
-import dev.mpp.node.mysql.sql.Denied;
 import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
@@ -33,31 +32,23 @@ public final class ServerPortrait {
 
   private final Connection c;
   private final boolean mariaDb;
-  private final List<Finding> unseen = new ArrayList<>();
+  private final Checking checking;
 
   private ServerPortrait(ServerSession server) {
     this.c = server.connection();
-    this.mariaDb = server.mariaDb();
+    this.mariaDb = server.mariaDb(); this.checking = new Checking(server);
   }
 
   /**
    * @throws IOException if the server fails on the way; the message names it
    */
   public static Portrait of(ServerSession server) throws IOException {
-    try {
-      return new ServerPortrait(server).portrait(server);
-    } catch (SQLException e) {
-      throw new IOException(server.address() + ": " + e.getMessage(), e);
-    }
+    return server.ask(c -> new ServerPortrait(server).portrait(server));
   }
 
   /** {@link Portrait#written} again. */
   public static String written(ServerSession server) throws IOException {
-    try {
-      return new ServerPortrait(server).written();
-    } catch (SQLException e) {
-      throw new IOException(server.address() + ": " + e.getMessage(), e);
-    }
+    return server.ask(c -> new ServerPortrait(server).written());
   }
 
   /**
@@ -68,34 +59,25 @@ public final class ServerPortrait {
     String own =
         "SELECT ID AS id, HOST AS host FROM information_schema.PROCESSLIST"
             + " WHERE ID = CONNECTION_ID()";
-    try {
-      Map<String, String> session = Rows.row(other.connection(), own);
-      return !Rows.list(
-              one.connection(),
-              "SELECT 1 FROM information_schema.PROCESSLIST WHERE ID = ? AND HOST = ?",
-              Rows.number(session, "id"),
-              Rows.text(session, "host"))
-          .isEmpty();
-    } catch (SQLException e) {
-      throw new IOException(one.address() + ": " + e.getMessage(), e);
-    }
+    Map<String, String> session = other.ask(c -> Rows.row(c, own)); String listed = "SELECT 1 FROM information_schema.PROCESSLIST WHERE ID = ? AND HOST = ?"; return one.ask(c -> Rows.any(c, listed, Rows.number(session, "id"), Rows.text(session, "host")));
   }
 
-  private Portrait portrait(ServerSession server) throws SQLException {
+  private Portrait portrait(ServerSession server) throws SQLException, IOException {
     Map<String, String> row =
         Rows.row(c, "SELECT @@global.hostname AS host, @@global.read_only AS read_only");
-    ServerCheck.Identity identity = identity();
-    List<Portrait.Source> sources = new ArrayList<>();
-    look("SOURCE", () -> sources(sources));
+    
+    // MariaDB 11.4 asks for TLS where nobody said so, and goes on without it where there is none.
+boolean tls = !mariaDb || server.offersTls();
+List<Portrait.Source> sources = new ArrayList<>();
+    checking.part("SOURCE", () -> sources(sources, tls));
     List<Portrait.Replica> replicas = new ArrayList<>();
-    look("REPLICAS", () -> replicas(replicas));
+    checking.part("REPLICAS", () -> replicas(replicas));
     Set<String> receivers = new TreeSet<>();
     receivers(receivers);
     return new Portrait(
         server.version(),
         mariaDb,
-        Rows.text(row, "host"),
-        identity,
+        Rows.text(row, "host"), checking.identity(),
         !Rows.on(row, "read_only"),
         written(),
         mariaDb ? "ON" : Rows.value(c, "SELECT @@global.gtid_mode"),
@@ -103,30 +85,16 @@ public final class ServerPortrait {
         replicas,
         receivers,
         semiSync(),
-        cluster(c, mariaDb),
-        unseen);
+        checking.cluster(), checking.findings());
   }
 
-  private interface Look {
-    void run() throws SQLException;
-  }
 
-  private void look(String what, Look look) throws SQLException {
-    unseen.addAll(
-        Denied.unless(
-            c,
-            what,
-            () -> {
-              look.run();
-              return List.of();
-            }));
-  }
 
-  private ServerCheck.Identity identity() throws SQLException {
-    return ServerCheck.identity(c, Checking.of(mariaDb));
-  }
 
-  private void sources(List<Portrait.Source> found) throws SQLException {
+
+
+
+  private void sources(List<Portrait.Source> found, boolean tls) throws SQLException {
     for (Channel channel : Channel.all(c, Dialect.of(mariaDb))) {
       if (!channel.source("Host").isEmpty() && !channel.name().startsWith("group_replication_")) {
         found.add(
@@ -136,7 +104,7 @@ public final class ServerPortrait {
                 Rows.number(channel.row(), (mariaDb ? "Master" : "Source") + "_Server_Id"),
                 channel.source("UUID"),
                 channel.source("User"),
-                channel.source("SSL_Allowed").equals("Yes") && encrypts(),
+                channel.source("SSL_Allowed").equals("Yes") && tls,
                 channel.byGtid(),
                 channel.receives(),
                 CopyingWatch.leavesOut(Map.of(), channel.row()),
@@ -146,13 +114,7 @@ public final class ServerPortrait {
     found.sort(Comparator.comparing(Portrait.Source::channel));
   }
 
-  /**
-   * Whether others could follow this server over TLS: MariaDB 11.4 asks for it where nobody said
-   * so, and goes on without it where the other server has none.
-   */
-  private boolean encrypts() throws SQLException {
-    return !mariaDb || Rows.value(c, "SELECT @@global.have_ssl").equalsIgnoreCase("YES");
-  }
+
 
   private void replicas(List<Portrait.Replica> found) throws SQLException {
     String sql = mariaDb ? "SHOW SLAVE HOSTS" : "SHOW REPLICAS";
@@ -167,16 +129,8 @@ public final class ServerPortrait {
 
   /** Without PROCESS the list is short, and no error says so. */
   private void receivers(Set<String> found) throws SQLException {
-    Set<String> privileges = Privileges.granted(c, "").everywhere();
-    if (!privileges.contains("PROCESS") && !privileges.contains("ALL PRIVILEGES")) {
-      unseen.add(
-          Finding.of(
-              "UNSEEN RECEIVERS | this account may not see from where the binary log is read: a"
-                  + " replica without report_host may be missing here | GRANT PROCESS ON *.* TO %s",
-              Denied.account(c)));
-    }
-    for (Map<String, String> row : Rows.list(c, RECEIVERS)) {
-      String host = Rows.text(row, "host");
+    if (!Privileges.may(c, "PROCESS")) { checking.say("UNSEEN RECEIVERS | this account may not see from where the binary log is read: a replica without report_host may be missing here | GRANT PROCESS ON *.* TO %s", Privileges.account(c)); }
+    for (String host : Rows.column(c, RECEIVERS)) {
       int port = host.lastIndexOf(':');
       found.add((port < 0 ? host : host.substring(0, port)).replaceAll("[\\[\\]]", ""));
     }
@@ -184,7 +138,7 @@ public final class ServerPortrait {
 
   private String written() throws SQLException {
     if (mariaDb) {
-      long own = identity().serverId();
+      long own = checking.identity().serverId();
       String state = Rows.value(c, "SELECT @@global.gtid_binlog_state");
       return GtidSet.parse(state) instanceof MariaDbGtidSet set
           ? set.last().entrySet().stream()
@@ -226,27 +180,5 @@ public final class ServerPortrait {
     return waits && heard;
   }
 
-  /** What the server is a member of, whose servers decide among themselves who may write. */
-  static Optional<String> cluster(Connection c, boolean mariaDb) throws SQLException {
-    if (mariaDb) {
-      String sql =
-          "SELECT VARIABLE_VALUE AS name FROM information_schema.GLOBAL_STATUS"
-              + " WHERE VARIABLE_NAME = 'wsrep_cluster_status' AND @@global.wsrep_on = 1"
-              + " AND VARIABLE_VALUE NOT IN ('', 'Disconnected')";
-      return Rows.list(c, sql).isEmpty() ? Optional.empty() : Optional.of("a Galera cluster");
-    }
-    Optional<String> found = Optional.empty();
-    String group =
-        "SELECT 1 FROM information_schema.PLUGINS WHERE PLUGIN_NAME = 'group_replication'"
-            + " AND PLUGIN_STATUS = 'ACTIVE'";
-    String ndb =
-        "SELECT 1 FROM information_schema.ENGINES WHERE ENGINE = 'ndbcluster'"
-            + " AND SUPPORT IN ('YES', 'DEFAULT')";
-    if (!Rows.list(c, group).isEmpty()) {
-      found = Optional.of("a Group Replication cluster");
-    } else if (!Rows.list(c, ndb).isEmpty()) {
-      found = Optional.of("an NDB cluster");
-    }
-    return found;
-  }
+
 }

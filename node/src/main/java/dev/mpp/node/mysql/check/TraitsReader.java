@@ -104,10 +104,7 @@ public final class TraitsReader {
   public static Optional<String> refuses(
       NodeAddress server, Credentials follower, Duration timeout) {
     try (ServerSession session = ServerSession.open(server, follower, timeout)) {
-      Set<String> on = Privileges.granted(session.connection(), "").everywhere();
-      boolean may =
-          Stream.of("REPLICATION SLAVE", "REPLICATION REPLICA", "ALL PRIVILEGES")
-              .anyMatch(on::contains);
+      boolean may = Privileges.may(session.connection(), "REPLICATION SLAVE", "REPLICATION REPLICA");
       return Optional.of(may ? "" : follower.user() + " lacks REPLICATION SLAVE on *.* there");
     } catch (IOException e) {
       return ServerSession.refused(e) ? Optional.ofNullable(e.getMessage()) : Optional.empty();
@@ -131,7 +128,7 @@ public final class TraitsReader {
             kind(Kind.SETTING).put(name, value);
           }
         });
-    kind(Kind.SETTING).put("utc_offset", Rows.text(Rows.row(c, OFFSET), "minutes"));
+    kind(Kind.SETTING).put("utc_offset", Rows.value(c, OFFSET));
     kind(Kind.MEASURE);
     long free =
         free(
@@ -186,24 +183,8 @@ public final class TraitsReader {
       }
       lists = Rows.query(c, "CALL mpp.traits()");
     } catch (SQLException e) {
-      if (e.getErrorCode() == TOOK_TOO_LONG) {
-        kind(Kind.UNSEEN)
-            .put(
-                "accounts, privileges, events and tables",
-                "there are so many tables that a look at them takes longer than 30 s");
-        return;
-      }
-      if (!MISSING.contains(e.getErrorCode())) {
-        throw e;
-      }
-      kind(Kind.UNSEEN)
-          .put(
-              "accounts, privileges, events and tables",
-              "mpp mysql prepare --all: it makes the procedure mpp.traits ("
-                  + e.getMessage()
-                  + ")");
-      return;
-    }
+      boolean slow = e.getErrorCode() == TOOK_TOO_LONG; if (!slow && !MISSING.contains(e.getErrorCode())) { throw e; }
+String why = slow ? "there are so many tables that a look at them takes longer than 30 s" : "mpp mysql prepare --all: it makes the procedure mpp.traits (" + e.getMessage() + ")"; kind(Kind.UNSEEN).put("accounts, privileges, events and tables", why); return; }
     for (Kind kind : List.of(Kind.ACCOUNT, Kind.GRANT, Kind.EVENT, Kind.SCHEMA, Kind.ENGINE)) {
       kind(kind);
     }
@@ -247,7 +228,7 @@ public final class TraitsReader {
       Set<String> privileges = Privileges.granted(c, "").everywhere();
       known =
           mariaDb
-              ? !Rows.list(c, SWITCH_EVENTS).isEmpty()
+              ? Rows.any(c, SWITCH_EVENTS)
               : privileges.contains("SET USER ID") || privileges.contains("SET ANY DEFINER");
       switches = known;
     }

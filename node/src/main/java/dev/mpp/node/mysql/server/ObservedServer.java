@@ -17,7 +17,6 @@ import dev.mpp.node.mysql.connection.Connector;
 import dev.mpp.node.mysql.connection.Link;
 import dev.mpp.node.mysql.connection.LoginLimiter;
 import dev.mpp.node.mysql.sql.Deeds;
-import dev.mpp.node.mysql.sql.Denied;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.statements.Channel;

@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.sql;
 
+import java.util.ArrayList;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collections;
@@ -26,7 +27,14 @@ public record Privileges(Map<String, Set<String>> on) {
 
   private static final Pattern ON_COLUMNS = Pattern.compile("\\s*(\\w+)\\s*\\(([^)]*)\\)\\s*");
 
-  public Privileges {
+    /**
+   * {@code you need (at least one of) the SUPER, SLAVE MONITOR privilege(s) for this operation}.
+   */
+  private static final Pattern PRIVILEGES = Pattern.compile("the ([A-Z_, ]+) privilege\\(s\\)");
+
+  private static final Pattern TABLE = Pattern.compile("([A-Z]+) command denied to user .*");
+
+public Privileges {
     Map<String, Set<String>> copy = new TreeMap<>();
     on.forEach((object, set) -> copy.put(object, Collections.unmodifiableSet(new TreeSet<>(set))));
     on = Collections.unmodifiableMap(copy);
@@ -119,4 +127,29 @@ public static boolean may(Connection c, String... privileges) throws SQLExceptio
     int dot = name.indexOf('.');
     return dot < 0 ? name : name.substring(0, dot) + ".*";
   }
+
+
+
+
+
+  /** The session's, as in a GRANT: its host part may differ from where it came from. */
+public static String account(Connection c) throws SQLException {
+    return SqlText.account(Rows.value(c, "SELECT CURRENT_USER()"));
+  }
+
+  /** The narrowest privilege that the server named. */
+  public static String wanted(String refusal) {
+    Matcher m = PRIVILEGES.matcher(refusal);
+    if (m.find()) {
+      List<String> names = new ArrayList<>(List.of(m.group(1).split(", ", -1)));
+      if (names.size() > 1) {
+        names.remove("SUPER");
+      }
+      return names.getLast() + " ON *.*";
+    }
+    m = TABLE.matcher(refusal);
+    return (m.matches() ? m.group(1) : "SELECT") + " ON mysql.*";
+  }
+
+
 }

@@ -96,7 +96,7 @@ public record Events(Dialect dialect) {
 
   /** MySQL: whether the application has events that are to come. */
   public static boolean any(Connection c) throws SQLException {
-    return !Rows.list(c, "SELECT 1 " + MYSQL + " LIMIT 1").isEmpty();
+    return Rows.any(c, "SELECT 1 " + MYSQL + " LIMIT 1");
   }
 
   /** MySQL: what the manager needs to alter events of others. */
@@ -111,13 +111,7 @@ public record Events(Dialect dialect) {
   }
 
   public static boolean has(Connection c, String manager, String privilege) throws SQLException {
-    return !Rows.list(
-            c,
-            "SELECT 1 FROM information_schema.USER_PRIVILEGES"
-                + " WHERE SUBSTRING_INDEX(GRANTEE, '@', 1) = QUOTE(?) AND PRIVILEGE_TYPE = ?",
-            manager,
-            privilege)
-        .isEmpty();
+    String granted = "SELECT 1 FROM information_schema.USER_PRIVILEGES WHERE SUBSTRING_INDEX(GRANTEE, '@', 1) = QUOTE(?) AND PRIVILEGE_TYPE = ?"; return Rows.any(c, granted, manager, privilege);
   }
 
   /**

@@ -24,7 +24,7 @@ public final class WordsFuzz {
     long begin = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
     assertNotNull(Privileges.of(List.of(text, "GRANT " + text)));
     assertNotNull(PasswordChange.OfMariaDb.ways(text));
-    assertNotNull(Denied.wanted(text));
+    assertNotNull(Privileges.wanted(text));
     boolean unused = HarmlessErrants.harmless(text);
     String said = LinkException.of(new SQLException(text, "42000", 1)).getMessage();
     assertEquals(PlainText.line(said), said);

@@ -1,16 +1,12 @@
 package dev.mpp.cli.drill;
 
-import dev.mpp.node.mysql.sql.SqlText;
-import dev.mpp.node.mysql.sql.Rows;
-import java.util.stream.Collectors;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.account.Credentials;
-import dev.mpp.node.mysql.admin.Comparing;
 import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.SqlText;
 import java.io.IOException;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -20,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -66,8 +63,7 @@ final class DrillWriter implements AutoCloseable {
     this.account = account;
     this.timeout = timeout;
     this.table =
-        SqlText.identifier(schema) + ".mpp_drill_"
-            + Long.toString(System.currentTimeMillis(), 36);
+        SqlText.identifier(schema) + ".mpp_drill_" + Long.toString(System.currentTimeMillis(), 36);
     this.began = began;
     anew.run("CREATE TABLE " + table + " (id BIGINT PRIMARY KEY) ENGINE = InnoDB");
     this.threads =
@@ -129,14 +125,17 @@ final class DrillWriter implements AutoCloseable {
     /** A session that fails is given up, by a pool only when it is lost. */
     void run(String sql) throws IOException {
       ServerSession open = open();
-      try { Rows.query(open.connection(), sql);
+      try {
+        Rows.query(open.connection(), sql);
       } catch (SQLException e) {
         if (!keeps || !READ_ONLY.contains(e.getErrorCode())) {
           drop();
         }
-        throw open.failed(e); } }
+        throw open.failed(e);
+      }
+    }
 
-private ServerSession open() throws IOException {
+    private ServerSession open() throws IOException {
       ServerSession open = session;
       if (open == null) {
         if (keeps && known.isPresent() && System.nanoTime() - last < REMEMBERED) {
@@ -157,7 +156,10 @@ private ServerSession open() throws IOException {
 
     Set<Long> rows() throws IOException {
       ServerSession open = open();
-      try { return Rows.column(open.connection(), "SELECT id FROM " + table).stream().map(Long::valueOf).collect(Collectors.toSet());
+      try {
+        return Rows.column(open.connection(), "SELECT id FROM " + table).stream()
+            .map(Long::valueOf)
+            .collect(Collectors.toSet());
       } catch (SQLException e) {
         drop();
         throw open.failed(e);

@@ -1,8 +1,8 @@
 package dev.mpp.cli.mysql;
 
-import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.wiring.ConfiguredServers.Server;
 import java.io.Console;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,8 +37,6 @@ final class Administrator {
     return user.isPresent();
   }
 
-
-
   /**
    * @throws IOException if the password cannot be read; the message does not quote it
    */
@@ -53,15 +51,21 @@ final class Administrator {
   }
 
   /** Protected as the sessions of that server's service are. */
-Credentials at(Server server, Terminal terminal) throws IOException { return credentials(terminal).with(server.encryption()); }
+  Credentials at(Server server, Terminal terminal) throws IOException {
+    return credentials(terminal).with(server.encryption());
+  }
 
-/** The same where one was named; otherwise MPP's own. */
-Credentials orManager(Server server, Terminal terminal) throws IOException { return given() ? at(server, terminal) : server.manager(); }
+  /** The same where one was named; otherwise MPP's own. */
+  Credentials orManager(Server server, Terminal terminal) throws IOException {
+    return given() ? at(server, terminal) : server.manager();
+  }
 
-/** Where files have a password. */
-static String firstLine(Path file) throws IOException { return Files.readString(file).lines().findFirst().orElse(""); }
+  /** Where files have a password. */
+  static String firstLine(Path file) throws IOException {
+    return Files.readString(file).lines().findFirst().orElse("");
+  }
 
-private String read(Terminal terminal) throws IOException {
+  private String read(Terminal terminal) throws IOException {
     if (file.isPresent()) {
       return firstLine(file.get());
     }

@@ -1,53 +1,100 @@
 package dev.mpp.cli.mysql;
 
-import java.sql.SQLException;
-import dev.mpp.node.mysql.admin.ErrantFile;
-import java.nio.file.Path;
-import java.util.List;
-import dev.mpp.node.wiring.ConfiguredServers.Server;
-import java.util.Optional;
-import org.jspecify.annotations.Nullable;
-import java.nio.file.Files;
-import dev.mpp.node.mysql.admin.TakeBack;
-import dev.mpp.node.mysql.admin.BinlogRows;
-import dev.mpp.node.mysql.Lacking;
-import java.util.ArrayList;
 import dev.mpp.core.model.NodeAddress;
-import dev.mpp.node.mysql.admin.Comparing;
-import java.io.PrintWriter;
+import dev.mpp.node.mysql.Lacking;
 import dev.mpp.node.mysql.admin.BinlogReader;
-import java.time.Duration;
-import dev.mpp.node.mysql.check.ServerSession;
-import java.util.function.Consumer;
-import java.io.IOException;
 import dev.mpp.node.mysql.admin.BinlogReader.Transaction;
-
-/** A server beside the ACTIVE one, as they were compared: what {@code mpp errant} and {@code mpp rejoin} begin with. */
-record Divergence(Server server, ServerSession session, ServerSession active, Comparing compared, PrintWriter out) {
+import dev.mpp.node.mysql.admin.BinlogRows;
+import dev.mpp.node.mysql.admin.Comparing;
+import dev.mpp.node.mysql.admin.ErrantFile;
+import dev.mpp.node.mysql.admin.TakeBack;
+import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.wiring.ConfiguredServers.Server;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A session on the one writable server of the service beside this one.
- *
- * @throws IOException if there is none, or more than one; the message says what was found
+ * A server beside the ACTIVE one, as they were compared: what {@code mpp errant} and {@code mpp
+ * rejoin} begin with.
  */
-static ServerSession findActive(Server server, Duration timeout) throws IOException {
-List<ServerSession> opened = new ArrayList<>(); List<ServerSession> writable = new ArrayList<>(); List<String> seen = new ArrayList<>();
-for (NodeAddress other : server.others()) { try { opened.add(ServerSession.open(other, server.manager(), timeout));
-if (opened.getLast().writable()) { writable.add(opened.getLast()); } else { seen.add(other + " is read-only"); } } catch (IOException e) { seen.add(String.valueOf(e.getMessage())); } }
-opened.stream().filter(s -> !writable.equals(List.of(s))).forEach(ServerSession::close);
-if (writable.size() == 1) { return writable.getFirst(); }
-throw new IOException(writable.isEmpty() ? "no other server of %s is writable, so there is nothing to compare with: %s".formatted(server.service().name(), String.join("; ", seen)) : "more than one server is writable: " + String.join(", ", writable.stream().map(s -> s.address().toString()).toList())); }
+record Divergence(
+    Server server,
+    ServerSession session,
+    ServerSession active,
+    Comparing compared,
+    PrintWriter out) {
 
-static Divergence of(Server server, ServerSession session, ServerSession active, PrintWriter out) throws IOException { return new Divergence(server, session, active, Comparing.of(session, active), out); }
+  /**
+   * A session on the one writable server of the service beside this one.
+   *
+   * @throws IOException if there is none, or more than one; the message says what was found
+   */
+  static ServerSession findActive(Server server, Duration timeout) throws IOException {
+    List<ServerSession> opened = new ArrayList<>();
+    List<ServerSession> writable = new ArrayList<>();
+    List<String> seen = new ArrayList<>();
+    for (NodeAddress other : server.others()) {
+      try {
+        opened.add(ServerSession.open(other, server.manager(), timeout));
+        if (opened.getLast().writable()) {
+          writable.add(opened.getLast());
+        } else {
+          seen.add(other + " is read-only");
+        }
+      } catch (IOException e) {
+        seen.add(String.valueOf(e.getMessage()));
+      }
+    }
+    opened.stream().filter(s -> !writable.equals(List.of(s))).forEach(ServerSession::close);
+    if (writable.size() == 1) {
+      return writable.getFirst();
+    }
+    throw new IOException(
+        writable.isEmpty()
+            ? "no other server of %s is writable, so there is nothing to compare with: %s"
+                .formatted(server.service().name(), String.join("; ", seen))
+            : "more than one server is writable: "
+                + String.join(", ", writable.stream().map(s -> s.address().toString()).toList()));
+  }
 
-NodeAddress address() { return server.address(); }
+  static Divergence of(Server server, ServerSession session, ServerSession active, PrintWriter out)
+      throws IOException {
+    return new Divergence(server, session, active, Comparing.of(session, active), out);
+  }
 
-Lacking errant() { return compared.lacking(); }
+  NodeAddress address() {
+    return server.address();
+  }
 
-/** The command that writes them to a file, as MPP's account may not. */
-String command(@Nullable Path file) { return "mpp errant %s --out %s --admin root".formatted(address(), file == null ? "errant.sql" : file); }
+  Lacking errant() {
+    return compared.lacking();
+  }
 
-void print() { if (errant().isEmpty()) { out.printf("%s has no transaction that ACTIVE %s lacks (%s)%n", address(), active.address(), compared.has()); } else { out.printf("%s has transactions that ACTIVE %s lacks:%n", address(), active.address()); errant().items().forEach(r -> out.println("  " + r)); } }
+  /** The command that writes them to a file, as MPP's account may not. */
+  String command(@Nullable Path file) {
+    return "mpp errant %s --out %s --admin root"
+        .formatted(address(), file == null ? "errant.sql" : file);
+  }
+
+  void print() {
+    if (errant().isEmpty()) {
+      out.printf(
+          "%s has no transaction that ACTIVE %s lacks (%s)%n",
+          address(), active.address(), compared.has());
+    } else {
+      out.printf("%s has transactions that ACTIVE %s lacks:%n", address(), active.address());
+      errant().items().forEach(r -> out.println("  " + r));
+    }
+  }
 
   /**
    * Prints where they are, and writes them where they are wanted.
@@ -55,20 +102,59 @@ void print() { if (errant().isEmpty()) { out.printf("%s has no transaction that 
    * @param sessions at the server, of an account that may read its binary log
    * @param known the first of them, where it was found before
    */
-  void write(TakeBack.Sessions sessions, Optional<Transaction> known, @Nullable Path file) throws IOException {
-Optional<String> begins = TakeBack.at(sessions, there -> file == null ? new BinlogReader(there).read(errant(), known, this::print) : write(sessions, there, known, file));
-if (begins.isPresent()) { out.printf("the binary log begins with %s: what is older was purged and is not listed%n", begins.get()); } }
+  void write(TakeBack.Sessions sessions, Optional<Transaction> known, @Nullable Path file)
+      throws IOException {
+    Optional<String> begins =
+        TakeBack.at(
+            sessions,
+            there ->
+                file == null
+                    ? new BinlogReader(there).read(errant(), known, this::print)
+                    : write(sessions, there, known, file));
+    if (begins.isPresent()) {
+      out.printf(
+          "the binary log begins with %s: what is older was purged and is not listed%n",
+          begins.get());
+    }
+  }
 
-private void print(Transaction t) { int n = t.statements().size(); out.printf("  %-24s %s:%d, %d statement%s%n", t.gtid(), t.file(), t.position(), n, n == 1 ? "" : "s"); }
+  private void print(Transaction t) {
+    int n = t.statements().size();
+    out.printf(
+        "  %-24s %s:%d, %d statement%s%n", t.gtid(), t.file(), t.position(), n, n == 1 ? "" : "s");
+  }
 
-private Optional<String> write(TakeBack.Sessions sessions, ServerSession there, Optional<Transaction> known, Path file) throws IOException, SQLException {
-// Outside of the cleaning up: a file that was there before is not touched.
-ErrantFile target = ErrantFile.create(file, there.address(), active.address(), errant());
-Optional<String> begins; boolean whole = false;
-try (target) { Consumer<Transaction> line = this::print; begins = new BinlogReader(there).read(errant(), known, line.andThen(target::write)); target.incomplete(begins);
-Optional<BinlogRows> rows = target.first().flatMap(from -> rows(sessions, from));
-if (rows.isPresent()) { target.append(rows.get(), there.connection()); } whole = true; } finally { if (!whole) { Files.deleteIfExists(file); } }
-out.printf("%d written to %s%n", target.written(), file); return begins; }
+  private Optional<String> write(
+      TakeBack.Sessions sessions, ServerSession there, Optional<Transaction> known, Path file)
+      throws IOException, SQLException {
+    // Outside of the cleaning up: a file that was there before is not touched.
+    ErrantFile target = ErrantFile.create(file, there.address(), active.address(), errant());
+    Optional<String> begins;
+    boolean whole = false;
+    try (target) {
+      Consumer<Transaction> line = this::print;
+      begins = new BinlogReader(there).read(errant(), known, line.andThen(target::write));
+      target.incomplete(begins);
+      Optional<BinlogRows> rows = target.first().flatMap(from -> rows(sessions, from));
+      if (rows.isPresent()) {
+        target.append(rows.get(), there.connection());
+      }
+      whole = true;
+    } finally {
+      if (!whole) {
+        Files.deleteIfExists(file);
+      }
+    }
+    out.printf("%d written to %s%n", target.written(), file);
+    return begins;
+  }
 
-private Optional<BinlogRows> rows(TakeBack.Sessions sessions, Transaction from) { try { return Optional.of(TakeBack.at(sessions, dump -> BinlogRows.read(dump, errant(), from))); } catch (IOException e) { out.println("without the rows before and after: " + e.getMessage()); return Optional.empty(); } }
+  private Optional<BinlogRows> rows(TakeBack.Sessions sessions, Transaction from) {
+    try {
+      return Optional.of(TakeBack.at(sessions, dump -> BinlogRows.read(dump, errant(), from)));
+    } catch (IOException e) {
+      out.println("without the rows before and after: " + e.getMessage());
+      return Optional.empty();
+    }
+  }
 }

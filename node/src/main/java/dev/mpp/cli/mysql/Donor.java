@@ -8,6 +8,7 @@ import dev.mpp.node.mysql.admin.CloneRebuild;
 import dev.mpp.node.mysql.admin.Comparing;
 import dev.mpp.node.mysql.admin.MariaDbCopy;
 import dev.mpp.node.mysql.admin.Rebuild;
+import dev.mpp.node.mysql.admin.TakeBack;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.proto.v1.Order;
@@ -48,19 +49,13 @@ final class Donor {
               + " ${DEFAULT-VALUE}).")
   private int restart = 30;
 
-  /** A copy that can be made. */
-  final class Copy implements AutoCloseable {
-    private final ServerSession server;
-    private final NodeAddress from;
-    private final Rebuild rebuild;
-
-    private Copy(ServerSession server, NodeAddress from, Rebuild rebuild) {
-      this.server = server;
-      this.from = from;
-      this.rebuild = rebuild;
-    }
-
-
+  /**
+   * A copy that can be made.
+   *
+   * @param server the administrator's session on the server that is replaced
+   */
+  record Copy(Donor limits, ServerSession server, NodeAddress from, Rebuild rebuild)
+      implements AutoCloseable {
 
     /** What is given up, exactly: in as many orders to MPP of its site as it takes. */
     void journal(Cli cli, Lacking lacking) {
@@ -93,7 +88,7 @@ final class Donor {
       PrintWriter out = cli.terminal().out();
       out.printf("copying the data of %s to %s%n", from, server.address());
       out.flush();
-      Rebuild.End end = rebuild.run(Duration.ofMinutes(limit));
+      Rebuild.End end = rebuild.run(Duration.ofMinutes(limits.limit));
       server.close();
       out.println(
           switch (end) {
@@ -106,7 +101,7 @@ final class Donor {
           });
       out.flush();
       return CloneRebuild.await(
-          server.address(), which.manager(), timeout, Duration.ofMinutes(restart));
+          server.address(), which.manager(), timeout, Duration.ofMinutes(limits.restart));
     }
 
     @Override
@@ -123,19 +118,16 @@ final class Donor {
   Copy plan(Server server, ServerSession active, Credentials account, Duration timeout, boolean tls)
       throws IOException {
     NodeAddress from = from(server, active, timeout);
-    ServerSession here = ServerSession.open(server.address(), account, timeout);
-    try (ServerSession there = ServerSession.open(from, account, timeout)) {
-      return new Copy(
-          here,
-          from,
+    TakeBack.Sessions own = () -> ServerSession.open(server.address(), account, timeout);
+    TakeBack.Sessions other = () -> ServerSession.open(from, account, timeout);
+    ServerSession here = own.open();
+    try (ServerSession there = other.open()) {
+      Rebuild rebuild =
           here.mariaDb()
-              ? MariaDbCopy.plan(
-                  () -> ServerSession.open(server.address(), account, timeout),
-                  () -> ServerSession.open(from, account, timeout),
-                  account,
-                  !tls)
+              ? MariaDbCopy.plan(own, other, account, !tls)
               : CloneRebuild.plan(
-                  here, server.manager(), timeout, there, account, tls && there.offersTls()));
+                  here, server.manager(), timeout, there, account, tls && there.offersTls());
+      return new Copy(this, here, from, rebuild);
     } catch (IOException e) {
       here.close();
       throw e;

@@ -2,27 +2,14 @@ package dev.mpp.cli.mysql;
 
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
-import dev.mpp.node.mysql.Lacking;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.admin.BinlogReader;
-import dev.mpp.node.mysql.admin.BinlogRows;
-import dev.mpp.node.mysql.admin.Comparing;
-import dev.mpp.node.mysql.admin.ErrantFile;
-import dev.mpp.node.mysql.admin.TakeBack;
 import dev.mpp.node.mysql.check.ServerSession;
-import dev.mpp.node.wiring.ConfiguredServers;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.node.wiring.ConfiguredServers.Unusable;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.UncheckedIOException;
-import java.nio.file.FileAlreadyExistsException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.concurrent.Callable;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -64,7 +51,6 @@ public final class ErrantCommand extends ServersCommand {
   @Option(names = "--out", paramLabel = "FILE", description = "Write them to this new file.")
   private @Nullable Path file;
 
-  
   @Mixin private Administrator administrator = new Administrator();
 
   public ErrantCommand(Cli cli) {
@@ -72,18 +58,26 @@ public final class ErrantCommand extends ServersCommand {
   }
 
   @Override
-int run() throws Unusable, IOException { Server server = servers.one(node, err); Credentials account = administrator.orManager(server, cli.terminal());
-try (ServerSession session = open(server.address(), account); ServerSession active = Divergence.findActive(server, servers.timeout())) { return orElse(CliFailure.REFUSED, () -> list(Divergence.of(server, session, active, out), account)); } }
+  int run() throws Unusable, IOException {
+    Server server = servers.one(node, err);
+    Credentials account = administrator.orManager(server, cli.terminal());
+    try (ServerSession session = open(server.address(), account);
+        ServerSession active = Divergence.findActive(server, servers.timeout())) {
+      return orElse(
+          CliFailure.REFUSED, () -> list(Divergence.of(server, session, active, out), account));
+    }
+  }
 
-
-
-private int list(Divergence d, Credentials account) throws IOException { d.print(); if (d.errant().isEmpty()) { return 0; }
-if (!administrator.given() && !new BinlogReader(d.session()).allowed()) { return refused("MPP's account may not read the binary log; to see their statements: " + d.command(file)); }
-d.write(() -> open(d.address(), account), Optional.empty(), file); return CliFailure.REFUSED; }
-
-
-
-
-
-
+  private int list(Divergence d, Credentials account) throws IOException {
+    d.print();
+    if (d.errant().isEmpty()) {
+      return 0;
+    }
+    if (!administrator.given() && !new BinlogReader(d.session()).allowed()) {
+      return refused(
+          "MPP's account may not read the binary log; to see their statements: " + d.command(file));
+    }
+    d.write(() -> open(d.address(), account), Optional.empty(), file);
+    return CliFailure.REFUSED;
+  }
 }

@@ -205,7 +205,7 @@ public final class InitCommand implements Callable<Integer> {
   /** Who is not known is introduced before he could ask for the account's password. */
   private ServerSession open(NodeAddress address) throws IOException {
     Duration timeout = Duration.ofSeconds(Math.max(1, seconds));
-    Credentials account = administrator.credentials( cli.terminal());
+    Credentials account = administrator.credentials(cli.terminal());
     if (!account.password().get().isEmpty() && known().of(address).isEmpty()) {
       Introduction.Result unused =
           new Introduction(aside(), timeout, acceptNew).of(address, known(), keeping());

@@ -1,6 +1,5 @@
 package dev.mpp.cli.mysql;
 
-import dev.mpp.node.config.ServiceConfig;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -8,23 +7,20 @@ import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.OutputOptions;
 import dev.mpp.core.model.NodeAddress;
-import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.mysql.check.ServerCheck;
 import dev.mpp.node.mysql.check.ServerCheck.Identity;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.mysql.sql.Finding.Level;
-import dev.mpp.node.wiring.ConfiguredServers;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.node.wiring.ConfiguredServers.Unusable;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -60,7 +56,6 @@ public final class MySqlCheckCommand extends ServersCommand {
               + " itself, as MySQL does after each of its starts, does not get it",
           "mpp mysql trust --all, or mysql.tls: verify-identity in mpp.yml");
 
-
   @Parameters(
       arity = "0..*",
       paramLabel = "SERVER",
@@ -72,7 +67,6 @@ public final class MySqlCheckCommand extends ServersCommand {
   @Option(names = "--verbose", description = "Print what is as it should be, too.")
   private boolean verbose;
 
-  
   @Mixin private Administrator administrator = new Administrator();
 
   public MySqlCheckCommand(Cli cli) {
@@ -84,7 +78,9 @@ public final class MySqlCheckCommand extends ServersCommand {
       Server server, String version, Identity identity, List<Finding> findings, String problem) {}
 
   @Override
-  int run() throws Unusable { List<Looked> looked = servers.chosen(nodes, err).stream().map(this::look).toList(); looked.forEach(l -> among(l, looked));
+  int run() throws Unusable {
+    List<Looked> looked = servers.chosen(nodes, err).stream().map(this::look).toList();
+    looked.forEach(l -> among(l, looked));
     if (output.data()) {
       output.print(cli.terminal(), () -> json(looked), () -> "");
     } else {
@@ -97,29 +93,37 @@ public final class MySqlCheckCommand extends ServersCommand {
   }
 
   private Looked look(Server server) {
-    try (ServerSession session = open(server.address(), administrator.orManager(server, cli.terminal()))) {
-        ServerCheck.Report report = ServerCheck.of(session, server.wanted());
-        List<Finding> findings = new ArrayList<>(report.findings());
-        if (UnprovenServers.has(server)
-            && (!session.mariaDb() || !UnprovenServers.local(server.address()))) {
-          findings.add(UNPROVEN);
-        }
-        return new Looked(server, session.version(), report.identity(), findings, "");
+    try (ServerSession session =
+        open(server.address(), administrator.orManager(server, cli.terminal()))) {
+      ServerCheck.Report report = ServerCheck.of(session, server.wanted());
+      List<Finding> findings = new ArrayList<>(report.findings());
+      if (UnprovenServers.has(server)
+          && (!session.mariaDb() || !UnprovenServers.local(server.address()))) {
+        findings.add(UNPROVEN);
+      }
+      return new Looked(server, session.version(), report.identity(), findings, "");
     } catch (IOException | UncheckedIOException e) {
-      return new Looked(server, "", Identity.NONE, new ArrayList<>(), String.valueOf(e.getMessage()));
+      return new Looked(
+          server, "", Identity.NONE, new ArrayList<>(), String.valueOf(e.getMessage()));
     }
   }
 
   /** Adds what several servers of one service say together. */
-private static void among(Looked one, List<Looked> all) { ServiceConfig service = one.server().service(); Map<NodeAddress, Identity> identities = new LinkedHashMap<>();
-all.stream().filter(o -> o.problem().isEmpty() && o.server().service().name().equals(service.name())).forEach(o -> identities.put(o.server().address(), o.identity()));
-one.findings().addAll(ServerCheck.among(one.server().address(), identities, service.followers())); }
+  private static void among(Looked one, List<Looked> all) {
+    ServiceConfig service = one.server().service();
+    Map<NodeAddress, Identity> identities = new LinkedHashMap<>();
+    all.stream()
+        .filter(o -> o.problem().isEmpty() && o.server().service().name().equals(service.name()))
+        .forEach(o -> identities.put(o.server().address(), o.identity()));
+    one.findings()
+        .addAll(ServerCheck.among(one.server().address(), identities, service.followers()));
+  }
 
   private static long count(Looked l, Level level) {
     return l.findings().stream().filter(f -> f.level() == level).count();
   }
 
-  private void print( Looked l) {
+  private void print(Looked l) {
     if (!l.problem().isEmpty()) {
       out.println(l.problem());
       return;

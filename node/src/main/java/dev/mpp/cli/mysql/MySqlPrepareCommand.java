@@ -11,14 +11,11 @@ import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.node.wiring.ConfiguredServers.Unusable;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -53,7 +50,6 @@ import picocli.CommandLine.Option;
     })
 public final class MySqlPrepareCommand extends ServersCommand {
   private static final int ROUNDS = 3;
-
 
   @Option(
       names = "--dry-run",
@@ -130,7 +126,9 @@ public final class MySqlPrepareCommand extends ServersCommand {
   }
 
   @Override
-  int run() throws Unusable { int status = 0; for (Server server : named.chosen(servers, err)) {
+  int run() throws Unusable {
+    int status = 0;
+    for (Server server : named.chosen(servers, err)) {
       status = Math.max(status, orElse(CliFailure.UNREACHABLE, () -> prepare(server)));
       if (narrow && status != 0) {
         return status; // what locks MPP out of one server must not reach the next
@@ -139,13 +137,32 @@ public final class MySqlPrepareCommand extends ServersCommand {
     return status;
   }
 
-private int prepare(Server server) throws IOException { try (ServerSession session = open(server)) { Preparation first = plan(server, session); out.println(server.address() + " (" + session.version() + ")"); return orElse(CliFailure.REFUSED, () -> prepare(server, session, first)); } }
+  private int prepare(Server server) throws IOException {
+    try (ServerSession session = open(server)) {
+      Preparation first = plan(server, session);
+      out.println(server.address() + " (" + session.version() + ")");
+      return orElse(CliFailure.REFUSED, () -> prepare(server, session, first));
+    }
+  }
 
-private int prepare(Server server, ServerSession session, Preparation first) throws IOException { Preparation plan = first;
-if (dry) { print(plan); } else {
-// What was taken may have covered a right that it needs: then there is more to do.
-int rounds = 1; while (applied(plan) && narrow && rounds++ < ROUNDS) { plan = plan(server, session); } }
-lines(plan, session.section()); if (!plan.advice().isEmpty()) { out.println("  " + plan.advice()); } int status = verdict(server, plan); return entered(server) || !narrow ? status : CliFailure.REFUSED; }
+  private int prepare(Server server, ServerSession session, Preparation first) throws IOException {
+    Preparation plan = first;
+    if (dry) {
+      print(plan);
+    } else {
+      // What was taken may have covered a right that it needs: then there is more to do.
+      int rounds = 1;
+      while (applied(plan) && narrow && rounds++ < ROUNDS) {
+        plan = plan(server, session);
+      }
+    }
+    lines(plan, session.section());
+    if (!plan.advice().isEmpty()) {
+      out.println("  " + plan.advice());
+    }
+    int status = verdict(server, plan);
+    return entered(server) || !narrow ? status : CliFailure.REFUSED;
+  }
 
   private Preparation plan(Server server, ServerSession session) throws IOException {
     return Preparation.plan(
@@ -164,7 +181,7 @@ lines(plan, session.section()); if (!plan.advice().isEmpty()) { out.println("  "
 
   /** Whether there was anything to do. */
   private boolean applied(Preparation plan) throws IOException {
-    
+
     plan.steps().forEach(s -> out.println("  " + firstLine(s.shown())));
     Preparation.Outcome outcome = plan.apply();
     out.printf(
@@ -183,8 +200,7 @@ lines(plan, session.section()); if (!plan.advice().isEmpty()) { out.println("  "
     if (!dry && server.known().of(server.address()).isEmpty()) {
       new Introduction(cli.terminal(), servers.timeout(), acceptNew).demand(server);
     }
-    return open(
-        server.address(), account.with(server.encryption()));
+    return open(server.address(), account.with(server.encryption()));
   }
 
   /** A password that works is not set again. */
@@ -205,9 +221,7 @@ lines(plan, session.section()); if (!plan.advice().isEmpty()) { out.println("  "
   }
 
   private boolean works(Server server, Credentials account) {
-    try (ServerSession unused =
-        open(
-            server.address(), account.presentOnly())) {
+    try (ServerSession unused = open(server.address(), account.presentOnly())) {
       return true;
     } catch (IOException e) {
       return false;
@@ -215,7 +229,7 @@ lines(plan, session.section()); if (!plan.advice().isEmpty()) { out.println("  "
   }
 
   private void print(Preparation plan) {
-    
+
     if (plan.steps().isEmpty()) {
       out.println("  nothing to do");
       return;
@@ -225,15 +239,29 @@ lines(plan, session.section()); if (!plan.advice().isEmpty()) { out.println("  "
     out.println("DELIMITER ;");
   }
 
-private void lines(Preparation plan, String section) { for (When when : When.values()) {
-List<Line> lines = plan.lines().stream().filter(l -> l.when() == when).toList();
-if (!lines.isEmpty()) { out.println("  " + title(when).formatted(section)); }
-for (Line l : lines) { out.println(l.why().isEmpty() ? "    " + l.text() : "    %-24s # without it %s".formatted(l.text(), l.why())); } } }
+  private void lines(Preparation plan, String section) {
+    for (When when : When.values()) {
+      List<Line> lines = plan.lines().stream().filter(l -> l.when() == when).toList();
+      if (!lines.isEmpty()) {
+        out.println("  " + title(when).formatted(section));
+      }
+      for (Line l : lines) {
+        out.println(
+            l.why().isEmpty()
+                ? "    " + l.text()
+                : "    %-24s # without it %s".formatted(l.text(), l.why()));
+      }
+    }
+  }
 
-private static String title(When when) { return switch (when) {
-case RESTART -> "needs a restart: add to the server's own configuration, section %s:";
-case NEXT -> "no restart is needed for this now; for the next one add to section %s:";
-case MANAGED -> "once MPP manages it (mpp status names an ACTIVE), and not before, add to section %s, if it is not there: a primary that restarts earlier would stay read-only, a replica would not replicate:"; }; }
+  private static String title(When when) {
+    return switch (when) {
+      case RESTART -> "needs a restart: add to the server's own configuration, section %s:";
+      case NEXT -> "no restart is needed for this now; for the next one add to section %s:";
+      case MANAGED ->
+          "once MPP manages it (mpp status names an ACTIVE), and not before, add to section %s, if it is not there: a primary that restarts earlier would stay read-only, a replica would not replicate:";
+    };
+  }
 
   private int verdict(Server server, Preparation plan) {
     boolean restart = plan.lines().stream().anyMatch(l -> l.when() == When.RESTART);
@@ -241,12 +269,11 @@ case MANAGED -> "once MPP manages it (mpp status names an ACTIVE), and not befor
         !plan.undecided().isEmpty()
             ? plan.undecided()
             : restart ? "it needs a restart with the lines above" : "";
-    out
-        .println(
-            why.isEmpty()
-                ? "  %s %s ready for MPP; no restart is needed"
-                    .formatted(server.address(), dry ? "would be" : "is")
-                : "  " + server.address() + " is not ready for MPP: " + why);
+    out.println(
+        why.isEmpty()
+            ? "  %s %s ready for MPP; no restart is needed"
+                .formatted(server.address(), dry ? "would be" : "is")
+            : "  " + server.address() + " is not ready for MPP: " + why);
     return why.isEmpty() ? 0 : CliFailure.REFUSED;
   }
 
@@ -255,10 +282,9 @@ case MANAGED -> "once MPP manages it (mpp status names an ACTIVE), and not befor
     if (dry || works(server, server.manager())) {
       return true;
     }
-    out
-        .println(
-            "  MPP's account cannot log in from here; if a node of MPP runs on this host, say where it"
-                + " connects from: --manager-host HOST");
+    out.println(
+        "  MPP's account cannot log in from here; if a node of MPP runs on this host, say where it"
+            + " connects from: --manager-host HOST");
     return false;
   }
 

@@ -1,23 +1,20 @@
 package dev.mpp.cli.mysql;
 
-import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.node.config.PasswordFile;
 import dev.mpp.node.config.Secret;
+import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.admin.PasswordChange;
-import dev.mpp.node.mysql.check.Preparation.Step;
 import dev.mpp.node.mysql.admin.ReplicaPassword;
 import dev.mpp.node.mysql.check.Preparation;
+import dev.mpp.node.mysql.check.Preparation.Step;
 import dev.mpp.node.mysql.check.ServerSession;
-import dev.mpp.node.wiring.ConfiguredServers;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.node.wiring.ConfiguredServers.Unusable;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -26,8 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -67,7 +62,6 @@ public final class MySqlRotatePasswordCommand extends ServersCommand {
 
   private static final int LONGEST_OF_REPLICATION = 32;
 
-
   @Option(
       names = "--finish",
       description = "Every site has the new password: take the old one away from the servers.")
@@ -101,7 +95,6 @@ public final class MySqlRotatePasswordCommand extends ServersCommand {
       description = "Look at every server, print the SQL without passwords, and change nothing.")
   private boolean dry;
 
-  
   @Mixin private Administrator administrator = new Administrator();
 
   public MySqlRotatePasswordCommand(Cli cli) {
@@ -109,21 +102,44 @@ public final class MySqlRotatePasswordCommand extends ServersCommand {
   }
 
   /** One account, which has one password, and the servers that know it. */
-  private record Account(String user, Secret secret, List<Server> servers) { String origin() { return secret.origin(); } }
+  private record Account(String user, Secret secret, List<Server> servers) {
+    String origin() {
+      return secret.origin();
+    }
+  }
 
   /** A server with an administrator's session, and what it takes. */
   private record Opened(Server server, ServerSession session, PasswordChange change) {}
 
   @Override
-int run() throws Unusable { Account account = account(); List<Opened> opened = new ArrayList<>();
-try {
-// All of them, before anything is changed anywhere.
-int status = 0; for (Server server : account.servers()) { status = Math.max(status, orElse(CliFailure.UNREACHABLE, () -> open(account, server, opened))); }
-if (status != 0) { return failed(status, "nothing was changed: every server of the account has to answer first"); }
-if (finish) { finish(account, opened); } else { begin(account, opened); } return 0;
-} catch (IOException e) { return refused(e.getMessage()); } catch (UncheckedIOException e) { return refused(Objects.requireNonNullElse(e.getCause(), e).getMessage()); } finally { opened.forEach(o -> o.session().close()); } }
-
-
+  int run() throws Unusable {
+    Account account = account();
+    List<Opened> opened = new ArrayList<>();
+    try {
+      // All of them, before anything is changed anywhere.
+      int status = 0;
+      for (Server server : account.servers()) {
+        status =
+            Math.max(status, orElse(CliFailure.UNREACHABLE, () -> open(account, server, opened)));
+      }
+      if (status != 0) {
+        return failed(
+            status, "nothing was changed: every server of the account has to answer first");
+      }
+      if (finish) {
+        finish(account, opened);
+      } else {
+        begin(account, opened);
+      }
+      return 0;
+    } catch (IOException e) {
+      return refused(e.getMessage());
+    } catch (UncheckedIOException e) {
+      return refused(Objects.requireNonNullElse(e.getCause(), e).getMessage());
+    } finally {
+      opened.forEach(o -> o.session().close());
+    }
+  }
 
   private Account account() throws Unusable {
     Map<String, Account> accounts = new LinkedHashMap<>();
@@ -133,7 +149,12 @@ if (finish) { finish(account, opened); } else { begin(account, opened); } return
       if (service.isPresent() && !service.get().equals(name)) {
         continue;
       }
-      Account a = account(server).orElse(null); if (a != null) { String key = a.user() + " with the password of " + a.secret().origin(); accounts.computeIfAbsent(key, k -> a).servers().add(server); examples.putIfAbsent(key, name); }
+      Account a = account(server).orElse(null);
+      if (a != null) {
+        String key = a.user() + " with the password of " + a.secret().origin();
+        accounts.computeIfAbsent(key, k -> a).servers().add(server);
+        examples.putIfAbsent(key, name);
+      }
     }
     if (accounts.isEmpty()) {
       throw new Unusable(
@@ -146,23 +167,45 @@ if (finish) { finish(account, opened); } else { begin(account, opened); } return
     return accounts.values().iterator().next();
   }
 
-private Optional<Account> account(Server server) { ServiceConfig its = server.service();
-if (!replication) { return Optional.of(new Account(its.mysql().user(), its.mysql().password(), new ArrayList<>())); }
-return its.replication().filter(r -> !server.follower()) // Its node gives it the password when it is refused.
-.map(r -> new Account(r.user(), r.password(), new ArrayList<>())); }
+  private Optional<Account> account(Server server) {
+    ServiceConfig its = server.service();
+    if (!replication) {
+      return Optional.of(
+          new Account(its.mysql().user(), its.mysql().password(), new ArrayList<>()));
+    }
+    return its.replication()
+        .filter(r -> !server.follower()) // Its node gives it the password when it is refused.
+        .map(r -> new Account(r.user(), r.password(), new ArrayList<>()));
+  }
 
-/** Returns the exit status for that server. */
-private int open(Account account, Server server, List<Opened> opened) throws IOException { Credentials admin = administrator.at(server, cli.terminal());
-if (server.known().of(server.address()).isEmpty()) { new Introduction(cli.terminal(), servers.timeout(), false).demand(server); }
-ServerSession session = open(server.address(), admin);
-try { opened.add(new Opened(server, session, PasswordChange.of(session, account.user()))); return 0; } catch (IOException e) { session.close(); return refused(e.getMessage()); } }
+  /** Returns the exit status for that server. */
+  private int open(Account account, Server server, List<Opened> opened) throws IOException {
+    Credentials admin = administrator.at(server, cli.terminal());
+    if (server.known().of(server.address()).isEmpty()) {
+      new Introduction(cli.terminal(), servers.timeout(), false).demand(server);
+    }
+    ServerSession session = open(server.address(), admin);
+    try {
+      opened.add(new Opened(server, session, PasswordChange.of(session, account.user())));
+      return 0;
+    } catch (IOException e) {
+      session.close();
+      return refused(e.getMessage());
+    }
+  }
 
   private void begin(Account account, List<Opened> opened) throws IOException {
     Optional<PasswordFile> file = file(account);
     Optional<String> pending = file.isPresent() ? file.get().pending() : Optional.empty();
     Optional<String> given = given();
     if (pending.isEmpty() && given.isEmpty()) {
-      for (Opened o : opened) { if (o.change().unfinished()) { throw new IOException(o.server().address() + " takes two passwords: the last change was not finished. When every site has the new one run: mpp mysql rotate-password --finish, with the same options"); } }
+      for (Opened o : opened) {
+        if (o.change().unfinished()) {
+          throw new IOException(
+              o.server().address()
+                  + " takes two passwords: the last change was not finished. When every site has the new one run: mpp mysql rotate-password --finish, with the same options");
+        }
+      }
       if (file.isEmpty()) {
         throw new IOException(
             "the password is kept in "
@@ -200,21 +243,20 @@ try { opened.add(new Opened(server, session, PasswordChange.of(session, account.
     if (file.isPresent()) {
       file.get().replace();
     }
-    out
-        .printf(
-            "%s%nThen take the old password away, with the same options: mpp mysql rotate-password"
-                + " --finish%s%n",
-            file.isPresent()
-                ? account.origin()
-                    + " has the new password. Copy it to every other host on which MPP runs, with"
-                    + " the same owner and mode; MPP reads it by itself."
-                : "Now put the new password into "
-                    + account.origin()
-                    + " at every site"
-                    + (account.origin().startsWith("variable")
-                        ? " and restart MPP there, one after the other."
-                        : "."),
-            replication ? " --replication" : "");
+    out.printf(
+        "%s%nThen take the old password away, with the same options: mpp mysql rotate-password"
+            + " --finish%s%n",
+        file.isPresent()
+            ? account.origin()
+                + " has the new password. Copy it to every other host on which MPP runs, with"
+                + " the same owner and mode; MPP reads it by itself."
+            : "Now put the new password into "
+                + account.origin()
+                + " at every site"
+                + (account.origin().startsWith("variable")
+                    ? " and restart MPP there, one after the other."
+                    : "."),
+        replication ? " --replication" : "");
   }
 
   private void finish(Account account, List<Opened> opened) throws IOException {
@@ -248,7 +290,9 @@ try { opened.add(new Opened(server, session, PasswordChange.of(session, account.
     }
   }
 
-private void line(Opened o, String what) { say(o.server().address() + " " + what); }
+  private void line(Opened o, String what) {
+    say(o.server().address() + " " + what);
+  }
 
   /** By a login with that password and no other. */
   private void prove(Account account, Opened o, String password) throws IOException {
@@ -257,8 +301,7 @@ private void line(Opened o, String what) { say(o.server().address() + " " + what
     }
     Credentials login =
         new Credentials(account.user(), () -> password).with(o.server().encryption());
-    try (ServerSession unused =
-        open(o.server().address(), login)) {
+    try (ServerSession unused = open(o.server().address(), login)) {
       return;
     } catch (IOException e) {
       throw new IOException(
@@ -273,7 +316,7 @@ private void line(Opened o, String what) { say(o.server().address() + " " + what
   }
 
   private void print(Map<Opened, List<Step>> steps) {
-    
+
     steps.forEach(
         (o, s) -> {
           out.println(o.server().address() + " (" + o.session().version() + ")");
@@ -291,7 +334,12 @@ private void line(Opened o, String what) { say(o.server().address() + " " + what
 
   private Optional<String> given() throws IOException {
     if (newFile.isPresent()) {
-      String line = Administrator.firstLine(newFile.get()); if (line.isEmpty()) { throw new IOException("the first line of " + newFile.get() + " is empty"); } return Optional.of(line); }
+      String line = Administrator.firstLine(newFile.get());
+      if (line.isEmpty()) {
+        throw new IOException("the first line of " + newFile.get() + " is empty");
+      }
+      return Optional.of(line);
+    }
     if (newVariable.isPresent()) {
       String value = System.getenv(newVariable.get());
       if (value == null || value.isEmpty()) {

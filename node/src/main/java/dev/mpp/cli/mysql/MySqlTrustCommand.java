@@ -6,10 +6,7 @@ import dev.mpp.cli.client.CliFailure;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.node.wiring.ConfiguredServers.Unusable;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -59,17 +56,47 @@ public final class MySqlTrustCommand extends ServersCommand {
   }
 
   @Override
-int run() throws Unusable { Optional<String> print = fingerprint.flatMap(Fingerprint::parse);
-if (fingerprint.isPresent() && (print.isEmpty() || named.named() != 1)) { throw new Unusable("--fingerprint takes the 64 digits that openssl x509 -noout -fingerprint -sha256 prints, and one NODE"); }
-int status = 0; for (Server server : named.chosen(servers, err)) { status = Math.max(status, print.isPresent() ? orElse(CliFailure.REFUSED, () -> given(server, print.get())) : orElse(CliFailure.UNREACHABLE, () -> shown(server))); } return status; }
+  int run() throws Unusable {
+    Optional<String> print = fingerprint.flatMap(Fingerprint::parse);
+    if (fingerprint.isPresent() && (print.isEmpty() || named.named() != 1)) {
+      throw new Unusable(
+          "--fingerprint takes the 64 digits that openssl x509 -noout -fingerprint -sha256 prints, and one NODE");
+    }
+    int status = 0;
+    for (Server server : named.chosen(servers, err)) {
+      status =
+          Math.max(
+              status,
+              print.isPresent()
+                  ? orElse(CliFailure.REFUSED, () -> given(server, print.get()))
+                  : orElse(CliFailure.UNREACHABLE, () -> shown(server)));
+    }
+    return status;
+  }
 
-private int given(Server server, String print) throws IOException { server.known().accept(server.address(), print, "", false); return said(0, server, "may show this certificate from now on"); }
+  private int given(Server server, String print) throws IOException {
+    server.known().accept(server.address(), print, "", false);
+    return said(0, server, "may show this certificate from now on");
+  }
 
-private int shown(Server server) throws IOException {
-String known = switch (server.service().mysql().tls()) { case VERIFY_CA, VERIFY_IDENTITY -> "is verified by an authority"; case DISABLED -> "is logged in to without TLS: mysql.tls is disabled in mpp.yml"; case PREFERRED, REQUIRED -> "is known"; };
-return switch (new Introduction(cli.terminal(), servers.timeout(), yes).of(server)) { case KNOWN -> said(0, server, known); case ACCEPTED -> 0; case DECLINED -> said(CliFailure.REFUSED, server, "is not remembered"); case NOTHING_SHOWN -> said(CliFailure.REFUSED, server, "shows no certificate that could be remembered"); }; }
+  private int shown(Server server) throws IOException {
+    String known =
+        switch (server.service().mysql().tls()) {
+          case VERIFY_CA, VERIFY_IDENTITY -> "is verified by an authority";
+          case DISABLED -> "is logged in to without TLS: mysql.tls is disabled in mpp.yml";
+          case PREFERRED, REQUIRED -> "is known";
+        };
+    return switch (new Introduction(cli.terminal(), servers.timeout(), yes).of(server)) {
+      case KNOWN -> said(0, server, known);
+      case ACCEPTED -> 0;
+      case DECLINED -> said(CliFailure.REFUSED, server, "is not remembered");
+      case NOTHING_SHOWN ->
+          said(CliFailure.REFUSED, server, "shows no certificate that could be remembered");
+    };
+  }
 
-private int said(int status, Server server, String what) { say(server.address() + " " + what); return status; }
-
-
+  private int said(int status, Server server, String what) {
+    say(server.address() + " " + what);
+    return status;
+  }
 }

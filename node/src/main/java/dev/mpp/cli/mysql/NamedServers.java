@@ -6,7 +6,6 @@ import dev.mpp.node.wiring.ConfiguredServers.Unusable;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -17,8 +16,6 @@ final class NamedServers {
 
   @Option(names = "--all", description = "Every server of mpp.yml.")
   private boolean all;
-
-
 
   List<Server> chosen(ConfiguredServers servers, PrintWriter err) throws Unusable {
     if (all == !nodes.isEmpty()) {
@@ -31,6 +28,4 @@ final class NamedServers {
   int named() {
     return nodes.size();
   }
-
-
 }

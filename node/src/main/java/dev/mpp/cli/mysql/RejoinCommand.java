@@ -1,10 +1,9 @@
 package dev.mpp.cli.mysql;
 
-import dev.mpp.node.mysql.Lacking;
-import dev.mpp.node.mysql.statements.Channel;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.node.mysql.Lacking;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.ReplicationAccount;
 import dev.mpp.node.mysql.admin.BinlogReader;
@@ -13,21 +12,18 @@ import dev.mpp.node.mysql.admin.HarmlessErrants;
 import dev.mpp.node.mysql.admin.ReplicaSetup;
 import dev.mpp.node.mysql.admin.TakeBack;
 import dev.mpp.node.mysql.check.ServerSession;
-import dev.mpp.node.wiring.ConfiguredServers;
+import dev.mpp.node.mysql.statements.Channel;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.node.wiring.ConfiguredServers.Unusable;
 import dev.mpp.proto.v1.Order;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.io.UncheckedIOException;
-import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -76,7 +72,6 @@ import picocli.CommandLine.Parameters;
     })
 public final class RejoinCommand extends ServersCommand {
   private static final Duration LOOK = Duration.ofMillis(250);
-
 
   @Parameters(paramLabel = "SERVER", description = "HOST:PORT as in mpp.yml.")
   private String node = "";
@@ -132,7 +127,6 @@ public final class RejoinCommand extends ServersCommand {
       description = "How long to wait until it follows (default: ${DEFAULT-VALUE}).")
   private int wait = 90;
 
-  
   @Mixin private Administrator administrator = new Administrator();
   @Mixin private Donor donor = new Donor();
 
@@ -141,25 +135,35 @@ public final class RejoinCommand extends ServersCommand {
   }
 
   @Override
-int run() throws Unusable, IOException { Server server = servers.one(node, err);
-if (discard && file == null) { throw new Unusable("--discard-errant needs --out FILE: nothing is given up without a copy"); }
-if (!user.isEmpty() && passwordFile == null) { throw new Unusable("--replication-user needs --replication-password-file FILE"); }
-try (ServerSession session = open(server.address(), server.manager()); ServerSession active = Divergence.findActive(server, servers.timeout())) { return orElse(CliFailure.REFUSED, () -> rejoin(Divergence.of(server, session, active, out))); } }
+  int run() throws Unusable, IOException {
+    Server server = servers.one(node, err);
+    if (discard && file == null) {
+      throw new Unusable("--discard-errant needs --out FILE: nothing is given up without a copy");
+    }
+    if (!user.isEmpty() && passwordFile == null) {
+      throw new Unusable("--replication-user needs --replication-password-file FILE");
+    }
+    try (ServerSession session = open(server.address(), server.manager());
+        ServerSession active = Divergence.findActive(server, servers.timeout())) {
+      return orElse(CliFailure.REFUSED, () -> rejoin(Divergence.of(server, session, active, out)));
+    }
+  }
 
-private int rejoin(Divergence d) throws IOException { if (!d.compared().readOnly()) { return refused(d.address() + " is writable; MPP fences it, or it is the ACTIVE"); } d.print(); return d.errant().isEmpty() && !copy ? follow(d, d.session(), false) : diverged(d); }
+  private int rejoin(Divergence d) throws IOException {
+    if (!d.compared().readOnly()) {
+      return refused(d.address() + " is writable; MPP fences it, or it is the ACTIVE");
+    }
+    d.print();
+    return d.errant().isEmpty() && !copy ? follow(d, d.session(), false) : diverged(d);
+  }
 
-
-
-  private int diverged(
-      Divergence d)
-      throws IOException {
-    TakeBack.Sessions there = asAdministrator(d, d.address()); Optional<TakeBack> plan =
+  private int diverged(Divergence d) throws IOException {
+    TakeBack.Sessions there = asAdministrator(d, d.address());
+    Optional<TakeBack> plan =
         !copy && discard && administrator.given()
             ? Optional.of(TakeBack.plan(there, d.compared()))
             : Optional.empty();
-    if (!copy
-        && plan.filter(TakeBack::changesRows).isEmpty()
-        && settled(d)) {
+    if (!copy && plan.filter(TakeBack::changesRows).isEmpty() && settled(d)) {
       return follow(d, d.session(), false);
     }
     boolean errant = !d.errant().isEmpty();
@@ -188,15 +192,15 @@ private int rejoin(Divergence d) throws IOException { if (!d.compared().readOnly
     return rebuilt(d);
   }
 
-  private int tookBack(
-      Divergence d, TakeBack plan)
-      throws IOException {
+  private int tookBack(Divergence d, TakeBack plan) throws IOException {
     if (!agreed(d, plan.first())) {
       return unconfirmed(d);
     }
-    
+
     Map<NodeAddress, TakeBack.Sessions> others = new LinkedHashMap<>();
-    NodeAddress active = d.active().address(); d.server().others().forEach(other -> others.put(other, asAdministrator(d, other))); others.remove(active);
+    NodeAddress active = d.active().address();
+    d.server().others().forEach(other -> others.put(other, asAdministrator(d, other)));
+    others.remove(active);
     try (ServerSession there = asAdministrator(d, active).open()) {
       Map<NodeAddress, String> awaited = plan.run(there, others);
       out.println("they are taken back: its rows are as they were before");
@@ -218,9 +222,7 @@ private int rejoin(Divergence d) throws IOException { if (!d.compared().readOnly
   }
 
   /** They are written to the file first; nothing else may have changed until the answer. */
-  private boolean agreed(
-      Divergence d,
-      Optional<BinlogReader.Transaction> first)
+  private boolean agreed(Divergence d, Optional<BinlogReader.Transaction> first)
       throws IOException {
     if (!d.errant().isEmpty()) {
       d.write(asAdministrator(d, d.address()), first, file);
@@ -238,11 +240,22 @@ private int rejoin(Divergence d) throws IOException { if (!d.compared().readOnly
   }
 
   /** Whether they were statements that change no row, and the two servers agree again. */
-private boolean settled(Divergence d) throws IOException { ServerSession own = d.session();
-if (!administrator.given()) { return own.mariaDb() && new BinlogReader(own).allowed() && settle(own, own, d.active(), d.errant()); }
-try (ServerSession reader = asAdministrator(d, d.address()).open(); ServerSession writer = asAdministrator(d, d.active().address()).open()) { return settle(reader, own.mariaDb() ? reader : own, writer, d.errant()); } }
+  private boolean settled(Divergence d) throws IOException {
+    ServerSession own = d.session();
+    if (!administrator.given()) {
+      return own.mariaDb()
+          && new BinlogReader(own).allowed()
+          && settle(own, own, d.active(), d.errant());
+    }
+    try (ServerSession reader = asAdministrator(d, d.address()).open();
+        ServerSession writer = asAdministrator(d, d.active().address()).open()) {
+      return settle(reader, own.mariaDb() ? reader : own, writer, d.errant());
+    }
+  }
 
-private TakeBack.Sessions asAdministrator(Divergence d, NodeAddress there) { return () -> open(there, administrator.at(d.server(), cli.terminal())); }
+  private TakeBack.Sessions asAdministrator(Divergence d, NodeAddress there) {
+    return () -> open(there, administrator.at(d.server(), cli.terminal()));
+  }
 
   private boolean settle(
       ServerSession reader, ServerSession server, ServerSession active, Lacking errant)
@@ -250,16 +263,16 @@ private TakeBack.Sessions asAdministrator(Divergence d, NodeAddress there) { ret
     Optional<HarmlessErrants> harmless = HarmlessErrants.of(reader, errant);
     if (harmless.isPresent()) {
       HarmlessErrants.settle(server, active, errant);
-      out
-          .println("they change no row, so no copy of the data is needed: " + harmless.get());
+      out.println("they change no row, so no copy of the data is needed: " + harmless.get());
     }
     return harmless.isPresent();
   }
 
-  private int rebuilt(
-      Divergence d)
-      throws IOException {
-    Server server = d.server(); ServerSession active = d.active(); Credentials account = administrator.at(server, cli.terminal()); Donor.Copy copy = donor.plan(server, active, account, servers.timeout(), !plain);
+  private int rebuilt(Divergence d) throws IOException {
+    Server server = d.server();
+    ServerSession active = d.active();
+    Credentials account = administrator.at(server, cli.terminal());
+    Donor.Copy copy = donor.plan(server, active, account, servers.timeout(), !plain);
     try (copy) {
       if (!agreed(d, Optional.empty())) {
         return unconfirmed(d);
@@ -299,7 +312,14 @@ private TakeBack.Sessions asAdministrator(Divergence d, NodeAddress there) { ret
     }
   }
 
-private boolean confirmed(Divergence d) { String warning = d.errant().isEmpty() ? "The data of this server are replaced by a copy. " : "These transactions will be lost to the service; look at " + file + ". "; return cli.terminal().confirms(warning + "Type the server's address to go on: ", d.address().toString()); }
+  private boolean confirmed(Divergence d) {
+    String warning =
+        d.errant().isEmpty()
+            ? "The data of this server are replaced by a copy. "
+            : "These transactions will be lost to the service; look at " + file + ". ";
+    return cli.terminal()
+        .confirms(warning + "Type the server's address to go on: ", d.address().toString());
+  }
 
   /** The same command can be given again. */
   private int unconfirmed(Divergence d) throws IOException {
@@ -312,7 +332,9 @@ private boolean confirmed(Divergence d) { String warning = d.errant().isEmpty() 
   /**
    * @param copied its configuration of replication is the donor's, who follows somebody else
    */
-  private int follow(Divergence d, ServerSession session, boolean copied) throws IOException { Server server = d.server(); ServerSession active = d.active();
+  private int follow(Divergence d, ServerSession session, boolean copied) throws IOException {
+    Server server = d.server();
+    ServerSession active = d.active();
     if (ReplicaSetup.completeState(session, active, ReplicaSetup.BY_MPP)) {
       out.println("it was made from a copy: its GTID state is completed");
     }
@@ -338,12 +360,16 @@ private boolean confirmed(Divergence d) { String warning = d.errant().isEmpty() 
                 + (shown.source().isEmpty() || shown.byGtid() ? "" : ", not by GTID")
                 + "; give --replication-user and --replication-password-file");
       }
-      Optional<Credentials> login = user.isEmpty() ? own.map(ReplicationAccount::credentials) : Optional.of(new Credentials(user, this::password)); boolean tls = own.map(ReplicationAccount::tls).orElse(offered && !plain); session.tell(c -> Channel.follow(c, active.address(), login, tls));
-      out
-          .println(
-              "configured to follow "
-                  + active.address()
-                  + (offered ? "" : ", in plain text: it has no TLS"));
+      Optional<Credentials> login =
+          user.isEmpty()
+              ? own.map(ReplicationAccount::credentials)
+              : Optional.of(new Credentials(user, this::password));
+      boolean tls = own.map(ReplicationAccount::tls).orElse(offered && !plain);
+      session.tell(c -> Channel.follow(c, active.address(), login, tls));
+      out.println(
+          "configured to follow "
+              + active.address()
+              + (offered ? "" : ", in plain text: it has no TLS"));
     }
     return await(session, active);
   }
@@ -358,9 +384,7 @@ private boolean confirmed(Divergence d) { String warning = d.errant().isEmpty() 
 
   private String password() {
     try {
-      return passwordFile == null
-          ? ""
-          : Administrator.firstLine(passwordFile);
+      return passwordFile == null ? "" : Administrator.firstLine(passwordFile);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -378,11 +402,10 @@ private boolean confirmed(Divergence d) { String warning = d.errant().isEmpty() 
       shown = ReplicaSetup.read(session);
     }
     if (shown.running()) {
-      out
-          .printf(
-              "%s follows %s. A failed server is taken back after the hold-down, or at once with:"
-                  + " mpp recover %s%n",
-              session.address(), active.address(), session.address());
+      out.printf(
+          "%s follows %s. A failed server is taken back after the hold-down, or at once with:"
+              + " mpp recover %s%n",
+          session.address(), active.address(), session.address());
       return 0;
     }
     return refused(

@@ -2,25 +2,20 @@ package dev.mpp.cli.mysql;
 
 import dev.mpp.cli.client.Answers;
 import dev.mpp.cli.client.Cli;
-import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.OperatorOptions;
 import dev.mpp.core.model.NodeAddress;
-import dev.mpp.node.mysql.admin.Comparing;
 import dev.mpp.node.mysql.admin.Removal;
 import dev.mpp.node.mysql.check.ServerSession;
-import dev.mpp.node.wiring.ConfiguredServers;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.node.wiring.ConfiguredServers.Unusable;
 import dev.mpp.proto.v1.Order;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -56,7 +51,6 @@ import picocli.CommandLine.Parameters;
 public final class ReleaseCommand extends ServersCommand {
   private static final Duration CAUGHT_UP = Duration.ofSeconds(30);
 
-
   @Parameters(
       paramLabel = "SERVICE",
       arity = "0..1",
@@ -79,7 +73,7 @@ public final class ReleaseCommand extends ServersCommand {
   private boolean force;
 
   @Mixin private OperatorOptions who = new OperatorOptions();
-  
+
   @Mixin private Administrator administrator = new Administrator();
 
   public ReleaseCommand(Cli cli) {
@@ -109,8 +103,6 @@ public final class ReleaseCommand extends ServersCommand {
     }
   }
 
-
-
   private List<Server> chosen() throws Unusable {
     List<Server> all = servers.chosen(List.of(), err);
     List<String> names = all.stream().map(s -> s.service().name().name()).distinct().toList();
@@ -127,15 +119,13 @@ public final class ReleaseCommand extends ServersCommand {
     return mine;
   }
 
-
-
   private int clean(List<Server> chosen, Map<NodeAddress, ServerSession> sessions)
       throws IOException {
     Map<String, String> positions = new LinkedHashMap<>();
     for (ServerSession s : sessions.values()) {
       positions.put(s.address().toString(), Removal.position(s));
     }
-    
+
     List<String> left = new ArrayList<>();
     for (Server server : chosen) {
       ServerSession session = Objects.requireNonNull(sessions.get(server.address()));
@@ -150,13 +140,14 @@ public final class ReleaseCommand extends ServersCommand {
             .forEach(l -> out.println("    " + l));
       }
     }
-    out.flush(); return left.isEmpty() ? 0 : refused(String.join("; ", left) + ". Run it again");
+    out.flush();
+    return left.isEmpty() ? 0 : refused(String.join("; ", left) + ". Run it again");
   }
 
   /** Why something of MPP is left there; empty when nothing is. */
   private String clean(Server server, ServerSession session, Map<String, String> positions)
       throws IOException {
-    
+
     Removal removal = Removal.plan(session, server.service().mysql().user());
     if (removal.statements().isEmpty()) {
       out.println("  nothing of MPP is there");

@@ -1,52 +1,93 @@
 package dev.mpp.cli.mysql;
 
-import java.nio.file.FileAlreadyExistsException;
-import dev.mpp.node.wiring.ConfiguredServers;
-import org.jspecify.annotations.Nullable;
-import java.io.UncheckedIOException;
-import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.Cli;
-import java.util.concurrent.Callable;
+import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.model.NodeAddress;
-import picocli.CommandLine.Mixin;
-import java.io.PrintWriter;
-import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.wiring.ConfiguredServers;
 import dev.mpp.node.wiring.ConfiguredServers.Unusable;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.UncheckedIOException;
+import java.nio.file.FileAlreadyExistsException;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 
 /** A command that talks to the servers of {@code mpp.yml} itself. */
 abstract class ServersCommand implements Callable<Integer> {
-final Cli cli; final PrintWriter out; final PrintWriter err; private final String name;
+  final Cli cli;
+  final PrintWriter out;
+  final PrintWriter err;
+  private final String name;
 
-@Mixin ConfiguredServers servers = new ConfiguredServers();
+  @Mixin ConfiguredServers servers = new ConfiguredServers();
 
-/** @param name with which its errors begin */
-ServersCommand(Cli cli, String name) { this.cli = cli; this.out = cli.terminal().out(); this.err = cli.terminal().err(); this.name = name; }
+  /**
+   * @param name with which its errors begin
+   */
+  ServersCommand(Cli cli, String name) {
+    this.cli = cli;
+    this.out = cli.terminal().out();
+    this.err = cli.terminal().err();
+    this.name = name;
+  }
 
-/**
- * Returns the exit status.
- *
- * @throws IOException if a server cannot be reached
- */
-abstract int run() throws Unusable, IOException;
+  /**
+   * Returns the exit status.
+   *
+   * @throws IOException if a server cannot be reached
+   */
+  abstract int run() throws Unusable, IOException;
 
-@Override public final Integer call() {
-try { return run(); } catch (Unusable e) { return failed(CliFailure.USAGE, e.getMessage()); } catch (IOException | UncheckedIOException e) { return failed(CliFailure.UNREACHABLE, e.getMessage()); } finally { out.flush(); } }
+  @Override
+  public final Integer call() {
+    try {
+      return run();
+    } catch (Unusable e) {
+      return failed(CliFailure.USAGE, e.getMessage());
+    } catch (IOException | UncheckedIOException e) {
+      return failed(CliFailure.UNREACHABLE, e.getMessage());
+    } finally {
+      out.flush();
+    }
+  }
 
-/** Returns the exit status. */
-interface Part { int take() throws IOException; }
+  /** Returns the exit status. */
+  interface Part {
+    int take() throws IOException;
+  }
 
-/** Takes a step; whatever ends it is said, and gives that exit status. */
-final int orElse(int status, Part step) {
-try { return step.take(); } catch (FileAlreadyExistsException e) { return failed(status, e.getMessage() + " exists; name another file"); } catch (IOException | UncheckedIOException e) { return failed(status, e.getMessage()); } finally { out.flush(); } }
+  /** Takes a step; whatever ends it is said, and gives that exit status. */
+  final int orElse(int status, Part step) {
+    try {
+      return step.take();
+    } catch (FileAlreadyExistsException e) {
+      return failed(status, e.getMessage() + " exists; name another file");
+    } catch (IOException | UncheckedIOException e) {
+      return failed(status, e.getMessage());
+    } finally {
+      out.flush();
+    }
+  }
 
-final int refused(@Nullable String why) { return failed(CliFailure.REFUSED, why); }
+  final int refused(@Nullable String why) {
+    return failed(CliFailure.REFUSED, why);
+  }
 
-final int failed(int status, @Nullable String why) { err.println(name + ": " + why); return status; }
+  final int failed(int status, @Nullable String why) {
+    err.println(name + ": " + why);
+    return status;
+  }
 
-/** A line that is seen at once. */
-final void say(String line) { out.println(line); out.flush(); }
+  /** A line that is seen at once. */
+  final void say(String line) {
+    out.println(line);
+    out.flush();
+  }
 
-final ServerSession open(NodeAddress server, Credentials account) throws IOException { return ServerSession.open(server, account, servers.timeout()); }
+  final ServerSession open(NodeAddress server, Credentials account) throws IOException {
+    return ServerSession.open(server, account, servers.timeout());
+  }
 }

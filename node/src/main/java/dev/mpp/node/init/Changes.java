@@ -1,18 +1,20 @@
 package dev.mpp.node.init;
 
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.LinkedHashSet;
-import java.util.Comparator;
-import java.util.stream.Stream;
-import dev.mpp.node.mysql.sql.Finding.Level;
-import java.util.Map;
-import dev.mpp.node.mysql.sql.Finding;
-import java.util.ArrayList;
-import java.util.Set;
 import dev.mpp.cli.terminal.Text;
+import dev.mpp.node.mysql.sql.Finding;
+import dev.mpp.node.mysql.sql.Finding.Level;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
 
-/** What has to be otherwise before MPP may act, or had better be, as it is found. Not thread-safe. */
+/**
+ * What has to be otherwise before MPP may act, or had better be, as it is found. Not thread-safe.
+ */
 final class Changes {
   /** The weightiest first; what is not named here comes after these, in the order found. */
   private static final List<String> WEIGHT =
@@ -33,40 +35,98 @@ final class Changes {
           "REPLICATION_FILTER",
           "DELAY");
 
-private static final Comparator<Change> ORDER = Comparator.comparing((Change c) -> c.finding().level()).thenComparingInt(Change::place);
+  private static final Comparator<Change> ORDER =
+      Comparator.comparing((Change c) -> c.finding().level()).thenComparingInt(Change::place);
 
-/**
- * One of them; a finding of the level OK is worth knowing, and nothing to change.
- *
- * @param steps what to run where, in order, when one line of remedy is not enough
- */
-record Change(Finding finding, List<String> steps) { private int place() { int place = WEIGHT.indexOf(finding.check()); return place < 0 ? WEIGHT.size() : place; } }
+  /**
+   * One of them; a finding of the level OK is worth knowing, and nothing to change.
+   *
+   * @param steps what to run where, in order, when one line of remedy is not enough
+   */
+  record Change(Finding finding, List<String> steps) {
+    private int place() {
+      int place = WEIGHT.indexOf(finding.check());
+      return place < 0 ? WEIGHT.size() : place;
+    }
+  }
 
-/** What is the same on several servers is said once. */
-private final Map<Change, Set<String>> servers = new LinkedHashMap<>();
+  /** What is the same on several servers is said once. */
+  private final Map<Change, Set<String>> servers = new LinkedHashMap<>();
 
-/** Of one server, written as {@link Finding#of} has it. */
-void say(Member server, String text, Object... values) { say(List.of(server), text, values); }
+  /** Of one server, written as {@link Finding#of} has it. */
+  void say(Member server, String text, Object... values) {
+    say(List.of(server), text, values);
+  }
 
-void say(List<Member> of, String text, Object... values) { add(of, Finding.of(text, values), List.of()); }
+  void say(List<Member> of, String text, Object... values) {
+    add(of, Finding.of(text, values), List.of());
+  }
 
-void add(List<Member> of, Finding finding, List<String> steps) { Set<String> names = servers.computeIfAbsent(new Change(finding, steps), c -> new LinkedHashSet<>()); of.forEach(m -> names.add(m.name())); }
+  void add(List<Member> of, Finding finding, List<String> steps) {
+    Set<String> names =
+        servers.computeIfAbsent(new Change(finding, steps), c -> new LinkedHashSet<>());
+    of.forEach(m -> names.add(m.name()));
+  }
 
-boolean has(Level level) { return servers.keySet().stream().anyMatch(c -> c.finding().level() == level); }
+  boolean has(Level level) {
+    return servers.keySet().stream().anyMatch(c -> c.finding().level() == level);
+  }
 
-/** What has to change, the weightiest first; then what had better change, and what is unseen. What servers say of themselves is cleaned: it must not steer a terminal. */
-List<String> text() { List<String> lines = new ArrayList<>();
-for (Level level : Level.values()) { if (has(level)) { lines.add(title(level)); sorted().filter(c -> c.finding().level() == level).forEach(c -> text(c, lines)); lines.add(""); } } return lines; }
+  /**
+   * What has to change, the weightiest first; then what had better change, and what is unseen. What
+   * servers say of themselves is cleaned: it must not steer a terminal.
+   */
+  List<String> text() {
+    List<String> lines = new ArrayList<>();
+    for (Level level : Level.values()) {
+      if (has(level)) {
+        lines.add(title(level));
+        sorted().filter(c -> c.finding().level() == level).forEach(c -> text(c, lines));
+        lines.add("");
+      }
+    }
+    return lines;
+  }
 
-private static String title(Level level) { return switch (level) { case ERROR -> "HAS TO CHANGE before MPP may act, the weightiest first:"; case WARNING -> "HAD BETTER CHANGE:"; case UNSEEN -> "COULD NOT BE SEEN, look yourself:"; case OK -> "GOOD TO KNOW:"; }; }
+  private static String title(Level level) {
+    return switch (level) {
+      case ERROR -> "HAS TO CHANGE before MPP may act, the weightiest first:";
+      case WARNING -> "HAD BETTER CHANGE:";
+      case UNSEEN -> "COULD NOT BE SEEN, look yourself:";
+      case OK -> "GOOD TO KNOW:";
+    };
+  }
 
-private void text(Change c, List<String> lines) { Finding f = c.finding(); String where = of(c).isEmpty() ? "" : String.join(", ", of(c)) + ": "; lines.add(Text.clean("  " + f.check() + "  " + where + f.what())); if (!f.remedy().isEmpty()) { lines.add(Text.clean("    -> " + f.remedy())); } c.steps().forEach(s -> lines.add(Text.clean("       " + s))); }
+  private void text(Change c, List<String> lines) {
+    Finding f = c.finding();
+    String where = of(c).isEmpty() ? "" : String.join(", ", of(c)) + ": ";
+    lines.add(Text.clean("  " + f.check() + "  " + where + f.what()));
+    if (!f.remedy().isEmpty()) {
+      lines.add(Text.clean("    -> " + f.remedy()));
+    }
+    c.steps().forEach(s -> lines.add(Text.clean("       " + s)));
+  }
 
-List<Map<String, Object>> json() { return sorted().map(this::json).toList(); }
+  List<Map<String, Object>> json() {
+    return sorted().map(this::json).toList();
+  }
 
-private Map<String, Object> json(Change c) { Map<String, Object> one = new LinkedHashMap<>(); one.put("level", c.finding().level().name()); one.put("check", c.finding().check()); one.put("servers", of(c)); one.put("what", c.finding().what()); one.put("remedy", c.finding().remedy()); one.put("steps", c.steps()); return one; }
+  private Map<String, Object> json(Change c) {
+    Map<String, Object> one = new LinkedHashMap<>();
+    one.put("level", c.finding().level().name());
+    one.put("check", c.finding().check());
+    one.put("servers", of(c));
+    one.put("what", c.finding().what());
+    one.put("remedy", c.finding().remedy());
+    one.put("steps", c.steps());
+    return one;
+  }
 
-private Stream<Change> sorted() { return servers.keySet().stream().sorted(ORDER); }
+  private Stream<Change> sorted() {
+    return servers.keySet().stream().sorted(ORDER);
+  }
 
-private List<String> of(Change c) { return List.copyOf(servers.getOrDefault(c, Set.of())); }
+  private List<String> of(Change c) {
+    return List.copyOf(servers.getOrDefault(c, Set.of()));
+  }
 }

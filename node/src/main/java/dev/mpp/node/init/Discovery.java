@@ -22,14 +22,15 @@ final class Discovery implements AutoCloseable {
   /** Two looks at what a server writes are at least that far apart. */
   private static final long LOOK_MILLIS = 1_500;
 
-
-
-  private final Survey.Opener opener; private final Changes changes;
+  private final Survey.Opener opener;
+  private final Changes changes;
   private final List<Member> members = new ArrayList<>();
 
-
-  /** @param changes is told what is met on the way */
-Discovery(Survey.Opener opener, Changes changes) { this.changes = changes;
+  /**
+   * @param changes is told what is met on the way
+   */
+  Discovery(Survey.Opener opener, Changes changes) {
+    this.changes = changes;
     this.opener = opener;
   }
 
@@ -37,8 +38,6 @@ Discovery(Survey.Opener opener, Changes changes) { this.changes = changes;
   List<Member> members() {
     return members;
   }
-
-
 
   void follow(List<NodeAddress> given) throws InterruptedException {
     for (NodeAddress address : given) {
@@ -51,7 +50,10 @@ Discovery(Survey.Opener opener, Changes changes) { this.changes = changes;
       }
     }
     if (members.size() >= MOST) {
-      changes.say(List.of(), "ERROR TOO_MANY | there are more than %s servers: the rest was not looked at | describe one service after another, or write the file by hand", MOST);
+      changes.say(
+          List.of(),
+          "ERROR TOO_MANY | there are more than %s servers: the rest was not looked at | describe one service after another, or write the file by hand",
+          MOST);
     }
     members.forEach(this::literal);
     lookAgain();
@@ -67,14 +69,19 @@ Discovery(Survey.Opener opener, Changes changes) { this.changes = changes;
     if (addresses.size() == 1) {
       member.names().add(new NodeAddress(addresses.getFirst(), best.port()));
     } else if (addresses.size() > 1) {
-      changes.say(member, "WARNING NAME | its name has several addresses (%s): MPP would talk to one server now and to another one then | write the server's own address into the file", String.join(", ", addresses));
+      changes.say(
+          member,
+          "WARNING NAME | its name has several addresses (%s): MPP would talk to one server now and to another one then | write the server's own address into the file",
+          String.join(", ", addresses));
     }
   }
 
   private void neighbours(Member member, Portrait portrait) {
     portrait.unseen().forEach(f -> changes.add(List.of(member), f, List.of()));
     for (Portrait.Source source : portrait.sources()) {
-      if (!tunnel(member, source)) { visit(source.address()); }
+      if (!tunnel(member, source)) {
+        visit(source.address());
+      }
     }
     for (Portrait.Replica replica : portrait.replicas()) {
       replica(member, portrait, replica);
@@ -91,13 +98,24 @@ Discovery(Survey.Opener opener, Changes changes) { this.changes = changes;
   private boolean tunnel(Member member, Portrait.Source source) {
     boolean tunnel = tunnelled(member, source);
     if (tunnel && bySource(source).isEmpty()) {
-      changes.say(member, "ERROR NAME | it follows %s, which only its own host can resolve to a server: the source was not looked at | add the source's own address: --from HOST:PORT", source.address());
+      changes.say(
+          member,
+          "ERROR NAME | it follows %s, which only its own host can resolve to a server: the source was not looked at | add the source's own address: --from HOST:PORT",
+          source.address());
     }
     return tunnel;
   }
 
   /** The server at an address; one that was met under another name gets this one, too. */
-private void visit(NodeAddress address) { try { if (at(address).isEmpty()) { Member unused = look(address); } } catch (IOException e) { members.add(Member.unseen(address, String.valueOf(e.getMessage()))); } }
+  private void visit(NodeAddress address) {
+    try {
+      if (at(address).isEmpty()) {
+        Member unused = look(address);
+      }
+    } catch (IOException e) {
+      members.add(Member.unseen(address, String.valueOf(e.getMessage())));
+    }
+  }
 
   private Member look(NodeAddress address) throws IOException {
     ServerSession session = opener.open(address);
@@ -161,7 +179,11 @@ private void visit(NodeAddress address) { try { if (at(address).isEmpty()) { Mem
         tried.add(String.valueOf(e.getMessage()));
       }
     }
-    changes.say(source, "ERROR UNREACHABLE | a replica%s receives from it and was not found%s: it is not in the file | add its own address: --from HOST:PORT", replica.serverId() == 0 ? "" : " with server_id " + replica.serverId(), tried.isEmpty() ? "" : " (" + String.join("; ", tried) + ")");
+    changes.say(
+        source,
+        "ERROR UNREACHABLE | a replica%s receives from it and was not found%s: it is not in the file | add its own address: --from HOST:PORT",
+        replica.serverId() == 0 ? "" : " with server_id " + replica.serverId(),
+        tried.isEmpty() ? "" : " (" + String.join("; ", tried) + ")");
   }
 
   private boolean isReplica(Member m, Member source, Portrait.Replica replica) {
@@ -224,7 +246,8 @@ private void visit(NodeAddress address) { try { if (at(address).isEmpty()) { Mem
             m.sawWrites();
           }
         } catch (IOException e) {
-          changes.say(m, "WARNING UNREACHABLE | it answered once and then no more: %s", e.getMessage());
+          changes.say(
+              m, "WARNING UNREACHABLE | it answered once and then no more: %s", e.getMessage());
         }
       }
     }

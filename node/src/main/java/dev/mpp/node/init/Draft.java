@@ -15,18 +15,22 @@ import java.util.stream.Stream;
 final class Draft {
   private static final int WIDTH = 100;
 
-  
   private final Sites sites;
   private final Survey.Wish wish;
   private final StringBuilder out = new StringBuilder();
 
-private Draft(Survey survey) { this.sites = survey.sites(); this.wish = survey.wish(); }
-
-
+  private Draft(Survey survey) {
+    this.sites = survey.sites();
+    this.wish = survey.wish();
+  }
 
   /**
    * @param day on which it was written
-   */ static String of(Survey survey, String day) { List<Tree> trees = survey.trees(); List<String> changes = survey.advice(); Draft draft = new Draft(survey);
+   */
+  static String of(Survey survey, String day) {
+    List<Tree> trees = survey.trees();
+    List<String> changes = survey.advice();
+    Draft draft = new Draft(survey);
     draft.head(day);
     draft.sites();
     draft.line("");
@@ -108,7 +112,11 @@ private Draft(Survey survey) { this.sites = survey.sites(); this.wish = survey.w
   }
 
   private void service(Tree tree, int number) {
-    String name = number == 1 ? wish.service().orElse(Question.SERVICE.token()) : Question.SERVICE.token(number); line("  - name: " + Yaml.scalar(name));
+    String name =
+        number == 1
+            ? wish.service().orElse(Question.SERVICE.token())
+            : Question.SERVICE.token(number);
+    line("  - name: " + Yaml.scalar(name));
     say(
         "    ",
         tree.primary().name()

@@ -1,10 +1,9 @@
 package dev.mpp.node.init;
 
-import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.mysql.check.Portrait;
+import dev.mpp.node.mysql.sql.Finding;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * From replication by file and position to GTID, while the servers run. MySQL: the manual's
@@ -24,7 +23,7 @@ final class GtidWay {
   }
 
   /** Says the way; false when everything is by GTID, as far as it was seen. */
-static boolean needed(Tree tree, Changes changes) {
+  static boolean needed(Tree tree, Changes changes) {
     GtidWay way = new GtidWay(tree);
     List<Member> positional = way.seen.stream().filter(GtidWay::positional).toList();
     boolean without = way.seen.stream().anyMatch(m -> !mode(m).equals("ON"));
@@ -36,8 +35,16 @@ static boolean needed(Tree tree, Changes changes) {
     } else {
       way.mySql(positional, without);
     }
-    String what = positional.isEmpty() ? "its transactions have no GTIDs: MPP cannot tell which server has which of them, and takes over nothing" : "it replicates by file and position: after a change of the primary nobody knows where a replica has to go on, so MPP needs GTIDs";
-Finding finding = Finding.of("ERROR GTID | %s | the steps below, in this order; clients notice nothing of them", what); changes.add(positional.isEmpty() ? way.seen : positional, finding, way.steps); return true;
+    String what =
+        positional.isEmpty()
+            ? "its transactions have no GTIDs: MPP cannot tell which server has which of them, and takes over nothing"
+            : "it replicates by file and position: after a change of the primary nobody knows where a replica has to go on, so MPP needs GTIDs";
+    Finding finding =
+        Finding.of(
+            "ERROR GTID | %s | the steps below, in this order; clients notice nothing of them",
+            what);
+    changes.add(positional.isEmpty() ? way.seen : positional, finding, way.steps);
+    return true;
   }
 
   /** Whether its replication, if any, is by file and position. */

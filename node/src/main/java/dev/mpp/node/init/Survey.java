@@ -2,7 +2,6 @@ package dev.mpp.node.init;
 
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.core.model.NodeAddress;
-import dev.mpp.node.config.yaml.Question;
 import dev.mpp.node.mysql.check.Portrait;
 import dev.mpp.node.mysql.check.ServerCheck;
 import dev.mpp.node.mysql.check.ServerSession;
@@ -28,14 +27,6 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
 
   private static final String NO_GTID = "does not use GTID";
   private static final String MARIADB_NO_GTID = "MASTER_USE_GTID=No";
-
-
-
-
-
-
-
-
 
   /**
    * What the operator asks for.
@@ -71,7 +62,8 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
    */
   public static Survey of(Wish wish, Opener opener) throws IOException, InterruptedException {
     List<Sites.Said> said = wish.sites().stream().map(Sites.Said::parse).toList();
-    Changes changes = new Changes(); try (Discovery found = new Discovery(opener, changes)) {
+    Changes changes = new Changes();
+    try (Discovery found = new Discovery(opener, changes)) {
       found.follow(wish.from());
       if (found.members().stream().allMatch(m -> m.portrait().isEmpty())) {
         throw new IOException(
@@ -79,7 +71,7 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
       }
       found.members().forEach(Survey::requireAlone);
       List<Tree> trees = new ArrayList<>(Tree.of(found));
-      
+
       trees.removeIf(tree -> strangers(tree, changes));
       unused(said, trees, changes);
       Sites ofAll = Sites.of(trees, said);
@@ -87,13 +79,20 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
       Sites sites = Sites.of(trees, said);
       boolean prepared = true;
       for (Tree tree : trees) {
-        new TreeCheck(found, tree, changes).look(); prepared &= servers(tree, sites, GtidWay.needed(tree, changes), changes);
+        new TreeCheck(found, tree, changes).look();
+        prepared &= servers(tree, sites, GtidWay.needed(tree, changes), changes);
       }
       if (trees.size() > 1) {
-        changes.say(trees.stream().map(Tree::primary).toList(), "OK SERVICES | they do not replicate from one another, so the file has %s services; if they are to be one, set up replication first and run this again", trees.size());
+        changes.say(
+            trees.stream().map(Tree::primary).toList(),
+            "OK SERVICES | they do not replicate from one another, so the file has %s services; if they are to be one, set up replication first and run this again",
+            trees.size());
       }
       if (sites.guessed() && trees.stream().anyMatch(t -> !t.replicas().isEmpty())) {
-        changes.say(List.of(), "OK SITES | which servers are at one site was guessed from their networks (%s); --site NAME=HOST,HOST says it", String.join(", ", sites.names()));
+        changes.say(
+            List.of(),
+            "OK SITES | which servers are at one site was guessed from their networks (%s); --site NAME=HOST,HOST says it",
+            String.join(", ", sites.names()));
       }
       return new Survey(wish, trees, sites, changes, prepared);
     }
@@ -111,52 +110,67 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
   /** Servers that nobody could look at, and that belong to none that was seen. */
   private static boolean strangers(Tree tree, Changes changes) {
     boolean strange = tree.members().stream().allMatch(m -> m.portrait().isEmpty());
-    if (!strange) { return false; } for (Member m : tree.members()) {
-                  changes.say(m, "ERROR UNREACHABLE | it could not be looked at, no other server replicates from it, and it is not in the file: %s | make it reachable for this account and run this again with --force; or RESET SLAVE ALL (MySQL: RESET REPLICA ALL) on a server that is still configured to follow it, if it is gone", m.problem()); } return true;
+    if (!strange) {
+      return false;
+    }
+    for (Member m : tree.members()) {
+      changes.say(
+          m,
+          "ERROR UNREACHABLE | it could not be looked at, no other server replicates from it, and it is not in the file: %s | make it reachable for this account and run this again with --force; or RESET SLAVE ALL (MySQL: RESET REPLICA ALL) on a server that is still configured to follow it, if it is gone",
+          m.problem());
+    }
+    return true;
   }
 
   private static void unused(List<Sites.Said> said, List<Tree> trees, Changes changes) {
     for (Sites.Said site : said) {
       if (trees.stream().flatMap(t -> t.members().stream()).noneMatch(site::has)) {
-        changes.say(List.of(), "WARNING SITE | --site %s names none of the servers that were found | write the hosts as they are listed above", site.name());
+        changes.say(
+            List.of(),
+            "WARNING SITE | --site %s names none of the servers that were found | write the hosts as they are listed above",
+            site.name());
       }
     }
   }
 
-
-
   /**
- * The rules of {@code mpp mysql check}, for each server that could be looked at.
- *
- * @param withoutGtid the way to GTID was said
- * @return whether all are prepared
- */
-private static boolean servers(Tree tree, Sites sites, boolean withoutGtid, Changes changes) {
+   * The rules of {@code mpp mysql check}, for each server that could be looked at.
+   *
+   * @param withoutGtid the way to GTID was said
+   * @return whether all are prepared
+   */
+  private static boolean servers(Tree tree, Sites sites, boolean withoutGtid, Changes changes) {
     Map<Member, ServerCheck.Report> reports = new LinkedHashMap<>();
-    
+
     for (Member m : tree.all()) {
       if (m.session().isPresent()) {
         try {
           reports.put(m, ServerCheck.of(m.session().get(), Policy.wanted(tree, sites, m)));
         } catch (IOException e) {
-          changes.say(m, "ERROR UNREACHABLE | its settings could not be checked: %s | run this again", e.getMessage());
+          changes.say(
+              m,
+              "ERROR UNREACHABLE | its settings could not be checked: %s | run this again",
+              String.valueOf(e.getMessage()));
         }
       }
     }
     Map<NodeAddress, ServerCheck.Identity> identities = new LinkedHashMap<>();
     reports.forEach((m, r) -> identities.put(m.address(), r.identity()));
     List<NodeAddress> followers = tree.followers().keySet().stream().map(Member::address).toList();
-    boolean prepared = true; for (Map.Entry<Member, ServerCheck.Report> report : reports.entrySet()) { Member m = report.getKey(); List<Finding> all = new ArrayList<>(report.getValue().findings()); all.addAll(ServerCheck.among(m.address(), identities, followers));
-// That a primary follows nobody is as it should be, also when it is configured to.
-boolean primary = m.equals(tree.primary()) && m.writable(); all.removeIf(f -> f.level() == Level.OK || (primary && f.check().equals("REPLICATION")));
-prepared &= !all.removeIf(f -> f.remedy().startsWith("mpp mysql prepare")); all.removeIf(f -> withoutGtid && saidByGtid(f)); all.forEach(f -> changes.add(List.of(m), f, List.of())); } return prepared;
+    boolean prepared = true;
+    for (Map.Entry<Member, ServerCheck.Report> report : reports.entrySet()) {
+      Member m = report.getKey();
+      List<Finding> all = new ArrayList<>(report.getValue().findings());
+      all.addAll(ServerCheck.among(m.address(), identities, followers));
+      // That a primary follows nobody is as it should be, also when it is configured to.
+      boolean primary = m.equals(tree.primary()) && m.writable();
+      all.removeIf(f -> f.level() == Level.OK || (primary && f.check().equals("REPLICATION")));
+      prepared &= !all.removeIf(f -> f.remedy().startsWith("mpp mysql prepare"));
+      all.removeIf(f -> withoutGtid && saidByGtid(f));
+      all.forEach(f -> changes.add(List.of(m), f, List.of()));
+    }
+    return prepared;
   }
-
-
-
-
-
-
 
   private static boolean saidByGtid(Finding c) {
     return PART_OF_GTID.contains(c.check())
@@ -190,8 +204,15 @@ prepared &= !all.removeIf(f -> f.remedy().startsWith("mpp mysql prepare")); all.
     return lines;
   }
 
-/** What would have to change. */
-List<String> advice() { List<String> lines = changes.text(); if (!prepared) { lines.add("MPP's account, schema and event are made by mpp mysql prepare --all, once the file is filled in."); } return lines; }
+  /** What would have to change. */
+  List<String> advice() {
+    List<String> lines = changes.text();
+    if (!prepared) {
+      lines.add(
+          "MPP's account, schema and event are made by mpp mysql prepare --all, once the file is filled in.");
+    }
+    return lines;
+  }
 
   private static String version(Member m) {
     return m.portrait()
@@ -208,8 +229,6 @@ List<String> advice() { List<String> lines = changes.text(); if (!prepared) { li
     }
     return source == null ? "replica" : "replica of " + source.name();
   }
-
-
 
   /** The same for scripts. */
   public Object json() {
@@ -239,14 +258,4 @@ List<String> advice() { List<String> lines = changes.text(); if (!prepared) { li
     all.put("prepared", prepared);
     return all;
   }
-
-
-
-
-
-
-
-
-
-
 }

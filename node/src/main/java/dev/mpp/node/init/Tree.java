@@ -65,9 +65,17 @@ record Tree(
     Map<Member, Member> sources = new HashMap<>();
     Set<Member> replicating = new HashSet<>();
     for (Member m : found.members()) {
-      Portrait.Source s = m.source().orElse(null); Member source = s == null ? null : found.sourceOf(m, s).orElse(null);
-if (s == null || source == null || source.equals(m)) { continue; }
-if (s.started() || !m.writable() || source.problem().isEmpty()) { sources.put(m, source); } if (s.started()) { replicating.add(m); }
+      Portrait.Source s = m.source().orElse(null);
+      Member source = s == null ? null : found.sourceOf(m, s).orElse(null);
+      if (s == null || source == null || source.equals(m)) {
+        continue;
+      }
+      if (s.started() || !m.writable() || source.problem().isEmpty()) {
+        sources.put(m, source);
+      }
+      if (s.started()) {
+        replicating.add(m);
+      }
     }
     List<Tree> trees = new ArrayList<>();
     Set<Member> placed = new HashSet<>();

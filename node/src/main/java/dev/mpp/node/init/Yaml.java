@@ -1,9 +1,7 @@
 package dev.mpp.node.init;
 
 import dev.mpp.cli.terminal.Text;
-import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /** Values and comments of a YAML file, whatever a server calls itself. */
 final class Yaml {
@@ -20,10 +18,6 @@ final class Yaml {
         clean.matches("<?[A-Za-z][A-Za-z0-9._/>-]*|[0-9]{1,3}(\\.[0-9]{1,3}){3}(:[0-9]+)?")
             && !SPECIAL.contains(clean.toLowerCase(java.util.Locale.ROOT));
     return plain ? clean : "\"" + clean.replace("\\", "\\\\").replace("\"", "\\\"") + "\"";
-  }
-
-  static String list(List<String> values) {
-    return values.stream().map(Yaml::scalar).collect(Collectors.joining(", ", "[", "]"));
   }
 
   static String comment(String text) {

@@ -81,6 +81,14 @@ public interface MySqlServer extends AutoCloseable {
       return of(ok ? Outcome.DONE : Outcome.FAILED, 0, detail);
     }
 
+    /**
+     * @param problem empty when it was done
+     * @param otherwise the detail then
+     */
+    public static Done unless(String problem, String otherwise) {
+      return of(problem.isEmpty(), problem.isEmpty() ? otherwise : problem);
+    }
+
     /** It is as was wanted; after a fence nobody can write. */
     public boolean ok() {
       return outcome != Outcome.FAILED;

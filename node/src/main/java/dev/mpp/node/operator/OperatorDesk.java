@@ -1,9 +1,5 @@
 package dev.mpp.node.operator;
 
-import dev.mpp.node.api.control.NodeControl.MemberChange;
-import dev.mpp.node.api.control.NodeControl.Pool;
-import dev.mpp.node.api.control.NodeControl.Stored;
-import dev.mpp.node.api.control.NodeControl.Voter;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.explain.FailoverPlan;
@@ -16,6 +12,10 @@ import dev.mpp.core.ready.Standby;
 import dev.mpp.node.api.control.Checkpoints;
 import dev.mpp.node.api.control.ConfigControl;
 import dev.mpp.node.api.control.NodeControl;
+import dev.mpp.node.api.control.NodeControl.MemberChange;
+import dev.mpp.node.api.control.NodeControl.Pool;
+import dev.mpp.node.api.control.NodeControl.Stored;
+import dev.mpp.node.api.control.NodeControl.Voter;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.hook.RoleHooks;
 import dev.mpp.node.loop.Effects;

@@ -63,13 +63,7 @@ public final class NodePoller implements AutoCloseable {
 
   /** Polls at another interval from now on; the one that is running goes on. */
   public void every(Duration interval) {
-    lock.lock();
-    try {
-      schedule.every(interval.toNanos(), clock.nanos());
-      changed.signal();
-    } finally {
-      lock.unlock();
-    }
+    change(() -> schedule.every(interval.toNanos(), clock.nanos()));
   }
 
   /** When the first poll of the {@code index}-th of {@code count} nodes starts. */
@@ -93,9 +87,15 @@ public final class NodePoller implements AutoCloseable {
 
   /** Polls after {@code delay} nanoseconds at the latest; while a poll runs, after its end. */
   public void within(long delay) {
+    change(() -> schedule.within(delay, clock.nanos()));
+  }
+
+  /** Of what the lock guards; the poller's thread looks at it anew. */
+  private void change(Runnable change) {
     lock.lock();
     try {
-      schedule.within(delay, clock.nanos());
+      change.run();
+      skipped = schedule.skipped();
       changed.signal();
     } finally {
       lock.unlock();
@@ -121,16 +121,6 @@ public final class NodePoller implements AutoCloseable {
     }
   }
 
-  private void ended() {
-    lock.lock();
-    try {
-      schedule.end(clock.nanos());
-      skipped = schedule.skipped();
-    } finally {
-      lock.unlock();
-    }
-  }
-
   /** A defect in reading one answer is a failed poll; without polls the node would look well. */
   private MySqlServer.Poll poll() {
     try {
@@ -148,7 +138,7 @@ public final class NodePoller implements AutoCloseable {
         long asked = clock.nanos();
         MySqlServer.Poll poll = poll();
         long wall = clock.wallMillis();
-        ended();
+        change(() -> schedule.end(clock.nanos()));
         if (poll instanceof MySqlServer.Poll.Answered a && !a.note().isEmpty()) {
           events.accept(new SiteEvent.ServerRepaired(service, server.address(), a.note()));
         }
@@ -168,12 +158,6 @@ public final class NodePoller implements AutoCloseable {
 
   @Override
   public void close() {
-    lock.lock();
-    try {
-      closed = true;
-      changed.signal();
-    } finally {
-      lock.unlock();
-    }
+    change(() -> closed = true);
   }
 }

@@ -47,8 +47,7 @@ class YamlTest {
   void isReadAsWritten(String text) throws Exception {
     JsonNode read =
         new YAMLMapper()
-            .readTree(
-                "a: {b: " + Yaml.scalar(text) + ", c: " + Yaml.list(java.util.List.of(text)) + "}");
+            .readTree("a: {b: " + Yaml.scalar(text) + ", c: [" + Yaml.scalar(text) + "]}");
     assertEquals(text, read.get("a").get("b").asText());
     assertEquals(text, read.get("a").get("c").get(0).asText());
   }

@@ -1,11 +1,11 @@
 package dev.mpp.node.mysql.admin;
 
-import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.Lacking;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.SqlText;
 import java.io.IOException;
 import java.sql.Connection;
@@ -27,8 +27,6 @@ import java.util.regex.Pattern;
 public final class BinlogReader {
   /** Events of one answer: the server holds up commits while it reads its newest file. */
   private static final int PAGE = 2_000;
-
-
 
   private static final Pattern GTID = Pattern.compile("GTID(?:_NEXT=)? '?([^\\s']+)");
 
@@ -56,10 +54,17 @@ public final class BinlogReader {
   }
 
   /** Whether the session's account may read it. */
-public boolean allowed() throws IOException { return server.ask(c -> ServerError.NO_PRIVILEGE.means(false, () -> !Rows.query(c, "SHOW BINLOG EVENTS LIMIT 1").isEmpty())); }
+  public boolean allowed() throws IOException {
+    return server.ask(
+        c ->
+            ServerError.NO_PRIVILEGE.means(
+                false, () -> !Rows.query(c, "SHOW BINLOG EVENTS LIMIT 1").isEmpty()));
+  }
 
-/** The names of its files, the oldest first. */
-public static List<String> files(Connection c) throws SQLException { return Rows.list(c, "SHOW BINARY LOGS").stream().map(r -> Rows.text(r, "Log_name")).toList(); }
+  /** The names of its files, the oldest first. */
+  public static List<String> files(Connection c) throws SQLException {
+    return Rows.list(c, "SHOW BINARY LOGS").stream().map(r -> Rows.text(r, "Log_name")).toList();
+  }
 
   /**
    * Hands over every transaction of the ranges that the binary log still has, the oldest first.
@@ -128,7 +133,7 @@ public static List<String> files(Connection c) throws SQLException { return Rows
   }
 
   /** At most that many, from a position on. */
-public static List<Map<String, String>> events(Connection c, String file, long from, int limit)
+  public static List<Map<String, String>> events(Connection c, String file, long from, int limit)
       throws SQLException {
     return Rows.list(
         c, "SHOW BINLOG EVENTS IN " + SqlText.literal(file) + " FROM " + from + " LIMIT " + limit);

@@ -1,22 +1,19 @@
 package dev.mpp.node.mysql.admin;
 
-import dev.mpp.node.mysql.sql.ServerError;
-import dev.mpp.node.mysql.statements.Dialect;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
-import dev.mpp.node.mysql.sql.SqlText;
+import dev.mpp.node.mysql.sql.ServerError;
+import dev.mpp.node.mysql.statements.Dialect;
 import dev.mpp.node.mysql.statements.Fencing;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -30,16 +27,15 @@ import java.util.concurrent.locks.LockSupport;
  * privilege that goes with the old accounts; and what was refused is begun again.
  */
 public record CloneRebuild(
-      ServerSession server,
-      Credentials manager,
-      Duration timeout,
-      NodeAddress donor,
-      Credentials account,
-      boolean tls) implements Rebuild {
+    ServerSession server,
+    Credentials manager,
+    Duration timeout,
+    NodeAddress donor,
+    Credentials account,
+    boolean tls)
+    implements Rebuild {
   /** ER_RESTART_SERVER_FAILED: nothing supervises mysqld, which ends instead of restarting. */
   private static final int NOT_SUPERVISED = 3707;
-
-
 
   private static final int ATTEMPTS = 200;
 
@@ -48,17 +44,11 @@ public record CloneRebuild(
   private static final Duration LOOK = Duration.ofMillis(500);
   private static final String LIST = "clone_valid_donor_list";
 
-
-
-
-
   /**
    * What MPP's account needs while it copies: a fence spares its sessions, and nobody else's. The
    * donor's accounts come with the copy, and have neither.
    */
   private static final String RIGHTS = "CLONE_ADMIN, SYSTEM_VARIABLES_ADMIN";
-
-
 
   /**
    * Looks whether it can be done; changes nothing.
@@ -93,9 +83,13 @@ public record CloneRebuild(
     return new CloneRebuild(server, manager, timeout, donor.address(), account, tls);
   }
 
-private static void privilege(ServerSession session, String wanted) throws IOException { if (!session.ask(c -> Privileges.may(c, wanted))) { throw new IOException("%s: the account given lacks %s ON *.*, which CLONE needs".formatted(session.address(), wanted.replace(' ', '_'))); } }
-
-
+  private static void privilege(ServerSession session, String wanted) throws IOException {
+    if (!session.ask(c -> Privileges.may(c, wanted))) {
+      throw new IOException(
+          "%s: the account given lacks %s ON *.*, which CLONE needs"
+              .formatted(session.address(), wanted.replace(' ', '_')));
+    }
+  }
 
   @Override
   public End run(Duration limit) throws IOException {
@@ -161,8 +155,6 @@ private static void privilege(ServerSession session, String wanted) throws IOExc
     }
   }
 
-
-
   /** The accounts are the server's own still, so that MPP's loses what it was given. */
   private void close(SQLException failed) {
     try (ServerSession known = ServerSession.open(server.address(), manager, timeout);
@@ -209,5 +201,9 @@ private static void privilege(ServerSession session, String wanted) throws IOExc
   }
 
   /** Its configuration may not have it boot read-only: MPP fences it as well. */
-private static void close(ServerSession session) throws IOException { if (session.writable()) { session.tell(new Fencing(session.dialect())::close); } }
+  private static void close(ServerSession session) throws IOException {
+    if (session.writable()) {
+      session.tell(new Fencing(session.dialect())::close);
+    }
+  }
 }

@@ -6,7 +6,6 @@ import dev.mpp.core.model.MySqlGtidSet;
 import dev.mpp.node.mysql.Lacking;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
-import dev.mpp.node.mysql.statements.Dialect;
 import dev.mpp.node.mysql.statements.KnownGaps;
 import java.io.IOException;
 import java.util.Map;
@@ -50,8 +49,4 @@ public record Comparing(GtidSet has, Lacking lacking, boolean readOnly) {
     return active.ask(
         c -> new Lacking.OfMariaDb(mine.rangesMissingFrom(KnownGaps.read(c).with(others))));
   }
-
-
-
-
 }

@@ -23,7 +23,8 @@ import java.util.Set;
  */
 public final class ErrantFile implements AutoCloseable {
   private final BufferedWriter out;
-  private int written; private Optional<Transaction> first = Optional.empty();
+  private int written;
+  private Optional<Transaction> first = Optional.empty();
 
   private ErrantFile(BufferedWriter out) {
     this.out = out;
@@ -62,7 +63,8 @@ public final class ErrantFile implements AutoCloseable {
         out.write(statement);
         out.write(";\n");
       }
-      written++; first = first.or(() -> Optional.of(t));
+      written++;
+      first = first.or(() -> Optional.of(t));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -100,9 +102,11 @@ public final class ErrantFile implements AutoCloseable {
     }
   }
 
-  public Optional<Transaction> first() { return first; }
+  public Optional<Transaction> first() {
+    return first;
+  }
 
-/** How many transactions are in it. */
+  /** How many transactions are in it. */
   public int written() {
     return written;
   }

@@ -86,7 +86,14 @@ public record HarmlessErrants(List<Transaction> transactions) {
    */
   public static void settle(ServerSession server, ServerSession active, Lacking lacking)
       throws IOException {
-    switch (lacking) { case Lacking.OfMariaDb m -> server.tell(c -> forget(c, m)); case Lacking.OfMySql m -> { for (String range : m.items()) { active.tell(c -> empty(c, range)); } } }
+    switch (lacking) {
+      case Lacking.OfMariaDb m -> server.tell(c -> forget(c, m));
+      case Lacking.OfMySql m -> {
+        for (String range : m.items()) {
+          active.tell(c -> empty(c, range));
+        }
+      }
+    }
   }
 
   /**

@@ -33,19 +33,20 @@ import java.util.stream.Stream;
  * and only to servers that have shown who they are.
  */
 public record MariaDbCopy(
-      Sessions server,
-      Sessions other,
-      NodeAddress address,
-      NodeAddress donor,
-      Credentials account,
-      boolean plain) implements Rebuild {
+    Sessions server,
+    Sessions other,
+    NodeAddress address,
+    NodeAddress donor,
+    Credentials account,
+    boolean plain)
+    implements Rebuild {
   private static final int LONGEST_ERROR = 400;
   private static final Duration GREETING = Duration.ofSeconds(5);
-  private static final String DATA = "--flush-privileges --single-transaction --master-data=1 --gtid --triggers --ignore-table=mysql.proc --ignore-table=mysql.event";
-private static final String PROGRAMS = "--no-data --no-create-db --no-create-info --skip-triggers --routines --events";
-private static final String REVOKES = "SET GLOBAL automatic_sp_privileges = ";
-
-
+  private static final String DATA =
+      "--flush-privileges --single-transaction --master-data=1 --gtid --triggers --ignore-table=mysql.proc --ignore-table=mysql.event";
+  private static final String PROGRAMS =
+      "--no-data --no-create-db --no-create-info --skip-triggers --routines --events";
+  private static final String REVOKES = "SET GLOBAL automatic_sp_privileges = ";
 
   /**
    * Looks whether it can be done; changes nothing.
@@ -114,7 +115,8 @@ private static final String REVOKES = "SET GLOBAL automatic_sp_privileges = ";
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
     Path dir = Files.createTempDirectory("mpp-copy", mine);
     try {
-      options(dir.resolve("from"), donor); options(dir.resolve("to"), address);
+      options(dir.resolve("from"), donor);
+      options(dir.resolve("to"), address);
       List<String> schemas;
       try (ServerSession session = other.open()) {
         schemas = schemas(session);
@@ -124,8 +126,9 @@ private static final String REVOKES = "SET GLOBAL automatic_sp_privileges = ";
       String revokes = empty();
       // MPP's procedures last: with them it starts replication, which needs the position first.
       if (!own.isEmpty()) {
-// Views may call functions.
-copy(own, "--no-data --no-create-info --skip-triggers --routines", dir, limit); }
+        // Views may call functions.
+        copy(own, "--no-data --no-create-info --skip-triggers --routines", dir, limit);
+      }
       copy(schemas, DATA, dir, limit);
       try (ServerSession session = server.open();
           ServerSession donor = other.open()) {
@@ -146,8 +149,6 @@ copy(own, "--no-data --no-create-info --skip-triggers --routines", dir, limit); 
     }
   }
 
-
-
   private void options(Path file, NodeAddress to) throws IOException {
     Files.writeString(
         file,
@@ -165,7 +166,11 @@ copy(own, "--no-data --no-create-info --skip-triggers --routines", dir, limit); 
     return value.replace("\\", "\\\\").replace("\"", "\\\"");
   }
 
-private static List<String> schemas(ServerSession at) throws IOException { return at.ask(c -> Rows.column(c, "SHOW DATABASES")).stream().filter(name -> !List.of("information_schema", "performance_schema", "sys").contains(name)).toList(); }
+  private static List<String> schemas(ServerSession at) throws IOException {
+    return at.ask(c -> Rows.column(c, "SHOW DATABASES")).stream()
+        .filter(name -> !List.of("information_schema", "performance_schema", "sys").contains(name))
+        .toList();
+  }
 
   /**
    * From here on what the server had is lost.
@@ -195,10 +200,17 @@ private static List<String> schemas(ServerSession at) throws IOException { retur
     }
   }
 
-  private void copy(List<String> schemas, String options, Path dir, Duration limit) throws IOException {
-List<String> dump = new ArrayList<>(List.of("mariadb-dump", "--defaults-file=" + dir.resolve("from")));
-dump.addAll(List.of((options + " --databases").split(" ", -1))); dump.addAll(schemas);
-List<String> load = List.of("mariadb", "--defaults-file=" + dir.resolve("to"), "--init-command=SET SESSION sql_log_bin = 0");
+  private void copy(List<String> schemas, String options, Path dir, Duration limit)
+      throws IOException {
+    List<String> dump =
+        new ArrayList<>(List.of("mariadb-dump", "--defaults-file=" + dir.resolve("from")));
+    dump.addAll(List.of((options + " --databases").split(" ", -1)));
+    dump.addAll(schemas);
+    List<String> load =
+        List.of(
+            "mariadb",
+            "--defaults-file=" + dir.resolve("to"),
+            "--init-command=SET SESSION sql_log_bin = 0");
     List<List<String>> commands = List.of(dump, load);
     List<ProcessBuilder> builders = new ArrayList<>();
     for (List<String> command : commands) {

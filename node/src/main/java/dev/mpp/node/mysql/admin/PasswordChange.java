@@ -1,24 +1,25 @@
 package dev.mpp.node.mysql.admin;
 
-import java.sql.SQLException;
-import java.util.regex.Pattern;
-import java.sql.Connection;
-import java.util.List;
-import java.util.Optional;
-import dev.mpp.node.mysql.sql.SqlText;
-import java.util.ArrayList;
-import dev.mpp.node.mysql.sql.Rows;
-import java.nio.charset.StandardCharsets;
-import dev.mpp.node.mysql.sql.ServerError;
-import java.util.HexFormat;
-import java.util.Map;
+import dev.mpp.node.mysql.check.Preparation.Step;
 import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
+import dev.mpp.node.mysql.sql.SqlText;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.stream.Stream;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Matcher;
-import java.io.IOException;
-import dev.mpp.node.mysql.check.Preparation.Step;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
 /**
  * The passwords that one server takes for an account, and changing them so that at every moment one
  * works that everybody knows: the new one is put beside the old one, which goes later. Nothing is
@@ -31,53 +32,84 @@ public record PasswordChange(ServerSession server, List<Account> accounts) {
    */
   private static final int ATTEMPTS = 10;
 
+  private static final String MARIADB_SESSION =
+      "SET SESSION sql_log_bin = 0, sql_log_off = 1, long_query_time = 31536000, sql_mode = ''";
+  private static final List<String> MYSQL_SESSION =
+      List.of(
+          "SET SESSION sql_log_bin = 0, sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'",
+          "SET @mpp_before = @@GLOBAL.super_read_only");
 
-private static final String MARIADB_SESSION = "SET SESSION sql_log_bin = 0, sql_log_off = 1, long_query_time = 31536000, sql_mode = ''";
-private static final List<String> MYSQL_SESSION = List.of("SET SESSION sql_log_bin = 0, sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'", "SET @mpp_before = @@GLOBAL.super_read_only");
+  /**
+   * Before each step on MySQL, which is read-only for administrators, too. As the prepare SQL does
+   * it: {@code read_only} stays on, so that applications cannot write, and the dead-man's lock
+   * keeps MPP from opening the server meanwhile.
+   */
+  private static final List<String> OPENING =
+      List.of(
+          "DO IF(@mpp_before, GET_LOCK('mpp_lease', 5), 0)",
+          "SET GLOBAL super_read_only = IF(IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(), 0, @@GLOBAL.super_read_only)");
 
-/** Before each step on MySQL, which is read-only for administrators, too. As the prepare SQL does it: {@code read_only} stays on, so that applications cannot write, and the dead-man's lock keeps MPP from opening the server meanwhile. */
-private static final List<String> OPENING = List.of("DO IF(@mpp_before, GET_LOCK('mpp_lease', 5), 0)", "SET GLOBAL super_read_only = IF(IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(), 0, @@GLOBAL.super_read_only)");
+  /** After each step, whatever became of it. */
+  private static final List<String> CLOSING =
+      List.of(
+          "SET GLOBAL super_read_only = IF(IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(), 1, @@GLOBAL.super_read_only)",
+          "DO RELEASE_LOCK('mpp_lease')");
 
-/** After each step, whatever became of it. */
-private static final List<String> CLOSING = List.of("SET GLOBAL super_read_only = IF(IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(), 1, @@GLOBAL.super_read_only)", "DO RELEASE_LOCK('mpp_lease')");
+  /** What the server takes for one {@code 'user'@'host'}, as it was read. */
+  sealed interface Account {
+    /** Whether it takes an old password, too. */
+    boolean two();
 
-/** What the server takes for one {@code 'user'@'host'}, as it was read. */
-sealed interface Account {
-/** Whether it takes an old password, too. */
-boolean two();
+    /** Whether it is known to take that one. */
+    boolean has(String password);
 
-/** Whether it is known to take that one. */
-boolean has(String password);
+    Step adding(String password);
 
-Step adding(String password);
+    /** Of one that it has; empty when it has no other. */
+    Optional<Step> keeping(String password);
+  }
 
-/** Of one that it has; empty when it has no other. */
-Optional<Step> keeping(String password);
-}
+  /**
+   * Looks; changes nothing.
+   *
+   * @param administrator may change accounts
+   * @throws IOException if there is no such account there, or it cannot be seen
+   */
+  public static PasswordChange of(ServerSession administrator, String user) throws IOException {
+    List<Account> accounts =
+        administrator.ask(
+            c -> administrator.mariaDb() ? OfMariaDb.read(c, user) : OfMySql.read(c, user));
+    if (accounts.isEmpty()) {
+      throw new IOException(
+          administrator.address() + " has no account " + user + ": run mpp mysql prepare first");
+    }
+    return new PasswordChange(administrator, accounts);
+  }
 
-/**
- * Looks; changes nothing.
- *
- * @param administrator may change accounts
- * @throws IOException if there is no such account there, or it cannot be seen
- */
-public static PasswordChange of(ServerSession administrator, String user) throws IOException {
-List<Account> accounts = administrator.ask(c -> administrator.mariaDb() ? OfMariaDb.read(c, user) : OfMySql.read(c, user));
-if (accounts.isEmpty()) { throw new IOException(administrator.address() + " has no account " + user + ": run mpp mysql prepare first"); }
-return new PasswordChange(administrator, accounts); }
+  /** Whether it takes two now: an earlier change was not finished. */
+  public boolean unfinished() {
+    return accounts.stream().anyMatch(Account::two);
+  }
 
-/** Whether it takes two now: an earlier change was not finished. */
-public boolean unfinished() { return accounts.stream().anyMatch(Account::two); }
+  /** What puts that one beside those it takes; empty when it takes it already. */
+  public List<Step> adding(String password) {
+    return accounts.stream().filter(a -> !a.has(password)).map(a -> a.adding(password)).toList();
+  }
 
-/** What puts that one beside those it takes; empty when it takes it already. */
-public List<Step> adding(String password) { return accounts.stream().filter(a -> !a.has(password)).map(a -> a.adding(password)).toList(); }
-
-/** What leaves it with that one only, which it takes; empty when that is so already. */
-public List<Step> keeping(String password) throws IOException {
-List<Step> steps = new ArrayList<>();
-for (Account a : accounts) { if (a.has(password)) { a.keeping(password).ifPresent(steps::add); } else if (server.mariaDb() ? unfinished() : a.two()) {
-throw new IOException(server.address() + " takes two passwords, and which of them is that of mpp.yml cannot be told: look at SHOW CREATE USER and mysql.user there, and drop the other one"); } }
-return steps; }
+  /** What leaves it with that one only, which it takes; empty when that is so already. */
+  public List<Step> keeping(String password) throws IOException {
+    List<Step> steps = new ArrayList<>();
+    for (Account a : accounts) {
+      if (a.has(password)) {
+        a.keeping(password).ifPresent(steps::add);
+      } else if (server.mariaDb() ? unfinished() : a.two()) {
+        throw new IOException(
+            server.address()
+                + " takes two passwords, and which of them is that of mpp.yml cannot be told: look at SHOW CREATE USER and mysql.user there, and drop the other one");
+      }
+    }
+    return steps;
+  }
 
   /**
    * Runs the steps. Each is whole or not done at all, and all may be planned and run again.
@@ -101,115 +133,179 @@ return steps; }
     }
   }
 
-
-private void apply(Connection c, Step step) throws SQLException {
-if (server.mariaDb()) { // Administrators write on a read-only server.
-Rows.verbatim(c, List.of(step.sql())); return; }
-for (int attempt = 1; ; attempt++) { try { Rows.verbatim(c, OPENING); Rows.verbatim(c, List.of(step.sql())); return; }
-catch (SQLException e) { if (!ServerError.READ_ONLY.is(e) || attempt >= ATTEMPTS) { throw e; } } finally { Rows.verbatim(c, CLOSING); } } }
-
-private static byte[] digest(String algorithm, byte[] of) { try { return MessageDigest.getInstance(algorithm).digest(of); } catch (NoSuchAlgorithmException e) { throw new IllegalStateException("every Java platform has " + algorithm, e); } }
-
-/**
- * MariaDB has no second password, but an account may have several ways to be authenticated, joined
- * by OR, and the same plugin twice. Only hashes are sent, so that neither its general log nor its
- * process list has a password.
- */
-public record OfMariaDb(String name, List<Way> ways) implements Account {
-  private static final String NATIVE = "mysql_native_password";
-
-  private static final List<String> OF_PASSWORDS = List.of(NATIVE, "ed25519", "parsec");
-
-  private static final Pattern SHORT = Pattern.compile(" IDENTIFIED BY PASSWORD '([^']*)'");
-
-  private static final Pattern FIRST = Pattern.compile(" IDENTIFIED VIA ");
-
-  private static final Pattern WAY = Pattern.compile("\\G(?: OR )?(\\w+)(?: USING '([^']*)')?");
-
-  /** One way to log in. */
-  public record Way(String plugin, String with) {
-    String sql() {
-      return plugin + (with.isEmpty() ? "" : " USING '" + with + "'");
+  private void apply(Connection c, Step step) throws SQLException {
+    if (server.mariaDb()) { // Administrators write on a read-only server.
+      Rows.verbatim(c, List.of(step.sql()));
+      return;
     }
-
-    String shown() {
-      return plugin + (with.isEmpty() ? "" : " USING '***'");
-    }
-
-    boolean password() {
-      return OF_PASSWORDS.contains(plugin);
-    }
-  }
-
-
-static List<Account> read(Connection c, String user) throws SQLException { List<Account> accounts = new ArrayList<>();
-for (String host : Rows.column(c, "SELECT Host AS host FROM mysql.user WHERE User = ?", user)) { String name = SqlText.account(user, host); accounts.add(new OfMariaDb(name, ways(Rows.value(c, "SHOW CREATE USER " + name)))); } return accounts; }
-
-  public static List<Way> ways(String created) {
-    Matcher shorter = SHORT.matcher(created);
-    if (shorter.find()) {
-      return List.of(new Way(NATIVE, shorter.group(1)));
-    }
-    Matcher first = FIRST.matcher(created);
-    List<Way> ways = new ArrayList<>();
-    if (first.find()) {
-      Matcher way = WAY.matcher(created).region(first.end(), created.length());
-      while (way.find()) {
-        ways.add(new Way(way.group(1), way.group(2) == null ? "" : way.group(2)));
+    for (int attempt = 1; ; attempt++) {
+      try {
+        Rows.verbatim(c, OPENING);
+        Rows.verbatim(c, List.of(step.sql()));
+        return;
+      } catch (SQLException e) {
+        if (!ServerError.READ_ONLY.is(e) || attempt >= ATTEMPTS) {
+          throw e;
+        }
+      } finally {
+        Rows.verbatim(c, CLOSING);
       }
     }
-    return ways;
   }
 
-
-/** As the server's function PASSWORD() makes it. */
-private static Way hashed(String password) { byte[] twice = digest("SHA-1", digest("SHA-1", password.getBytes(StandardCharsets.UTF_8))); return new Way(NATIVE, "*" + HexFormat.of().withUpperCase().formatHex(twice)); }
-
-@Override public boolean two() { return ways.stream().filter(Way::password).count() > 1; }
-
-@Override public boolean has(String password) { return ways.contains(hashed(password)); }
-
-@Override public Step adding(String password) { return step(Stream.concat(Stream.of(hashed(password)), ways.stream()).toList()); }
-
-@Override public Optional<Step> keeping(String password) { Way kept = hashed(password); List<Way> rest = ways.stream().filter(w -> w.equals(kept) || !w.password()).toList(); return rest.equals(ways) ? Optional.empty() : Optional.of(step(rest)); }
-
-  private Step step(List<Way> next) {
-    String begin = "ALTER USER " + name + " IDENTIFIED VIA ";
-    return new Step(
-        begin + String.join(" OR ", next.stream().map(Way::shown).toList()),
-        begin + String.join(" OR ", next.stream().map(Way::sql).toList()));
+  private static byte[] digest(String algorithm, byte[] of) {
+    try {
+      return MessageDigest.getInstance(algorithm).digest(of);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java platform has " + algorithm, e);
+    }
   }
 
+  /**
+   * MariaDB has no second password, but an account may have several ways to be authenticated,
+   * joined by OR, and the same plugin twice. Only hashes are sent, so that neither its general log
+   * nor its process list has a password.
+   */
+  public record OfMariaDb(String name, List<Way> ways) implements Account {
+    private static final String NATIVE = "mysql_native_password";
+
+    private static final List<String> OF_PASSWORDS = List.of(NATIVE, "ed25519", "parsec");
+
+    private static final Pattern SHORT = Pattern.compile(" IDENTIFIED BY PASSWORD '([^']*)'");
+
+    private static final Pattern FIRST = Pattern.compile(" IDENTIFIED VIA ");
+
+    private static final Pattern WAY = Pattern.compile("\\G(?: OR )?(\\w+)(?: USING '([^']*)')?");
+
+    /** One way to log in. */
+    public record Way(String plugin, String with) {
+      String sql() {
+        return plugin + (with.isEmpty() ? "" : " USING '" + with + "'");
+      }
+
+      String shown() {
+        return plugin + (with.isEmpty() ? "" : " USING '***'");
+      }
+
+      boolean password() {
+        return OF_PASSWORDS.contains(plugin);
+      }
+    }
+
+    static List<Account> read(Connection c, String user) throws SQLException {
+      List<Account> accounts = new ArrayList<>();
+      for (String host :
+          Rows.column(c, "SELECT Host AS host FROM mysql.user WHERE User = ?", user)) {
+        String name = SqlText.account(user, host);
+        accounts.add(new OfMariaDb(name, ways(Rows.value(c, "SHOW CREATE USER " + name))));
+      }
+      return accounts;
+    }
+
+    public static List<Way> ways(String created) {
+      Matcher shorter = SHORT.matcher(created);
+      if (shorter.find()) {
+        return List.of(new Way(NATIVE, shorter.group(1)));
+      }
+      Matcher first = FIRST.matcher(created);
+      List<Way> ways = new ArrayList<>();
+      if (first.find()) {
+        Matcher way = WAY.matcher(created).region(first.end(), created.length());
+        while (way.find()) {
+          ways.add(new Way(way.group(1), way.group(2) == null ? "" : way.group(2)));
+        }
+      }
+      return ways;
+    }
+
+    /** As the server's function PASSWORD() makes it. */
+    private static Way hashed(String password) {
+      byte[] twice = digest("SHA-1", digest("SHA-1", password.getBytes(StandardCharsets.UTF_8)));
+      return new Way(NATIVE, "*" + HexFormat.of().withUpperCase().formatHex(twice));
+    }
+
+    @Override
+    public boolean two() {
+      return ways.stream().filter(Way::password).count() > 1;
+    }
+
+    @Override
+    public boolean has(String password) {
+      return ways.contains(hashed(password));
+    }
+
+    @Override
+    public Step adding(String password) {
+      return step(Stream.concat(Stream.of(hashed(password)), ways.stream()).toList());
+    }
+
+    @Override
+    public Optional<Step> keeping(String password) {
+      Way kept = hashed(password);
+      List<Way> rest = ways.stream().filter(w -> w.equals(kept) || !w.password()).toList();
+      return rest.equals(ways) ? Optional.empty() : Optional.of(step(rest));
+    }
+
+    private Step step(List<Way> next) {
+      String begin = "ALTER USER " + name + " IDENTIFIED VIA ";
+      return new Step(
+          begin + String.join(" OR ", next.stream().map(Way::shown).toList()),
+          begin + String.join(" OR ", next.stream().map(Way::sql).toList()));
+    }
+  }
+
+  /**
+   * MySQL has dual passwords: RETAIN CURRENT PASSWORD keeps the old one beside the new one. Said
+   * twice it would throw the old one away; so each account is marked, in the same statement, with
+   * which one it got. The server keeps passwords out of its logs and its process list itself.
+   *
+   * @param mark of the new one, empty when none was given by MPP
+   */
+  record OfMySql(String name, String plugin, boolean two, String mark) implements Account {
+    private static final String MARK = "mpp_password";
+
+    private static final String ACCOUNTS =
+        "SELECT Host AS host, plugin,"
+            + " COALESCE(JSON_CONTAINS_PATH(User_attributes, 'one', '$.additional_password'), 0)"
+            + " AS two, COALESCE(User_attributes ->> '$.metadata."
+            + MARK
+            + "', '') AS mark FROM mysql.user WHERE User = ?";
+
+    static List<Account> read(Connection c, String user) throws SQLException {
+      List<Account> accounts = new ArrayList<>();
+      for (Map<String, String> r : Rows.list(c, ACCOUNTS, user)) {
+        String name = SqlText.account(user, Rows.text(r, "host"));
+        accounts.add(
+            new OfMySql(name, Rows.text(r, "plugin"), Rows.on(r, "two"), Rows.text(r, "mark")));
+      }
+      return accounts;
+    }
+
+    /** Tells passwords apart and says next to nothing of them. */
+    private static String mark(String password) {
+      byte[] digest = digest("SHA-256", ("mpp:" + password).getBytes(StandardCharsets.UTF_8));
+      return HexFormat.of().formatHex(digest, 0, 3);
+    }
+
+    @Override
+    public boolean has(String password) {
+      return mark.equals(mark(password));
+    }
+
+    @Override
+    public Step adding(String password) {
+      String begin = "ALTER USER " + name + " IDENTIFIED WITH " + plugin + " BY ";
+      String end = " RETAIN CURRENT PASSWORD ATTRIBUTE '{\"%s\": \"%s\"}'";
+      return new Step(
+          begin + "'***'" + end.formatted(MARK, "***"),
+          begin + SqlText.literal(password) + end.formatted(MARK, mark(password)));
+    }
+
+    @Override
+    public Optional<Step> keeping(String password) {
+      String sql =
+          "ALTER USER %s DISCARD OLD PASSWORD ATTRIBUTE '{\"%s\": null}'".formatted(name, MARK);
+      return two ? Optional.of(new Step(sql, sql)) : Optional.empty();
+    }
+  }
 }
-
-/**
- * MySQL has dual passwords: RETAIN CURRENT PASSWORD keeps the old one beside the new one. Said
- * twice it would throw the old one away; so each account is marked, in the same statement, with
- * which one it got. The server keeps passwords out of its logs and its process list itself.
- *
- * @param mark of the new one, empty when none was given by MPP
- */
-record OfMySql(String name, String plugin, boolean two, String mark) implements Account {
-  private static final String MARK = "mpp_password";
-
-  private static final String ACCOUNTS =
-      "SELECT Host AS host, plugin,"
-          + " COALESCE(JSON_CONTAINS_PATH(User_attributes, 'one', '$.additional_password'), 0)"
-          + " AS two, COALESCE(User_attributes ->> '$.metadata."
-          + MARK
-          + "', '') AS mark FROM mysql.user WHERE User = ?";
-
-
-static List<Account> read(Connection c, String user) throws SQLException { List<Account> accounts = new ArrayList<>();
-for (Map<String, String> r : Rows.list(c, ACCOUNTS, user)) { String name = SqlText.account(user, Rows.text(r, "host")); accounts.add(new OfMySql(name, Rows.text(r, "plugin"), Rows.on(r, "two"), Rows.text(r, "mark"))); } return accounts; }
-
-/** Tells passwords apart and says next to nothing of them. */
-private static String mark(String password) { byte[] digest = digest("SHA-256", ("mpp:" + password).getBytes(StandardCharsets.UTF_8)); return HexFormat.of().formatHex(digest, 0, 3); }
-
-@Override public boolean has(String password) { return mark.equals(mark(password)); }
-
-@Override public Step adding(String password) { String begin = "ALTER USER " + name + " IDENTIFIED WITH " + plugin + " BY "; String end = " RETAIN CURRENT PASSWORD ATTRIBUTE '{\"%s\": \"%s\"}'";
-return new Step(begin + "'***'" + end.formatted(MARK, "***"), begin + SqlText.literal(password) + end.formatted(MARK, mark(password))); }
-
-@Override public Optional<Step> keeping(String password) { String sql = "ALTER USER %s DISCARD OLD PASSWORD ATTRIBUTE '{\"%s\": null}'".formatted(name, MARK); return two ? Optional.of(new Step(sql, sql)) : Optional.empty(); }
-}}

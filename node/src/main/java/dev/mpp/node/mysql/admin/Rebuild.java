@@ -22,6 +22,4 @@ public interface Rebuild {
     /** It never went away. */
     READY
   }
-
-
 }

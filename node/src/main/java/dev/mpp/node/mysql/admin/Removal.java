@@ -1,9 +1,9 @@
 package dev.mpp.node.mysql.admin;
 
-import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.check.Preparation;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.SqlText;
 import dev.mpp.node.mysql.statements.Channel;
 import java.io.IOException;
@@ -25,12 +25,6 @@ import java.util.Optional;
  */
 public record Removal(ServerSession server, List<String> statements) {
   private static final String BLOCKED = "SELECT user, host FROM mpp.blocked";
-
-
-
-
-
-
 
   /**
    * Looks what is there; changes nothing.
@@ -65,13 +59,13 @@ public record Removal(ServerSession server, List<String> statements) {
   }
 
   /** None where the table is not there. */
-private static List<Map<String, String>> some(Connection c, String sql) throws SQLException { return ServerError.NO_TABLE.means(List.of(), () -> Rows.list(c, sql)); }
+  private static List<Map<String, String>> some(Connection c, String sql) throws SQLException {
+    return ServerError.NO_TABLE.means(List.of(), () -> Rows.list(c, sql));
+  }
 
   private static String account(Map<String, String> row, String user, String host) {
     return SqlText.account(Rows.text(row, user), Rows.text(row, host));
   }
-
-
 
   /** Whether the dead-man would still make the server read-only without a manager. */
   public boolean armed() throws IOException {
@@ -95,7 +89,10 @@ private static List<Map<String, String>> some(Connection c, String sql) throws S
    *
    * @return whether it has
    */
-public boolean applied(String position, Duration within) throws IOException { return position.isEmpty() || server.ask(c -> server.dialect().applied(c, position, (double) within.toSeconds())); }
+  public boolean applied(String position, Duration within) throws IOException {
+    return position.isEmpty()
+        || server.ask(c -> server.dialect().applied(c, position, (double) within.toSeconds()));
+  }
 
   /**
    * Runs it.

@@ -30,7 +30,8 @@ public final class ReplicaPassword {
    * @return what was done, as the end of a sentence that begins with the server
    */
   public static String update(ServerSession administrator, Credentials account) throws IOException {
-    return administrator.ask(c -> administrator.mariaDb() ? mariaDb(c, account) : mySql(c, account));
+    return administrator.ask(
+        c -> administrator.mariaDb() ? mariaDb(c, account) : mySql(c, account));
   }
 
   /** With its applier running it keeps its relay log. */
@@ -73,7 +74,8 @@ public final class ReplicaPassword {
     Rows.query(c, "SET SESSION long_query_time = 31536000");
     Rows.query(c, "STOP SLAVE IO_THREAD");
     Map<String, String> stopped = Rows.row(c, "SHOW SLAVE STATUS");
-    if (!Dialect.of(true).applied(c, Rows.text(stopped, "Gtid_IO_Pos"), (double) PATIENCE.toSeconds())) {
+    if (!Dialect.of(true)
+        .applied(c, Rows.text(stopped, "Gtid_IO_Pos"), (double) PATIENCE.toSeconds())) {
       Rows.query(c, "START SLAVE IO_THREAD");
       return "keeps the old password for its source, as it did not apply all it had received within"
           + " "
@@ -88,6 +90,4 @@ public final class ReplicaPassword {
     }
     return "has the new password for its source";
   }
-
-
 }

@@ -3,16 +3,13 @@ package dev.mpp.node.mysql.admin;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.NodeAddress;
-import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.statements.Channel;
 import java.io.IOException;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 
 /** The source a server is configured to follow, and changing it. Starts nothing. */
@@ -67,7 +64,11 @@ public final class ReplicaSetup {
   }
 
   public static Shown read(ServerSession server) throws IOException {
-    try { return server.ask(c -> server.channel()).map(ReplicaSetup::shown).orElse(Shown.NONE); } catch (IllegalArgumentException e) { return Shown.NONE; }
+    try {
+      return server.ask(c -> server.channel()).map(ReplicaSetup::shown).orElse(Shown.NONE);
+    } catch (IllegalArgumentException e) {
+      return Shown.NONE;
+    }
   }
 
   private static Shown shown(Channel c) {
@@ -108,7 +109,8 @@ public final class ReplicaSetup {
         return false;
       }
       Map<String, String> theirs = Rows.row(active.connection(), states);
-      Deeds.run(server.connection(), say, before(Rows.text(theirs, "state"), Rows.text(own, "position")));
+      Deeds.run(
+          server.connection(), say, before(Rows.text(theirs, "state"), Rows.text(own, "position")));
       return true;
     } catch (SQLException e) {
       throw server.failed(e);
@@ -133,6 +135,4 @@ public final class ReplicaSetup {
             });
     return new MariaDbGtidSet(has).toString();
   }
-
-
 }

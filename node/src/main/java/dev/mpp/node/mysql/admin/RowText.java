@@ -1,7 +1,7 @@
 package dev.mpp.node.mysql.admin;
 
-import dev.mpp.node.mysql.admin.BinlogRows.Change;
 import com.github.shyiko.mysql.binlog.event.deserialization.json.JsonBinary;
+import dev.mpp.node.mysql.admin.BinlogRows.Change;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.SqlText;
 import java.io.IOException;

@@ -1,16 +1,16 @@
 package dev.mpp.node.mysql.admin;
 
-import dev.mpp.node.mysql.admin.BinlogRows.Change;
-import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MySqlGtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.Lacking;
 import dev.mpp.node.mysql.admin.BinlogReader.Transaction;
+import dev.mpp.node.mysql.admin.BinlogRows.Change;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.SqlText;
 import dev.mpp.node.mysql.statements.Channel;
 import java.io.IOException;
@@ -26,7 +26,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +44,6 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class TakeBack {
-
 
   private static final int ATTEMPTS = 50;
   private static final Duration AGAIN = Duration.ofMillis(20);
@@ -199,7 +197,11 @@ public final class TakeBack {
   }
 
   /** GTIDs, one by one and as they were listed; none is ever given twice. */
-private static Set<String> taken(Connection server) throws SQLException { String sql = "SELECT gtid FROM mpp.taken_back"; return Set.copyOf(ServerError.NO_TABLE.means(List.<String>of(), () -> Rows.column(server, sql))); }
+  private static Set<String> taken(Connection server) throws SQLException {
+    String sql = "SELECT gtid FROM mpp.taken_back";
+    return Set.copyOf(
+        ServerError.NO_TABLE.means(List.<String>of(), () -> Rows.column(server, sql)));
+  }
 
   /**
    * Takes them back, and has the two servers agree about what was executed.
@@ -352,8 +354,6 @@ private static Set<String> taken(Connection server) throws SQLException { String
       Rows.query(server, "PURGE BINARY LOGS TO " + SqlText.literal(newest));
     }
   }
-
-
 
   /**
    * Compares the rows that were changed with the ACTIVE's, until they are the same.

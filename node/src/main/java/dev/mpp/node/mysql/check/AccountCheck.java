@@ -1,13 +1,10 @@
 package dev.mpp.node.mysql.check;
 
-import dev.mpp.node.mysql.sql.ServerError;
-import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
-import java.sql.Connection;
+import dev.mpp.node.mysql.sql.ServerError;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -62,15 +59,6 @@ record AccountCheck(Checking server, Names names, String manager, PrepareSql sql
     }
   }
 
-
-
-
-
-
-
-
-
-
   /** Without these a server is managed as well as with them; TRAITS says that they are missing. */
   private static boolean forComparing(String grant) {
     return grant.contains(" mpp.traits ")
@@ -78,25 +66,36 @@ record AccountCheck(Checking server, Names names, String manager, PrepareSql sql
         || grant.startsWith("GRANT SHOW");
   }
 
-
-
   /**
    * Of a session that may be the manager's or an administrator's.
    *
    * @param replication the account with which servers follow each other, where MPP configures that
    */
-void look(Optional<String> replication) throws SQLException {
-// Whether the session may read the tables of accounts.
-String accounts = "SELECT 1 FROM " + names.table() + " LIMIT 1";
-if (ServerError.DENIED.means(false, () -> Rows.any(server.c(), accounts))) { asAdministrator(replication); } else {
-String unseen = " is not visible to the manager's account | mpp mysql check --admin USER"; privileges("", wanted(manager)); server.say("UNSEEN FENCE_ACCOUNT | the account of the event" + unseen); replication.ifPresent(user -> server.say("UNSEEN REPLICATION_ACCOUNT | the account '%s'" + unseen, user)); server.say("UNSEEN BYPASS | which accounts have %s, and so %s," + unseen, names.privileges(), names.does()); }
-lock(); }
-
-
+  void look(Optional<String> replication) throws SQLException {
+    // Whether the session may read the tables of accounts.
+    String accounts = "SELECT 1 FROM " + names.table() + " LIMIT 1";
+    if (ServerError.DENIED.means(false, () -> Rows.any(server.c(), accounts))) {
+      asAdministrator(replication);
+    } else {
+      String unseen = " is not visible to the manager's account | mpp mysql check --admin USER";
+      privileges("", wanted(manager));
+      server.say("UNSEEN FENCE_ACCOUNT | the account of the event" + unseen);
+      replication.ifPresent(
+          user -> server.say("UNSEEN REPLICATION_ACCOUNT | the account '%s'" + unseen, user));
+      server.say(
+          "UNSEEN BYPASS | which accounts have %s, and so %s," + unseen,
+          names.privileges(),
+          names.does());
+    }
+    lock();
+  }
 
   private Privileges wanted(String user) {
     return Privileges.of(
-        sql.statements().stream().filter(s -> s.startsWith("GRANT ") && !forComparing(s)).filter(g -> Privileges.grantee(g).startsWith("'" + user + "'@")).toList());
+        sql.statements().stream()
+            .filter(s -> s.startsWith("GRANT ") && !forComparing(s))
+            .filter(g -> Privileges.grantee(g).startsWith("'" + user + "'@"))
+            .toList());
   }
 
   private void asAdministrator(Optional<String> replication) throws SQLException {
@@ -169,7 +168,8 @@ lock(); }
       Set<String> more = new TreeSet<>(has.everywhere());
       more.removeAll(Set.of("REPLICATION SLAVE", "USAGE"));
       if (!missing.isEmpty()) {
-        server.say("ERROR" + check + "%s lacks %s | " + PREPARE, account, String.join(", ", missing));
+        server.say(
+            "ERROR" + check + "%s lacks %s | " + PREPARE, account, String.join(", ", missing));
       } else if (more.isEmpty()) {
         server.say("OK" + check + "%s has what it needs", account);
       } else {
@@ -190,7 +190,8 @@ lock(); }
     }
     List<String> missing = Privileges.granted(server.c(), FENCE).missing(wanted("mppfence"));
     if (!missing.isEmpty()) {
-      server.say("ERROR FENCE_ACCOUNT | " + FENCE + " lacks %s | " + PREPARE, String.join(", ", missing));
+      server.say(
+          "ERROR FENCE_ACCOUNT | " + FENCE + " lacks %s | " + PREPARE, String.join(", ", missing));
     } else if (Rows.text(row, "locked").equals("0")) {
       server.say(
           "ERROR FENCE_ACCOUNT | %1$s is not locked: whoever logs in with it passes the fence |"

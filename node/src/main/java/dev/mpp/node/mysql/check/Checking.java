@@ -1,14 +1,12 @@
 package dev.mpp.node.mysql.check;
 
-import dev.mpp.node.mysql.sql.ServerError;
-import java.util.TreeSet;
-import java.util.Optional;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.mysql.sql.Finding.Level;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.SqlText;
 import dev.mpp.node.mysql.statements.Channel;
 import dev.mpp.node.mysql.statements.CopyingWatch;
@@ -20,8 +18,10 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
@@ -81,22 +81,40 @@ record Checking(Connection c, Dialect dialect, List<Finding> findings) {
 
   private static final String FLUSH = "innodb_flush_log_at_trx_commit=3";
 
-Checking(ServerSession server) { this(server.connection(), server.dialect(), new ArrayList<>()); }
+  Checking(ServerSession server) {
+    this(server.connection(), server.dialect(), new ArrayList<>());
+  }
 
-/** Adds a finding, written as {@link Finding#of} has it. */
-void say(String text, Object... values) { findings.add(Finding.of(text, values)); }
+  /** Adds a finding, written as {@link Finding#of} has it. */
+  void say(String text, Object... values) {
+    findings.add(Finding.of(text, values));
+  }
 
-interface Part { void look() throws SQLException; }
+  interface Part {
+    void look() throws SQLException;
+  }
 
-/**
- * Looks at a part that the account may not be allowed to see: a refusal becomes its only finding, with the grant that is missing, and the other parts are looked at.
- *
- * @param check what this part is called when it cannot be seen
- */
-void part(String check, Part part) throws SQLException { int before = findings.size();
-try { part.look(); } catch (SQLException e) { if (!ServerError.DENIED.is(e)) { throw e; }
-String said = String.valueOf(e.getMessage()); findings.subList(before, findings.size()).clear();
-say("UNSEEN %s | this account may not look: %s | GRANT %s TO %s", check, said, Privileges.wanted(said), Privileges.account(c)); } }
+  /**
+   * Looks at a part that the account may not be allowed to see: a refusal becomes its only finding,
+   * with the grant that is missing, and the other parts are looked at.
+   *
+   * @param check what this part is called when it cannot be seen
+   */
+  void part(String check, Part part) throws SQLException {
+    int before = findings.size();
+    try {
+      part.look();
+    } catch (SQLException e) {
+      if (!ServerError.DENIED.is(e)) {
+        throw e;
+      }
+      String said = String.valueOf(e.getMessage());
+      findings.subList(before, findings.size()).clear();
+      say(
+          "UNSEEN %s | this account may not look: %s | GRANT %s TO %s",
+          check, said, Privileges.wanted(said), Privileges.account(c));
+    }
+  }
 
   /**
    * A setting of a server that MPP relies on.
@@ -129,13 +147,10 @@ say("UNSEEN %s | this account may not look: %s | GRANT %s TO %s", check, said, P
     return dialect.mariaDb();
   }
 
-
-
-  /**
-   * The settings MPP relies on. */
+  /** The settings MPP relies on. */
   List<Setting> settings(ServerCheck.Wanted wanted) throws SQLException {
-// Every standby acknowledges where there is one only.
-boolean pair = wanted.servers().size() < 3;
+    // Every standby acknowledges where there is one only.
+    boolean pair = wanted.servers().size() < 3;
     Map<String, String> replica = replica();
     // The name in use: with another one the server could not go on replicating.
     String file = Rows.text(replica, "Relay_Log_File").replaceFirst("\\.\\d+$", "");
@@ -147,8 +162,7 @@ boolean pair = wanted.servers().size() < 3;
                 + " calls; this one would whenever somebody else starts its replication";
     String table;
     if (mariaDb()) {
-      table =
-          MARIADB.formatted(aheadOfItsSource(replica) ? "boot" : "live", acknowledges, relay);
+      table = MARIADB.formatted(aheadOfItsSource(replica) ? "boot" : "live", acknowledges, relay);
     } else {
       // The plugins of today and of before 8.0.26 do the same. One that is missing can be loaded
       // while the server runs, which plugins() does.
@@ -190,8 +204,7 @@ boolean pair = wanted.servers().size() < 3;
   }
 
   /** It wrote on its own while it replicated: in strict mode it would stop at once. */
-  private boolean aheadOfItsSource(Map<String, String> replica)
-      throws SQLException {
+  private boolean aheadOfItsSource(Map<String, String> replica) throws SQLException {
     Map<String, String> row =
         Rows.row(c, "SELECT @@global.gtid_binlog_state AS log, @@global.gtid_slave_pos AS applied");
     return !replica.isEmpty()
@@ -385,11 +398,30 @@ boolean pair = wanted.servers().size() < 3;
   }
 
   /** What only this family has. */
-void more(boolean semiSync) throws SQLException { if (mariaDb()) { if (semiSync) { say("UNSEEN INIT_RPL_ROLE | the server does not tell it | make sure that the configuration has init-rpl-role=SLAVE"); } }
-else if (Dialect.clones(c)) { say("OK CLONE | the clone plugin is loaded"); } else { say("WARNING CLONE | the clone plugin is not loaded: mpp rejoin --discard-errant cannot give this server the data of another one, nor this one's to another | plugin-load-add=mysql_clone.so in the configuration"); } }
+  void more(boolean semiSync) throws SQLException {
+    if (mariaDb()) {
+      if (semiSync) {
+        say(
+            "UNSEEN INIT_RPL_ROLE | the server does not tell it | make sure that the configuration has init-rpl-role=SLAVE");
+      }
+    } else if (Dialect.clones(c)) {
+      say("OK CLONE | the clone plugin is loaded");
+    } else {
+      say(
+          "WARNING CLONE | the clone plugin is not loaded: mpp rejoin --discard-errant cannot give this server the data of another one, nor this one's to another | plugin-load-add=mysql_clone.so in the configuration");
+    }
+  }
 
-/** As far as the family has these. */
-ServerCheck.Identity identity() throws SQLException { String more = dialect.either("@@global.gtid_domain_id AS domain, '' AS uuid", "0 AS domain, @@global.server_uuid AS uuid"); Map<String, String> row = Rows.row(c, "SELECT @@global.server_id AS id, " + more); return new ServerCheck.Identity(Rows.number(row, "id"), Rows.number(row, "domain"), Rows.text(row, "uuid")); }
+  /** As far as the family has these. */
+  ServerCheck.Identity identity() throws SQLException {
+    String more =
+        dialect.either(
+            "@@global.gtid_domain_id AS domain, '' AS uuid",
+            "0 AS domain, @@global.server_uuid AS uuid");
+    Map<String, String> row = Rows.row(c, "SELECT @@global.server_id AS id, " + more);
+    return new ServerCheck.Identity(
+        Rows.number(row, "id"), Rows.number(row, "domain"), Rows.text(row, "uuid"));
+  }
 
   /**
    * Two queries: {@code state}, {@code own} and {@code read_only}; then the state of replication.
@@ -427,11 +459,27 @@ ServerCheck.Identity identity() throws SQLException { String more = dialect.eith
     return !Rows.value(c, "SELECT @@global.init_connect").isEmpty();
   }
 
-/** The hosts for which there are accounts of that name; of an administrator's session. */
-List<String> hosts(String user) throws SQLException { return Rows.column(c, "SELECT Host AS host FROM " + accounts().table() + " WHERE User = ? ORDER BY Host", user); }
+  /** The hosts for which there are accounts of that name; of an administrator's session. */
+  List<String> hosts(String user) throws SQLException {
+    return Rows.column(
+        c,
+        "SELECT Host AS host FROM " + accounts().table() + " WHERE User = ? ORDER BY Host",
+        user);
+  }
 
-/** What the server is a member of, whose servers decide among themselves who may write. */
-Optional<String> cluster() throws SQLException { if (mariaDb()) { String galera = "SELECT VARIABLE_VALUE AS name FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = 'wsrep_cluster_status' AND @@global.wsrep_on = 1 AND VARIABLE_VALUE NOT IN ('', 'Disconnected')"; return Rows.any(c, galera) ? Optional.of("a Galera cluster") : Optional.empty(); }
-String group = "SELECT 1 FROM information_schema.PLUGINS WHERE PLUGIN_NAME = 'group_replication' AND PLUGIN_STATUS = 'ACTIVE'"; String ndb = "SELECT 1 FROM information_schema.ENGINES WHERE ENGINE = 'ndbcluster' AND SUPPORT IN ('YES', 'DEFAULT')";
-return Rows.any(c, group) ? Optional.of("a Group Replication cluster") : Rows.any(c, ndb) ? Optional.of("an NDB cluster") : Optional.empty(); }
+  /** What the server is a member of, whose servers decide among themselves who may write. */
+  Optional<String> cluster() throws SQLException {
+    if (mariaDb()) {
+      String galera =
+          "SELECT VARIABLE_VALUE AS name FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = 'wsrep_cluster_status' AND @@global.wsrep_on = 1 AND VARIABLE_VALUE NOT IN ('', 'Disconnected')";
+      return Rows.any(c, galera) ? Optional.of("a Galera cluster") : Optional.empty();
+    }
+    String group =
+        "SELECT 1 FROM information_schema.PLUGINS WHERE PLUGIN_NAME = 'group_replication' AND PLUGIN_STATUS = 'ACTIVE'";
+    String ndb =
+        "SELECT 1 FROM information_schema.ENGINES WHERE ENGINE = 'ndbcluster' AND SUPPORT IN ('YES', 'DEFAULT')";
+    return Rows.any(c, group)
+        ? Optional.of("a Group Replication cluster")
+        : Rows.any(c, ndb) ? Optional.of("an NDB cluster") : Optional.empty();
+  }
 }

@@ -5,25 +5,21 @@ import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.SqlText;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** MPP's accounts on one server: from where it may log in, and whether they are worth more.
+/**
+ * MPP's accounts on one server: from where it may log in, and whether they are worth more.
  *
  * @param existing the hosts that it has accounts for
  */
 record ManagerAccounts(Checking checking, String user, List<String> existing) {
-
-
-
 
   /** Those that the server is to have: nobody who has one loses it, unless it is narrowed. */
   List<String> hosts(Preparation.Choices choices) throws SQLException {
@@ -55,10 +51,6 @@ record ManagerAccounts(Checking checking, String user, List<String> existing) {
     return List.copyOf(hosts);
   }
 
-
-
-
-
   /**
    * Has it log in with TLS only, where it does so anyway.
    *
@@ -76,7 +68,8 @@ record ManagerAccounts(Checking checking, String user, List<String> existing) {
   }
 
   private boolean requiresTls(String account) throws SQLException {
-    return Rows.value(checking.c(), "SHOW CREATE USER " + account).matches("(?s).* REQUIRE (SSL|X509|SUBJECT|ISSUER|CIPHER).*");
+    return Rows.value(checking.c(), "SHOW CREATE USER " + account)
+        .matches("(?s).* REQUIRE (SSL|X509|SUBJECT|ISSUER|CIPHER).*");
   }
 
   /**
@@ -154,10 +147,6 @@ record ManagerAccounts(Checking checking, String user, List<String> existing) {
     return more;
   }
 
-
-
-
-
   /** Servers that resolve names show no addresses. */
   private static List<String> addresses(String host) {
     if (host.matches("[0-9.]+|.*:.*")) {
@@ -181,7 +170,8 @@ record ManagerAccounts(Checking checking, String user, List<String> existing) {
   private Set<String> loggedInFrom() throws SQLException {
     Set<String> all = new TreeSet<>();
     String sessions = "SELECT HOST AS host FROM information_schema.PROCESSLIST WHERE USER = ?";
-    for (String from : Rows.column(checking.c(), sessions, user)) { String host = from.replaceFirst(":\\d+$", "");
+    for (String from : Rows.column(checking.c(), sessions, user)) {
+      String host = from.replaceFirst(":\\d+$", "");
       all.add(host.equals("localhost") ? "127.0.0.1" : host);
     }
     return all;

@@ -6,7 +6,6 @@ import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.Sources;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -39,7 +38,8 @@ record ObjectCheck(
           + " ROUTINE_DEFINITION AS body FROM information_schema.ROUTINES"
           + " WHERE ROUTINE_SCHEMA = 'mpp' AND ROUTINE_TYPE = 'PROCEDURE'";
 
-  static ObjectCheck of(Checking server, PrepareSql sql) throws SQLException { Connection c = server.c();
+  static ObjectCheck of(Checking server, PrepareSql sql) throws SQLException {
+    Connection c = server.c();
     return new ObjectCheck(
         sql,
         PrepareSql.outdated(c),
@@ -89,13 +89,36 @@ record ObjectCheck(
                 && Rows.text(event, "status").equals("ENABLED")));
   }
 
-void tell(Checking server) {
-server.say(outdated.isEmpty() ? "OK PREPARED | by this version of MPP" : "ERROR PREPARED | it was not prepared by this version of MPP" + PREPARE);
-if (guarded()) { server.findings().add(guard()); } else if (event.isEmpty()) { server.say("OK DEAD_MAN | a follower has none"); } else { server.say("ERROR DEAD_MAN | a follower has mpp.dead_man, which may make it read-only" + PREPARE); }
-if (!changed.isEmpty()) { server.say("ERROR PROCEDURES | %s missing, or not of this version of MPP" + PREPARE, String.join(", ", changed)); }
-if (sources.equals(Sources.ANY)) { server.say("WARNING SOURCES | whoever has MPP's password may have it follow any server" + PREPARE); } else if (sources.equals(sql.sources())) { server.say("OK SOURCES | it may be told to follow the other servers of its service"); } else { server.say("ERROR SOURCES | it may be told to follow %s, and its service has %s" + PREPARE, sources.isEmpty() ? "nobody" : sources, sql.sources()); } }
-
-
+  void tell(Checking server) {
+    server.say(
+        outdated.isEmpty()
+            ? "OK PREPARED | by this version of MPP"
+            : "ERROR PREPARED | it was not prepared by this version of MPP" + PREPARE);
+    if (guarded()) {
+      server.findings().add(guard());
+    } else if (event.isEmpty()) {
+      server.say("OK DEAD_MAN | a follower has none");
+    } else {
+      server.say(
+          "ERROR DEAD_MAN | a follower has mpp.dead_man, which may make it read-only" + PREPARE);
+    }
+    if (!changed.isEmpty()) {
+      server.say(
+          "ERROR PROCEDURES | %s missing, or not of this version of MPP" + PREPARE,
+          String.join(", ", changed));
+    }
+    if (sources.equals(Sources.ANY)) {
+      server.say(
+          "WARNING SOURCES | whoever has MPP's password may have it follow any server" + PREPARE);
+    } else if (sources.equals(sql.sources())) {
+      server.say("OK SOURCES | it may be told to follow the other servers of its service");
+    } else {
+      server.say(
+          "ERROR SOURCES | it may be told to follow %s, and its service has %s" + PREPARE,
+          sources.isEmpty() ? "nobody" : sources,
+          sql.sources());
+    }
+  }
 
   private Finding guard() {
     String wrong = wrong();

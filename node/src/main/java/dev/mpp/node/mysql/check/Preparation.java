@@ -1,11 +1,11 @@
 package dev.mpp.node.mysql.check;
 
-import dev.mpp.node.mysql.check.ServerCheck.ReplicationLogin;
-import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.check.ServerCheck.ReplicationLogin;
 import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.statements.Channel;
 import java.io.IOException;
 import java.sql.Connection;
@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Preparation {
 
-
   private static final int ATTEMPTS = 10;
 
   private static final String LEFT_OPEN =
@@ -39,7 +38,8 @@ public final class Preparation {
           "(CREATE|ALTER) USER (?:IF NOT EXISTS )?'([^']+)'@'([^']+)'.*", Pattern.DOTALL);
 
   private final ServerSession server;
-  private final Connection c; private final Checking checking;
+  private final Connection c;
+  private final Checking checking;
   private final List<String> session = new ArrayList<>();
   private final List<String> opening = new ArrayList<>();
   private final List<Step> made = new ArrayList<>();
@@ -49,10 +49,10 @@ public final class Preparation {
   private String undecided = "";
   private String advice = "";
 
-/** How far {@link #apply} has come, for its message. */
-private int done;
+  /** How far {@link #apply} has come, for its message. */
+  private int done;
 
-private String at = "";
+  private String at = "";
 
   /**
    * One statement.
@@ -88,7 +88,8 @@ private String at = "";
 
   private Preparation(ServerSession server) {
     this.server = server;
-    this.c = server.connection(); this.checking = new Checking(server);
+    this.c = server.connection();
+    this.checking = new Checking(server);
   }
 
   /**
@@ -137,15 +138,25 @@ private String at = "";
 
   private void plan(
       Credentials manager, ServerCheck.Wanted wanted, Set<String> works, Choices choices)
-      throws SQLException { requireFit(wanted);
-ManagerAccounts accounts = new ManagerAccounts(checking, manager.user(), checking.hosts(manager.user())); List<String> hosts = accounts.hosts(choices);
-Optional<ReplicationLogin> login = wanted.replication();
-if (login.isPresent()) {
-// Accounts for replication that are there stay; what they do not cover gets one more.
-Credentials account = login.get().account(); List<String> from = ManagerAccounts.union(checking.hosts(account.user()), List.of(), login.get().hosts()); login = Optional.of(new ReplicationLogin(account, from)); }
-boolean mariaDb = server.mariaDb(); List<String> real = wanted.sql(mariaDb, manager, hosts, login).statements();
-Credentials masked = ServerCheck.masked(manager.user()); List<String> shown = wanted.sql(mariaDb, masked, hosts, login.map(ReplicationLogin::masked)).statements();
-boolean whole = !ObjectCheck.of(checking, wanted.sql(mariaDb)).current();
+      throws SQLException {
+    requireFit(wanted);
+    ManagerAccounts accounts =
+        new ManagerAccounts(checking, manager.user(), checking.hosts(manager.user()));
+    List<String> hosts = accounts.hosts(choices);
+    Optional<ReplicationLogin> login = wanted.replication();
+    if (login.isPresent()) {
+      // Accounts for replication that are there stay; what they do not cover gets one more.
+      Credentials account = login.get().account();
+      List<String> from =
+          ManagerAccounts.union(checking.hosts(account.user()), List.of(), login.get().hosts());
+      login = Optional.of(new ReplicationLogin(account, from));
+    }
+    boolean mariaDb = server.mariaDb();
+    List<String> real = wanted.sql(mariaDb, manager, hosts, login).statements();
+    Credentials masked = ServerCheck.masked(manager.user());
+    List<String> shown =
+        wanted.sql(mariaDb, masked, hosts, login.map(ReplicationLogin::masked)).statements();
+    boolean whole = !ObjectCheck.of(checking, wanted.sql(mariaDb)).current();
     boolean begun = false;
     for (int i = 0; i < real.size(); i++) {
       String sql = real.get(i);
@@ -192,8 +203,6 @@ boolean whole = !ObjectCheck.of(checking, wanted.sql(mariaDb)).current();
     }
   }
 
-
-
   private void make(String sql) {
     made.add(new Step(sql, sql));
   }
@@ -212,19 +221,25 @@ boolean whole = !ObjectCheck.of(checking, wanted.sql(mariaDb)).current();
 
   /** Whether an account of that name could log in from where this session does. */
   public static boolean fromHere(ServerSession administrator, String name) throws IOException {
-    return administrator.ask(
-        c -> ManagerAccounts.fromHere(new Checking(administrator), name));
+    return administrator.ask(c -> ManagerAccounts.fromHere(new Checking(administrator), name));
   }
 
-/** Refuses a server that no statement makes fit. */
-private void requireFit(ServerCheck.Wanted wanted) throws SQLException {
-// With DISABLED a server refuses to make events, and only a restart changes that.
-if (wanted.use() != ServerCheck.Use.FOLLOWER && Rows.value(c, "SELECT @@GLOBAL.event_scheduler").equalsIgnoreCase("DISABLED")) { throw new SQLException("event_scheduler is DISABLED, and the dead-man is an event: nothing was done here; put event_scheduler=ON into the server's own file, restart it, and run this again"); }
-// MPP opens and closes servers, and a cluster's do that by themselves.
-Optional<String> cluster = wanted.cluster() ? Optional.empty() : checking.cluster();
-if (cluster.isPresent()) { throw new SQLException("it is a member of %s, whose servers decide among themselves who may write: nothing was done here; MPP manages servers with ordinary replication, or with logic: cluster every member of one (docs/configuration.md)".formatted(cluster.get())); } }
-
-
+  /** Refuses a server that no statement makes fit. */
+  private void requireFit(ServerCheck.Wanted wanted) throws SQLException {
+    // With DISABLED a server refuses to make events, and only a restart changes that.
+    if (wanted.use() != ServerCheck.Use.FOLLOWER
+        && Rows.value(c, "SELECT @@GLOBAL.event_scheduler").equalsIgnoreCase("DISABLED")) {
+      throw new SQLException(
+          "event_scheduler is DISABLED, and the dead-man is an event: nothing was done here; put event_scheduler=ON into the server's own file, restart it, and run this again");
+    }
+    // MPP opens and closes servers, and a cluster's do that by themselves.
+    Optional<String> cluster = wanted.cluster() ? Optional.empty() : checking.cluster();
+    if (cluster.isPresent()) {
+      throw new SQLException(
+          "it is a member of %s, whose servers decide among themselves who may write: nothing was done here; MPP manages servers with ordinary replication, or with logic: cluster every member of one (docs/configuration.md)"
+              .formatted(cluster.get()));
+    }
+  }
 
   /** What is to be run, in order; empty when everything is there. */
   public List<Step> steps() {
@@ -260,8 +275,7 @@ if (cluster.isPresent()) { throw new SQLException("it is a member of %s, whose s
     return undecided;
   }
 
-  private void setting(SettingCheck.Other o, boolean startEvents)
-      throws SQLException {
+  private void setting(SettingCheck.Other o, boolean startEvents) throws SQLException {
     Checking.Setting s = o.setting();
     if (s.waits(checking)) {
       return;
@@ -287,7 +301,11 @@ if (cluster.isPresent()) { throw new SQLException("it is a member of %s, whose s
     lines.add(new Line(unusable ? When.RESTART : When.NEXT, s.line(), s.why()));
   }
 
-private String events() throws SQLException { return Rows.value(c, "SELECT GROUP_CONCAT(EVENT_SCHEMA, '.', EVENT_NAME ORDER BY 1 SEPARATOR ', ') AS names FROM information_schema.EVENTS WHERE STATUS = 'ENABLED' AND NOT (EVENT_SCHEMA = 'mpp' AND EVENT_NAME = 'dead_man')"); }
+  private String events() throws SQLException {
+    return Rows.value(
+        c,
+        "SELECT GROUP_CONCAT(EVENT_SCHEMA, '.', EVENT_NAME ORDER BY 1 SEPARATOR ', ') AS names FROM information_schema.EVENTS WHERE STATUS = 'ENABLED' AND NOT (EVENT_SCHEMA = 'mpp' AND EVENT_NAME = 'dead_man')");
+  }
 
   /** A receiver that runs learns only when it logs in again that it is to acknowledge. */
   private void reconnect() throws SQLException {
@@ -303,18 +321,17 @@ private String events() throws SQLException { return Rows.value(c, "SELECT GROUP
     }
   }
 
-  private boolean needed(String sql, boolean whole, Set<String> works)
-      throws SQLException {
+  private boolean needed(String sql, boolean whole, Set<String> works) throws SQLException {
     Matcher account = ACCOUNT.matcher(sql);
     if (account.matches()) {
-      String exists = "SELECT 1 FROM " + checking.accounts().table() + " WHERE User = ? AND Host = ?"; boolean none = !Rows.any(c, exists, account.group(2), account.group(3));
+      String exists =
+          "SELECT 1 FROM " + checking.accounts().table() + " WHERE User = ? AND Host = ?";
+      boolean none = !Rows.any(c, exists, account.group(2), account.group(3));
       // A login that works may be that of an account for another host.
       return none || (account.group(1).equals("ALTER") && !works.contains(account.group(2)));
     }
     return whole || (sql.startsWith("GRANT ") && !Privileges.has(c, sql));
   }
-
-
 
   /**
    * Runs the steps. Whatever is interrupted may be run again.
@@ -323,17 +340,19 @@ private String events() throws SQLException { return Rows.value(c, "SELECT GROUP
    *     the binary log shows that something of it was logged
    */
   public Outcome apply() throws IOException {
-    
+
     try {
       List<List<Map<String, String>>> before = Rows.query(c, checking.position());
       for (String sql : session) {
-        at = sql; Rows.verbatim(c, List.of(sql));
+        at = sql;
+        Rows.verbatim(c, List.of(sql));
       }
       if (!made.isEmpty()) {
         makeAll();
       }
       for (Step step : set) {
-        at = step.shown(); Rows.verbatim(c, List.of(step.sql()));
+        at = step.shown();
+        Rows.verbatim(c, List.of(step.sql()));
         done++;
       }
       return new Outcome(done, binaryLog(before, Rows.query(c, checking.position())));
@@ -353,8 +372,6 @@ private String events() throws SQLException { return Rows.value(c, "SELECT GROUP
     }
   }
 
-
-
   /** Whatever happens, the server is as closed afterwards as it was before. */
   private void makeAll() throws SQLException {
     int attempts = 0;
@@ -371,9 +388,11 @@ private String events() throws SQLException { return Rows.value(c, "SELECT GROUP
       // A node of MPP that polls while the flag is down closes the server again.
       if (!ServerError.READ_ONLY.is(e) || opening.isEmpty() || ++attempts >= ATTEMPTS) {
         closeAfter(e);
-        throw e; } }
-// MariaDB lets administrators write at any time: there is nothing to close.
-Rows.verbatim(c, closing);
+        throw e;
+      }
+    }
+    // MariaDB lets administrators write at any time: there is nothing to close.
+    Rows.verbatim(c, closing);
   }
 
   private record Sent(int done, @Nullable SQLException problem) {}
@@ -386,11 +405,13 @@ Rows.verbatim(c, closing);
     List<String> all = new ArrayList<>(opening);
     steps.forEach(step -> all.add(step.sql()));
     all.addAll(closing);
-    int answered = 0; try (var s = c.createStatement()) {
+    int answered = 0;
+    try (var s = c.createStatement()) {
       s.setEscapeProcessing(false);
       boolean rows = s.execute(String.join(";\n", all));
       while (rows || s.getUpdateCount() != -1) {
-        answered++; rows = s.getMoreResults();
+        answered++;
+        rows = s.getMoreResults();
       }
       return new Sent(steps.size(), null);
     } catch (SQLException e) {
@@ -408,10 +429,6 @@ Rows.verbatim(c, closing);
       throw left;
     }
   }
-
-
-
-
 
   private String binaryLog(
       List<List<Map<String, String>>> before, List<List<Map<String, String>>> after)

@@ -1,16 +1,14 @@
 package dev.mpp.node.mysql.check;
 
-import dev.mpp.node.mysql.statements.SemiSyncNames;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.sql.Deeds;
-import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.statements.Channel;
 import dev.mpp.node.mysql.statements.Dialect;
+import dev.mpp.node.mysql.statements.SemiSyncNames;
 import dev.mpp.node.mysql.statements.SkipWatch;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -53,18 +51,29 @@ final class ReplicationCheck {
       ORDER BY LOGGED DESC\
       """;
 
-    private static final String SHARED_DOMAIN =
+  private static final String SHARED_DOMAIN =
       "SELECT @@global.log_bin AND @@global.gtid_strict_mode AND NOT @@global.read_only AND"
           + " CONCAT(',', @@global.gtid_slave_pos) LIKE CONCAT('%,', @@global.gtid_domain_id, '-%')";
 
-private final Checking server; private final Connection c;
+  private final Checking server;
+  private final Connection c;
   private final Dialect dialect;
 
+  ReplicationCheck(Checking server) {
+    this.server = server;
+    this.c = server.c();
+    this.dialect = server.dialect();
+  }
 
-ReplicationCheck(Checking server) { this.server = server; this.c = server.c(); this.dialect = server.dialect(); }
-
-/** @param others the service's other servers */
-void look(Set<NodeAddress> others) throws SQLException { channels(Channel.all(c, dialect), others); if (dialect.mariaDb()) { boot(); } }
+  /**
+   * @param others the service's other servers
+   */
+  void look(Set<NodeAddress> others) throws SQLException {
+    channels(Channel.all(c, dialect), others);
+    if (dialect.mariaDb()) {
+      boot();
+    }
+  }
 
   /** The line that belongs into a follower's own file; empty when it acknowledges nothing. */
   String silence() throws SQLException {
@@ -73,18 +82,33 @@ void look(Set<NodeAddress> others) throws SQLException { channels(Channel.all(c,
         : "";
   }
 
-
-/** All that is asked of the settings and the replication of a follower outside of the pools. */
-void follower() throws SQLException { String line = silence();
-if (line.isEmpty()) { server.say("OK ACKNOWLEDGES | it acknowledges nothing"); } else { server.say("ERROR ACKNOWLEDGES | after each of its starts it confirms commits, until MPP switches that off; a failover may lose those | %s in the configuration", line); }
-Channel own = Channel.own(c, dialect).filter(Channel::byGtid).orElse(null);
-if (own == null) { server.say("ERROR SOURCE | its default channel has no source by GTID, and MPP only changes one that is there | have it follow the ACTIVE server once, with %s", dialect.either("MASTER_USE_GTID=slave_pos", "SOURCE_AUTO_POSITION=1")); }
-else if (own.applies()) { server.say("OK SOURCE | it follows %s by GTID", own.source()); } else { server.say("WARNING REPLICATION | its applier does not run, and MPP leaves it so%s | %s", own.error().isEmpty() ? "" : ": " + own.error(), dialect.start()); }
-if (dialect.mariaDb() && Rows.value(c, SHARED_DOMAIN).equals("1")) { server.say("WARNING GTID_DOMAIN_ID | is that of its source: under gtid_strict_mode the first write of its own stops its applier | a gtid_domain_id of its own"); } }
-
-
-
-
+  /** All that is asked of the settings and the replication of a follower outside of the pools. */
+  void follower() throws SQLException {
+    String line = silence();
+    if (line.isEmpty()) {
+      server.say("OK ACKNOWLEDGES | it acknowledges nothing");
+    } else {
+      server.say(
+          "ERROR ACKNOWLEDGES | after each of its starts it confirms commits, until MPP switches that off; a failover may lose those | %s in the configuration",
+          line);
+    }
+    Channel own = Channel.own(c, dialect).filter(Channel::byGtid).orElse(null);
+    if (own == null) {
+      server.say(
+          "ERROR SOURCE | its default channel has no source by GTID, and MPP only changes one that is there | have it follow the ACTIVE server once, with %s",
+          dialect.either("MASTER_USE_GTID=slave_pos", "SOURCE_AUTO_POSITION=1"));
+    } else if (own.applies()) {
+      server.say("OK SOURCE | it follows %s by GTID", own.source());
+    } else {
+      server.say(
+          "WARNING REPLICATION | its applier does not run, and MPP leaves it so%s | %s",
+          own.error().isEmpty() ? "" : ": " + own.error(), dialect.start());
+    }
+    if (dialect.mariaDb() && Rows.value(c, SHARED_DOMAIN).equals("1")) {
+      server.say(
+          "WARNING GTID_DOMAIN_ID | is that of its source: under gtid_strict_mode the first write of its own stops its applier | a gtid_domain_id of its own");
+    }
+  }
 
   /** How a setting of it is changed. */
   private String change(String mariaDbs, String mySqls) {
@@ -92,8 +116,6 @@ if (dialect.mariaDb() && Rows.value(c, SHARED_DOMAIN).equals("1")) { server.say(
         "STOP SLAVE; CHANGE MASTER TO " + mariaDbs,
         "STOP REPLICA; CHANGE REPLICATION SOURCE TO " + mySqls);
   }
-
-
 
   private void channels(List<Channel> all, Set<NodeAddress> others) throws SQLException {
     List<String> named = all.stream().filter(Channel::foreign).map(Channel::name).toList();
@@ -191,7 +213,8 @@ if (dialect.mariaDb() && Rows.value(c, SHARED_DOMAIN).equals("1")) { server.say(
           : "";
     }
     try {
-      return Rows.column(c, ERRORS).stream().map(SkipWatch.OfMySql::conflict)
+      return Rows.column(c, ERRORS).stream()
+          .map(SkipWatch.OfMySql::conflict)
           .filter(text -> !text.isEmpty())
           .map(text -> "since the server was started, " + text)
           .findFirst()

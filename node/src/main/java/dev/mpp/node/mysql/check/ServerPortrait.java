@@ -2,7 +2,6 @@ package dev.mpp.node.mysql.check;
 
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet;
-import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.statements.Channel;
@@ -15,7 +14,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -36,7 +34,8 @@ public final class ServerPortrait {
 
   private ServerPortrait(ServerSession server) {
     this.c = server.connection();
-    this.mariaDb = server.mariaDb(); this.checking = new Checking(server);
+    this.mariaDb = server.mariaDb();
+    this.checking = new Checking(server);
   }
 
   /**
@@ -59,16 +58,19 @@ public final class ServerPortrait {
     String own =
         "SELECT ID AS id, HOST AS host FROM information_schema.PROCESSLIST"
             + " WHERE ID = CONNECTION_ID()";
-    Map<String, String> session = other.ask(c -> Rows.row(c, own)); String listed = "SELECT 1 FROM information_schema.PROCESSLIST WHERE ID = ? AND HOST = ?"; return one.ask(c -> Rows.any(c, listed, Rows.number(session, "id"), Rows.text(session, "host")));
+    Map<String, String> session = other.ask(c -> Rows.row(c, own));
+    String listed = "SELECT 1 FROM information_schema.PROCESSLIST WHERE ID = ? AND HOST = ?";
+    return one.ask(
+        c -> Rows.any(c, listed, Rows.number(session, "id"), Rows.text(session, "host")));
   }
 
   private Portrait portrait(ServerSession server) throws SQLException, IOException {
     Map<String, String> row =
         Rows.row(c, "SELECT @@global.hostname AS host, @@global.read_only AS read_only");
-    
+
     // MariaDB 11.4 asks for TLS where nobody said so, and goes on without it where there is none.
-boolean tls = !mariaDb || server.offersTls();
-List<Portrait.Source> sources = new ArrayList<>();
+    boolean tls = !mariaDb || server.offersTls();
+    List<Portrait.Source> sources = new ArrayList<>();
     checking.part("SOURCE", () -> sources(sources, tls));
     List<Portrait.Replica> replicas = new ArrayList<>();
     checking.part("REPLICAS", () -> replicas(replicas));
@@ -77,7 +79,8 @@ List<Portrait.Source> sources = new ArrayList<>();
     return new Portrait(
         server.version(),
         mariaDb,
-        Rows.text(row, "host"), checking.identity(),
+        Rows.text(row, "host"),
+        checking.identity(),
         !Rows.on(row, "read_only"),
         written(),
         mariaDb ? "ON" : Rows.value(c, "SELECT @@global.gtid_mode"),
@@ -85,14 +88,9 @@ List<Portrait.Source> sources = new ArrayList<>();
         replicas,
         receivers,
         semiSync(),
-        checking.cluster(), checking.findings());
+        checking.cluster(),
+        checking.findings());
   }
-
-
-
-
-
-
 
   private void sources(List<Portrait.Source> found, boolean tls) throws SQLException {
     for (Channel channel : Channel.all(c, Dialect.of(mariaDb))) {
@@ -114,8 +112,6 @@ List<Portrait.Source> sources = new ArrayList<>();
     found.sort(Comparator.comparing(Portrait.Source::channel));
   }
 
-
-
   private void replicas(List<Portrait.Replica> found) throws SQLException {
     String sql = mariaDb ? "SHOW SLAVE HOSTS" : "SHOW REPLICAS";
     for (Map<String, String> row : Rows.list(c, sql)) {
@@ -129,7 +125,11 @@ List<Portrait.Source> sources = new ArrayList<>();
 
   /** Without PROCESS the list is short, and no error says so. */
   private void receivers(Set<String> found) throws SQLException {
-    if (!Privileges.may(c, "PROCESS")) { checking.say("UNSEEN RECEIVERS | this account may not see from where the binary log is read: a replica without report_host may be missing here | GRANT PROCESS ON *.* TO %s", Privileges.account(c)); }
+    if (!Privileges.may(c, "PROCESS")) {
+      checking.say(
+          "UNSEEN RECEIVERS | this account may not see from where the binary log is read: a replica without report_host may be missing here | GRANT PROCESS ON *.* TO %s",
+          Privileges.account(c));
+    }
     for (String host : Rows.column(c, RECEIVERS)) {
       int port = host.lastIndexOf(':');
       found.add((port < 0 ? host : host.substring(0, port)).replaceAll("[\\[\\]]", ""));
@@ -179,6 +179,4 @@ List<Portrait.Source> sources = new ArrayList<>();
     }
     return waits && heard;
   }
-
-
 }

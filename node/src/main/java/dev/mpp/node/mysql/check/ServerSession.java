@@ -1,22 +1,22 @@
 package dev.mpp.node.mysql.check;
 
-import java.util.Optional;
-import java.util.Map;
-import dev.mpp.node.mysql.connection.Link;
-import dev.mpp.node.mysql.statements.Channel;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.connection.Connector;
+import dev.mpp.node.mysql.connection.Link;
 import dev.mpp.node.mysql.connection.Session;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.statements.Channel;
 import dev.mpp.node.mysql.statements.Dialect;
 import dev.mpp.node.mysql.statements.Family;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
 
 /**
  * A session for one command of the command line. Not for the daemon, whose sessions have deadlines
@@ -88,7 +88,9 @@ public final class ServerSession implements AutoCloseable {
   }
 
   /** The section of the configuration file that the server reads. */
-public String section() { return dialect.either("[mariadb]", "[mysqld]"); }
+  public String section() {
+    return dialect.either("[mariadb]", "[mysqld]");
+  }
 
   /** Whether it is encrypted. */
   boolean encrypted() throws SQLException {
@@ -101,7 +103,8 @@ public String section() { return dialect.either("[mariadb]", "[mysqld]"); }
         mariaDb()
             ? "SHOW GLOBAL VARIABLES LIKE 'have_ssl'"
             : "SHOW GLOBAL STATUS LIKE 'Ssl_server_not_after'";
-    String says = Rows.text(ask(c -> Rows.row(c, sql)), "Value"); return mariaDb() ? says.equalsIgnoreCase("YES") : !says.isEmpty();
+    String says = Rows.text(ask(c -> Rows.row(c, sql)), "Value");
+    return mariaDb() ? says.equalsIgnoreCase("YES") : !says.isEmpty();
   }
 
   /**
@@ -109,26 +112,52 @@ public String section() { return dialect.either("[mariadb]", "[mysqld]"); }
    *
    * @throws IOException if the server fails or refuses; the message names it
    */
-public <T> T ask(Question<T> question) throws IOException { try { return question.ask(connection()); } catch (SQLException e) { throw failed(e); } }
+  public <T> T ask(Question<T> question) throws IOException {
+    try {
+      return question.ask(connection());
+    } catch (SQLException e) {
+      throw failed(e);
+    }
+  }
 
-/** As {@link #ask}, of what has no answer. */
-public void tell(Link.Deed deed) throws IOException { try { deed.run(connection()); } catch (SQLException e) { throw failed(e); } }
+  /** As {@link #ask}, of what has no answer. */
+  public void tell(Link.Deed deed) throws IOException {
+    try {
+      deed.run(connection());
+    } catch (SQLException e) {
+      throw failed(e);
+    }
+  }
 
-/** What {@link #ask} takes. */
-public interface Question<T> { T ask(Connection c) throws SQLException, IOException; }
+  /** What {@link #ask} takes. */
+  public interface Question<T> {
+    T ask(Connection c) throws SQLException, IOException;
+  }
 
-/** The same with the server's name. */
-public IOException failed(SQLException e) { return new IOException(address + ": " + e.getMessage(), e); }
+  /** The same with the server's name. */
+  public IOException failed(SQLException e) {
+    return new IOException(address + ": " + e.getMessage(), e);
+  }
 
-/** {@code state}: everything that it has executed; {@code read_only}: of MySQL for administrators, too. */
-public Map<String, String> state() throws IOException { String sql = "SELECT " + dialect.executed() + " AS state, " + dialect.closed() + " AS read_only"; return ask(c -> Rows.row(c, sql)); }
+  /**
+   * {@code state}: everything that it has executed; {@code read_only}: of MySQL for administrators,
+   * too.
+   */
+  public Map<String, String> state() throws IOException {
+    String sql =
+        "SELECT " + dialect.executed() + " AS state, " + dialect.closed() + " AS read_only";
+    return ask(c -> Rows.row(c, sql));
+  }
 
-/** Whether clients may write there now. */
-public boolean writable() throws IOException { return !Rows.on(state(), "read_only"); }
+  /** Whether clients may write there now. */
+  public boolean writable() throws IOException {
+    return !Rows.on(state(), "read_only");
+  }
 
-/** From whom of the service it receives; empty where no source is configured. */
-public Optional<Channel> channel() throws SQLException { return Channel.own(connection(), dialect); }
-
+  /** From whom of the service it receives; empty where no source is configured. */
+  public Optional<Channel> channel() throws SQLException {
+    return Channel.own(connection(), dialect);
+  }
 
   public Dialect dialect() {
     return dialect;

@@ -4,9 +4,7 @@ import dev.mpp.node.mysql.check.Checking.Setting;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.mysql.sql.Rows;
-import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -38,9 +36,12 @@ final class SettingCheck {
     }
   }
 
-
-
-void look(List<Setting> settings) throws SQLException { settings.forEach(this::setting); bootsReadOnly(); server.part("BINLOG_FILTER", this::binlogFilters); server.part("REPLICATION_FILTER", this::replicationFilters); }
+  void look(List<Setting> settings) throws SQLException {
+    settings.forEach(this::setting);
+    bootsReadOnly();
+    server.part("BINLOG_FILTER", this::binlogFilters);
+    server.part("REPLICATION_FILTER", this::replicationFilters);
+  }
 
   /**
    * A setting that has another value than it should have, or has the right one only until the next
@@ -135,16 +136,36 @@ void look(List<Setting> settings) throws SQLException { settings.forEach(this::s
   }
 
   private void binlogFilters() throws SQLException {
-    Map<String, String> log = server.dialect().binaryLog(server.c(), Deeds.may(server.c()).contains("look"));
+    Map<String, String> log =
+        server.dialect().binaryLog(server.c(), Deeds.may(server.c()).contains("look"));
     List<String> only = names(Rows.text(log, "Binlog_Do_DB"));
     List<String> without = names(Rows.text(log, "Binlog_Ignore_DB"));
     String remedy = " | remove the filters from the configuration";
     if ((!only.isEmpty() && !only.contains("mpp")) || without.contains("mpp")) {
-      server.say("ERROR BINLOG_FILTER | binlog_do_db or binlog_ignore_db leaves the schema mpp out: nothing can be opened" + remedy); } else if (only.isEmpty() && without.isEmpty()) { server.say("OK BINLOG_FILTER | none"); } else {
-server.say("ERROR BINLOG_FILTER | the binary log leaves schemas out (binlog_do_db %s, binlog_ignore_db %s): no other server has them, and none is in sync with this one" + remedy, only, without); }
+      server.say(
+          "ERROR BINLOG_FILTER | binlog_do_db or binlog_ignore_db leaves the schema mpp out: nothing can be opened"
+              + remedy);
+    } else if (only.isEmpty() && without.isEmpty()) {
+      server.say("OK BINLOG_FILTER | none");
+    } else {
+      server.say(
+          "ERROR BINLOG_FILTER | the binary log leaves schemas out (binlog_do_db %s, binlog_ignore_db %s): no other server has them, and none is in sync with this one"
+              + remedy,
+          only,
+          without);
+    }
   }
 
-private void replicationFilters() throws SQLException { String replicate = server.leavesOut(); if (replicate.isEmpty()) { server.say("OK REPLICATION_FILTER | none"); } else { server.say("ERROR REPLICATION_FILTER | it leaves out or changes what it receives: %s. It acknowledges writes that it does not have: its site is not in sync | take these settings away, and give it the data that it lacks (mpp rejoin); or list it under followers: in mpp.yml", replicate); } }
+  private void replicationFilters() throws SQLException {
+    String replicate = server.leavesOut();
+    if (replicate.isEmpty()) {
+      server.say("OK REPLICATION_FILTER | none");
+    } else {
+      server.say(
+          "ERROR REPLICATION_FILTER | it leaves out or changes what it receives: %s. It acknowledges writes that it does not have: its site is not in sync | take these settings away, and give it the data that it lacks (mpp rejoin); or list it under followers: in mpp.yml",
+          replicate);
+    }
+  }
 
   private static List<String> names(String list) {
     return list.isEmpty() ? List.of() : List.of(list.split(",", -1));

@@ -25,7 +25,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -104,7 +103,8 @@ public final class TraitsReader {
   public static Optional<String> refuses(
       NodeAddress server, Credentials follower, Duration timeout) {
     try (ServerSession session = ServerSession.open(server, follower, timeout)) {
-      boolean may = Privileges.may(session.connection(), "REPLICATION SLAVE", "REPLICATION REPLICA");
+      boolean may =
+          Privileges.may(session.connection(), "REPLICATION SLAVE", "REPLICATION REPLICA");
       return Optional.of(may ? "" : follower.user() + " lacks REPLICATION SLAVE on *.* there");
     } catch (IOException e) {
       return ServerSession.refused(e) ? Optional.ofNullable(e.getMessage()) : Optional.empty();
@@ -183,8 +183,19 @@ public final class TraitsReader {
       }
       lists = Rows.query(c, "CALL mpp.traits()");
     } catch (SQLException e) {
-      boolean slow = e.getErrorCode() == TOOK_TOO_LONG; if (!slow && !MISSING.contains(e.getErrorCode())) { throw e; }
-String why = slow ? "there are so many tables that a look at them takes longer than 30 s" : "mpp mysql prepare --all: it makes the procedure mpp.traits (" + e.getMessage() + ")"; kind(Kind.UNSEEN).put("accounts, privileges, events and tables", why); return; }
+      boolean slow = e.getErrorCode() == TOOK_TOO_LONG;
+      if (!slow && !MISSING.contains(e.getErrorCode())) {
+        throw e;
+      }
+      String why =
+          slow
+              ? "there are so many tables that a look at them takes longer than 30 s"
+              : "mpp mysql prepare --all: it makes the procedure mpp.traits ("
+                  + e.getMessage()
+                  + ")";
+      kind(Kind.UNSEEN).put("accounts, privileges, events and tables", why);
+      return;
+    }
     for (Kind kind : List.of(Kind.ACCOUNT, Kind.GRANT, Kind.EVENT, Kind.SCHEMA, Kind.ENGINE)) {
       kind(kind);
     }

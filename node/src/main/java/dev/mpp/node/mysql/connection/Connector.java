@@ -90,11 +90,11 @@ public final class Connector {
    * @param setup further assignments for SET SESSION, empty or starting with a comma
    * @param progress is told how far it has come
    */
-  Session connect(
-      int readTimeoutMillis,
-      Function<Dialect, String> setup, LoginProgress progress)
+  Session connect(int readTimeoutMillis, Function<Dialect, String> setup, LoginProgress progress)
       throws LinkException {
-    Attempt attempt = new Attempt(readTimeoutMillis, setup, progress); try { return inTurn(attempt).session();
+    Attempt attempt = new Attempt(readTimeoutMillis, setup, progress);
+    try {
+      return inTurn(attempt).session();
     } catch (LinkException e) {
       if (e.errorCode() != FULL || !room.getAsBoolean()) {
         throw e;
@@ -117,63 +117,101 @@ public final class Connector {
    */
   public record Proof(Session session, boolean present) {}
 
-public Proof prove() throws LinkException {
-int millis = (int) options.pollTimeout().toMillis();
-Made made = inTurn(new Attempt(millis, dialect -> "", new LoginProgress()));
-return new Proof(made.session(), made.password().equals(options.credentials().password().get())); }
+  public Proof prove() throws LinkException {
+    int millis = (int) options.pollTimeout().toMillis();
+    Made made = inTurn(new Attempt(millis, dialect -> "", new LoginProgress()));
+    return new Proof(
+        made.session(), made.password().equals(options.credentials().password().get()));
+  }
 
-private record Attempt(int readTimeoutMillis, Function<Dialect, String> setup, LoginProgress progress) {}
+  private record Attempt(
+      int readTimeoutMillis, Function<Dialect, String> setup, LoginProgress progress) {}
 
-private record Made(Session session, String password) {}
+  private record Made(Session session, String password) {}
 
-/** Several logins at once would be refused at once, and lock the account. */
-private Made inTurn(Attempt attempt) throws LinkException {
-boolean alone = false;
-try { alone = passwords.limited() && oneByOne.tryLock(TURN_MILLIS, TimeUnit.MILLISECONDS); return tried(attempt); }
-catch (InterruptedException e) { throw LinkException.interrupted(); }
-finally { if (alone) { oneByOne.unlock(); } } }
+  /** Several logins at once would be refused at once, and lock the account. */
+  private Made inTurn(Attempt attempt) throws LinkException {
+    boolean alone = false;
+    try {
+      alone = passwords.limited() && oneByOne.tryLock(TURN_MILLIS, TimeUnit.MILLISECONDS);
+      return tried(attempt);
+    } catch (InterruptedException e) {
+      throw LinkException.interrupted();
+    } finally {
+      if (alone) {
+        oneByOne.unlock();
+      }
+    }
+  }
 
-private Made tried(Attempt attempt) throws LinkException {
-Set<String> sent = new HashSet<>();
-for (Optional<String> next = next(sent); next.isPresent(); next = next(sent)) {
-String password = next.get();
-try { Session made = connect(options.credentials().user(), password, attempt); passwords.accepted(password); return new Made(made, password); }
-catch (LinkException e) { if (!ErrorClassifier.passwordRefused(e.errorCode())) { throw e; } refusal = e; sent.add(password); passwords.refused(password); } }
-throw sent.isEmpty() ? knock(attempt.progress()) : Objects.requireNonNull(refusal); }
+  private Made tried(Attempt attempt) throws LinkException {
+    Set<String> sent = new HashSet<>();
+    for (Optional<String> next = next(sent); next.isPresent(); next = next(sent)) {
+      String password = next.get();
+      try {
+        Session made = connect(options.credentials().user(), password, attempt);
+        passwords.accepted(password);
+        return new Made(made, password);
+      } catch (LinkException e) {
+        if (!ErrorClassifier.passwordRefused(e.errorCode())) {
+          throw e;
+        }
+        refusal = e;
+        sent.add(password);
+        passwords.refused(password);
+      }
+    }
+    throw sent.isEmpty() ? knock(attempt.progress()) : Objects.requireNonNull(refusal);
+  }
 
-private Optional<String> next(Set<String> sent) throws LinkException { try { return passwords.next(sent); } catch (RuntimeException e) { throw LinkException.of(e); } }
+  private Optional<String> next(Set<String> sent) throws LinkException {
+    try {
+      return passwords.next(sent);
+    } catch (RuntimeException e) {
+      throw LinkException.of(e);
+    }
+  }
 
-/**
- * Every password was refused, and another refusal might lock the account: logs in as nobody,
- * which tells whether the server is alive and is counted against no account. (To hang up after
- * the greeting would be counted against this host, which is blocked after a hundred.)
- */
-private LinkException knock(LoginProgress progress) {
-try { connect(GuardedLogin.NOBODY, "", new Attempt(1000, dialect -> "", progress)).abort(); } catch (LinkException e) { if (!ErrorClassifier.passwordRefused(e.errorCode())) { return e; } } return Objects.requireNonNull(refusal); }
+  /**
+   * Every password was refused, and another refusal might lock the account: logs in as nobody,
+   * which tells whether the server is alive and is counted against no account. (To hang up after
+   * the greeting would be counted against this host, which is blocked after a hundred.)
+   */
+  private LinkException knock(LoginProgress progress) {
+    try {
+      connect(GuardedLogin.NOBODY, "", new Attempt(1000, dialect -> "", progress)).abort();
+    } catch (LinkException e) {
+      if (!ErrorClassifier.passwordRefused(e.errorCode())) {
+        return e;
+      }
+    }
+    return Objects.requireNonNull(refusal);
+  }
 
-private Session connect(String user, String password, Attempt attempt) throws LinkException {
-LoginProgress progress = attempt.progress();
-Socket socket;
-try { socket = GreetedSocket.open(options.address(), (int) options.pollTimeout().toMillis(), progress); } catch (IOException e) { throw LinkException.of(e); }
-try { progress.permit.enter(); } catch (InterruptedException e) { GreetedSocket.discard(socket); throw LinkException.interrupted(); }
-try { return login(socket, properties(user, password), attempt); } catch (LinkException e) { GreetedSocket.discard(socket); throw e; } finally { progress.permit.leave(); } }
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
+  private Session connect(String user, String password, Attempt attempt) throws LinkException {
+    LoginProgress progress = attempt.progress();
+    Socket socket;
+    try {
+      socket =
+          GreetedSocket.open(options.address(), (int) options.pollTimeout().toMillis(), progress);
+    } catch (IOException e) {
+      throw LinkException.of(e);
+    }
+    try {
+      progress.permit.enter();
+    } catch (InterruptedException e) {
+      GreetedSocket.discard(socket);
+      throw LinkException.interrupted();
+    }
+    try {
+      return login(socket, properties(user, password), attempt);
+    } catch (LinkException e) {
+      GreetedSocket.discard(socket);
+      throw e;
+    } finally {
+      progress.permit.leave();
+    }
+  }
 
   /** What it knows of the account's passwords on this server. */
   public LoginPasswords passwords() {
@@ -193,10 +231,7 @@ try { return login(socket, properties(user, password), attempt); } catch (LinkEx
     return literal ? Thread.ofVirtual() : Thread.ofPlatform().daemon();
   }
 
-
-
-  private Session login(Socket socket, Properties login, Attempt attempt)
-      throws LinkException {
+  private Session login(Socket socket, Properties login, Attempt attempt) throws LinkException {
     Connection connection;
     try {
       connection =

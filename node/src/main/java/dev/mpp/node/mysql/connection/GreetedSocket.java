@@ -91,6 +91,4 @@ final class GreetedSocket extends Socket {
       // It is of no use either way.
     }
   }
-
-
 }

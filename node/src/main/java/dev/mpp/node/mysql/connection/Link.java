@@ -35,13 +35,7 @@ public final class Link implements AutoCloseable {
   private volatile boolean closed;
 
   /** A login under way. */
-  private record Attempt(
-      FutureTask<Session> task, LoginProgress progress) {}
-
-  /** A link whose logins wait for nobody. */
-  public Link(Connector connector, String threadName, int readTimeoutMillis, LongSupplier clock) {
-    this(connector, threadName, readTimeoutMillis, clock, LoginLimiter.Permit::unlimited);
-  }
+  private record Attempt(FutureTask<Session> task, LoginProgress progress) {}
 
   /**
    * @param places where logins queue; the time in the queue does not count against a call's
@@ -167,7 +161,7 @@ public final class Link implements AutoCloseable {
         throw new LinkException(LinkException.Kind.TIMEOUT, "the previous call has not ended");
       }
     } catch (InterruptedException e) {
-      
+
       throw LinkException.interrupted();
     }
   }
@@ -180,14 +174,14 @@ public final class Link implements AutoCloseable {
       attempt = a;
       connector.thread().name(threadName).start(a.task());
     }
-    LoginLimiter.Permit permit = a.progress().permit; long before = permit.waited();
+    LoginLimiter.Permit permit = a.progress().permit;
+    long before = permit.waited();
     while (true) {
       long queued = permit.waited() - before;
       long left = deadline + queued - clock.getAsLong();
       try {
         Session made =
-            a.task()
-                .get(Math.max(permit.waiting() ? QUEUE_LOOK : 0, left), TimeUnit.NANOSECONDS);
+            a.task().get(Math.max(permit.waiting() ? QUEUE_LOOK : 0, left), TimeUnit.NANOSECONDS);
         attempt = null;
         session = made;
         return new Made(made, permit.waited() - before);
@@ -200,13 +194,13 @@ public final class Link implements AutoCloseable {
           throw new LinkException(LinkException.Kind.TIMEOUT, missing, missing.wording());
         }
       } catch (InterruptedException e) {
-        
+
         throw LinkException.interrupted();
       }
     }
   }
 
-  private Session make( LoginProgress progress) throws LinkException {
+  private Session make(LoginProgress progress) throws LinkException {
     if (closed) {
       throw new LinkException(LinkException.Kind.LOST, "closed");
     }

@@ -1,9 +1,9 @@
 package dev.mpp.node.mysql.connection;
 
-import java.util.function.BooleanSupplier;
 import dev.mpp.node.mysql.sql.LinkException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -50,7 +50,9 @@ public final class LoginLimiter {
    *
    * @throws InterruptedException before the login was tried
    */
-public void inReserve(Login login) throws InterruptedException, LinkException { yielding(reserve, polls::hasQueuedThreads, login, 1, MOST_PAUSE); }
+  public void inReserve(Login login) throws InterruptedException, LinkException {
+    yielding(reserve, polls::hasQueuedThreads, login, 1, MOST_PAUSE);
+  }
 
   /**
    * A login that only proves that one would succeed: one at a time, when nobody else logs in, and
@@ -59,12 +61,30 @@ public void inReserve(Login login) throws InterruptedException, LinkException { 
    *
    * @throws InterruptedException before the login was tried
    */
-public void asProof(Login login) throws InterruptedException, LinkException { BooleanSupplier othersWait = () -> polls.hasQueuedThreads() || reserve.hasQueuedThreads(); yielding(proofs, othersWait, login, PROOF_SHARE, MOST_PROOF_PAUSE); }
+  public void asProof(Login login) throws InterruptedException, LinkException {
+    BooleanSupplier othersWait = () -> polls.hasQueuedThreads() || reserve.hasQueuedThreads();
+    yielding(proofs, othersWait, login, PROOF_SHARE, MOST_PROOF_PAUSE);
+  }
 
-/** Keeps its place for {@code times} as long as the login took, for {@code most} ns at most. */
-private static void yielding(Semaphore places, BooleanSupplier othersWait, Login login, long times, long most) throws InterruptedException, LinkException {
-places.acquire(); try { while (othersWait.getAsBoolean()) { TimeUnit.NANOSECONDS.sleep(YIELD); } long begin = System.nanoTime();
-try { login.run(); } finally { TimeUnit.NANOSECONDS.sleep(Math.min(times * (System.nanoTime() - begin), most)); } } finally { places.release(); } }
+  /** Keeps its place for {@code times} as long as the login took, for {@code most} ns at most. */
+  private static void yielding(
+      Semaphore places, BooleanSupplier othersWait, Login login, long times, long most)
+      throws InterruptedException, LinkException {
+    places.acquire();
+    try {
+      while (othersWait.getAsBoolean()) {
+        TimeUnit.NANOSECONDS.sleep(YIELD);
+      }
+      long begin = System.nanoTime();
+      try {
+        login.run();
+      } finally {
+        TimeUnit.NANOSECONDS.sleep(Math.min(times * (System.nanoTime() - begin), most));
+      }
+    } finally {
+      places.release();
+    }
+  }
 
   /** One login's place in the queue. */
   public static final class Permit {

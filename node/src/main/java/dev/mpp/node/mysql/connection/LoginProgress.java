@@ -16,22 +16,26 @@ public final class LoginProgress {
   public static final Duration PATIENCE = Duration.ofMinutes(10);
 
   /** Taken for each login, not for reaching the host. */
-final LoginLimiter.Permit permit;
+  final LoginLimiter.Permit permit;
 
-/** Whether it waits for the greeting of a server that is frozen; otherwise for the poll time-out. */
-final boolean patient;
-
+  /**
+   * Whether it waits for the greeting of a server that is frozen; otherwise for the poll time-out.
+   */
+  final boolean patient;
 
   private volatile PollTrouble missing = PollTrouble.CONNECT_TIMEOUT;
   private volatile @Nullable Socket socket;
   private volatile boolean abandoned;
 
-/** Of a login that waits for nobody. */
-LoginProgress() { this(false, LoginLimiter.Permit.unlimited()); }
+  /** Of a login that waits for nobody. */
+  LoginProgress() {
+    this(false, LoginLimiter.Permit.unlimited());
+  }
 
-LoginProgress(boolean patient, LoginLimiter.Permit permit) { this.patient = patient; this.permit = permit; }
-
-
+  LoginProgress(boolean patient, LoginLimiter.Permit permit) {
+    this.patient = patient;
+    this.permit = permit;
+  }
 
   void connected(Socket connected) throws IOException {
     socket = connected;

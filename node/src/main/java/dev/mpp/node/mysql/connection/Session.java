@@ -36,7 +36,7 @@ public record Session(Connection connection, long id, String version) {
       throw new LinkException(
           LinkException.Kind.TIMEOUT, PollTrouble.NO_ANSWER, PollTrouble.NO_ANSWER.wording());
     } catch (InterruptedException e) {
-      
+
       abort();
       throw LinkException.interrupted();
     }

@@ -72,8 +72,7 @@ public record ShownCertificate(String print, String subject, LocalDate until, bo
   private static Optional<X509Certificate> ask(
       NodeAddress address, Duration timeout, Question question) throws IOException {
     Duration limit = timeout.multipliedBy(2);
-    try (Socket wire =
-        GreetedSocket.open(address, (int) timeout.toMillis(), new LoginProgress())) {
+    try (Socket wire = GreetedSocket.open(address, (int) timeout.toMillis(), new LoginProgress())) {
       return question.ask(wire, new Bounds(limit, limit, limit, SHARE));
     } catch (IOException | SQLException | RuntimeException e) {
       throw new IOException(address + ": " + LinkException.of(e).getMessage(), e);

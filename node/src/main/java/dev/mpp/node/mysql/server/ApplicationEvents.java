@@ -194,13 +194,7 @@ final class ApplicationEvents implements AutoCloseable {
         .filter(e -> !Rows.text(e, "status").equals("ENABLED") && !runs(e))
         .forEach(e -> wanted.add(Rows.text(e, "noted")));
     String rows = "SELECT service FROM mpp.canary WHERE service LIKE 'event%'";
-    Set<String> noted =
-        s.briefly(
-            s.admin,
-            c ->
-                Rows.list(c, rows).stream()
-                    .map(r -> Rows.text(r, "service"))
-                    .collect(Collectors.toCollection(TreeSet::new)));
+    Set<String> noted = s.briefly(s.admin, c -> new TreeSet<>(Rows.column(c, rows)));
     if (!wanted.equals(noted) && (!unknown || noted.contains(Events.NOTED))) {
       boolean unused = apart(c -> write(c, wanted, noted));
     }

@@ -1,6 +1,5 @@
 package dev.mpp.node.mysql.server;
 
-import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.core.model.ServerFacts.Commits;
 import dev.mpp.core.model.ServerFacts.Commits.Outcome;
 import dev.mpp.core.model.ServerFacts.SemiSync;
@@ -9,6 +8,7 @@ import dev.mpp.node.mysql.connection.Session;
 import dev.mpp.node.mysql.sql.CommitStates;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -43,8 +43,6 @@ import org.jspecify.annotations.Nullable;
 final class CommitProbe implements AutoCloseable {
   /** A commit that takes longer hangs. */
   private static final long HANGS_MILLIS = 1500;
-
-
 
   private static final long NEVER = Long.MIN_VALUE;
   private static final Duration LOOK_BUDGET = Duration.ofMillis(500);
@@ -242,8 +240,7 @@ final class CommitProbe implements AutoCloseable {
         "SELECT STATE AS state FROM information_schema.PROCESSLIST WHERE ID = %1$d OR STATE IN ('%2$s') ORDER BY ID = %1$d LIMIT 1"
             .formatted(there.id(), String.join("', '", CommitStates.FULL));
     try {
-      return s.admin.call(
-          s.clock.getAsLong() + LOOK_BUDGET.toNanos(), c -> Rows.text(Rows.row(c, sql), "state"));
+      return s.within(LOOK_BUDGET, s.admin, c -> Rows.value(c, sql));
     } catch (LinkException e) {
       return CommitStates.full(e) ? CommitStates.refused(e) : "";
     }

@@ -45,7 +45,7 @@ final class ControlledServer implements MySqlServer {
   private static final Duration ARMING = Duration.ofSeconds(3);
 
   /** For a look why polls hang, and how long its answer counts. */
-  private static final long HANGING = Duration.ofSeconds(1).toNanos();
+  private static final Duration HANGING = Duration.ofSeconds(1);
 
   private static final long VALID_FOR = Duration.ofSeconds(10).toNanos();
 
@@ -104,7 +104,7 @@ final class ControlledServer implements MySqlServer {
     login =
         new LoginProof(
             links, () -> up && !vitals.read().exhausted(), () -> standsBy() && fencing.get() == 0);
-    strays = new StrayRepair(links.admin, clock);
+    strays = new StrayRepair(links);
     events = new ApplicationEvents(links, () -> up && standsBy());
     events.start();
     links.tripwire.start();
@@ -172,12 +172,7 @@ final class ControlledServer implements MySqlServer {
     String sql =
         "SELECT @@global.read_only AS closed, (SELECT COUNT(*) FROM information_schema.SCHEMATA"
             + " WHERE SCHEMA_NAME = 'mpp') AS prepared";
-    try {
-      return s.poll.call(
-          clock.getAsLong() + options.pollTimeout().toNanos(), c -> Rows.row(c, sql));
-    } catch (LinkException e) {
-      return Map.of();
-    }
+    return s.glance(options.pollTimeout(), s.poll, c -> Rows.row(c, sql)).orElse(Map.of());
   }
 
   /** What a new session would meet comes before what one could not do. */
@@ -211,10 +206,8 @@ final class ControlledServer implements MySqlServer {
 
   private void lookWhy(long session) {
     try {
-      String why = s.admin.call(clock.getAsLong() + HANGING, c -> why(c, session));
-      found = new Found(why, clock.getAsLong());
-    } catch (LinkException e) {
-      // It answers nobody.
+      s.glance(HANGING, s.admin, c -> why(c, session))
+          .ifPresent(why -> found = new Found(why, clock.getAsLong()));
     } finally {
       looking.set(false);
     }
@@ -244,9 +237,7 @@ final class ControlledServer implements MySqlServer {
       ServerCommand.Adopt by = active;
       if (by == null
           || promoted.get() == 0
-          || s.admin.call(
-              clock.getAsLong() + ARMING.toNanos(),
-              c -> !Rows.list(c, "SELECT 1 FROM mpp.armed").isEmpty())) {
+          || s.within(ARMING, s.admin, c -> Rows.any(c, "SELECT 1 FROM mpp.armed"))) {
         return;
       }
       Done again = opening.adopt(by, clock.getAsLong() + ARMING.toNanos());
@@ -479,9 +470,7 @@ final class ControlledServer implements MySqlServer {
   public SentAway sendAway(long upTo, Duration budget) {
     try {
       Map<String, String> row =
-          s.admin.call(
-              clock.getAsLong() + budget.toNanos(),
-              c -> Deeds.row(c, "CALL mpp.send_away(?)", upTo));
+          s.within(budget, s.admin, c -> Deeds.row(c, "CALL mpp.send_away(?)", upTo));
       boolean closed = Rows.on(row, "closed");
       return new SentAway(
           closed,

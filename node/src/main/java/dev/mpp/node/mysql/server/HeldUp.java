@@ -12,7 +12,6 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
@@ -99,16 +98,14 @@ final class HeldUp implements AutoCloseable {
               .map(HeldUp::xid)
               .collect(Collectors.joining("; "));
     }
-    Set<Long> transactions =
-        Rows.list(c, TRANSACTIONS).stream()
-            .map(row -> Rows.number(row, "id"))
-            .collect(Collectors.toSet());
+    List<String> transactions = Rows.column(c, TRANSACTIONS);
     String clients =
         "SELECT ID, USER, HOST, COMMAND, INFO%s ORDER BY ID"
             .formatted(new Fencing.Sessions(0, 0, List.of(), s.manager()).clients());
     for (Map<String, String> client : Rows.list(c, clients)) {
       long id = Rows.number(client, "ID");
-      boolean atWork = transactions.contains(id) || !Rows.text(client, "COMMAND").equals("Sleep");
+      boolean atWork =
+          transactions.contains(Long.toString(id)) || !Rows.text(client, "COMMAND").equals("Sleep");
       if (over.getCount() > 0 && (rounds > 2 || atWork)) {
         end(c, id, client);
       }

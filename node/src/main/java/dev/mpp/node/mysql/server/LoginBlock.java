@@ -1,11 +1,11 @@
 package dev.mpp.node.mysql.server;
 
-import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.account.FenceOptions;
 import dev.mpp.node.mysql.account.FenceOptions.Account;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -32,10 +32,6 @@ final class LoginBlock {
   private static final Duration BEFORE = Duration.ofMillis(100);
 
   private static final Duration AFTER = Duration.ofMillis(300);
-
-
-
-
 
   private static final String NOTED =
       "SELECT GROUP_CONCAT(user, '@', host ORDER BY user, host SEPARATOR ', ') AS accounts"
@@ -87,16 +83,13 @@ final class LoginBlock {
     if (options.equals(FenceOptions.NONE) || s.prover.busy()) {
       return;
     }
-    try {
-      closed = s.prover.call(s.clock.getAsLong() + AFTER.toNanos(), this::look);
-    } catch (LinkException e) {
-      // It stays as it was said last; the poll says that the server does not answer.
-    }
+    // Without an answer it stays as it was said last; the poll says that there is none.
+    s.glance(AFTER, s.prover, this::look).ifPresent(now -> closed = now);
   }
 
   private String look(Connection c) throws SQLException {
     boolean prepared = !options.blockAccounts().isEmpty() && prepared(c);
-    String accounts = prepared ? Rows.text(Rows.row(c, NOTED), "accounts") : "";
+    String accounts = prepared ? Rows.value(c, NOTED) : "";
     return joined(
         accounts.isEmpty() ? "" : "accounts locked: " + accounts,
         options.offlineMode() && s.fencing().offline(c) ? "offline_mode=1" : "");
@@ -120,8 +113,7 @@ final class LoginBlock {
       return "offline_mode not set: the server is being opened";
     }
     try {
-      Optional<String> set =
-          s.prover.call(s.clock.getAsLong() + AFTER.toNanos(), c -> s.fencing().goOffline(c));
+      Optional<String> set = s.within(AFTER, s.prover, c -> s.fencing().goOffline(c));
       unfinished = set.isEmpty();
       return set.orElse("offline_mode not set yet: a replica reads here");
     } catch (LinkException e) {

@@ -1,6 +1,5 @@
 package dev.mpp.node.mysql.server;
 
-import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.ServerFacts.Login;
 import dev.mpp.node.mysql.account.PasswordSource;
@@ -10,11 +9,11 @@ import dev.mpp.node.mysql.sql.CommitStates;
 import dev.mpp.node.mysql.sql.HiddenSql;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.Sources;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -49,9 +48,6 @@ final class LoginProof implements AutoCloseable {
 
   /** Whoever lets go of a server, or is about to open it, holds the lock no longer. */
   private static final long MOMENT_NANOS = Duration.ofSeconds(1).toNanos();
-
-
-
 
   private static final String LOCKS =
       "SELECT GET_LOCK(CONCAT('mpp_try_', CONNECTION_ID()), 0) AS got,"
@@ -196,18 +192,17 @@ final class LoginProof implements AutoCloseable {
       proven = true;
     }
     unknown = false;
-    String remedy =
-        e.trouble() == PollTrouble.TLS || e.trouble() == PollTrouble.UNPROVEN
-            ? "fix it before the open sessions are lost"
-            : LIMITS.containsKey(e.errorCode())
-                ? LIMITS.get(e.errorCode()) + " there"
-                : remedy(e.errorCode()) + ", before the open sessions are lost";
-    return e.trouble() == PollTrouble.TLS
-            || e.trouble() == PollTrouble.UNPROVEN
-            || e.trouble() == PollTrouble.AUTHENTICATION
-            || LIMITS.containsKey(e.errorCode())
-        ? new Login(true, "no new login: " + e.getMessage() + "; " + remedy)
-        : last;
+    String remedy;
+    if (e.trouble() == PollTrouble.TLS || e.trouble() == PollTrouble.UNPROVEN) {
+      remedy = "fix it before the open sessions are lost";
+    } else if (LIMITS.containsKey(e.errorCode())) {
+      remedy = LIMITS.get(e.errorCode()) + " there";
+    } else if (e.trouble() == PollTrouble.AUTHENTICATION) {
+      remedy = remedy(e.errorCode()) + ", before the open sessions are lost";
+    } else {
+      return last;
+    }
+    return new Login(true, "no new login: " + e.getMessage() + "; " + remedy);
   }
 
   private String remedy(int code) {
@@ -313,18 +308,13 @@ final class LoginProof implements AutoCloseable {
 
   /** A backup's lock is no slow disk: a takeover ends whoever holds it. */
   private boolean heldUp() {
-    try {
-      return s.admin
-          .call(s.clock.getAsLong() + s.options.pollTimeout().toNanos(), this::hangsIn)
-          .filter(CommitStates::waitsForSession)
-          .isPresent();
-    } catch (LinkException e) {
-      return false;
-    }
+    return s.glance(s.options.pollTimeout(), s.admin, this::hangsIn)
+        .flatMap(state -> state.filter(CommitStates::waitsForSession))
+        .isPresent();
   }
 
   /** The state of the session that hangs; empty when it is gone. */
   private Optional<String> hangsIn(Connection c) throws SQLException {
-    return Rows.list(c, STATE, hanging).stream().findFirst().map(row -> Rows.text(row, "state"));
+    return Rows.column(c, STATE, hanging).stream().findFirst();
   }
 }

@@ -1,6 +1,5 @@
 package dev.mpp.node.mysql.server;
 
-import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServerFacts;
@@ -19,6 +18,7 @@ import dev.mpp.node.mysql.connection.LoginLimiter;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.statements.Channel;
 import dev.mpp.node.mysql.statements.Dialect;
 import dev.mpp.node.mysql.statements.Family;

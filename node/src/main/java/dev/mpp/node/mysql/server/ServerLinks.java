@@ -16,6 +16,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,18 +51,15 @@ final class ServerLinks implements AutoCloseable {
     this.options = options;
     this.clock = options.clock();
     this.logins = logins;
-    Connector connector = new Connector(options, family);
-    this.connector = connector;
+    this.connector = new Connector(options, family);
     poll = polling(options, connector, logins, "poll");
-    setter = link(options, connector, "fence-set", (int) ServerFence.PENDING.toMillis() + 10_000);
-    prover = link(options, connector, "fence-prove", READ_MILLIS);
-    admin = link(options, connector, "admin", READ_MILLIS);
-    helper = link(options, connector, "helper", READ_MILLIS);
-    events = link(options, connector, "events", READ_MILLIS);
+    setter = link("fence-set", (int) ServerFence.PENDING.toMillis() + 10_000);
+    prover = link("fence-prove", READ_MILLIS);
+    admin = link("admin", READ_MILLIS);
+    helper = link("helper", READ_MILLIS);
+    events = link("events", READ_MILLIS);
     lock = new DeadManLock(options, connector);
-    tripwire =
-        new Tripwire(
-            connector, options.threadName("tripwire"), logins, lock::look, options.clock());
+    tripwire = new Tripwire(connector, options.threadName("tripwire"), logins, lock::look, clock);
     connector.room(this::makeRoom);
   }
 
@@ -74,8 +72,9 @@ final class ServerLinks implements AutoCloseable {
         () -> logins.forPoll(o.clock()));
   }
 
-  private static Link link(ServerOptions o, Connector connector, String role, int readMillis) {
-    return new Link(connector, o.threadName(role), readMillis, o.clock());
+  private Link link(String role, int readMillis) {
+    return new Link(
+        connector, options.threadName(role), readMillis, clock, LoginLimiter.Permit::unlimited);
   }
 
   Dialect dialect() {
@@ -102,6 +101,20 @@ final class ServerLinks implements AutoCloseable {
     return link.id() != 0 && !link.busy();
   }
 
+  /** A question that may take that long from now. */
+  <T> T within(Duration budget, Link link, Session.Work<T> work) throws LinkException {
+    return link.call(clock.getAsLong() + budget.toNanos(), work);
+  }
+
+  /** The same for what one can do without: empty when it fails, for whatever reason. */
+  <T> Optional<T> glance(Duration budget, Link link, Session.Work<T> work) {
+    try {
+      return Optional.of(within(budget, link, work));
+    } catch (LinkException e) {
+      return Optional.empty();
+    }
+  }
+
   /** A question that may take as long as a poll; no attempt to log in is repeated for it. */
   <T> T briefly(Link link, Session.Work<T> work) throws LinkException {
     long now = clock.getAsLong();
@@ -110,11 +123,8 @@ final class ServerLinks implements AutoCloseable {
 
   /** Ends a session of ours whose statement would be in the way; it may be gone already. */
   void end(Link over, long session, Duration within) {
-    try {
-      over.call(clock.getAsLong() + within.toNanos(), c -> Deeds.end(c, List.of(session)));
-    } catch (LinkException e) {
-      // It ended by itself, or the server does not answer: the fence kills it.
-    }
+    // Where that fails it ended by itself, or the server does not answer: the fence kills it.
+    glance(within, over, c -> Deeds.end(c, List.of(session)));
   }
 
   /**
@@ -142,7 +152,7 @@ final class ServerLinks implements AutoCloseable {
     String clients =
         "SELECT ID%s AND COMMAND = 'Sleep' ORDER BY TIME DESC, ID LIMIT 3"
             .formatted(sessions(0, 0).clients());
-    return Rows.list(c, clients).stream().map(r -> Rows.number(r, "ID")).toList();
+    return Rows.column(c, clients).stream().map(Long::valueOf).toList();
   }
 
   /** Breaks all of them. A dead-man lock that was held is gone with its own. */

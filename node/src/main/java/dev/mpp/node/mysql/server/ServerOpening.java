@@ -23,7 +23,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /**
  * How a server becomes writable, and what its dead-man is told: applies what was received, and
@@ -144,11 +143,7 @@ final class ServerOpening {
 
   /** What the applier is at work on, as the rest of a sentence; empty when it is not. */
   private String applies() {
-    try {
-      return s.admin.call(s.clock.getAsLong() + LOOK.toNanos(), this::applies);
-    } catch (LinkException e) {
-      return "";
-    }
+    return s.glance(LOOK, s.admin, this::applies).orElse("");
   }
 
   private String applies(Connection c) throws SQLException {
@@ -160,14 +155,9 @@ final class ServerOpening {
     String schema = Rows.text(row, "db");
     Matcher named = TABLE.matcher(Rows.text(row, "state"));
     String table = named.find() ? named.group(1) : "";
+    String sql = NO_KEY.formatted(s.dialect().either("INNODB_SYS_", "INNODB_"));
     String keyless =
-        Rows.list(
-                c,
-                NO_KEY.formatted(s.dialect().either("INNODB_SYS_", "INNODB_")),
-                schema + "/" + (table.isEmpty() ? "%" : table))
-            .stream()
-            .map(r -> Rows.text(r, "name"))
-            .collect(Collectors.joining(", "));
+        String.join(", ", Rows.column(c, sql, schema + "/" + (table.isEmpty() ? "%" : table)));
     return "applies a large transaction of %s since %d s%s"
         .formatted(
             table.isEmpty() ? "the schema " + schema : schema + "." + table,
@@ -363,15 +353,8 @@ final class ServerOpening {
 
   Done open(ServerCommand.Open o, long deadline) {
     try (HeldUp others = new HeldUp(s, deadline)) {
-      String problem = refusal(o, deadline);
-      return new Done(
-          problem.isEmpty() ? Done.Outcome.DONE : Done.Outcome.FAILED,
-          problem.isEmpty() ? "writable in epoch " + o.epoch() : problem,
-          0,
-          others.ended(),
-          Optional.empty(),
-          "",
-          "");
+      Done d = Done.unless(refusal(o, deadline), "writable in epoch " + o.epoch());
+      return new Done(d.outcome(), d.detail(), 0, others.ended(), Optional.empty(), "", "");
     }
   }
 
@@ -502,23 +485,18 @@ final class ServerOpening {
   }
 
   Done adopt(ServerCommand.Adopt a, long deadline) {
-    String problem;
     try {
-      problem = refusal(a, deadline);
+      return Done.unless(
+          refusal(a, deadline), "taken over in epoch " + a.epoch() + ", writable all the while");
     } catch (LinkException e) {
-      problem = e.getMessage();
+      return Done.of(false, e.getMessage());
     }
-    return Done.of(
-        problem.isEmpty(),
-        problem.isEmpty()
-            ? "taken over in epoch " + a.epoch() + ", writable all the while"
-            : problem);
   }
 
   /** The canary first: while the dead-man is not armed nothing that fails can stop a writer. */
   private String refusal(ServerCommand.Adopt a, long deadline) throws LinkException {
     s.lock.await(deadline);
-    if (s.admin.call(deadline, c -> Rows.value(c, "SELECT @@global.read_only")).equals("1")) {
+    if (s.admin.call(deadline, c -> Rows.isSet(c, "read_only"))) {
       return "the server is read-only";
     }
     share(deadline);
@@ -574,16 +552,12 @@ final class ServerOpening {
 
   /** Whether it was armed before the answer got lost is not known. */
   private String disarmed(LinkException why) {
-    if (why.kind() == LinkException.Kind.SQL) {
-      return "";
-    }
-    try {
-      s.admin.run(s.clock.getAsLong() + LOOK.toNanos(), c -> Deeds.run(c, "CALL mpp.disarm()"));
-      return "";
-    } catch (LinkException e) {
-      return "; its dead-man may be armed, and closes it when nobody holds the lock: CALL"
-          + " mpp.disarm() there";
-    }
+    boolean safe =
+        why.kind() == LinkException.Kind.SQL
+            || s.glance(LOOK, s.admin, c -> Deeds.run(c, "CALL mpp.disarm()")).isPresent();
+    return safe
+        ? ""
+        : "; its dead-man may be armed, and closes it when nobody holds the lock: CALL mpp.disarm() there";
   }
 
   Done setReadOnly(Connection c) throws SQLException {
@@ -612,7 +586,7 @@ final class ServerOpening {
     String problem =
         s.lock.whileHeld(
             deadline, (c, left) -> Rows.text(Deeds.row(c, call, parameters), "verdict"));
-    return Done.of(problem.isEmpty(), problem.isEmpty() ? done : problem);
+    return Done.unless(problem, done);
   }
 
   Done tolerate(Duration missingLockFor, long deadline) throws LinkException {

@@ -1,6 +1,5 @@
 package dev.mpp.node.mysql.server;
 
-import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.core.event.SiteCommand.SemiSync.Waiting;
 import dev.mpp.core.model.Acknowledge;
 import dev.mpp.core.model.GtidSet;
@@ -11,8 +10,8 @@ import dev.mpp.node.mysql.ServerCommand;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.ReplicationAccount;
 import dev.mpp.node.mysql.sql.Deeds;
-import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.Sources;
 import dev.mpp.node.mysql.statements.Channel;
 import dev.mpp.node.mysql.statements.SemiSyncNames;
@@ -38,8 +37,6 @@ final class ServerReplication {
 
   /** The relay log that replication is to go on with cannot be opened: MariaDB; MySQL. */
   private static final Set<Integer> NO_RELAY_LOG = Set.of(1201, 1872);
-
-
 
   /** Left for switching the variable off again. */
   private static final long UNDOING = 1_000_000_000L;
@@ -98,26 +95,23 @@ final class ServerReplication {
         && (error == 0 || (error >= 2000 && error < 3000));
   }
 
-  private interface Begin {
-    String run() throws SQLException;
-  }
-
   /**
    * A server whose relay log was renamed (another {@code relay-log} in its configuration) or lost
    * refuses to replicate for ever. Whoever starts it has compared: the ACTIVE has all that this one
    * executed or received, and does not count on it. So it begins a new one, and asks for the rest
    * again.
    */
-  private static String withRelayLog(Connection c, Begin begin) throws SQLException {
+  private static String withRelayLog(Connection c, ServerError.Question<String> begin)
+      throws SQLException {
     try {
-      return begin.run();
+      return begin.ask();
     } catch (SQLException e) {
       if (!NO_RELAY_LOG.contains(e.getErrorCode())) {
         throw e;
       }
       Deeds.run(c, "CALL mpp.new_relay_log()");
       log.warn("{}: its relay log could not be opened; it begins a new one", e.getMessage());
-      return begin.run();
+      return begin.ask();
     }
   }
 
@@ -290,17 +284,14 @@ final class ServerReplication {
    * Of the source that is configured, and of the next one that MPP configures; empty if unknown.
    */
   Set<String> accounts(Duration budget) {
-    try {
-      Optional<Channel> now =
-          s.admin.call(s.clock.getAsLong() + budget.toNanos(), c -> Channel.own(c, s.dialect()));
-      Set<String> all = new TreeSet<>();
-      now.map(channel -> channel.source("User")).filter(u -> !u.isEmpty()).ifPresent(all::add);
-      if (!all.isEmpty()) {
-        s.options.replication().ifPresent(a -> all.add(a.credentials().user()));
-      }
-      return all;
-    } catch (LinkException e) {
-      return Set.of();
+    Set<String> all = new TreeSet<>();
+    s.glance(budget, s.admin, c -> Channel.own(c, s.dialect()))
+        .flatMap(own -> own.map(channel -> channel.source("User")))
+        .filter(user -> !user.isEmpty())
+        .ifPresent(all::add);
+    if (!all.isEmpty()) {
+      s.options.replication().ifPresent(a -> all.add(a.credentials().user()));
     }
+    return all;
   }
 }

@@ -1,11 +1,10 @@
 package dev.mpp.node.mysql.server;
 
-import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.admin.BinlogReader;
 import dev.mpp.node.mysql.admin.HarmlessErrants;
-import dev.mpp.node.mysql.connection.Link;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.statements.StrayWatch.Stray;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -17,7 +16,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 
 /**
@@ -28,31 +26,22 @@ import java.util.regex.Pattern;
  * relay log. Thread-safe.
  */
 final class StrayRepair {
-  private static final long BUDGET = Duration.ofSeconds(5).toNanos();
+  private static final Duration BUDGET = Duration.ofSeconds(5);
 
   /** More events than a few statements make: then it is an operator's to judge. */
   private static final int MOST = 5_000;
 
   private static final int NAMED = 5;
 
-
-
-
-
   private static final Pattern GTID = Pattern.compile("GTID [0-9]+-[0-9]+-[0-9]+");
 
-  private final Link link;
-  private final LongSupplier clock;
+  private final ServerLinks s;
   private final AtomicBoolean busy = new AtomicBoolean();
   private final AtomicReference<String> note = new AtomicReference<>("");
   private volatile String judged = "";
 
-  /**
-   * @param link a session that stops and starts the applier
-   */
-  StrayRepair(Link link, LongSupplier clock) {
-    this.link = link;
-    this.clock = clock;
+  StrayRepair(ServerLinks s) {
+    this.s = s;
   }
 
   /** What was done since the last call, for the journal; empty when nothing. */
@@ -69,7 +58,7 @@ final class StrayRepair {
 
   private void run(Stray stray) {
     try {
-      String done = link.call(clock.getAsLong() + BUDGET, c -> repair(c, stray));
+      String done = s.within(BUDGET, s.admin, c -> repair(c, stray));
       judged = stray.last();
       note.set(done);
     } catch (LinkException e) {

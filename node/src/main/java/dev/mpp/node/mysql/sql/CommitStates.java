@@ -56,7 +56,13 @@ public final class CommitStates {
   }
 
   /** What the server lacks for heartbeats, as a sentence; empty when that is not why it refused. */
-public static String lacking(LinkException e) { return ServerError.UNPREPARED.is(e.errorCode()) ? "no heartbeats, and lag only by the server's own word: run mpp mysql prepare for this server (" + e.getMessage() + ")" : ""; }
+  public static String lacking(LinkException e) {
+    return ServerError.UNPREPARED.is(e.errorCode())
+        ? "no heartbeats, and lag only by the server's own word: run mpp mysql prepare for this server ("
+            + e.getMessage()
+            + ")"
+        : "";
+  }
 
   /** Of a commit, or of a look at it. */
   public static String refused(LinkException e) {

@@ -14,12 +14,7 @@ import java.util.stream.Collectors;
  */
 public final class Deeds {
 
-
-
-
   private Deeds() {}
-
-
 
   /**
    * @param call {@code CALL mpp.…}, which says all that it does in its result or by an error
@@ -92,5 +87,8 @@ public final class Deeds {
    * Whether MPP has had an ACTIVE server with these data. Before that a server has to start by
    * itself: what an MPP later does after a restart nobody does yet.
    */
-public static boolean managed(Connection c) throws SQLException { return ServerError.UNPREPARED.means(false, () -> Rows.any(c, "SELECT 1 FROM mpp.canary WHERE epoch > 0 LIMIT 1")); }
+  public static boolean managed(Connection c) throws SQLException {
+    return ServerError.UNPREPARED.means(
+        false, () -> Rows.any(c, "SELECT 1 FROM mpp.canary WHERE epoch > 0 LIMIT 1"));
+  }
 }

@@ -1,9 +1,9 @@
 package dev.mpp.node.mysql.sql;
 
-import java.util.concurrent.ExecutionException;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.text.PlainText;
 import java.sql.SQLException;
+import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /** A call to a server that did not succeed; drivers' exceptions are translated here, once. */
@@ -77,8 +77,10 @@ public final class LinkException extends Exception {
     if (problem instanceof LinkException already) {
       return already;
     }
-    if (problem instanceof ExecutionException && problem.getCause() != null) { return of(problem.getCause()); }
-PollTrouble trouble = ErrorClassifier.of(problem);
+    if (problem instanceof ExecutionException && problem.getCause() != null) {
+      return of(problem.getCause());
+    }
+    PollTrouble trouble = ErrorClassifier.of(problem);
     if (trouble == PollTrouble.REFUSED) {
       return new LinkException(Kind.REFUSED, trouble, trouble.wording(), 0, problem);
     }
@@ -131,6 +133,9 @@ PollTrouble trouble = ErrorClassifier.of(problem);
     return PlainText.line(first, MOST);
   }
 
-/** Of a thread that was interrupted while it waited; it stays so. */
-public static LinkException interrupted() { Thread.currentThread().interrupt(); return new LinkException(Kind.TIMEOUT, "interrupted"); }
+  /** Of a thread that was interrupted while it waited; it stays so. */
+  public static LinkException interrupted() {
+    Thread.currentThread().interrupt();
+    return new LinkException(Kind.TIMEOUT, "interrupted");
+  }
 }

@@ -8,7 +8,6 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -71,17 +70,15 @@ public final class PrepareSql {
       throw new IllegalStateException(FILE + " says no version");
     }
     String sql = "SELECT version FROM mpp.version WHERE id = 1";
-return ServerError.UNPREPARED.means("", () -> Rows.value(c, sql)).equals(own.group(1)) ? "" : "it was not prepared by this version of MPP: run mpp mysql prepare for this server";
+    return ServerError.UNPREPARED.means("", () -> Rows.value(c, sql)).equals(own.group(1))
+        ? ""
+        : "it was not prepared by this version of MPP: run mpp mysql prepare for this server";
   }
 
   /** The same for a server that may be told to follow these only. */
   public PrepareSql withSources(Set<NodeAddress> servers) {
-    return new PrepareSql(
-        mariaDb,
-        text.replace(
-            SOURCES + Sources.ANY + "'", SOURCES + SqlText.inner(Sources.text(servers)) + "'"),
-        manager,
-        hosts);
+    String noted = SqlText.inner(Sources.text(servers));
+    return withText(text.replace(SOURCES + Sources.ANY + "'", SOURCES + noted + "'"));
   }
 
   /**
@@ -90,13 +87,10 @@ return ServerError.UNPREPARED.means("", () -> Rows.value(c, sql)).equals(own.gro
    * rows that it receives.
    */
   public PrepareSql forFollower() {
-    return new PrepareSql(
-        mariaDb,
+    return withText(
         parsed().stream()
             .filter(sql -> !OF_POOLS.matcher(sql.lines().findFirst().orElse("")).find())
-            .collect(Collectors.joining(";;\n", "DELIMITER ;;\n", ";;\n")),
-        manager,
-        hosts);
+            .collect(Collectors.joining(";;\n", "DELIMITER ;;\n", ";;\n")));
   }
 
   /** The servers that may be followed, as the server is to keep them. */
@@ -132,7 +126,11 @@ return ServerError.UNPREPARED.means("", () -> Rows.value(c, sql)).equals(own.gro
     if (!text.contains(here)) {
       throw new IllegalStateException(FILE + " says no place for " + name);
     }
-    return new PrepareSql(mariaDb, text.replace(here, statements), manager, hosts);
+    return withText(text.replace(here, statements));
+  }
+
+  private PrepareSql withText(String other) {
+    return new PrepareSql(mariaDb, other, manager, hosts);
   }
 
   /** The host stays as it is: there may be several. */
@@ -224,5 +222,7 @@ return ServerError.UNPREPARED.means("", () -> Rows.value(c, sql)).equals(own.gro
    *
    * @throws SQLException at the first statement that fails; running all of it again is safe
    */
-public void apply(Connection administrator) throws SQLException { Rows.verbatim(administrator, statements()); }
+  public void apply(Connection administrator) throws SQLException {
+    Rows.verbatim(administrator, statements());
+  }
 }

@@ -1,8 +1,8 @@
 package dev.mpp.node.mysql.sql;
 
-import java.util.ArrayList;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
@@ -27,14 +27,14 @@ public record Privileges(Map<String, Set<String>> on) {
 
   private static final Pattern ON_COLUMNS = Pattern.compile("\\s*(\\w+)\\s*\\(([^)]*)\\)\\s*");
 
-    /**
+  /**
    * {@code you need (at least one of) the SUPER, SLAVE MONITOR privilege(s) for this operation}.
    */
   private static final Pattern PRIVILEGES = Pattern.compile("the ([A-Z_, ]+) privilege\\(s\\)");
 
   private static final Pattern TABLE = Pattern.compile("([A-Z]+) command denied to user .*");
 
-public Privileges {
+  public Privileges {
     Map<String, Set<String>> copy = new TreeMap<>();
     on.forEach((object, set) -> copy.put(object, Collections.unmodifiableSet(new TreeSet<>(set))));
     on = Collections.unmodifiableMap(copy);
@@ -69,10 +69,16 @@ public Privileges {
   /**
    * Whether the account has what the GRANT statement gives; not when there is none of that name.
    */
-public static boolean has(Connection c, String grant) throws SQLException { return ServerError.NO_ACCOUNT.means(false, () -> granted(c, grantee(grant)).missing(of(List.of(grant))).isEmpty()); }
+  public static boolean has(Connection c, String grant) throws SQLException {
+    return ServerError.NO_ACCOUNT.means(
+        false, () -> granted(c, grantee(grant)).missing(of(List.of(grant))).isEmpty());
+  }
 
-/** Whether the session's own account has one of these on everything. */
-public static boolean may(Connection c, String... privileges) throws SQLException { Set<String> own = granted(c, "").everywhere(); return Stream.of(privileges).anyMatch(privilege -> has(own, privilege)); }
+  /** Whether the session's own account has one of these on everything. */
+  public static boolean may(Connection c, String... privileges) throws SQLException {
+    Set<String> own = granted(c, "").everywhere();
+    return Stream.of(privileges).anyMatch(privilege -> has(own, privilege));
+  }
 
   /** The grantee of a GRANT statement as it is written, empty when it is none. */
   public static String grantee(String statement) {
@@ -128,12 +134,8 @@ public static boolean may(Connection c, String... privileges) throws SQLExceptio
     return dot < 0 ? name : name.substring(0, dot) + ".*";
   }
 
-
-
-
-
   /** The session's, as in a GRANT: its host part may differ from where it came from. */
-public static String account(Connection c) throws SQLException {
+  public static String account(Connection c) throws SQLException {
     return SqlText.account(Rows.value(c, "SELECT CURRENT_USER()"));
   }
 
@@ -150,6 +152,4 @@ public static String account(Connection c) throws SQLException {
     m = TABLE.matcher(refusal);
     return (m.matches() ? m.group(1) : "SELECT") + " ON mysql.*";
   }
-
-
 }

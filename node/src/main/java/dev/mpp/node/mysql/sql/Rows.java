@@ -104,18 +104,29 @@ public final class Rows {
     return rows;
   }
 
-/** The only column of each row. */
-public static List<String> column(Connection c, String sql, Object... parameters) throws SQLException {
-return list(c, sql, parameters).stream().map(row -> row.values().iterator().next()).toList(); }
+  /** The only column of each row. */
+  public static List<String> column(Connection c, String sql, Object... parameters)
+      throws SQLException {
+    return list(c, sql, parameters).stream().map(row -> row.values().iterator().next()).toList();
+  }
 
-/** Whether there is a row. */
-public static boolean any(Connection c, String sql, Object... parameters) throws SQLException { return !list(c, sql, parameters).isEmpty(); }
+  /** Whether there is a row. */
+  public static boolean any(Connection c, String sql, Object... parameters) throws SQLException {
+    return !list(c, sql, parameters).isEmpty();
+  }
 
-/** Whether a global variable is 1. */
-public static boolean isSet(Connection c, String variable) throws SQLException { return value(c, "SELECT @@global." + variable).equals("1"); }
+  /** Whether a global variable is 1. */
+  public static boolean isSet(Connection c, String variable) throws SQLException {
+    return value(c, "SELECT @@global." + variable).equals("1");
+  }
 
-/** Sends statements as they are: braces mean nothing to the driver. */
-public static void verbatim(Connection c, List<String> statements) throws SQLException {
-try (Statement s = c.createStatement()) { s.setEscapeProcessing(false); for (String statement : statements) { s.execute(statement); } } }
-
+  /** Sends statements as they are: braces mean nothing to the driver. */
+  public static void verbatim(Connection c, List<String> statements) throws SQLException {
+    try (Statement s = c.createStatement()) {
+      s.setEscapeProcessing(false);
+      for (String statement : statements) {
+        s.execute(statement);
+      }
+    }
+  }
 }

@@ -29,17 +29,32 @@ public enum ServerError {
   @SuppressWarnings("ImmutableEnumChecker") // made by Set.of
   private final Set<Integer> codes;
 
-  ServerError(Integer... codes) { this.codes = Set.of(codes); }
+  ServerError(Integer... codes) {
+    this.codes = Set.of(codes);
+  }
 
-  public boolean is(int code) { return codes.contains(code); }
+  public boolean is(int code) {
+    return codes.contains(code);
+  }
 
-  public boolean is(SQLException e) { return is(e.getErrorCode()); }
+  public boolean is(SQLException e) {
+    return is(e.getErrorCode());
+  }
 
   /** What may be refused. */
-  public interface Question<T> { T ask() throws SQLException; }
+  public interface Question<T> {
+    T ask() throws SQLException;
+  }
 
   /** The answer; {@code instead} where the server has this error for one. */
   public <T> T means(T instead, Question<T> question) throws SQLException {
-    try { return question.ask(); } catch (SQLException e) { if (!is(e)) { throw e; } return instead; }
+    try {
+      return question.ask();
+    } catch (SQLException e) {
+      if (!is(e)) {
+        throw e;
+      }
+      return instead;
+    }
   }
 }

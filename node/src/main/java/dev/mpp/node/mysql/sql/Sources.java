@@ -28,7 +28,11 @@ public final class Sources {
   }
 
   /** As the server has it; empty where nothing restricts it. */
-public static Optional<String> noted(Connection c) throws SQLException { String sql = "SELECT servers FROM mpp.sources WHERE id = 1"; return ServerError.UNPREPARED.means(List.<String>of(), () -> Rows.column(c, sql)).stream().findFirst(); }
+  public static Optional<String> noted(Connection c) throws SQLException {
+    String sql = "SELECT servers FROM mpp.sources WHERE id = 1";
+    return ServerError.UNPREPARED.means(List.<String>of(), () -> Rows.column(c, sql)).stream()
+        .findFirst();
+  }
 
   /** Why it would refuse to follow one of them, with the remedy; empty when it would not. */
   public static String refusal(Connection c, Collection<NodeAddress> servers) throws SQLException {

@@ -124,9 +124,15 @@ public record Dialect(String name, boolean mariaDb) {
     }
   }
 
-/** MySQL: whether the clone plugin is loaded. */
-public static boolean clones(Connection c) throws SQLException { String plugin = "SELECT PLUGIN_STATUS AS status FROM information_schema.PLUGINS WHERE PLUGIN_NAME = 'clone'"; return Rows.value(c, plugin).equals("ACTIVE"); }
+  /** MySQL: whether the clone plugin is loaded. */
+  public static boolean clones(Connection c) throws SQLException {
+    String plugin =
+        "SELECT PLUGIN_STATUS AS status FROM information_schema.PLUGINS WHERE PLUGIN_NAME = 'clone'";
+    return Rows.value(c, plugin).equals("ACTIVE");
+  }
 
-/** The statement that starts receiver and applier, for people. */
-public String start() { return either("START SLAVE", "START REPLICA"); }
+  /** The statement that starts receiver and applier, for people. */
+  public String start() {
+    return either("START SLAVE", "START REPLICA");
+  }
 }

@@ -111,7 +111,9 @@ public record Events(Dialect dialect) {
   }
 
   public static boolean has(Connection c, String manager, String privilege) throws SQLException {
-    String granted = "SELECT 1 FROM information_schema.USER_PRIVILEGES WHERE SUBSTRING_INDEX(GRANTEE, '@', 1) = QUOTE(?) AND PRIVILEGE_TYPE = ?"; return Rows.any(c, granted, manager, privilege);
+    String granted =
+        "SELECT 1 FROM information_schema.USER_PRIVILEGES WHERE SUBSTRING_INDEX(GRANTEE, '@', 1) = QUOTE(?) AND PRIVILEGE_TYPE = ?";
+    return Rows.any(c, granted, manager, privilege);
   }
 
   /**

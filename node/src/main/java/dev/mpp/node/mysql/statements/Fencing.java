@@ -146,10 +146,8 @@ public record Fencing(Dialect dialect) {
     }
     List<Long> victims;
     try {
-      victims =
-          Rows.list(c, "SELECT ID" + sessions.clients() + " ORDER BY ID").stream()
-              .map(row -> Rows.number(row, "ID"))
-              .toList();
+      String oldestFirst = "SELECT ID" + sessions.clients() + " ORDER BY ID";
+      victims = Rows.column(c, oldestFirst).stream().map(Long::valueOf).toList();
     } catch (SQLException e) {
       withoutRoom(e);
       victims = clients(c, sessions);

@@ -1,12 +1,11 @@
 package dev.mpp.node.mysql.statements;
 
-import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.core.model.GtidGap;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.ServerFacts;
-import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -31,8 +30,6 @@ public final class KnownGaps {
 
   private static final String GAPS = "SELECT gaps FROM mpp.canary WHERE gaps <> ''";
 
-
-
   private Known known = new Known(List.of());
   private long readAt = -LEAP;
   private int polls;
@@ -50,7 +47,9 @@ public final class KnownGaps {
     } else if (++polls >= POLLS) {
       polls = 0;
       // Somebody may have locked the table. A poll waits for nobody.
-known = ServerError.LOCKED.means(known, () -> read(c, "SET STATEMENT lock_wait_timeout = 0 FOR " + GAPS));
+      known =
+          ServerError.LOCKED.means(
+              known, () -> read(c, "SET STATEMENT lock_wait_timeout = 0 FOR " + GAPS));
     }
     return facts.withExecuted(known.with(executed));
   }
@@ -114,7 +113,8 @@ known = ServerError.LOCKED.means(known, () -> read(c, "SET STATEMENT lock_wait_t
   private static Known read(Connection c, String statement) throws SQLException {
     List<GtidGap> gaps = new ArrayList<>();
     try {
-      for (String noted : ServerError.UNPREPARED.means(List.<String>of(), () -> Rows.column(c, statement))) {
+      for (String noted :
+          ServerError.UNPREPARED.means(List.<String>of(), () -> Rows.column(c, statement))) {
         for (String gap : noted.split(";", -1)) {
           gaps.add(GtidGap.parse(gap));
         }

@@ -1,9 +1,9 @@
 package dev.mpp.node.mysql.statements;
 
-import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.core.model.ServerFacts.SemiSync;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -30,8 +30,6 @@ public record SemiSyncNames(String source, String replica) {
 
   /** The largest the server takes, 49 days: who degrades semi-synchronous commits is MPP. */
   private static final long NEVER_MILLIS = 4_294_967_295L;
-
-
 
   public static SemiSyncNames read(Connection c) throws SQLException {
     return of(Rows.list(c, SQL), new TreeMap<>());
@@ -161,8 +159,8 @@ public record SemiSyncNames(String source, String replica) {
     if (source.isEmpty() && on) {
       throw new SQLException(
           "the plugin semisync_source is not loaded: plugin-load-add=semisync_source.so",
-          "HY000", 1193); // ER_UNKNOWN_SYSTEM_VARIABLE
-
+          "HY000",
+          1193); // ER_UNKNOWN_SYSTEM_VARIABLE
     }
     if (source.isEmpty()) {
       return false;

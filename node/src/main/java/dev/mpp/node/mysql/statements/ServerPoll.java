@@ -1,10 +1,10 @@
 package dev.mpp.node.mysql.statements;
 
-import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -33,10 +33,6 @@ public final class ServerPoll {
 
   /** What costs more than a poll should is read this often. */
   public static final long SELDOM = Duration.ofSeconds(2).toNanos();
-
-
-
-
 
   /** MariaDB 12.3 and newer; no row before. */
   private static final String BINARY_LOG = "SHOW GLOBAL VARIABLES LIKE 'binlog_storage_engine'";

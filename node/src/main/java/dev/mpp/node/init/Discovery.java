@@ -238,17 +238,17 @@ final class Discovery implements AutoCloseable {
       return;
     }
     Thread.sleep(LOOK_MILLIS);
-    for (Member m : members) {
-      if (m.writable()) {
-        try {
-          if (!ServerPortrait.written(m.session().orElseThrow())
-              .equals(m.portrait().orElseThrow().written())) {
-            m.sawWrites();
-          }
-        } catch (IOException e) {
-          changes.say(
-              m, "WARNING UNREACHABLE | it answered once and then no more: %s", e.getMessage());
+    for (Member m : members.stream().filter(Member::writable).toList()) {
+      try {
+        String written = ServerPortrait.written(m.session().orElseThrow());
+        if (!written.equals(m.portrait().orElseThrow().written())) {
+          m.sawWrites();
         }
+      } catch (IOException e) {
+        changes.say(
+            m,
+            "WARNING UNREACHABLE | it answered once and then no more: %s",
+            String.valueOf(e.getMessage()));
       }
     }
   }

@@ -66,7 +66,7 @@ final class ServerStats implements AutoCloseable {
     Look look = last;
     boolean old = s.clock.getAsLong() - look.at() > OLD * s.options.heartbeat().toNanos();
     // The age of what was read is no lag of the server.
-    Vitals v = old ? without(look.read(), Commits.NONE) : look.read();
+    Vitals v = old ? without(look.read()) : look.read();
     Commits c = commits.get();
     return c.equals(Commits.NONE) ? v : v.with(c);
   }
@@ -89,25 +89,22 @@ final class ServerStats implements AutoCloseable {
       last = new Look(s.briefly(s.admin, c -> look(c, count)), now);
       countedAt = count ? now : countedAt;
     } catch (LinkException e) {
-      last = new Look(without(last.read(), Commits.NONE), now);
+      last = new Look(without(last.read()), now);
     }
   }
 
   /** How many connections there are, and no heartbeat. */
-  private static Vitals without(Vitals read, Commits commits) {
-    return new Vitals(read.connections(), read.connectionLimit(), 0, commits);
+  private static Vitals without(Vitals read) {
+    return new Vitals(read.connections(), read.connectionLimit(), 0, Commits.NONE);
   }
 
   private Vitals look(Connection c, boolean count) throws SQLException {
-    Vitals connections = last.read();
+    int open = last.read().connections();
+    int most = last.read().connectionLimit();
     if (count) {
       List<List<Map<String, String>>> results = Rows.query(c, COUNT);
-      connections =
-          new Vitals(
-              (int) Rows.number(results.getLast().getFirst(), "Value"),
-              (int) Rows.number(Rows.first(results), "most"),
-              0,
-              Commits.NONE);
+      open = (int) Rows.number(results.getLast().getFirst(), "Value");
+      most = (int) Rows.number(Rows.first(results), "most");
     }
     try {
       String newest =
@@ -117,15 +114,14 @@ final class ServerStats implements AutoCloseable {
                       "SET STATEMENT lock_wait_timeout = 0 FOR SELECT",
                       "SELECT /*+ SET_VAR(lock_wait_timeout = 1) */"));
       long beat = Rows.number(Rows.row(c, newest, s.options.service()), "beat");
-      return new Vitals(
-          connections.connections(), connections.connectionLimit(), beat, Commits.NONE);
+      return new Vitals(open, most, beat, Commits.NONE);
     } catch (SQLException e) {
       LinkException known = LinkException.of(e);
       if (known.kind() != LinkException.Kind.SQL) {
         throw e;
       }
       String lacking = CommitStates.lacking(known);
-      return without(connections, new Commits(Commits.Outcome.UNKNOWN, 0, lacking));
+      return new Vitals(open, most, 0, new Commits(Commits.Outcome.UNKNOWN, 0, lacking));
     }
   }
 

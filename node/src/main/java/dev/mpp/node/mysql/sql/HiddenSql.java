@@ -51,20 +51,19 @@ public final class HiddenSql {
   /** Those that are set. */
   public static List<Finding> of(Connection c) throws SQLException {
     List<Finding> findings = new ArrayList<>();
-    read(c)
-        .forEach(
-            (name, value) -> {
-              if (!value.isEmpty()) {
-                findings.add(
-                    Finding.of(
-                        "WARNING HIDDEN_SQL | %s is set: %s | make sure that it is yours: SELECT"
-                            + " @@GLOBAL.%1$s",
-                        name,
-                        name.equals("init_connect")
-                            ? "every session of a lesser account begins with it"
-                            : "it runs as replication, without any check of rights"));
-              }
-            });
+    for (Map.Entry<String, String> variable : read(c).entrySet()) {
+      String name = variable.getKey();
+      String means =
+          name.equals("init_connect")
+              ? "every session of a lesser account begins with it"
+              : "it runs as replication, without any check of rights";
+      if (!variable.getValue().isEmpty()) {
+        findings.add(
+            Finding.of(
+                "WARNING HIDDEN_SQL | %s is set: %s | make sure that it is yours: SELECT @@GLOBAL.%1$s",
+                name, means));
+      }
+    }
     return findings;
   }
 

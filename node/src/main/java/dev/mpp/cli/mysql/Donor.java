@@ -118,8 +118,8 @@ final class Donor {
   Copy plan(Server server, ServerSession active, Credentials account, Duration timeout, boolean tls)
       throws IOException {
     NodeAddress from = from(server, active, timeout);
-    TakeBack.Sessions own = () -> ServerSession.open(server.address(), account, timeout);
-    TakeBack.Sessions other = () -> ServerSession.open(from, account, timeout);
+    TakeBack.Sessions own = () -> ServerSession.open(server.address(), account, timeout).staying();
+    TakeBack.Sessions other = () -> ServerSession.open(from, account, timeout).staying();
     ServerSession here = own.open();
     try (ServerSession there = other.open()) {
       Rebuild rebuild =

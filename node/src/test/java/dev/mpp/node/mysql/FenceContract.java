@@ -139,7 +139,7 @@ public abstract class FenceContract {
     }
     ServerSession command =
         ServerSession.open(db.address(), new Credentials("root", () -> ""), Duration.ofSeconds(5));
-    open.add(command.connection());
+    open.add(command.staying().connection());
     MySqlServer.SentAway first = server.sendAway(0, Duration.ofSeconds(5));
 
     Connection later = client("app");

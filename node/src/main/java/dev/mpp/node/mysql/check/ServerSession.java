@@ -52,20 +52,24 @@ public final class ServerSession implements AutoCloseable {
       Session session =
           new Connector(ServerOptions.of(address, "mpp", account, timeout), family, SHARE)
               .connect(READ_MILLIS, dialect -> "");
-      stay(session);
+      
       return new ServerSession(address, session, family.get());
     } catch (LinkException e) {
       throw new IOException(address + ": " + e.getMessage(), e);
     }
   }
 
-  /** It means this server, ACTIVE or not: {@code mpp.send_away} spares who holds that lock. */
-  private static void stay(Session session) {
+  /**
+   * Says that an administrator means this server, ACTIVE or not: {@code mpp.send_away} spares who
+   * holds that lock.
+   */
+  public ServerSession staying() {
     try {
-      Rows.query(session.connection(), "DO GET_LOCK('mpp_command_" + session.id() + "', 0)");
+      Rows.query(connection(), "DO GET_LOCK('mpp_command_" + session.id() + "', 0)");
     } catch (SQLException e) {
       // Galera has no named locks. A lost connection shows at the next statement.
     }
+    return this;
   }
 
   /** Whether it was a server that refused, and not silence or a closed port. */

@@ -1,5 +1,6 @@
 package dev.mpp.node;
 
+import dev.mpp.node.poll.Rounds;
 import java.time.Duration;
 
 /**
@@ -9,43 +10,27 @@ import java.time.Duration;
  * witness keeps (40 with a thousand services) pauses it for a tenth of a second or less, a fraction
  * of what the replication takes for a failure. One thread of its own.
  */
-final class HeapTrim implements AutoCloseable {
+final class HeapTrim extends Rounds {
   private static final Duration LOOK = Duration.ofSeconds(20);
   private static final long SLACK = 3L << 20;
 
   private final Runtime runtime = Runtime.getRuntime();
-  private final Thread thread = Thread.ofPlatform().daemon().name("heap-trim").unstarted(this::run);
+  private long lives;
 
-  HeapTrim start() {
-    thread.start();
-    return this;
+  HeapTrim() {
+    super(Thread.ofPlatform().daemon().name("heap-trim"));
   }
 
-  private void run() {
-    long lives = trimmed();
-    try {
-      while (true) {
-        Thread.sleep(LOOK);
-        if (used() > lives + Math.max(SLACK, lives / 4)) {
-          lives = trimmed();
-        }
-      }
-    } catch (InterruptedException e) {
-      // Closed.
+  @Override
+  protected Duration round() {
+    if (lives == 0 || used() > lives + Math.max(SLACK, lives / 4)) {
+      runtime.gc();
+      lives = used();
     }
-  }
-
-  private long trimmed() {
-    runtime.gc();
-    return used();
+    return LOOK;
   }
 
   private long used() {
     return runtime.totalMemory() - runtime.freeMemory();
-  }
-
-  @Override
-  public void close() {
-    thread.interrupt();
   }
 }

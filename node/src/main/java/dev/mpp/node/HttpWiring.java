@@ -1,9 +1,12 @@
 package dev.mpp.node;
 
+import dev.mpp.access.Role;
 import dev.mpp.access.TokenFile;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.api.OperatorService;
+import dev.mpp.node.config.HttpsConfig;
 import dev.mpp.node.config.MppConfig;
+import dev.mpp.node.config.OpenIdConfig;
 import dev.mpp.node.config.SiteConfig;
 import dev.mpp.node.http.Admission;
 import dev.mpp.node.http.CheckAnswers;
@@ -16,18 +19,15 @@ import dev.mpp.node.http.Operators;
 import dev.mpp.node.http.Surroundings;
 import dev.mpp.node.http.connection.TlsListener;
 import dev.mpp.node.http.login.Logins;
+import dev.mpp.node.http.login.OpenIdClient;
 import dev.mpp.node.http.login.OpenIdProvider;
 import dev.mpp.node.poll.SystemTime;
 import dev.mpp.node.reload.LiveSettings;
 import dev.mpp.node.resolve.ServiceAnswers;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.ServerHistory;
-import dev.mpp.node.wiring.OpenIdLogin;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -62,8 +62,7 @@ record HttpWiring(
     Duration lease = config.lease().duration();
     NodeMetrics metrics = new NodeMetrics(snapshots, time::nanos, counters);
     gauges.accept(metrics.registry());
-    InetSocketAddress bind =
-        new InetSocketAddress(config.self().address(), config.self().ports().http());
+
     List<Object> sources =
         new ArrayList<>(
             List.of(
@@ -72,22 +71,34 @@ record HttpWiring(
                 metrics));
     if (config.dashboard() || config.https().isPresent()) {
       sources.add(new Operators(questions::get));
-      Optional<OpenIdProvider> provider = OpenIdLogin.of(config, time::nanos);
+      Optional<OpenIdProvider> provider =
+          config
+              .https()
+              .flatMap(HttpsConfig::openid)
+              .map(c -> new OpenIdProvider(client(c), time::nanos));
       provider.ifPresent(sources::add);
-      Logins logins = new Logins(new TokenFile(config.tokens()), provider, time::nanos, wall());
+      Logins logins = new Logins(new TokenFile(config.tokens()), provider, time::nanos, time);
       sources.add(new Admission(config.dashboard(), logins));
       sources.add(
           new Surroundings(
               () -> history.read(time.nanos(), time.wallMillis()),
-              new ServiceAnswers(() -> live.now().config()),
+              new ServiceAnswers(live::config),
               dashboards("http", s -> s.ports().http()),
               config.https().map(own -> dashboards("https", s -> own.port())).orElseGet(Map::of)));
     }
-    return HttpEdge.start(bind, https, sources.toArray());
+    return HttpEdge.start(
+        config.self().socket(config.self().ports().http()), https, sources.toArray());
   }
 
-  private InstantSource wall() {
-    return () -> Instant.ofEpochMilli(time.wallMillis());
+  private static OpenIdClient client(OpenIdConfig c) {
+    return new OpenIdClient(
+        c.issuer(),
+        c.clientId(),
+        c.clientSecret().map(secret -> secret::reveal),
+        c.authority(),
+        c.nameClaim(),
+        c.roleClaim(),
+        Map.of(Role.ADMIN, c.admin(), Role.OPERATOR, c.operator(), Role.VIEWER, c.viewer()));
   }
 
   /** Where the page goes on when this node is gone. */

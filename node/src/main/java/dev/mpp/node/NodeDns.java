@@ -14,7 +14,6 @@ import dev.mpp.node.poll.SystemTime;
 import dev.mpp.node.reload.LiveSettings;
 import dev.mpp.node.resolve.DnsServers;
 import dev.mpp.node.resolve.KeyWatch;
-import dev.mpp.node.resolve.PublishedKeys;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.wiring.DnsMetrics;
 import dev.mpp.node.wiring.DnsOutboundSettings;
@@ -55,7 +54,6 @@ final class NodeDns implements AutoCloseable {
       MppConfig config,
       LiveSettings live,
       SystemTime time,
-      InstantSource wall,
       Supplier<@Nullable NodeSnapshot> snapshot,
       Consumer<SiteCommand.Journal> journal)
       throws IOException {
@@ -72,7 +70,7 @@ final class NodeDns implements AutoCloseable {
                 time::nanos,
                 journal)
             .orElse(null);
-    keys = tables.signer().map(signer -> keys(config, signer, wall, journal)).orElse(null);
+    keys = tables.signer().map(signer -> keys(config, signer, time, journal)).orElse(null);
     responder =
         new DnsResponder(
             DnsSettings.responder(config),
@@ -88,7 +86,8 @@ final class NodeDns implements AutoCloseable {
       InstantSource wall,
       Consumer<SiteCommand.Journal> journal) {
     Name zone = Name.fromConstantString(signer.zone().toString());
-    return new KeyWatch(signer, wall, new PublishedKeys(zone, DnsServers.of(config)), journal);
+    List<DnsServers.Server> servers = DnsServers.of(config);
+    return new KeyWatch(signer, wall, () -> KeyWatch.published(zone, servers), journal);
   }
 
   /** Makes the answers anew if the snapshot or the zone's settings changed them. */

@@ -1,7 +1,6 @@
 package dev.mpp.node;
 
 import dev.mpp.checkpoints.CheckpointRunner;
-import dev.mpp.checkpoints.Pacer;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteSettings;
@@ -21,14 +20,11 @@ import dev.mpp.node.http.connection.TlsListener;
 import dev.mpp.node.ledger.Agreement;
 import dev.mpp.node.loop.CommandExecutor;
 import dev.mpp.node.loop.Effects;
-import dev.mpp.node.loop.Followers;
 import dev.mpp.node.loop.JournalKeeper;
-import dev.mpp.node.loop.KeptOverrides;
+import dev.mpp.node.loop.KeptOnDisk;
 import dev.mpp.node.loop.NodeLoop;
 import dev.mpp.node.loop.RoleTimes;
-import dev.mpp.node.loop.ServerNotes;
 import dev.mpp.node.loop.StaleClients;
-import dev.mpp.node.mysql.connection.LoginLimiter;
 import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.notify.Notifier;
 import dev.mpp.node.operator.LeftRoles;
@@ -36,8 +32,6 @@ import dev.mpp.node.operator.OperatorDesk;
 import dev.mpp.node.operator.Shutdown;
 import dev.mpp.node.operator.SystemdNotice;
 import dev.mpp.node.peers.PeerExchange;
-import dev.mpp.node.poll.NodePoller;
-import dev.mpp.node.poll.PollClock;
 import dev.mpp.node.poll.SystemTime;
 import dev.mpp.node.reload.ConfigReload;
 import dev.mpp.node.reload.LiveSettings;
@@ -52,17 +46,16 @@ import dev.mpp.node.twin.TwinGroup;
 import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.node.wiring.CertificateWatch;
 import dev.mpp.node.wiring.CheckpointWiring;
-import dev.mpp.node.wiring.ConfiguredCheckpoints;
 import dev.mpp.node.wiring.FollowerWatch;
 import dev.mpp.node.wiring.NotifyWiring;
 import dev.mpp.node.wiring.PeerLook;
-import dev.mpp.node.wiring.PeerVersions;
 import dev.mpp.node.wiring.RejectedAttempts;
 import dev.mpp.node.wiring.RunningCheckpoints;
 import dev.mpp.node.wiring.ServiceWiring;
 import dev.mpp.node.wiring.SiteCertificates;
 import dev.mpp.node.wiring.TraitsBoard;
 import dev.mpp.node.wiring.TraitsWatch;
+import dev.mpp.tls.MutualTls;
 import dev.mpp.tls.PeerRule;
 import dev.mpp.tls.ServerCertificate;
 import dev.mpp.tls.SiteTls;
@@ -72,20 +65,23 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.InstantSource;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -101,22 +97,23 @@ final class NodeProcess implements AutoCloseable {
   /** With which it started: for what stays until a restart. {@link #live} has the rest. */
   private final MppConfig config;
 
-  private final ServerWiring mysql;
-
   /** Whether every service is only observed until its sites agree to manage it. */
   private final boolean observe;
 
   private final SystemTime time = new SystemTime();
-  private final InstantSource wall = () -> Instant.ofEpochMilli(time.wallMillis());
+
   private final SplittableRandom chance = new SplittableRandom(new SecureRandom().nextLong());
 
-  private final OpenedParts parts = new OpenedParts();
+  /** What was opened, the newest first. Guarded by itself: the process may end while it starts. */
+  private final Deque<AutoCloseable> parts = new ArrayDeque<>();
+
   private final AtomicBoolean ended = new AtomicBoolean();
   private final CountDownLatch closed = new CountDownLatch(1);
   private final AtomicReference<@Nullable NodeSnapshot> snapshot = new AtomicReference<>();
   private final Consumer<String> fatal;
   private final IntConsumer exit;
   private volatile @Nullable Shutdown ending;
+  private final MySqlServers.Opener mysql;
   private final LiveSettings live;
   private final ConfigReload.Source source;
   private volatile @Nullable ConfigReload reload;
@@ -152,7 +149,7 @@ final class NodeProcess implements AutoCloseable {
     this.config = config;
     this.source = source;
     this.live = new LiveSettings(config);
-    this.mysql = new ServerWiring(config, live, mysql, observe, time::nanos);
+    this.mysql = mysql;
     this.fatal = fatal;
   }
 
@@ -166,8 +163,20 @@ final class NodeProcess implements AutoCloseable {
     JOIN
   }
 
+  /**
+   * Takes the duty to close a part.
+   *
+   * @throws IllegalStateException if the process is ending already; the part is closed then
+   */
   private <T extends AutoCloseable> T open(T part) {
-    return parts.add(part);
+    synchronized (parts) {
+      if (!ended.get()) {
+        parts.push(part);
+        return part;
+      }
+    }
+    close(part);
+    throw new IllegalStateException("it was ended before it had started");
   }
 
   /**
@@ -186,9 +195,10 @@ final class NodeProcess implements AutoCloseable {
             + HexFormat.of().toHexDigits(new SecureRandom().nextInt());
     SiteSettings settings = settings(config, incarnation);
 
+    boolean witness = config.self().witness();
     Consumer<SiteEvent> post = e -> loop().post(e);
-    LoginLimiter handshakes = LoginLimiter.perCore();
-    LocalServers servers = open(servers(handshakes, post));
+    LocalServers servers =
+        open(new LocalServers(live, mysql, observe, time::nanos, chance.split(), post));
     var unused = servers.open(config);
 
     CheckpointWiring probes = new CheckpointWiring(config);
@@ -196,7 +206,6 @@ final class NodeProcess implements AutoCloseable {
     ending = end;
     SiteController controller = controller(store, settings, probes);
 
-    PeerVersions versions = new PeerVersions(() -> live.now().hash(), this::journal);
     RejectedAttempts rejected = new RejectedAttempts(this::journal, time::nanos);
     Optional<SiteTls> tls = SiteCertificates.of(config);
     web = SiteCertificates.web(config);
@@ -205,36 +214,37 @@ final class NodeProcess implements AutoCloseable {
         open(
             tls.map(site -> GrpcTransport.secured(site, rejected))
                 .orElseGet(GrpcTransport::plaintext));
-    LedgerWiring ledger = new LedgerWiring(config, post, this::journal, fatal);
+    PeerWiring peers =
+        new PeerWiring(
+            live,
+            time,
+            incarnation,
+            tls.map(site -> new MutualTls(site, rejected)),
+            post,
+            this::journal);
     Agreement agreement =
         switch (config.mode()) {
-          case QUORUM -> ledger.quorum(how, tls, rejected, () -> live.now().config());
-          case SOLO -> ledger.pair(how, incarnation, transport, List.of(), fence -> Map.of(), time);
+          case QUORUM -> peers.quorum(how, fatal);
+          case SOLO -> peers.pair(how, transport, List.of(), fence -> Map.of(), fatal);
           case PAIR -> {
-            PeerLook look = open(look(handshakes));
-            yield ledger.pair(how, incarnation, transport, look.targets(), look, time);
+            PeerLook look = open(new PeerLook(config, servers::looked));
+            yield peers.pair(how, transport, look.targets(), look, fatal);
           }
         };
-    TraitsBoard traits = new TraitsBoard(() -> live.now().config());
+    TraitsBoard traits = new TraitsBoard(live::config);
     Notifier notifier =
         open(NotifyWiring.notifier(config, store, time, tls, snapshot::get, this::journal));
-    PeerExchange exchange =
-        new PeerExchange(
-            PeerWiring.exchange(config, incarnation, agreement, () -> live.now().shared()),
-            transport,
-            time::nanos,
-            new PeerWiring.PeerEvents(post, agreement, versions, traits, notifier));
+    PeerExchange exchange = peers.exchange(transport, agreement, traits, notifier);
     TraitsWatch watch =
         open(
             new TraitsWatch(
-                () -> live.now().config(),
-                snapshot::get,
-                time::nanos,
-                traits,
-                exchange::publish,
-                post));
+                live::config, snapshot::get, time::nanos, traits, exchange::publish, post));
     // A witness answers no DNS, and needs no keys.
-    NodeDns dns = config.dns().isPresent() && !config.self().witness() ? dns() : null;
+    NodeDns dns =
+        config.dns().isPresent() && !witness
+            ? new NodeDns(config, live, time, snapshot::get, this::journal)
+            : null;
+    KeptOnDisk kept = new KeptOnDisk(store, time);
     CommandExecutor acting =
         open(
             new CommandExecutor(
@@ -242,19 +252,15 @@ final class NodeProcess implements AutoCloseable {
                 agreement,
                 servers.servers(),
                 servers.pollers(),
-                mysql::remote,
+                servers::remote,
                 service -> live.now().hooks(service),
-                new Followers(store),
+                kept,
                 time::nanos,
                 post));
     actuator = acting;
     RoleTimes times = new RoleTimes(time::wallMillis);
     ServerHistory history = new ServerHistory();
-    TwinGroup twins =
-        config
-            .twin()
-            .map(other -> PeerWiring.twins(config, other, tls, rejected, post))
-            .orElse(null);
+    TwinGroup twins = config.twin().map(peers::twins).orElse(null);
     Effects shell =
         new Effects(
             store,
@@ -283,17 +289,15 @@ final class NodeProcess implements AutoCloseable {
     shell.onSwitchover(hooks::before);
     hooks.start();
     journalled = shell;
-    open(new JournalKeeper(shell, store, () -> live.now().retention(), time).start());
+    open(new JournalKeeper(shell, store, () -> live.now().retention(), time)).start();
     NodeLoop running = open(loop(controller, shell));
     loop = running;
     running.start();
-    new KeptOverrides(store, time).restore(config, post);
-    new Followers(store).restore(config, post);
-    new ServerNotes(store).restore(config, post);
+    kept.restore(config, post);
     servers.keep(config);
     shell.attach(running);
     tls.ifPresent(
-        site -> open(new CertificateWatch(site, wall, this::journal, rejected::tick)).start());
+        site -> open(new CertificateWatch(site, time, this::journal, rejected::tick)).start());
     List<CounterSource> counters = new ArrayList<>(List.of(rejected));
     if (dns != null) {
       counters.addAll(dns.counters());
@@ -316,23 +320,26 @@ final class NodeProcess implements AutoCloseable {
       open(twins).start();
     }
     RunningCheckpoints checkpoints =
-        open(
-            new RunningCheckpoints(
-                probes,
-                some -> some.start(Pacer.system(), chance.split(), r -> post.accept(probed(r)))));
+        open(new RunningCheckpoints(probes, chance.split(), r -> post.accept(probed(r))));
     checkpoints.start();
     awaitSnapshot();
-    open(new StaleClients(() -> live.now().config(), snapshot::get, time::nanos, store, acting))
-        .start();
+    if (!witness) {
+      open(new StaleClients(
+              live::config,
+              snapshot::get,
+              time::nanos,
+              store,
+              acting::anywhere,
+              Thread::startVirtualThread))
+          .start();
+    }
     FollowerWatch followers =
-        open(
-            new FollowerWatch(
-                () -> live.now().config(), snapshot::get, time::nanos, this::journal));
+        open(new FollowerWatch(live::config, snapshot::get, time::nanos, this::journal));
     followers.start();
     if (dns != null) {
       open(dns).start();
     }
-    KeptOrders kept = new KeptOrders(config.site(), store, time);
+
     ConfigReload reloading =
         new ConfigReload(
             source,
@@ -353,12 +360,12 @@ final class NodeProcess implements AutoCloseable {
         new OperatorDesk(
             shell,
             store,
-            () -> live.now().config(),
-            new ConfiguredCheckpoints(checkpoints::desk),
+            live::config,
+            checkpoints,
             times,
             () -> alarms(agreement, tls, dns, reloading, notifier, followers),
             () -> dns == null ? List.of() : dns.lines(),
-            ledger.membership(agreement, versions, shell::snapshot),
+            peers.membership(agreement, shell::snapshot),
             end,
             traits,
             () -> reloading,
@@ -366,14 +373,16 @@ final class NodeProcess implements AutoCloseable {
             hooks);
     open(operators(desk, transport)).start();
     questions = new OperatorService(desk, time::nanos, time::wallMillis, Runnable::run);
-    watch.start();
+    if (!witness) {
+      watch.start();
+    }
     notifier.start(exchange::publish);
     http.join("HTTP");
     open(http); // Closed first: load balancers are to notice before anything else ends.
     if (config.dashboard()) {
-      open(new FirstVisit(bind(config.self().ports().http())));
+      open(new FirstVisit(config.self().socket(config.self().ports().http())));
     }
-    if (config.self().witness()) {
+    if (witness) {
       open(new HeapTrim()).start();
     }
     open(SystemdNotice.of(System.getenv()).ready(snapshot::get, time::nanos));
@@ -383,20 +392,6 @@ final class NodeProcess implements AutoCloseable {
         config.deployment(),
         incarnation,
         config.configHash());
-  }
-
-  private LocalServers servers(LoginLimiter handshakes, Consumer<SiteEvent> post) {
-    return new LocalServers(
-        (service, server) -> mysql.controlled(service, server, handshakes),
-        (service, server, spread) ->
-            new NodePoller(
-                service.name(),
-                server,
-                service.poll().interval(),
-                spread,
-                PollClock.system(),
-                chance.split(),
-                post));
   }
 
   private Shutdown ending(NodeStore store) throws StoreException {
@@ -420,10 +415,6 @@ final class NodeProcess implements AutoCloseable {
         ServiceWiring.restored(settings.services(), store.nodes()),
         LeftRoles.take(store, settings.services()),
         time.nanos());
-  }
-
-  private PeerLook look(LoginLimiter handshakes) {
-    return new PeerLook(config, (service, node) -> mysql.looked(service, node, handshakes));
   }
 
   private NodeLoop loop(SiteController controller, Effects shell) {
@@ -484,7 +475,7 @@ final class NodeProcess implements AutoCloseable {
   }
 
   private OperatorServer operators(OperatorDesk desk, GrpcTransport transport) {
-    InetSocketAddress own = bind(config.self().ports().operator());
+    InetSocketAddress own = config.self().socket(config.self().ports().operator());
     // Without certificates everybody is an operator who can reach it: nobody from outside may.
     InetSocketAddress at =
         transport.secure() || own.getAddress().isLoopbackAddress()
@@ -497,17 +488,9 @@ final class NodeProcess implements AutoCloseable {
         time::wallMillis);
   }
 
-  private InetSocketAddress bind(int port) {
-    return new InetSocketAddress(config.self().address(), port);
-  }
-
   private static String version() {
     String v = NodeProcess.class.getPackage().getImplementationVersion();
     return v == null ? "development" : v;
-  }
-
-  private NodeDns dns() throws IOException {
-    return new NodeDns(config, live, time, wall, snapshot::get, this::journal);
   }
 
   private List<String> alarms(
@@ -524,7 +507,7 @@ final class NodeProcess implements AutoCloseable {
     if (dns != null) {
       all.addAll(dns.alarms());
     }
-    tls.flatMap(site -> CertificateWatch.warning(site, wall)).ifPresent(all::add);
+    tls.flatMap(site -> CertificateWatch.warning(site, time)).ifPresent(all::add);
     web.flatMap(ServerCertificate::warning).ifPresent(all::add);
     NodeSnapshot now = snapshot.get();
     if (now != null) {
@@ -610,11 +593,28 @@ final class NodeProcess implements AutoCloseable {
       awaitClosed();
       return;
     }
-    parts.refuseMore();
     try {
-      closeAll();
+      standDown();
+      abandon();
+      for (AutoCloseable part = newest(); part != null; part = newest()) {
+        close(part);
+      }
     } finally {
       closed.countDown();
+    }
+  }
+
+  private static void close(AutoCloseable part) {
+    try {
+      part.close();
+    } catch (Exception e) {
+      LOG.warn("closing {}: {}", part.getClass().getSimpleName(), e.toString());
+    }
+  }
+
+  private @Nullable AutoCloseable newest() {
+    synchronized (parts) {
+      return parts.poll();
     }
   }
 
@@ -627,17 +627,48 @@ final class NodeProcess implements AutoCloseable {
     }
   }
 
-  private void closeAll() {
-    standDown();
-    abandon();
-    parts.close();
-  }
-
   /** Gives the dead-man locks up, so that the servers fence themselves. */
   void abandon() {
     CommandExecutor a = actuator;
     if (a != null) {
       a.dropAllDeadMen();
+    }
+  }
+
+  /** A part that starts on a thread of its own. It is closed also when nobody waited for it. */
+  private static final class StartedApart implements AutoCloseable {
+    private final CompletableFuture<AutoCloseable> part;
+    private final AtomicBoolean closed = new AtomicBoolean();
+
+    StartedApart(String thread, Supplier<AutoCloseable> start) {
+      part = CompletableFuture.supplyAsync(start, r -> Thread.ofPlatform().name(thread).start(r));
+    }
+
+    /**
+     * Blocks until it runs.
+     *
+     * @param what for the message
+     */
+    void join(String what) throws IOException {
+      try {
+        var unused = part.join();
+      } catch (CompletionException e) {
+        throw new IOException(what + " cannot start: " + e.getMessage(), e);
+      }
+    }
+
+    /** Once; blocks for a start that has not ended. */
+    @Override
+    public void close() throws Exception {
+      if (closed.compareAndSet(false, true)) {
+        AutoCloseable started;
+        try {
+          started = part.join();
+        } catch (CompletionException e) {
+          return; // There is nothing to close.
+        }
+        started.close();
+      }
     }
   }
 

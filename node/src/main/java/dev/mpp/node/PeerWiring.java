@@ -1,44 +1,163 @@
 package dev.mpp.node;
 
 import dev.mpp.core.event.InstanceState;
+import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.lease.LedgerCommand;
+import dev.mpp.core.lease.LedgerOutcome;
+import dev.mpp.core.lease.LedgerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
+import dev.mpp.core.pair.PairOutput;
+import dev.mpp.core.pair.PairSnapshot;
+import dev.mpp.core.pair.Target;
 import dev.mpp.core.ready.ServerTraits;
 import dev.mpp.node.config.MppConfig;
+import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.config.SiteConfig;
 import dev.mpp.node.ledger.Agreement;
 import dev.mpp.node.ledger.LedgerCodec;
+import dev.mpp.node.ledger.LedgerConfig;
+import dev.mpp.node.ledger.LedgerMember;
+import dev.mpp.node.ledger.pair.PairAgreement;
+import dev.mpp.node.ledger.ratis.RatisAgreement;
 import dev.mpp.node.notify.Notifier;
+import dev.mpp.node.operator.Membership;
 import dev.mpp.node.peers.ExchangeConfig;
 import dev.mpp.node.peers.PeerExchange;
+import dev.mpp.node.poll.SystemTime;
+import dev.mpp.node.reload.LiveSettings;
+import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.twin.TwinConfig;
 import dev.mpp.node.twin.TwinGroup;
-import dev.mpp.node.twin.TwinTls;
 import dev.mpp.node.wire.Deliveries;
+import dev.mpp.node.wire.GrpcTransport;
+import dev.mpp.node.wiring.PairWiring;
 import dev.mpp.node.wiring.PeerVersions;
-import dev.mpp.node.wiring.RejectedAttempts;
 import dev.mpp.node.wiring.TraitsBoard;
-import dev.mpp.tls.SiteTls;
+import dev.mpp.tls.MutualTls;
 import java.net.InetSocketAddress;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * From the configuration to the processes that this one talks to, and from what they say to events.
  */
 final class PeerWiring {
-  private PeerWiring() {}
+  private final MppConfig config;
+  private final LiveSettings live;
+  private final SystemTime time;
+  private final String incarnation;
+  private final Optional<MutualTls> tls;
+  private final Consumer<SiteEvent> post;
+  private final Consumer<SiteCommand.Journal> journal;
+  private final PeerVersions versions;
+
+  /**
+   * @param post takes events to the loop
+   */
+  PeerWiring(
+      LiveSettings live,
+      SystemTime time,
+      String incarnation,
+      Optional<MutualTls> tls,
+      Consumer<SiteEvent> post,
+      Consumer<SiteCommand.Journal> journal) {
+    this.config = live.config();
+    this.live = live;
+    this.time = time;
+    this.incarnation = incarnation;
+    this.tls = tls;
+    this.post = post;
+    this.journal = journal;
+    this.versions = new PeerVersions(() -> live.now().hash(), journal);
+  }
+
+  /** The ledger of three sites and more: Raft. */
+  Agreement quorum(NodeProcess.Start how, Consumer<String> fatal) {
+    List<LedgerMember> members = config.sites().stream().flatMap(s -> members(s).stream()).toList();
+    LedgerMember own = members(config.site(config.site())).get(config.votes() ? 0 : 1);
+    LedgerConfig.Timings usual = LedgerConfig.Timings.DEFAULT;
+    LedgerConfig ledger =
+        new LedgerConfig(
+            config.deployment(),
+            own,
+            members,
+            own.address(),
+            config.dataDir().resolve("ledger"),
+            how == NodeProcess.Start.BOOTSTRAP,
+            how == NodeProcess.Start.JOIN,
+            new LedgerConfig.Timings(
+                config.election().min(),
+                config.election().max(),
+                usual.propose(),
+                usual.preferLeadership(),
+                config.lease().duration()),
+            2000,
+            tls,
+            () ->
+                live.config().services().stream()
+                    .collect(Collectors.toMap(ServiceConfig::name, ServiceConfig::siteIds)));
+    return new RatisAgreement(ledger, new LedgerEvents(), fatal);
+  }
+
+  /** The site's voter and, where it has two instances, the follower. */
+  private static List<LedgerMember> members(SiteConfig s) {
+    List<LedgerMember> members = new ArrayList<>();
+    members.add(new LedgerMember(s.id(), s.address(), s.ports().ledger()));
+    s.instances().stream()
+        .skip(1)
+        .map(i -> new LedgerMember(s.id(), i.name(), i.address(), s.ports().ledger()))
+        .forEach(members::add);
+    return members;
+  }
+
+  /**
+   * The ledger of two sites, or of one.
+   *
+   * @param targets addresses of the other one
+   * @param look what they say when it is silent
+   */
+  Agreement pair(
+      NodeProcess.Start how,
+      GrpcTransport transport,
+      List<Target> targets,
+      PairAgreement.Lookout look,
+      Consumer<String> fatal) {
+    PairAgreement.Settings settings =
+        new PairAgreement.Settings(
+            config.deployment(),
+            config.self().socket(config.self().ports().ledger()),
+            config.peers().stream().flatMap(p -> ways(p, p.ports().ledger()).stream()).toList(),
+            config.dataDir().resolve("ledger"),
+            how == NodeProcess.Start.BOOTSTRAP);
+    return new PairAgreement(
+        settings,
+        PairWiring.config(config, incarnation, targets),
+        transport,
+        time::nanos,
+        new LedgerEvents(),
+        look,
+        fatal);
+  }
+
+  /** Who votes, and the orders that change it. */
+  Membership membership(Agreement agreement, Supplier<NodeSnapshot> snapshots) {
+    Map<SiteId, String> addresses = new HashMap<>();
+    config.sites().forEach(s -> addresses.put(s.id(), members(s).getFirst().endpoint()));
+    return new Membership(config.site(), agreement, versions, addresses, snapshots, journal);
+  }
 
   /** The other instance of this site. */
-  static TwinGroup twins(
-      MppConfig config,
-      SiteConfig.Instance other,
-      Optional<SiteTls> tls,
-      RejectedAttempts rejected,
-      Consumer<SiteEvent> post) {
+  TwinGroup twins(SiteConfig.Instance other) {
     int port = config.self().ports().twin();
     return new TwinGroup(
         new TwinConfig(
@@ -47,48 +166,97 @@ final class PeerWiring {
             config.instance().orElseThrow(),
             InetSocketAddress.createUnresolved(config.self().address(), port),
             InetSocketAddress.createUnresolved(other.address(), port)),
-        tls.map(site -> new TwinTls(site, rejected)),
+        tls,
         new TwinEvents(post));
   }
 
-  /**
-   * The other sites.
-   *
-   * @param shared what of the configuration has to be the same everywhere
-   */
-  static ExchangeConfig exchange(
-      MppConfig config,
-      String incarnation,
-      Agreement agreement,
-      Supplier<ExchangeConfig.Configuration> shared) {
-    return new ExchangeConfig(
-        config.site(),
-        config.instance().orElse(""),
-        incarnation,
-        config.deployment(),
-        shared,
-        () -> new ExchangeConfig.Ledger(LedgerCodec.FORMAT, agreement.ownMember()),
-        new InetSocketAddress(config.self().address(), config.self().ports().exchange()),
-        config.peers().stream().flatMap(p -> processes(p).stream()).toList(),
-        ExchangeConfig.DEFAULT_HEARTBEAT,
-        ExchangeConfig.DEFAULT_SILENCE);
+  /** The other sites. */
+  PeerExchange exchange(
+      GrpcTransport transport, Agreement agreement, TraitsBoard traits, Notifier notifier) {
+    ExchangeConfig exchange =
+        new ExchangeConfig(
+            config.site(),
+            config.instance().orElse(""),
+            incarnation,
+            config.deployment(),
+            () -> live.now().shared(),
+            () -> new ExchangeConfig.Ledger(LedgerCodec.FORMAT, agreement.ownMember()),
+            config.self().socket(config.self().ports().exchange()),
+            config.peers().stream().flatMap(PeerWiring::processes).toList());
+    return new PeerExchange(
+        exchange,
+        transport,
+        time::nanos,
+        new PeerEvents(post, agreement, versions, traits, notifier));
   }
 
-  private static List<ExchangeConfig.Peer> processes(SiteConfig p) {
+  private static Stream<ExchangeConfig.Peer> processes(SiteConfig p) {
     int port = p.ports().exchange();
     return p.instances().isEmpty()
-        ? List.of(
-            new ExchangeConfig.Peer(
-                p.id(),
-                p.ways().stream().map(a -> InetSocketAddress.createUnresolved(a, port)).toList()))
+        ? Stream.of(new ExchangeConfig.Peer(p.id(), ways(p, port)))
         : p.instances().stream()
-            .map(
-                i ->
-                    new ExchangeConfig.Peer(
-                        p.id(),
-                        i.name(),
-                        List.of(InetSocketAddress.createUnresolved(i.address(), port))))
-            .toList();
+            .map(i -> new ExchangeConfig.Peer(p.id(), i.name(), ways(p.at(i), port)));
+  }
+
+  private static List<InetSocketAddress> ways(SiteConfig site, int port) {
+    return site.ways().stream().map(a -> InetSocketAddress.createUnresolved(a, port)).toList();
+  }
+
+  private final class LedgerEvents implements PairAgreement.Events {
+    /** At every site, so that nobody changes members without a trace. */
+    @Override
+    public void membersChanged(
+        List<Agreement.Member> before, List<Agreement.Member> now, String leader) {
+      journal.accept(
+          new SiteCommand.Journal(
+              "",
+              "member",
+              "ledger",
+              ids(before),
+              ids(now),
+              0,
+              "the voters of the ledger changed; "
+                  + (leader.isEmpty() ? "nobody leads it" : leader + " leads it"),
+              ""));
+    }
+
+    private static String ids(List<Agreement.Member> members) {
+      return members.stream().map(Agreement.Member::id).collect(Collectors.joining(", "));
+    }
+
+    @Override
+    public void applied(
+        LedgerCommand command, LedgerOutcome outcome, LedgerState after, long waited) {
+      post.accept(new SiteEvent.LedgerApplied(command, outcome, after, waited));
+    }
+
+    @Override
+    public void restored(LedgerState state) {
+      post.accept(new SiteEvent.LedgerRestored(state));
+    }
+
+    @Override
+    public void snapshot(PairSnapshot snapshot) {
+      post.accept(new SiteEvent.PairChanged(snapshot));
+    }
+
+    @Override
+    public void overlap(PairOutput.Overlap o) {
+      long now = time.wallMillis();
+      long from = o.fromAgo() / 1_000_000;
+      long until = o.untilAgo() / 1_000_000;
+      post.accept(
+          new SiteEvent.PairOverlap(
+              o.service(),
+              o.ownEpoch(),
+              o.peerEpoch(),
+              "from %s to %s, %d ms"
+                  .formatted(
+                      Instant.ofEpochMilli(now - from),
+                      Instant.ofEpochMilli(now - until),
+                      from - until),
+              o.forced().map(f -> f.by() + ": " + f.reason()).orElse("")));
+    }
   }
 
   private record TwinEvents(Consumer<SiteEvent> post) implements TwinGroup.Listener {
@@ -103,7 +271,7 @@ final class PeerWiring {
     }
   }
 
-  record PeerEvents(
+  private record PeerEvents(
       Consumer<SiteEvent> post,
       Agreement agreement,
       PeerVersions versions,

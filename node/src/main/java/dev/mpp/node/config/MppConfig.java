@@ -1,5 +1,6 @@
 package dev.mpp.node.config;
 
+import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.tls.TlsFiles;
@@ -76,6 +77,11 @@ public record MppConfig(
    */
   public SiteConfig site(SiteId id) {
     return sites.stream().filter(s -> s.id().equals(id)).findFirst().orElseThrow();
+  }
+
+  /** The service of that name; empty when there is none. */
+  public Optional<ServiceConfig> service(ServiceName name) {
+    return services.stream().filter(s -> s.name().equals(name)).findFirst();
   }
 
   /** Every site but this one, in file order. */

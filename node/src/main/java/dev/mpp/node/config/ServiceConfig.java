@@ -12,6 +12,8 @@ import dev.mpp.core.pool.RoleRule;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * One global virtual server name and its pools.
@@ -51,6 +53,21 @@ public record ServiceConfig(
   /** The part of one site; empty when the service has no pool there. */
   public Optional<ServiceSite> at(SiteId id) {
     return sites.stream().filter(s -> s.site().equals(id)).findFirst();
+  }
+
+  /** The sites with a pool of it. */
+  public Set<SiteId> siteIds() {
+    return sites.stream().map(ServiceSite::site).collect(Collectors.toSet());
+  }
+
+  /** The servers of its pools, at every site. */
+  public List<NodeAddress> servers() {
+    return sites.stream().flatMap(s -> s.servers().stream()).toList();
+  }
+
+  /** The servers of its pool at one site; none without a pool there. */
+  public List<NodeAddress> serversAt(SiteId id) {
+    return at(id).map(ServiceSite::servers).orElse(List.of());
   }
 
   /** The replicas outside of its pools, at every site. */
@@ -117,6 +134,11 @@ public record ServiceConfig(
    */
   public record ServiceSite(
       SiteId site, List<String> addresses, PoolConfig pool, List<NodeAddress> followers) {
+    /** Those of the pool. */
+    public List<NodeAddress> servers() {
+      return pool.nodes().stream().map(PoolConfig.Member::address).toList();
+    }
+
     /** Whether clients connect to the servers' own addresses. */
     public boolean byServer() {
       return addresses.isEmpty();

@@ -1,6 +1,7 @@
 package dev.mpp.node.config;
 
 import dev.mpp.core.model.SiteId;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NoSuchElementException;
@@ -39,7 +40,13 @@ public record SiteConfig(
     return instances.stream().filter(i -> i.name().equals(name)).findFirst().orElseThrow();
   }
 
-  SiteConfig at(Instance instance) {
+  /** A port at its address, resolved: to listen there. */
+  public InetSocketAddress socket(int port) {
+    return new InetSocketAddress(address, port);
+  }
+
+  /** The site at the address of one of its instances. */
+  public SiteConfig at(Instance instance) {
     return new SiteConfig(id, instance.address(), priority, witness, ports, paths, instances);
   }
 

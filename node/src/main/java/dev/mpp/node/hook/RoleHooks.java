@@ -12,6 +12,7 @@ import dev.mpp.core.text.PlainText;
 import dev.mpp.node.config.HookConfig;
 import dev.mpp.node.config.HookConfig.When;
 import dev.mpp.node.config.yaml.Durations;
+import dev.mpp.node.poll.Rounds;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.io.IOException;
 import java.time.Duration;
@@ -37,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * They follow what has happened, on threads of their own: no failover and no fence waits for them.
  * Only a planned switchover asks before it begins, and may be refused.
  */
-public final class RoleHooks implements AutoCloseable {
+public final class RoleHooks extends Rounds {
   private static final Logger LOG = LoggerFactory.getLogger(RoleHooks.class);
   private static final Duration PACE = Duration.ofMillis(100);
 
@@ -81,7 +82,6 @@ public final class RoleHooks implements AutoCloseable {
   /** What commands said after a long time. */
   private final Map<ServiceName, Yes> late = new ConcurrentHashMap<>();
 
-  private final Thread thread = Thread.ofPlatform().daemon().name("hooks").unstarted(this::run);
   private volatile List<HookConfig> hooks;
 
   public RoleHooks(
@@ -89,15 +89,11 @@ public final class RoleHooks implements AutoCloseable {
       List<HookConfig> hooks,
       Supplier<@Nullable NodeSnapshot> snapshot,
       Consumer<SiteCommand.Journal> journal) {
+    super(Thread.ofPlatform().daemon().name("hooks"));
     this.self = self;
     this.hooks = List.copyOf(hooks);
     this.snapshot = snapshot;
     this.journal = journal;
-  }
-
-  public RoleHooks start() {
-    thread.start();
-    return this;
   }
 
   /** Other commands are run from now on. */
@@ -194,22 +190,17 @@ public final class RoleHooks implements AutoCloseable {
     return hooks.stream().filter(h -> h.concerns(when, service)).toList();
   }
 
-  private void run() {
-    try {
-      while (true) {
-        NodeSnapshot now = snapshot.get();
-        if (now != null) {
-          try {
-            look(now);
-          } catch (RuntimeException e) {
-            LOG.error("hooks cannot be run", e);
-          }
-        }
-        Thread.sleep(hooks.isEmpty() ? IDLE_PACE : PACE);
+  @Override
+  protected Duration round() {
+    NodeSnapshot now = snapshot.get();
+    if (now != null) {
+      try {
+        look(now);
+      } catch (RuntimeException e) {
+        LOG.error("hooks cannot be run", e);
       }
-    } catch (InterruptedException e) {
-      // Closed.
     }
+    return hooks.isEmpty() ? IDLE_PACE : PACE;
   }
 
   /** Runs what follows from a change since the last look. */
@@ -323,7 +314,7 @@ public final class RoleHooks implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.interrupt();
+    super.close();
     running.values().forEach(Thread::interrupt);
   }
 }

@@ -2,6 +2,7 @@ package dev.mpp.node.ledger;
 
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.tls.MutualTls;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -40,7 +41,7 @@ public record LedgerConfig(
     boolean join,
     Timings timings,
     long snapshotEvery,
-    Optional<LedgerTls> tls,
+    Optional<MutualTls> tls,
     Supplier<Map<ServiceName, Set<SiteId>>> pools) {
 
   /**

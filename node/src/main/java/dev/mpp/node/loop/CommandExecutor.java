@@ -11,10 +11,14 @@ import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.MySqlServer.Done;
 import dev.mpp.node.mysql.ServerCommand;
 import dev.mpp.node.poll.NodePoller;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -43,7 +47,7 @@ public final class CommandExecutor implements AutoCloseable {
   private final Function<ServiceName, List<FenceConfig.Hook>> commands;
   private final FenceHooks hooks;
   private final Map<NodeAddress, MySqlServer> remotes = new ConcurrentHashMap<>();
-  private final Followers followers;
+  private final KeptOnDisk kept;
   private final LongSupplier clock;
   private final Consumer<SiteEvent> events;
   private final ExecutorService threads =
@@ -53,7 +57,7 @@ public final class CommandExecutor implements AutoCloseable {
    * @param local servers of this site; they may change, and so may {@code pollers}
    * @param remote opens another site's server for fence tier 2
    * @param commands of the operator, for fence tier 4; asked before each run
-   * @param followers keeps what an ACTIVE server was told of the others
+   * @param kept keeps what an ACTIVE server was told of the others
    * @param clock of the instants in commands
    */
   public CommandExecutor(
@@ -63,7 +67,7 @@ public final class CommandExecutor implements AutoCloseable {
       Map<NodeAddress, NodePoller> pollers,
       BiFunction<ServiceName, NodeAddress, MySqlServer> remote,
       Function<ServiceName, List<FenceConfig.Hook>> commands,
-      Followers followers,
+      KeptOnDisk kept,
       LongSupplier clock,
       Consumer<SiteEvent> events) {
     this.self = self;
@@ -73,7 +77,7 @@ public final class CommandExecutor implements AutoCloseable {
     this.remote = remote;
     this.commands = commands;
     this.hooks = new FenceHooks(self);
-    this.followers = followers;
+    this.kept = kept;
     this.clock = clock;
     this.events = events;
   }
@@ -138,20 +142,7 @@ public final class CommandExecutor implements AutoCloseable {
               new ServerCommand.Follow(r.source(), r.acknowledges(), r.active()),
               Duration.ofNanos(r.budget()));
       case SiteCommand.LeaveOpen l ->
-          change(
-              l.service(),
-              l.node(),
-              l.commandId(),
-              s -> {
-                followers.tries(l);
-                List<String> seen =
-                    Followers.seen(l.followers(), f -> server(f).sourceAccounts(CHANGE));
-                Done told = s.perform(new ServerCommand.LeaveOpen(seen), CHANGE);
-                if (told.ok()) {
-                  followers.told(l);
-                }
-                return told;
-              });
+          change(l.service(), l.node(), l.commandId(), s -> leaveOpen(s, l));
       case SiteCommand.SemiSync c ->
           change(
               c.service(),
@@ -246,6 +237,15 @@ public final class CommandExecutor implements AutoCloseable {
     return s;
   }
 
+  private Done leaveOpen(MySqlServer server, SiteCommand.LeaveOpen l) {
+    kept.tries(l);
+    Done told = server.perform(new ServerCommand.LeaveOpen(seen(l.followers())), CHANGE);
+    if (told.ok()) {
+      kept.told(l);
+    }
+    return told;
+  }
+
   private Done fence(SiteCommand.FenceNode f) {
     return server(f.node())
         .perform(new ServerCommand.Fence(f.reason(), false), Duration.ofNanos(f.budget()));
@@ -261,7 +261,7 @@ public final class CommandExecutor implements AutoCloseable {
   }
 
   /** A server of this site or of another. */
-  MySqlServer anywhere(ServiceName service, NodeAddress node) {
+  public MySqlServer anywhere(ServiceName service, NodeAddress node) {
     MySqlServer own = local.get(node);
     return own == null ? remote(service, node) : own;
   }
@@ -330,5 +330,40 @@ public final class CommandExecutor implements AutoCloseable {
     threads.shutdownNow();
     local.values().forEach(MySqlServer::close);
     remotes.values().forEach(MySqlServer::close);
+  }
+
+  /**
+   * As what servers show up at the one that they follow: {@code ACCOUNT@ADDRESS}, or the address
+   * where the account is not known. Blocks while a host name is resolved; one that is not resolved
+   * is left out, and then does not keep the server open.
+   */
+  private List<String> seen(List<NodeAddress> servers) {
+    Set<String> all = new TreeSet<>();
+    for (NodeAddress server : servers) {
+      Set<String> logins = server(server).sourceAccounts(CHANGE);
+      for (String address : addresses(server.host())) {
+        if (logins.isEmpty()) {
+          all.add(address);
+        }
+        logins.forEach(account -> all.add(account + "@" + address));
+      }
+    }
+    return List.copyOf(all);
+  }
+
+  private static Set<String> addresses(String host) {
+    Set<String> all = new TreeSet<>();
+    try {
+      for (InetAddress address : InetAddress.getAllByName(host)) {
+        all.add(address.getHostAddress());
+        if (address.isLoopbackAddress()) {
+          // On one machine a connection to any loopback address comes from the first.
+          all.add("127.0.0.1");
+        }
+      }
+    } catch (UnknownHostException e) {
+      return Set.of();
+    }
+    return all;
   }
 }

@@ -44,8 +44,7 @@ public final class Effects implements NodeLoop.Shell {
 
   private final RepeatedEntries repeated = new RepeatedEntries();
   private final NodeStore store;
-  private final KeptOverrides overrides;
-  private final ServerNotes notes;
+  private final KeptOnDisk kept;
   private final CommandExecutor actuator;
   private final Collection<NodePoller> pollers;
   private final Supplier<Agreement.Health> ledger;
@@ -78,8 +77,7 @@ public final class Effects implements NodeLoop.Shell {
       Consumer<InstanceState> twin,
       Consumer<SiteCommand> ending) {
     this.store = store;
-    this.overrides = new KeptOverrides(store, time);
-    this.notes = new ServerNotes(store);
+    this.kept = new KeptOnDisk(store, time);
     this.actuator = actuator;
     this.pollers = pollers;
     this.ledger = ledger;
@@ -109,9 +107,9 @@ public final class Effects implements NodeLoop.Shell {
   @Override
   public void perform(SiteCommand command) {
     if (command instanceof SiteCommand.KeepOverride k) {
-      overrides.keep(k);
+      kept.keep(k);
     } else if (command instanceof SiteCommand.Remember r) {
-      notes.keep(r);
+      kept.keep(r);
     } else if (command instanceof SiteCommand.End || command instanceof SiteCommand.Stay) {
       ending.accept(command);
     } else if (command instanceof SiteCommand.Propose p

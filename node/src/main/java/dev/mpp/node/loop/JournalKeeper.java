@@ -1,5 +1,6 @@
 package dev.mpp.node.loop;
 
+import dev.mpp.node.poll.Rounds;
 import dev.mpp.node.poll.SystemTime;
 import dev.mpp.node.store.NodeStore;
 import dev.mpp.node.store.Retention;
@@ -10,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Keeps the journal small: writes the counts of what repeats, and removes what is too old. */
-public final class JournalKeeper implements AutoCloseable {
+public final class JournalKeeper extends Rounds {
   private static final Logger LOG = LoggerFactory.getLogger(JournalKeeper.class);
   private static final Duration COUNTS = Duration.ofSeconds(10);
 
@@ -23,33 +24,24 @@ public final class JournalKeeper implements AutoCloseable {
   private final NodeStore store;
   private final Supplier<Retention> retention;
   private final SystemTime time;
-  private final Thread thread = Thread.ofVirtual().name("journal-keeper").unstarted(this::run);
+  private int rounds;
 
   public JournalKeeper(
       Effects shell, NodeStore store, Supplier<Retention> retention, SystemTime time) {
+    super(Thread.ofVirtual().name("journal-keeper"));
     this.shell = shell;
     this.store = store;
     this.retention = retention;
     this.time = time;
   }
 
-  public JournalKeeper start() {
-    thread.start();
-    return this;
-  }
-
-  private void run() {
-    try {
-      for (int round = 1; ; round++) {
-        Thread.sleep(COUNTS);
-        shell.counts(false);
-        if (round % PRUNES == FIRST_PRUNE) {
-          prune();
-        }
-      }
-    } catch (InterruptedException e) {
-      // Closed.
+  @Override
+  protected Duration round() throws InterruptedException {
+    shell.counts(false);
+    if (rounds++ % PRUNES == FIRST_PRUNE) {
+      prune();
     }
+    return COUNTS;
   }
 
   private void prune() throws InterruptedException {
@@ -64,7 +56,7 @@ public final class JournalKeeper implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.interrupt();
+    super.close();
     shell.counts(true);
   }
 }

@@ -5,7 +5,6 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.State;
-import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.RoleRule;
 import dev.mpp.core.ready.Standby;
 import dev.mpp.node.config.DnsConfig;
@@ -13,6 +12,7 @@ import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.MySqlServer.SentAway;
+import dev.mpp.node.poll.Rounds;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.store.NodeStore;
 import dev.mpp.node.store.StoreException;
@@ -26,7 +26,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * this kind is on disk, so that a restart of MPP forgets none and ends no other sessions. None of
  * this is needed for safety: that server is read-only, and one that takes writes sends nobody away.
  */
-public final class StaleClients implements AutoCloseable {
+public final class StaleClients extends Rounds {
   private static final Logger LOG = LoggerFactory.getLogger(StaleClients.class);
 
   /**
@@ -65,12 +64,12 @@ public final class StaleClients implements AutoCloseable {
   private static final long ON_THE_WAY = Duration.ofMillis(300).toNanos();
 
   private static final Duration BUDGET = Duration.ofSeconds(2);
-  private static final long TICK_MILLIS = 200;
+  private static final Duration TICK = Duration.ofMillis(200);
   private static final long SOON = Duration.ofMillis(200).toNanos();
   private static final long SELDOM = Duration.ofSeconds(5).toNanos();
 
   /** Performs it on a server of any site. */
-  interface Servers {
+  public interface Servers {
     MySqlServer of(ServiceName service, NodeAddress server);
   }
 
@@ -84,24 +83,14 @@ public final class StaleClients implements AutoCloseable {
   /** By service and server, as in the store. */
   private final Map<String, Former> servers = new HashMap<>();
 
-  private final Thread thread = Thread.ofVirtual().name("stale-clients").unstarted(this::run);
-
   public StaleClients(
-      Supplier<MppConfig> config,
-      Supplier<@Nullable NodeSnapshot> snapshot,
-      LongSupplier nanos,
-      NodeStore store,
-      CommandExecutor servers) {
-    this(config, snapshot, nanos, store, servers::anywhere, Thread::startVirtualThread);
-  }
-
-  StaleClients(
       Supplier<MppConfig> config,
       Supplier<@Nullable NodeSnapshot> snapshot,
       LongSupplier nanos,
       NodeStore store,
       Servers reach,
       Executor threads) {
+    super(Thread.ofVirtual().name("stale-clients"));
     this.config = config;
     this.snapshot = snapshot;
     this.nanos = nanos;
@@ -110,21 +99,10 @@ public final class StaleClients implements AutoCloseable {
     this.threads = threads;
   }
 
-  public void start() {
-    if (!config.get().self().witness()) {
-      thread.start();
-    }
-  }
-
-  private void run() {
-    try {
-      while (true) {
-        Thread.sleep(TICK_MILLIS);
-        tick();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+  @Override
+  protected Duration round() {
+    tick();
+    return TICK;
   }
 
   void tick() {
@@ -170,11 +148,11 @@ public final class StaleClients implements AutoCloseable {
   private void follow(
       ServiceConfig service, long epoch, Standby.Active active, NodeSnapshot s, long now) {
     for (ServiceConfig.ServiceSite site : service.sites()) {
-      for (PoolConfig.Member member : site.pool().nodes()) {
+      for (NodeAddress server : site.servers()) {
         servers
             .computeIfAbsent(
-                "clients " + service.name() + " " + member.address(),
-                key -> new Former(service.name(), site.site(), member.address(), key))
+                "clients " + service.name() + " " + server,
+                key -> new Former(service.name(), site.site(), server, key))
             .look(active, epoch, s, now);
       }
     }
@@ -253,7 +231,7 @@ public final class StaleClients implements AutoCloseable {
           && s.peers().stream()
               .filter(p -> !p.witness() && p.fresh(now))
               .flatMap(p -> p.view().stream())
-              .flatMap(v -> Stream.of(v.roles()))
+              .map(SiteView::roles)
               .anyMatch(
                   roles ->
                       roles.stream()
@@ -329,10 +307,5 @@ public final class StaleClients implements AutoCloseable {
       boolean silent = s.peers().stream().noneMatch(p -> p.site().equals(site) && p.fresh(now));
       return !s.local().passive() && (site.equals(self) || (active.site().equals(self) && silent));
     }
-  }
-
-  @Override
-  public void close() {
-    thread.interrupt();
   }
 }

@@ -8,7 +8,7 @@ import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.node.api.control.NodeControl.Stored;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
-import dev.mpp.node.loop.KeptOverrides;
+import dev.mpp.node.loop.KeptOnDisk;
 import dev.mpp.node.store.NodeRecord;
 import dev.mpp.node.store.OverrideRecord;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ record OrphanedNodes(MppConfig config) {
                 n.lastWallMillis(),
                 overrides.stream()
                     .filter(o -> o.service().equals(n.service()) && o.node().equals(n.address()))
-                    .filter(o -> !KeptOverrides.configured(config, o))
+                    .filter(o -> !KeptOnDisk.configured(config, o))
                     .map(OrphanedNodes::text)
                     .findFirst()
                     .orElse("")));
@@ -40,7 +40,7 @@ record OrphanedNodes(MppConfig config) {
     for (OverrideRecord o : overrides) {
       boolean shown =
           left.stream().anyMatch(s -> s.service().equals(o.service()) && s.node().equals(o.node()));
-      if (!shown && !KeptOverrides.configured(config, o)) {
+      if (!shown && !KeptOnDisk.configured(config, o)) {
         left.add(
             new Stored(
                 o.service(), o.service().name(), o.node(), State.UNKNOWN, Status.OK, 0, text(o)));

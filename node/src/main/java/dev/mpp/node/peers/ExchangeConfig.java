@@ -2,7 +2,6 @@ package dev.mpp.node.peers;
 
 import dev.mpp.core.model.SiteId;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -16,9 +15,6 @@ import java.util.function.Supplier;
  * @param configuration told to the peers, asked each time; a difference is logged, not refused
  * @param ledger told to the peers: how this site takes part in the ledger; asked with every stream
  * @param bind where to listen; port 0 takes any free one
- * @param heartbeat period of heartbeats
- * @param silence a stream on which nothing was heard for that long is rebuilt; at least three
- *     heartbeats
  */
 public record ExchangeConfig(
     SiteId self,
@@ -28,12 +24,7 @@ public record ExchangeConfig(
     Supplier<Configuration> configuration,
     Supplier<Ledger> ledger,
     InetSocketAddress bind,
-    List<Peer> peers,
-    Duration heartbeat,
-    Duration silence) {
-
-  public static final Duration DEFAULT_HEARTBEAT = Duration.ofMillis(500);
-  public static final Duration DEFAULT_SILENCE = Duration.ofSeconds(2);
+    List<Peer> peers) {
 
   public ExchangeConfig {
     peers = List.copyOf(peers);
@@ -43,36 +34,6 @@ public record ExchangeConfig(
     if (peers.stream().map(Peer::name).distinct().count() < peers.size()) {
       throw new IllegalArgumentException("a peer is listed twice");
     }
-    if (heartbeat.toMillis() < 1 || silence.compareTo(heartbeat.multipliedBy(3)) < 0) {
-      throw new IllegalArgumentException(
-          "silence "
-              + silence.toMillis()
-              + " ms must be at least three heartbeats of "
-              + heartbeat.toMillis()
-              + " ms");
-    }
-  }
-
-  /** The only process of its site, with the default heartbeat and silence. */
-  public ExchangeConfig(
-      SiteId self,
-      String incarnation,
-      String deployment,
-      Supplier<Configuration> configuration,
-      Supplier<Ledger> ledger,
-      InetSocketAddress bind,
-      List<Peer> peers) {
-    this(
-        self,
-        "",
-        incarnation,
-        deployment,
-        configuration,
-        ledger,
-        bind,
-        peers,
-        DEFAULT_HEARTBEAT,
-        DEFAULT_SILENCE);
   }
 
   /**

@@ -53,8 +53,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Tells the peers what this site sees and hears what they see. One stream is kept open to every
  * peer and one is accepted from every peer; a peer is up while either lives. A stream on which
- * nothing is heard for {@link ExchangeConfig#silence()} is closed whatever TCP says, and dialled
- * again over a fresh connection.
+ * nothing is heard for {@link #SILENCE} is closed whatever TCP says, and dialled again over a fresh
+ * connection.
  *
  * <p>One thread of its own does everything, gRPC's callbacks included. If it is starved, peers look
  * silent to this site and this site to them: evidence is lost, never invented.
@@ -96,6 +96,14 @@ public final class PeerExchange implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerExchange.class);
   private static final String DOOR = "exchange";
+
+  /** Nanoseconds between heartbeats. */
+  private static final long HEARTBEAT = 500_000_000L;
+
+  /** A stream on which nothing was heard for so many nanoseconds is rebuilt. */
+  private static final long SILENCE = 4 * HEARTBEAT;
+
+  private static final long TICK = HEARTBEAT / 2;
 
   /** Of one connection: a stream, and a question. What waits for its end is in memory. */
   private static final int MOST_CALLS = 2;
@@ -171,8 +179,8 @@ public final class PeerExchange implements AutoCloseable {
     thread.execute(() -> diallers.forEach(Dialler::dial));
     tickedAt = nanos.getAsLong();
     judgeFrom = tickedAt;
-    long tick = tickNanos();
-    var unused = thread.scheduleAtFixedRate(this::tick, tick, tick, TimeUnit.NANOSECONDS);
+
+    var unused = thread.scheduleAtFixedRate(this::tick, TICK, TICK, TimeUnit.NANOSECONDS);
     LOG.info(
         "exchanging views with {} peers, listening on {}:{}",
         links.size(),
@@ -253,10 +261,6 @@ public final class PeerExchange implements AutoCloseable {
     inbound.closeAll(Status.UNAVAILABLE.withDescription(config.self() + " is shutting down"));
   }
 
-  private long tickNanos() {
-    return config.heartbeat().toNanos() / 2;
-  }
-
   private boolean paired(PeerStream stream) {
     return links.values().stream()
         .anyMatch(link -> link.rests(stream, true) || link.rests(stream, false));
@@ -266,18 +270,18 @@ public final class PeerExchange implements AutoCloseable {
     try {
       long now = nanos.getAsLong();
       // After a pause of this process the backlog is read first: it was us, not them.
-      if (now - tickedAt > config.silence().toNanos() / 2) {
-        judgeFrom = now + 2 * tickNanos();
+      if (now - tickedAt > SILENCE / 2) {
+        judgeFrom = now + 2 * TICK;
       }
       tickedAt = now;
       judgeAnew();
       for (PeerStream stream : streams()) {
-        if (now - judgeFrom >= 0 && stream.silentNanos(now) > config.silence().toNanos()) {
+        if (now - judgeFrom >= 0 && stream.silentNanos(now) > SILENCE) {
           stream.close(
               Status.UNAVAILABLE.withDescription(
                   "nothing heard for " + stream.silentNanos(now) / 1_000_000 + " ms"));
         } else {
-          stream.heartbeat(now, config.heartbeat().toNanos() * (paired(stream) ? 2 : 1));
+          stream.heartbeat(now, HEARTBEAT * (paired(stream) ? 2 : 1));
           stream.flushTraits();
         }
       }
@@ -305,7 +309,7 @@ public final class PeerExchange implements AutoCloseable {
     long begin = nanos.getAsLong();
     // Views come at a steady pace, and before their time when they tell of a change. Those go by
     // both streams of a peer, as one of them may hang; the others by each in turn.
-    boolean steady = begin - flushedAt >= config.heartbeat().toNanos() / 5 * 4;
+    boolean steady = begin - flushedAt >= HEARTBEAT / 5 * 4;
     flushedAt = begin;
     outboundsTurn = !outboundsTurn;
     for (PeerStream stream : streams()) {

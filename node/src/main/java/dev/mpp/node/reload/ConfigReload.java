@@ -69,7 +69,7 @@ public final class ConfigReload implements ConfigControl {
     if (!dryRun) {
       alarm = alarm(done);
       log(done);
-      String site = live.now().config().site().name();
+      String site = live.config().site().name();
       String why = reason.isEmpty() ? "" : reason + " — ";
       journal.accept(new SiteCommand.Journal("", KIND, site, "", "", 0, why + text(done), by));
     }
@@ -103,7 +103,7 @@ public final class ConfigReload implements ConfigControl {
       return refused(findings(e.problems()), findings(e.warnings()));
     }
     MppConfig read = loaded.config();
-    MppConfig runs = live.now().config();
+    MppConfig runs = live.config();
     MppConfig next = RunningConfig.after(runs, read);
     List<Change> changes = ConfigChanges.of(runs, next, read);
     List<Finding> warnings = findings(loaded.warnings());

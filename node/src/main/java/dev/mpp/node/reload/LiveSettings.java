@@ -67,6 +67,10 @@ public final class LiveSettings {
     return now;
   }
 
+  public MppConfig config() {
+    return now.config();
+  }
+
   /** The controller cannot go on with a configuration now. */
   static final class Refused extends IOException {
     private static final long serialVersionUID = 1;

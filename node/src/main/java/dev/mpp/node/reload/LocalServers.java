@@ -1,13 +1,21 @@
 package dev.mpp.node.reload;
 
+import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
-import dev.mpp.core.pool.PoolConfig;
+import dev.mpp.node.config.LeaseConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.mysql.MySqlServer;
+import dev.mpp.node.mysql.account.DeadManTimings;
+import dev.mpp.node.mysql.account.FenceOptions;
+import dev.mpp.node.mysql.account.ServerOptions;
+import dev.mpp.node.mysql.connection.LoginLimiter;
+import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.poll.NodePoller;
+import dev.mpp.node.poll.PollClock;
+import dev.mpp.node.wiring.ServiceWiring;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -16,31 +24,27 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /**
  * The servers of this site while the node runs: each is controlled and polled for as long as the
  * configuration has it. Thread-safe; what it hands out shows every change.
  */
 public final class LocalServers implements AutoCloseable {
-  /** Begins to control a server. */
-  @FunctionalInterface
-  public interface Opener {
-    MySqlServer open(ServiceConfig service, NodeAddress server);
-  }
 
-  /** Polls a server once it is started. */
-  @FunctionalInterface
-  public interface Polls {
-    /**
-     * @param spread how long after now the first poll begins
-     */
-    NodePoller of(ServiceConfig service, MySqlServer server, Duration spread);
-  }
+  private final LiveSettings live;
+  private final MySqlServers.Opener mysql;
+  private final boolean observe;
+  private final LongSupplier nanos;
+  private final SplittableRandom chance;
+  private final Consumer<SiteEvent> post;
+  private final LoginLimiter handshakes = LoginLimiter.perCore();
 
-  private final Opener opener;
-  private final Polls polls;
   private final Map<NodeAddress, MySqlServer> servers = new ConcurrentHashMap<>();
   private final Map<NodeAddress, NodePoller> pollers = new ConcurrentHashMap<>();
 
@@ -51,9 +55,64 @@ public final class LocalServers implements AutoCloseable {
 
   private boolean closed;
 
-  public LocalServers(Opener opener, Polls polls) {
-    this.opener = opener;
-    this.polls = polls;
+  /**
+   * @param mysql opens them
+   * @param observe every service is only observed
+   * @param post gets what polls find
+   */
+  public LocalServers(
+      LiveSettings live,
+      MySqlServers.Opener mysql,
+      boolean observe,
+      LongSupplier nanos,
+      SplittableRandom chance,
+      Consumer<SiteEvent> post) {
+    this.live = live;
+    this.mysql = mysql;
+    this.observe = observe;
+    this.nanos = nanos;
+    this.chance = chance;
+    this.post = post;
+  }
+
+  /** One of this site, which is polled, fenced and opened. */
+  private MySqlServer controlled(ServiceConfig service, NodeAddress server) {
+    ServerOptions plain = options(service, server);
+    ServerOptions options =
+        service
+            .replication()
+            .map(ServiceWiring::replication)
+            .map(plain::withReplication)
+            .orElse(plain)
+            .withPace(() -> live.now().ownPace(service));
+    return MySqlServers.switched(mysql, options, handshakes, !(observe || service.observe()));
+  }
+
+  /** One of another site, for as long as one order about it takes. */
+  public MySqlServer remote(ServiceName name, NodeAddress node) {
+    ServiceConfig service = Objects.requireNonNull(live.now().services().get(name));
+    return mysql.open(options(service, node), LoginLimiter.perCore());
+  }
+
+  /** In pair mode, one of the other site: looked at, and fenced before its role is taken. */
+  public MySqlServer looked(ServiceConfig service, NodeAddress node) {
+    return mysql.open(options(service, node), handshakes);
+  }
+
+  private ServerOptions options(ServiceConfig service, NodeAddress node) {
+    LeaseConfig.DeadMan d = live.config().deadMan();
+    return ServerOptions.of(
+            node,
+            service.name().name(),
+            ServiceWiring.manager(service.mysql()),
+            service.poll().timeout())
+        .withTimings(new DeadManTimings(d.timeout(), d.period(), d.killBudget()), nanos)
+        .withPace(() -> live.now().pace(service))
+        .withFence(
+            new FenceOptions(
+                service.fence().blockAccounts().stream().map(FenceOptions.Account::parse).toList(),
+                service.fence().offlineMode()))
+        .withServers(() -> live.now().serversOf(service.name()));
   }
 
   public Map<NodeAddress, MySqlServer> servers() {
@@ -68,10 +127,7 @@ public final class LocalServers implements AutoCloseable {
   private static Map<NodeAddress, ServiceConfig> in(MppConfig config) {
     Map<NodeAddress, ServiceConfig> all = new LinkedHashMap<>();
     for (ServiceConfig s : config.services()) {
-      s.at(config.site()).stream()
-          .flatMap(here -> here.pool().nodes().stream())
-          .map(PoolConfig.Member::address)
-          .forEach(a -> all.put(a, s));
+      s.serversAt(config.site()).forEach(a -> all.put(a, s));
     }
     return all;
   }
@@ -108,9 +164,18 @@ public final class LocalServers implements AutoCloseable {
     wanted.forEach(
         (address, service) -> {
           if (!closed && !servers.containsKey(address)) {
-            MySqlServer server = opener.open(service, address);
+            MySqlServer server = controlled(service, address);
             Duration spread = NodePoller.spread(added.size(), wanted.size());
-            pollers.put(address, polls.of(service, server, spread));
+            pollers.put(
+                address,
+                new NodePoller(
+                    service.name(),
+                    server,
+                    service.poll().interval(),
+                    spread,
+                    PollClock.system(),
+                    chance.split(),
+                    post));
             servers.put(address, server);
             services.put(address, service.name());
             added.add(address);

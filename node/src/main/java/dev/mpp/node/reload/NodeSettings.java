@@ -2,7 +2,6 @@ package dev.mpp.node.reload;
 
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
-import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.node.config.ConfigKeys;
 import dev.mpp.node.config.FenceConfig;
 import dev.mpp.node.config.MppConfig;
@@ -70,17 +69,11 @@ public record NodeSettings(
         config.services().stream()
             .collect(Collectors.toUnmodifiableMap(ServiceConfig::name, Function.identity())),
         config.services().stream()
-            .collect(Collectors.toUnmodifiableMap(ServiceConfig::name, NodeSettings::servers)),
+            .collect(
+                Collectors.toUnmodifiableMap(ServiceConfig::name, s -> Set.copyOf(s.servers()))),
         ServiceWiring.addresses(config),
         zone,
         new ExchangeConfig.Configuration(hash, new Keys(config)));
-  }
-
-  private static Set<NodeAddress> servers(ServiceConfig service) {
-    return service.sites().stream()
-        .flatMap(at -> at.pool().nodes().stream())
-        .map(PoolConfig.Member::address)
-        .collect(Collectors.toUnmodifiableSet());
   }
 
   /** Every server of the service; none once the configuration lacks it. */

@@ -88,11 +88,11 @@ final class RunningConfig {
   private List<ServiceConfig> services() {
     return pair
         ? runs.services().stream()
-            .map(old -> find(old, read).map(now -> service(old, now)).orElse(old))
+            .map(old -> read.service(old.name()).map(now -> service(old, now)).orElse(old))
             .toList()
         : read.services().stream()
-            .filter(now -> find(now, runs).isPresent() || sitesAreThere(now))
-            .map(now -> find(now, runs).map(old -> service(old, now)).orElse(now))
+            .filter(now -> runs.service(now.name()).isPresent() || sitesAreThere(now))
+            .map(now -> runs.service(now.name()).map(old -> service(old, now)).orElse(now))
             .toList();
   }
 
@@ -100,10 +100,6 @@ final class RunningConfig {
   private boolean sitesAreThere(ServiceConfig service) {
     return service.sites().stream()
         .allMatch(at -> runs.sites().stream().anyMatch(s -> s.id().equals(at.site())));
-  }
-
-  private static Optional<ServiceConfig> find(ServiceConfig service, MppConfig in) {
-    return in.services().stream().filter(s -> s.name().equals(service.name())).findFirst();
   }
 
   private ServiceConfig service(ServiceConfig old, ServiceConfig now) {
@@ -167,10 +163,7 @@ final class RunningConfig {
   }
 
   private boolean isInPool(NodeAddress server) {
-    return runs.services().stream()
-        .flatMap(s -> servers(s).values().stream())
-        .flatMap(List::stream)
-        .anyMatch(m -> m.address().equals(server));
+    return runs.services().stream().anyMatch(s -> s.servers().contains(server));
   }
 
   private Optional<DnsConfig> dns() {

@@ -1,14 +1,20 @@
 package dev.mpp.node.resolve;
 
+import dev.mpp.checkpoints.dns.DnsClient;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.dns.dnssec.ZoneSigner;
+import dev.mpp.node.poll.Rounds;
+import dev.mpp.node.resolve.DnsServers.Server;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +26,12 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.xbill.DNS.DNSKEYRecord;
+import org.xbill.DNS.Message;
+import org.xbill.DNS.Name;
+import org.xbill.DNS.Record;
+import org.xbill.DNS.Section;
+import org.xbill.DNS.Type;
 
 /**
  * Looks after the keys that the DNS zone is signed with, and says, once each, what needs an
@@ -36,18 +48,20 @@ import org.slf4j.LoggerFactory;
  *                                         taken back within a minute of its repair
  * </pre>
  */
-public final class KeyWatch implements AutoCloseable {
+public final class KeyWatch extends Rounds {
   private static final Logger LOG = LoggerFactory.getLogger(KeyWatch.class);
   private static final Duration PERIOD = Duration.ofSeconds(10);
   private static final Duration COMPARED = Duration.ofMinutes(30);
   private static final Duration CHECKED_AGAIN = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final Duration NOTICE = Duration.ofDays(30);
 
   private final ZoneSigner signer;
   private final InstantSource wall;
   private final Supplier<Map<String, Set<Integer>>> others;
   private final Consumer<SiteCommand.Journal> journal;
-  private final Thread thread = Thread.ofVirtual().name("dnssec-keys").unstarted(this::run);
+
+  private long rounds;
   private Set<String> differing = Set.of();
   private volatile Map<String, String> lasting = Map.of();
   private Set<String> told = Set.of();
@@ -61,33 +75,22 @@ public final class KeyWatch implements AutoCloseable {
       InstantSource wall,
       Supplier<Map<String, Set<Integer>>> others,
       Consumer<SiteCommand.Journal> journal) {
+    super(Thread.ofVirtual().name("dnssec-keys"));
     this.signer = signer;
     this.wall = wall;
     this.others = others;
     this.journal = journal;
   }
 
-  public KeyWatch start() {
-    thread.start();
-    return this;
-  }
-
-  private void run() {
-    long compared = COMPARED.dividedBy(PERIOD);
-    long checked = CHECKED_AGAIN.dividedBy(PERIOD);
-    try {
-      for (long round = 1; true; round++) {
-        if (round % compared == 0) {
-          compare();
-        } else if (round % checked == 0) {
-          checkAgain();
-        }
-        tell();
-        Thread.sleep(PERIOD);
-      }
-    } catch (InterruptedException e) {
-      // Closed.
+  @Override
+  protected Duration round() {
+    if (++rounds % COMPARED.dividedBy(PERIOD) == 0) {
+      compare();
+    } else if (rounds % CHECKED_AGAIN.dividedBy(PERIOD) == 0) {
+      checkAgain();
     }
+    tell();
+    return PERIOD;
   }
 
   /** Compares with the other servers. */
@@ -189,8 +192,31 @@ public final class KeyWatch implements AutoCloseable {
     return end.isPresent() ? end.getAsLong() : Double.NaN;
   }
 
-  @Override
-  public void close() {
-    thread.interrupt();
+  /**
+   * Asks name servers for the tags of the keys they publish. Who does not answer, or has none, is
+   * left out: that is seen elsewhere.
+   */
+  public static Map<String, Set<Integer>> published(Name zone, List<Server> servers) {
+    Map<String, Set<Integer>> all = new HashMap<>();
+    for (Server server : servers) {
+      try {
+        Message answer =
+            new DnsClient(server.address(), TIMEOUT)
+                .ask(DnsClient.question(zone, Type.DNSKEY, false))
+                .message();
+        Set<Integer> tags = new HashSet<>();
+        for (Record record : answer.getSection(Section.ANSWER)) {
+          if (record instanceof DNSKEYRecord key) {
+            tags.add(key.getFootprint());
+          }
+        }
+        if (!tags.isEmpty()) {
+          all.put(server.name(), tags);
+        }
+      } catch (IOException e) {
+        // Left out.
+      }
+    }
+    return all;
   }
 }

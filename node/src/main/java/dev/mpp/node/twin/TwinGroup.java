@@ -2,8 +2,10 @@ package dev.mpp.node.twin;
 
 import dev.mpp.core.event.InstanceState;
 import dev.mpp.node.wire.TwinCodec;
+import dev.mpp.tls.MutualTls;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -41,7 +43,7 @@ public final class TwinGroup implements AutoCloseable {
   private static final int LARGEST = 8 << 20;
 
   private final TwinConfig config;
-  private final Optional<TwinTls> tls;
+  private final Optional<MutualTls> tls;
   private final Listener listener;
   private final AtomicReference<@Nullable InstanceState> newest = new AtomicReference<>();
   private final Thread thread;
@@ -52,7 +54,7 @@ public final class TwinGroup implements AutoCloseable {
   /**
    * @param tls with it, nothing of the group is plain and only the own site's certificates belong
    */
-  public TwinGroup(TwinConfig config, Optional<TwinTls> tls, Listener listener) {
+  public TwinGroup(TwinConfig config, Optional<MutualTls> tls, Listener listener) {
     this.config = config;
     this.tls = tls;
     this.listener = listener;
@@ -80,9 +82,7 @@ public final class TwinGroup implements AutoCloseable {
         told = null;
       }
       InstanceState state = newest.get();
-      if (c == null) {
-        LockSupport.parkNanos(this, RETRY);
-      } else if (state == null || state == told) {
+      if (c == null || state == null || state == told) {
         LockSupport.parkNanos(this, RETRY);
       } else {
         told = send(c, state) ? state : told;
@@ -152,44 +152,35 @@ public final class TwinGroup implements AutoCloseable {
   }
 
   private InputStream stack() {
-    String other = host(config.other()) + "[" + config.other().getPort() + "]";
-    String own = host(config.own()) + "[" + config.own().getPort() + "]";
+    InetSocketAddress own = config.own();
+    InetSocketAddress other = config.other();
     String xml =
-        STACK
-            .replace("${own}", host(config.own()))
-            .replace("${port}", String.valueOf(config.own().getPort()))
-            .replace("${members}", own + "," + other)
-            .replace("${heartbeat}", millis(config.heartbeat()))
-            .replace("${silence}", millis(config.silence()))
-            .replace("${verify}", millis(config.verify()));
+        STACK.formatted(
+            own.getHostString(),
+            String.valueOf(own.getPort()),
+            other.getHostString(),
+            String.valueOf(other.getPort()));
     return new ByteArrayInputStream(xml.getBytes(StandardCharsets.UTF_8));
-  }
-
-  private static String host(java.net.InetSocketAddress address) {
-    return address.getHostString();
-  }
-
-  private static String millis(java.time.Duration duration) {
-    return String.valueOf(duration.toMillis());
   }
 
   /**
    * Two members, no multicast. A connection that the kernel reports as closed makes its member
-   * suspected at once; one that is silent after {@code silence}; both are asked once more.
+   * suspected at once; one that is silent after four heartbeats; both are asked once more. So a
+   * twin that falls silent is gone after about a second.
    */
   private static final String STACK =
       """
       <config xmlns="urn:org:jgroups">
-        <TCP bind_addr="${own}" bind_port="${port}" port_range="0" sock_conn_timeout="300"
+        <TCP bind_addr="%1$s" bind_port="%2$s" port_range="0" sock_conn_timeout="300"
           tcp_nodelay="true" enable_suspect_events="true" non_blocking_sends="true"
           max_send_queue="256" diag.enabled="false"
           thread_pool.min_threads="1" thread_pool.max_threads="8"/>
         <RED/>
-        <TCPPING initial_hosts="${members}" port_range="0" async_discovery="true"
+        <TCPPING initial_hosts="%1$s[%2$s],%3$s[%4$s]" port_range="0" async_discovery="true"
           return_entire_cache="true"/>
         <MERGE3 min_interval="500" max_interval="1000"/>
-        <FD_ALL3 interval="${heartbeat}" timeout="${silence}"/>
-        <VERIFY_SUSPECT2 timeout="${verify}"/>
+        <FD_ALL3 interval="200" timeout="800"/>
+        <VERIFY_SUSPECT2 timeout="250"/>
         <pbcast.NAKACK2 use_mcast_xmit="false" xmit_interval="200"/>
         <UNICAST3 xmit_interval="200"/>
         <pbcast.STABLE desired_avg_gossip="5000" max_bytes="1M"/>

@@ -1,5 +1,6 @@
 package dev.mpp.node.twin;
 
+import dev.mpp.tls.MutualTls;
 import dev.mpp.tls.PeerRule;
 import dev.mpp.tls.Refusal;
 import java.io.IOException;
@@ -21,15 +22,16 @@ import org.jgroups.util.SocketFactory;
  * cannot open something plain by accident.
  */
 final class TwinSockets implements SocketFactory {
+  private static final String ENDPOINT = "twin";
   private static final Duration HANDSHAKE = Duration.ofSeconds(1);
 
   private final SSLContext context;
-  private final TwinTls tls;
+  private final MutualTls tls;
 
   /**
    * @param site the only one that is let in
    */
-  TwinSockets(String deployment, String site, TwinTls tls) {
+  TwinSockets(String deployment, String site, MutualTls tls) {
     this.context = tls.site().context(PeerRule.site(deployment, site));
     this.tls = tls;
   }
@@ -43,7 +45,7 @@ final class TwinSockets implements SocketFactory {
   public ServerSocket createServerSocket(String service) throws IOException {
     return new InstanceListener(
         () -> new TlsSocket(context, tls.site()::accepts, HANDSHAKE),
-        (source, why) -> tls.rejections().rejected(TwinTls.ENDPOINT, source, why));
+        (source, why) -> tls.rejections().rejected(ENDPOINT, source, why));
   }
 
   /** Somebody at the twin's address who is not the twin is told of as well. */
@@ -62,7 +64,7 @@ final class TwinSockets implements SocketFactory {
                 why ->
                     tls.rejections()
                         .rejected(
-                            TwinTls.ENDPOINT,
+                            ENDPOINT,
                             ((InetSocketAddress) to).getHostString(),
                             "answers at the twin's address: " + why));
         throw e;

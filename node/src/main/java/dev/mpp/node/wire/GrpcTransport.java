@@ -1,5 +1,6 @@
 package dev.mpp.node.wire;
 
+import dev.mpp.tls.MutualTls;
 import dev.mpp.tls.PeerRule;
 import dev.mpp.tls.Rejections;
 import dev.mpp.tls.SiteTls;
@@ -42,7 +43,7 @@ public final class GrpcTransport implements AutoCloseable {
   /** Until a connection has shown a certificate, or without TLS made sense. */
   private static final int HANDSHAKE_SECONDS = 10;
 
-  private final @Nullable Tls tls;
+  private final @Nullable MutualTls tls;
   private final EventLoopGroup loops =
       new MultiThreadIoEventLoopGroup(
           2, Thread.ofPlatform().daemon().name("grpc-", 0).factory(), NioIoHandler.newFactory());
@@ -55,10 +56,7 @@ public final class GrpcTransport implements AutoCloseable {
 
   public static final int RESETS_SECONDS = 30;
 
-  /** What is needed only with certificates. */
-  private record Tls(SiteTls site, Rejections rejections) {}
-
-  private GrpcTransport(@Nullable Tls tls) {
+  private GrpcTransport(@Nullable MutualTls tls) {
     this.tls = tls;
   }
 
@@ -73,7 +71,7 @@ public final class GrpcTransport implements AutoCloseable {
    * @param rejections told of every connection that is turned away
    */
   public static GrpcTransport secured(SiteTls site, Rejections rejections) {
-    return new GrpcTransport(new Tls(site, rejections));
+    return new GrpcTransport(new MutualTls(site, rejections));
   }
 
   /** Whether both ends are authenticated and the wire is encrypted. */
@@ -126,13 +124,14 @@ public final class GrpcTransport implements AutoCloseable {
         .permitKeepAliveWithoutCalls(true);
   }
 
-  private static NettyServerBuilder secured(NettyServerBuilder builder, Tls tls, PeerRule rule) {
+  private static NettyServerBuilder secured(
+      NettyServerBuilder builder, MutualTls tls, PeerRule rule) {
     SslContextBuilder context =
         SslContextBuilder.forServer(tls.site().keys()).clientAuth(ClientAuth.REQUIRE);
     return builder.sslContext(built(context, tls, rule));
   }
 
-  private static SslContext built(SslContextBuilder builder, Tls tls, PeerRule rule) {
+  private static SslContext built(SslContextBuilder builder, MutualTls tls, PeerRule rule) {
     try {
       return GrpcSslContexts.configure(
               builder.trustManager(tls.site().trust(rule)).sessionTimeout(SESSION_SECONDS),

@@ -1,6 +1,7 @@
 package dev.mpp.node.wiring;
 
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.node.poll.Rounds;
 import dev.mpp.tls.SiteTls;
 import java.time.Duration;
 import java.time.Instant;
@@ -15,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * Looks at this site's certificates every few seconds and says, once each, what changed: new ones
  * in use, files that cannot be used, an end that comes near. On one virtual thread of its own.
  */
-public final class CertificateWatch implements AutoCloseable {
+public final class CertificateWatch extends Rounds {
   private static final Logger LOG = LoggerFactory.getLogger(CertificateWatch.class);
   private static final Duration PERIOD = Duration.ofSeconds(2);
   private static final List<Duration> WARNINGS =
@@ -28,36 +29,25 @@ public final class CertificateWatch implements AutoCloseable {
   private Instant expires;
   private Optional<String> problem = Optional.empty();
   private Duration warned = Duration.ofDays(10_000);
-  private final Thread thread;
 
   /**
    * @param tick done each time too
    */
   public CertificateWatch(
       SiteTls tls, InstantSource wall, Consumer<SiteCommand.Journal> journal, Runnable tick) {
+    super(Thread.ofVirtual().name("certificates"));
     this.tls = tls;
     this.wall = wall;
     this.journal = journal;
     this.tick = tick;
     this.expires = tls.expires();
-    this.thread = Thread.ofVirtual().name("certificates").unstarted(this::run);
   }
 
-  public CertificateWatch start() {
-    thread.start();
-    return this;
-  }
-
-  private void run() {
-    try {
-      while (true) {
-        look();
-        tick.run();
-        Thread.sleep(PERIOD);
-      }
-    } catch (InterruptedException e) {
-      // Closed.
-    }
+  @Override
+  protected Duration round() {
+    look();
+    tick.run();
+    return PERIOD;
   }
 
   /** One round. */
@@ -65,20 +55,20 @@ public final class CertificateWatch implements AutoCloseable {
     Optional<String> now = tls.problem();
     if (!now.equals(problem)) {
       problem = now;
-      now.ifPresent(p -> say("certificate", "new files are not used: " + p));
+      now.ifPresent(p -> say("new files are not used: " + p));
     }
     Instant end = tls.expires();
     if (!end.equals(expires)) {
       expires = end;
       warned = Duration.ofDays(10_000);
-      say("certificate", "new certificates are in use, until " + end);
+      say("new certificates are in use, until " + end);
     }
     Duration left = Duration.between(wall.instant(), end);
     for (Duration limit : WARNINGS) {
       if (left.compareTo(limit) <= 0) {
         if (limit.compareTo(warned) < 0) {
           warned = limit;
-          say("certificate", sentence(left, end));
+          say(sentence(left, end));
         }
         return;
       }
@@ -107,13 +97,9 @@ public final class CertificateWatch implements AutoCloseable {
         : Optional.empty();
   }
 
-  private void say(String kind, String text) {
+  private void say(String text) {
     LOG.warn("{}", text);
-    journal.accept(new SiteCommand.Journal("", kind, tls.identity().name(), "", "", 0, text));
-  }
-
-  @Override
-  public void close() {
-    thread.interrupt();
+    journal.accept(
+        new SiteCommand.Journal("", "certificate", tls.identity().name(), "", "", 0, text));
   }
 }

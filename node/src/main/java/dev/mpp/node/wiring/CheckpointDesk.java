@@ -1,39 +1,26 @@
 package dev.mpp.node.wiring;
 
-import dev.mpp.checkpoints.CheckpointRunner.Result;
 import dev.mpp.checkpoints.Probe;
 import dev.mpp.core.reach.CheckpointSpec;
 import dev.mpp.core.reach.Verdict;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
  * What an operator can ask about this site's checkpoints: which there are, and how a target answers
  * now. A test has no effect on the counters of a checkpoint. Safe for any thread.
  */
-public final class CheckpointDesk implements Consumer<Result> {
+public final class CheckpointDesk {
   private static final int AT_ONCE = 8;
   private static final Duration LONGEST_WAIT = Duration.ofSeconds(2);
-
-  /**
-   * A configured checkpoint. Class, method, host, port (0 for icmp), profile, timeout and interval
-   * are those of {@code spec}, defaults filled in; {@code spec.toString()} is its text.
-   *
-   * @param last the latest scheduled probe and the cycles skipped so far; empty before the first
-   */
-  public record Entry(CheckpointSpec spec, Optional<Result> last) {}
 
   private final List<CheckpointSpec> configured;
   private final Function<String, CheckpointSpec> parse;
   private final Function<CheckpointSpec, Probe> probe;
-  private final Map<String, Result> latest = new ConcurrentHashMap<>();
+
   private final Semaphore places = new Semaphore(AT_ONCE, true);
 
   /**
@@ -48,17 +35,9 @@ public final class CheckpointDesk implements Consumer<Result> {
     this.probe = probe;
   }
 
-  /** Takes note of a scheduled probe. */
-  @Override
-  public void accept(Result result) {
-    latest.put(result.spec().toString(), result);
-  }
-
   /** Every configured checkpoint of this site, in the order of the file. */
-  public List<Entry> list() {
-    return configured.stream()
-        .map(s -> new Entry(s, Optional.ofNullable(latest.get(s.toString()))))
-        .toList();
+  public List<CheckpointSpec> list() {
+    return configured;
   }
 
   /**

@@ -52,7 +52,7 @@ public final class CheckpointWiring {
   }
 
   public List<CheckpointSpec> specs() {
-    return tasks.stream().map(CheckpointRunner.Task::spec).toList();
+    return desk.list();
   }
 
   public List<CheckpointBoard.Spec> board() {
@@ -62,7 +62,7 @@ public final class CheckpointWiring {
   public CheckpointRunner start(
       Pacer pacer, SplittableRandom random, Consumer<CheckpointRunner.Result> consumer) {
     int atOnce = config.checkpointsOf(config.site()).map(CheckpointsConfig::concurrency).orElse(1);
-    return CheckpointRunner.start(tasks, atOnce, pacer, random, desk.andThen(consumer));
+    return CheckpointRunner.start(tasks, atOnce, pacer, random, consumer);
   }
 
   private Probe probe(CheckpointSpec spec) {

@@ -3,7 +3,6 @@ package dev.mpp.node.wiring;
 import dev.mpp.core.model.HostText;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
-import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.RoleRule;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
@@ -108,7 +107,7 @@ public final class ConfiguredServers {
 
     /** The service's other servers, at every site. */
     public Set<NodeAddress> others() {
-      Set<NodeAddress> others = new LinkedHashSet<>(nodes(service));
+      Set<NodeAddress> others = new LinkedHashSet<>(service.servers());
       others.remove(address);
       return others;
     }
@@ -133,7 +132,7 @@ public final class ConfiguredServers {
                       new ServerCheck.ReplicationLogin(
                           r.credentials().with(encryption()), replicas)),
           service.roles() instanceof RoleRule.Cluster,
-          Set.copyOf(nodes(service)),
+          Set.copyOf(service.servers()),
           use());
     }
   }
@@ -151,15 +150,8 @@ public final class ConfiguredServers {
     return Duration.ofSeconds(Math.max(1, seconds));
   }
 
-  private static List<NodeAddress> nodes(ServiceConfig service) {
-    return service.sites().stream()
-        .flatMap(s -> s.pool().nodes().stream())
-        .map(PoolConfig.Member::address)
-        .toList();
-  }
-
   private static List<NodeAddress> every(ServiceConfig service) {
-    return Stream.concat(nodes(service).stream(), service.followers().stream()).toList();
+    return Stream.concat(service.servers().stream(), service.followers().stream()).toList();
   }
 
   /** A node on the server's own host connects from the server's address. */

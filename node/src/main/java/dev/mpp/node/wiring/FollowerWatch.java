@@ -7,6 +7,7 @@ import dev.mpp.core.ready.Standby;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.mysql.admin.Follower;
+import dev.mpp.node.poll.Rounds;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.time.Duration;
 import java.util.HashSet;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * Looks every second at each {@link Follower} of this site, in a thread and a session of its own.
  * The controller does not know of them, so nothing waits for one, counts on one or names one.
  */
-public final class FollowerWatch implements AutoCloseable {
+public final class FollowerWatch extends Rounds {
   private static final Duration EVERY = Duration.ofSeconds(1);
 
   /** After a look that failed: each is a login. */
@@ -37,7 +38,6 @@ public final class FollowerWatch implements AutoCloseable {
   private final LongSupplier nanos;
   private final Consumer<Journal> journal;
   private final Map<Place, Follower> followers = new ConcurrentHashMap<>();
-  private final Thread thread = Thread.ofVirtual().name("followers").unstarted(this::run);
 
   /**
    * @param config asked each time, so that a reload adds and removes followers
@@ -47,14 +47,11 @@ public final class FollowerWatch implements AutoCloseable {
       Supplier<@Nullable NodeSnapshot> snapshot,
       LongSupplier nanos,
       Consumer<Journal> journal) {
+    super(Thread.ofVirtual().name("followers"));
     this.config = config;
     this.snapshot = snapshot;
     this.nanos = nanos;
     this.journal = journal;
-  }
-
-  public void start() {
-    thread.start();
   }
 
   /** For {@code mpp status}: who does not follow, and the remedy. */
@@ -70,25 +67,23 @@ public final class FollowerWatch implements AutoCloseable {
         .toList();
   }
 
-  private void run() {
-    do {
-      MppConfig now = config.get();
-      Set<Place> wanted = new HashSet<>();
-      for (ServiceConfig service : now.services()) {
-        for (NodeAddress server :
-            service.at(now.site()).map(s -> s.followers()).orElse(List.of())) {
-          Place place = new Place(service.name(), server);
-          if (managed(snapshot.get(), place).isPresent()) {
-            wanted.add(place);
-            if (!followers.containsKey(place)) {
-              begin(service, place);
-            }
+  @Override
+  protected Duration round() {
+    MppConfig now = config.get();
+    Set<Place> wanted = new HashSet<>();
+    for (ServiceConfig service : now.services()) {
+      for (NodeAddress server : service.at(now.site()).map(s -> s.followers()).orElse(List.of())) {
+        Place place = new Place(service.name(), server);
+        if (managed(snapshot.get(), place).isPresent()) {
+          wanted.add(place);
+          if (!followers.containsKey(place)) {
+            begin(service, place);
           }
         }
       }
-      followers.keySet().retainAll(wanted);
-    } while (rested(EVERY));
-    followers.clear();
+    }
+    followers.keySet().retainAll(wanted);
+    return EVERY;
   }
 
   /** Empty while the service is only observed, and at an instance that does not act. */
@@ -118,10 +113,11 @@ public final class FollowerWatch implements AutoCloseable {
 
   private void keep(Place place, Follower follower) {
     try (follower) {
-      boolean goes = true;
-      while (goes && followers.get(place) == follower) {
-        goes = rested(follower.look(active(place)) ? EVERY : LATER);
+      while (!closed() && followers.get(place) == follower) {
+        Thread.sleep(follower.look(active(place)) ? EVERY : LATER);
       }
+    } catch (InterruptedException e) {
+      // The process ends.
     }
   }
 
@@ -136,19 +132,5 @@ public final class FollowerWatch implements AutoCloseable {
             .filter(s -> s.active(at).isPresent())
             .flatMap(s -> now.activeServer(s.name(), at))
             .map(Standby.Active::server);
-  }
-
-  private static boolean rested(Duration time) {
-    try {
-      Thread.sleep(time);
-      return true;
-    } catch (InterruptedException e) {
-      return false;
-    }
-  }
-
-  @Override
-  public void close() {
-    thread.interrupt();
   }
 }

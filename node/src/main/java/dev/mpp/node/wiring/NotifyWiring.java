@@ -13,7 +13,6 @@ import dev.mpp.tls.SiteTls;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -52,11 +51,7 @@ public final class NotifyWiring {
             text -> {
               var unused = store.put(KEY, text);
             },
-            () ->
-                tls.flatMap(
-                    site ->
-                        CertificateWatch.warning(
-                            site, () -> Instant.ofEpochMilli(time.wallMillis()))),
+            () -> tls.flatMap(site -> CertificateWatch.warning(site, time)),
             () -> full(config.dataDir())));
   }
 

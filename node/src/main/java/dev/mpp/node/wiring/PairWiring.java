@@ -10,8 +10,6 @@ import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ProbeSpecs;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.config.SiteConfig;
-import dev.mpp.node.ledger.pair.PairAgreement;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -24,21 +22,6 @@ public final class PairWiring {
   /** The other site; this one when there is none. */
   static SiteConfig peer(MppConfig config) {
     return config.peers().stream().findFirst().orElse(config.self());
-  }
-
-  public static PairAgreement.Settings settings(
-      MppConfig config, InetSocketAddress bind, boolean bootstrap) {
-    return new PairAgreement.Settings(
-        config.deployment(),
-        bind,
-        config.peers().stream()
-            .flatMap(
-                peer ->
-                    peer.ways().stream()
-                        .map(a -> InetSocketAddress.createUnresolved(a, peer.ports().ledger())))
-            .toList(),
-        config.dataDir().resolve("ledger"),
-        bootstrap);
   }
 
   public static PairConfig config(MppConfig config, String incarnation, List<Target> targets) {

@@ -8,7 +8,6 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pair.Target;
 import dev.mpp.core.pair.Target.Answer;
 import dev.mpp.core.pair.Target.Kind;
-import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.reach.CheckpointMethod;
 import dev.mpp.core.reach.CheckpointSpec;
 import dev.mpp.node.config.MppConfig;
@@ -107,23 +106,18 @@ public final class PeerLook implements PairAgreement.Lookout, AutoCloseable {
   }
 
   private void service(ServiceConfig service, SiteId peer) {
-    service
-        .at(peer)
-        .ifPresent(
-            there -> {
-              Optional<ServiceName> name = Optional.of(service.name());
-              List<NodeAddress> nodes =
-                  there.pool().nodes().stream().map(PoolConfig.Member::address).toList();
-              for (String address : there.addresses()) {
-                for (int port : new TreeSet<>(nodes.stream().map(NodeAddress::port).toList())) {
-                  connect(Kind.SERVICE, name, address, port);
-                }
-              }
-              for (NodeAddress node : nodes) {
-                Target t = new Target(Kind.MYSQL, name, node.toString());
-                silent.put(t, () -> fence(t, service, node));
-              }
-            });
+
+    Optional<ServiceName> name = Optional.of(service.name());
+    List<NodeAddress> nodes = service.serversAt(peer);
+    for (String address : service.at(peer).map(s -> s.addresses()).orElse(List.of())) {
+      for (int port : new TreeSet<>(nodes.stream().map(NodeAddress::port).toList())) {
+        connect(Kind.SERVICE, name, address, port);
+      }
+    }
+    for (NodeAddress node : nodes) {
+      Target t = new Target(Kind.MYSQL, name, node.toString());
+      silent.put(t, () -> fence(t, service, node));
+    }
   }
 
   private static Answer knock(String host, int port) {

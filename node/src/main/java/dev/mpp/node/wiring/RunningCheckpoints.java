@@ -1,31 +1,38 @@
 package dev.mpp.node.wiring;
 
 import dev.mpp.checkpoints.CheckpointRunner;
-import java.util.function.Function;
+import dev.mpp.checkpoints.Pacer;
+import dev.mpp.core.reach.Verdict;
+import dev.mpp.node.api.control.Checkpoints;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * This site's checkpoints while the node runs. Others can take their place: what a probe that is
  * under way then finds is ignored. Thread-safe.
  */
-public final class RunningCheckpoints implements AutoCloseable {
-  private final Function<CheckpointWiring, CheckpointRunner> starter;
+public final class RunningCheckpoints implements Checkpoints, AutoCloseable {
+  private final SplittableRandom chance;
+  private final Consumer<CheckpointRunner.Result> results;
   private volatile CheckpointWiring wiring;
   private @Nullable CheckpointRunner runner;
   private boolean closed;
 
   /**
    * @param first not started yet
-   * @param starter starts to probe
+   * @param results gets what each scheduled probe found
    */
   public RunningCheckpoints(
-      CheckpointWiring first, Function<CheckpointWiring, CheckpointRunner> starter) {
+      CheckpointWiring first, SplittableRandom chance, Consumer<CheckpointRunner.Result> results) {
     this.wiring = first;
-    this.starter = starter;
+    this.chance = chance;
+    this.results = results;
   }
 
   public synchronized void start() {
-    runner = starter.apply(wiring);
+    use(wiring);
   }
 
   /** Probes others from now on. */
@@ -35,16 +42,11 @@ public final class RunningCheckpoints implements AutoCloseable {
     }
     CheckpointRunner before = runner;
     wiring = next;
-    runner = starter.apply(next);
+    runner = next.start(Pacer.system(), chance.split(), results);
     if (before != null) {
       // A probe that hangs may take its time.
       Thread.ofVirtual().name("checkpoints-leave").start(before::close);
     }
-  }
-
-  /** For operators: what is configured, and a probe on demand. */
-  public CheckpointDesk desk() {
-    return wiring.desk();
   }
 
   @Override
@@ -52,6 +54,31 @@ public final class RunningCheckpoints implements AutoCloseable {
     closed = true;
     if (runner != null) {
       runner.close();
+    }
+  }
+
+  @Override
+  public List<Listed> list() {
+    return wiring.specs().stream()
+        .map(
+            s ->
+                new Listed(
+                    s.toString(),
+                    s.method().toString(),
+                    s.profile().timeout(),
+                    s.profile().interval()))
+        .toList();
+  }
+
+  @Override
+  public Tested test(String spec) {
+    String text = spec.strip();
+    try {
+      Verdict verdict = wiring.desk().test(text);
+      return new Tested(text, verdict.ok(), verdict.micros(), verdict.message());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("interrupted", e);
     }
   }
 }

@@ -81,13 +81,7 @@ public final class ServiceWiring {
   /** Of every session on those servers, an administrator's too. */
   static Encryption encryption(MySqlConfig mysql) {
     return new Encryption(
-        switch (mysql.tls()) {
-          case PREFERRED -> ServerOptions.Tls.PREFERRED;
-          case REQUIRED -> ServerOptions.Tls.REQUIRED;
-          case DISABLED -> ServerOptions.Tls.DISABLED;
-          case VERIFY_CA -> ServerOptions.Tls.VERIFY_CA;
-          case VERIFY_IDENTITY -> ServerOptions.Tls.VERIFY_IDENTITY;
-        },
+        ServerOptions.Tls.valueOf(mysql.tls().name()),
         mysql.serverKey().map(MySqlConfig.KeyFile::path),
         mysql.insecureServerKey(),
         mysql.authority().map(MySqlConfig.KeyFile::path),
@@ -116,12 +110,11 @@ public final class ServiceWiring {
 
   /** What decides a failover of the service between the sites. */
   public static FailoverPlan.Setting failover(MppConfig config, ServiceName name) {
-    ServiceConfig service =
-        config.services().stream().filter(s -> s.name().equals(name)).findFirst().orElseThrow();
+    ServiceConfig service = config.service(name).orElseThrow();
     return new FailoverPlan.Setting(
         name,
         members(config),
-        service.sites().stream().map(ServiceConfig.ServiceSite::site).collect(Collectors.toSet()),
+        service.siteIds(),
         service.rpo() == ServiceConfig.Rpo.ZERO,
         timing(config),
         config.election().max().toNanos(),
@@ -137,7 +130,7 @@ public final class ServiceWiring {
   private static SiteSettings.Service service(ServiceConfig s, PoolConfig pool) {
     Map<SiteId, List<NodeAddress>> pools = new LinkedHashMap<>();
     for (ServiceConfig.ServiceSite site : s.sites()) {
-      pools.put(site.site(), site.pool().addresses());
+      pools.put(site.site(), site.servers());
     }
     return SiteSettings.Service.of(
         s.name(),
@@ -186,7 +179,7 @@ public final class ServiceWiring {
   }
 
   private static NodeSnapshot.SiteAddress address(ServiceConfig.ServiceSite p) {
-    List<NodeAddress> pool = p.pool().nodes().stream().map(PoolConfig.Member::address).toList();
+    List<NodeAddress> pool = p.servers();
     return p.byServer()
         ? NodeSnapshot.SiteAddress.ofServers(p.site(), pool)
         : new NodeSnapshot.SiteAddress(p.site(), p.addresses(), pool);

@@ -3,7 +3,6 @@ package dev.mpp.node.wiring;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.ready.ServerTraits;
 import dev.mpp.core.ready.Standby;
 import dev.mpp.node.config.MppConfig;
@@ -49,9 +48,7 @@ public final class TraitsBoard implements Standby.Known {
     Set<Server> configured = new HashSet<>();
     for (ServiceConfig service : config.services()) {
       for (ServiceConfig.ServiceSite site : service.sites()) {
-        for (PoolConfig.Member member : site.pool().nodes()) {
-          configured.add(new Server(site.site(), service.name(), member.address()));
-        }
+        site.servers().forEach(a -> configured.add(new Server(site.site(), service.name(), a)));
       }
     }
     return configured;

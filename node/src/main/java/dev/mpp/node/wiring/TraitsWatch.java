@@ -7,7 +7,6 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.State;
-import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.ready.ServerTraits;
 import dev.mpp.core.ready.ServerTraits.Kind;
 import dev.mpp.core.ready.Standby;
@@ -15,6 +14,7 @@ import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.TraitsReader;
+import dev.mpp.node.poll.Rounds;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.io.IOException;
 import java.time.Duration;
@@ -36,10 +36,10 @@ import org.slf4j.LoggerFactory;
  * session of its own: polls and fences do not know of it. A server with so many accounts and tables
  * that a look takes long is looked at less often: for a twentieth of the time at most.
  */
-public final class TraitsWatch implements AutoCloseable {
+public final class TraitsWatch extends Rounds {
   private static final Logger LOG = LoggerFactory.getLogger(TraitsWatch.class);
   private static final Duration CONNECT = Duration.ofSeconds(3);
-  private static final long TICK_MILLIS = 1_000;
+  private static final Duration TICK = Duration.ofSeconds(1);
   private static final long EVERY = Duration.ofSeconds(10).toNanos();
   private static final long SHARE = 20;
 
@@ -98,10 +98,9 @@ public final class TraitsWatch implements AutoCloseable {
   private final Map<ServiceName, Map<SiteId, String>> strands = new HashMap<>();
 
   private int compared = -1;
-  private final Thread thread;
+
   private int news;
   private long hurry = Long.MIN_VALUE;
-  private volatile boolean closed;
 
   /**
    * @param config asked each time
@@ -116,6 +115,7 @@ public final class TraitsWatch implements AutoCloseable {
       TraitsBoard board,
       Consumer<ServerTraits> changed,
       Consumer<SiteEvent> post) {
+    super(Thread.ofPlatform().daemon().name("traits"));
     this.site = config.get().site();
     this.config = config;
     this.snapshot = snapshot;
@@ -123,13 +123,6 @@ public final class TraitsWatch implements AutoCloseable {
     this.board = board;
     this.changed = changed;
     this.post = post;
-    this.thread = Thread.ofPlatform().daemon().name("traits").unstarted(this::run);
-  }
-
-  public void start() {
-    if (!config.get().self().witness()) {
-      thread.start();
-    }
   }
 
   /** Those of the configuration; what is known of one that stays is kept. */
@@ -144,31 +137,22 @@ public final class TraitsWatch implements AutoCloseable {
     List<Watched> next = new ArrayList<>();
     for (ServiceConfig service : now.services()) {
       Credentials manager = ServiceWiring.manager(service.mysql());
-      service.at(site).stream()
-          .flatMap(here -> here.pool().nodes().stream())
-          .map(PoolConfig.Member::address)
-          .map(
-              a ->
-                  before.getOrDefault(
-                      service.name() + " " + a,
-                      new Watched(service, a, manager, nanos.getAsLong())))
-          .forEach(next::add);
+      for (NodeAddress a : service.serversAt(site)) {
+        next.add(
+            before.getOrDefault(
+                service.name() + " " + a, new Watched(service, a, manager, nanos.getAsLong())));
+      }
     }
     servers = next;
   }
 
-  private void run() {
-    try {
-      while (!closed) {
-        NodeSnapshot now = snapshot.get();
-        if (now != null) {
-          tick(now);
-        }
-        Thread.sleep(TICK_MILLIS);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+  @Override
+  protected Duration round() {
+    NodeSnapshot now = snapshot.get();
+    if (now != null) {
+      tick(now);
     }
+    return TICK;
   }
 
   private void tick(NodeSnapshot now) {
@@ -194,7 +178,7 @@ public final class TraitsWatch implements AutoCloseable {
     }
     strands(now, at);
     for (Watched w : due) {
-      if (closed || nanos.getAsLong() - at > LONGEST) {
+      if (closed() || nanos.getAsLong() - at > LONGEST) {
         return; // The others follow in the next round: the lag is to be seen every few seconds.
       }
       look(w);
@@ -288,11 +272,5 @@ public final class TraitsWatch implements AutoCloseable {
       }
     }
     return w.refusal;
-  }
-
-  @Override
-  public void close() {
-    closed = true;
-    thread.interrupt();
   }
 }

@@ -18,6 +18,7 @@ import dev.mpp.node.ledger.ratis.EveryRequest;
 import dev.mpp.node.ledger.ratis.RatisCluster;
 import dev.mpp.tls.Certificates;
 import dev.mpp.tls.Identity;
+import dev.mpp.tls.MutualTls;
 import dev.mpp.tls.PeerRule;
 import dev.mpp.tls.SiteTls;
 import dev.mpp.tls.Turned;
@@ -106,7 +107,7 @@ final class StolenCertificateTest {
     for (SiteId site : cluster.sites()) {
       cluster.tls.put(
           site,
-          new LedgerTls(
+          new MutualTls(
               Certificates.open(ca.site(site.name()), Identity.site("test", site.name())), turned));
     }
     try (cluster) {
@@ -173,7 +174,7 @@ final class StolenCertificateTest {
     cluster.pools = Map.of(SERVICE, Set.copyOf(cluster.sites().subList(0, 2)));
     for (SiteId site : cluster.sites()) {
       SiteTls own = Certificates.open(ca.site(site.name()), Identity.site("test", site.name()));
-      cluster.tls.put(site, new LedgerTls(own, turned));
+      cluster.tls.put(site, new MutualTls(own, turned));
     }
     try (cluster) {
       cluster.startAll(true).introduce(LedgerCodec.FORMAT);

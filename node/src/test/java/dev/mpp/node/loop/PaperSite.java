@@ -35,8 +35,8 @@ import dev.mpp.node.store.StoreException;
 import dev.mpp.node.store.StoreListener;
 import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.node.wiring.CheckpointWiring;
-import dev.mpp.node.wiring.ConfiguredCheckpoints;
 import dev.mpp.node.wiring.PeerVersions;
+import dev.mpp.node.wiring.RunningCheckpoints;
 import dev.mpp.node.wiring.ServiceWiring;
 import dev.mpp.tls.PeerRule;
 import java.io.StringWriter;
@@ -52,6 +52,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -187,7 +188,7 @@ public final class PaperSite implements AutoCloseable {
               throw new IllegalStateException("no other site has servers");
             },
             service -> List.of(),
-            new Followers(store),
+            new KeptOnDisk(store, time),
             time::nanos,
             post);
     RoleTimes times = new RoleTimes(time::wallMillis);
@@ -213,8 +214,8 @@ public final class PaperSite implements AutoCloseable {
             e -> violations.add("the loop failed: " + e));
     target = loop;
     loop.start();
-    new KeptOverrides(store, time).restore(config, post);
-    new ServerNotes(store).restore(config, post);
+    new KeptOnDisk(store, time).restore(config, post);
+
     pollers.forEach(NodePoller::start);
     shell.attach(loop);
     ledger.start();
@@ -223,7 +224,7 @@ public final class PaperSite implements AutoCloseable {
             shell,
             store,
             () -> config,
-            new ConfiguredCheckpoints(new CheckpointWiring(config)::desk),
+            new RunningCheckpoints(new CheckpointWiring(config), new SplittableRandom(7), r -> {}),
             times,
             List::of,
             List::of,

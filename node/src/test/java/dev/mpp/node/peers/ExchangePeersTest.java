@@ -15,7 +15,6 @@ import dev.mpp.core.ready.ServerTraits;
 import dev.mpp.node.FreePorts;
 import dev.mpp.node.wire.Deliveries;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -194,25 +193,12 @@ final class ExchangePeersTest {
         () ->
             new ExchangeConfig(
                 self,
-                "r",
-                "d",
-                () -> new ExchangeConfig.Configuration("h", Map::of),
-                ExchangeSite.ledger("one"),
-                loopback(0),
-                List.of(peer("one", loopback(1)))));
-    assertThrows(
-        IllegalArgumentException.class,
-        () ->
-            new ExchangeConfig(
-                self,
                 "",
                 "r",
                 "d",
                 () -> new ExchangeConfig.Configuration("h", Map::of),
                 ExchangeSite.ledger("one"),
                 loopback(0),
-                List.of(),
-                Duration.ofMillis(500),
-                Duration.ofMillis(600)));
+                List.of(peer("one", loopback(1)))));
   }
 }

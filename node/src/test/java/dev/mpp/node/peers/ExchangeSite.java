@@ -53,6 +53,7 @@ final class ExchangeSite implements AutoCloseable, PeerExchange.Listener {
         new PeerExchange(
             new ExchangeConfig(
                 site,
+                "",
                 incarnation,
                 deployment,
                 () -> new ExchangeConfig.Configuration("hash", () -> Map.of("dns.ttl", name)),

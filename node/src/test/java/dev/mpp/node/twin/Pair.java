@@ -10,6 +10,7 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.Status;
 import dev.mpp.node.FreePorts;
+import dev.mpp.tls.MutualTls;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
@@ -82,7 +83,7 @@ final class Pair {
     return group(instance, port, Optional.empty(), ear);
   }
 
-  static TwinGroup group(String instance, int port, Optional<TwinTls> tls, Ear ear) {
+  static TwinGroup group(String instance, int port, Optional<MutualTls> tls, Ear ear) {
     boolean a = instance.equals("a");
     return new TwinGroup(
             new TwinConfig(

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.tls.Certificates;
 import dev.mpp.tls.Identity;
+import dev.mpp.tls.MutualTls;
 import dev.mpp.tls.PeerRule;
 import dev.mpp.tls.SiteTls;
 import dev.mpp.tls.TlsFiles;
@@ -53,8 +54,8 @@ class TwinTlsTest {
     port = Pair.freePort();
   }
 
-  private Optional<TwinTls> with(SiteTls site) {
-    return Optional.of(new TwinTls(site, turned));
+  private Optional<MutualTls> with(SiteTls site) {
+    return Optional.of(new MutualTls(site, turned));
   }
 
   private TwinGroup group(String instance, Pair.Ear ear) {
@@ -134,7 +135,7 @@ class TwinTlsTest {
   /** Not one of the other site, and not one that has no TLS yet. */
   @Test
   void aWholeGroupOfAStrangerIsNoTwin() throws Exception {
-    Optional<TwinTls> foreign = with(ca.opened("site2"));
+    Optional<MutualTls> foreign = with(ca.opened("site2"));
     try (TwinGroup a = group("a", ofA)) {
       a.tell(Pair.state("a", 1));
       try (TwinGroup b = Pair.group("b", port, foreign, ofB)) {

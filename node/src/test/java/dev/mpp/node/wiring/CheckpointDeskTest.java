@@ -60,8 +60,7 @@ class CheckpointDeskTest {
 
   @Test
   void theListIsWhatThisSiteProbesWithEverythingFilledIn() throws Exception {
-    List<CheckpointSpec> specs =
-        wiring(7).desk().list().stream().map(CheckpointDesk.Entry::spec).toList();
+    List<CheckpointSpec> specs = wiring(7).desk().list();
     assertEquals(
         List.of(
             "external:simple:127.0.0.1:7", "edge:dns:127.0.0.1:ns", "internal:mysql:127.0.0.1:db"),
@@ -96,7 +95,6 @@ class CheckpointDeskTest {
                       IllegalArgumentException.class, () -> desk.test("edge:mysql:127.0.0.9:db"))
                   .getMessage());
       assertTrue(said.contains("logs in with a password"), said);
-      assertTrue(desk.list().stream().allMatch(e -> e.last().isEmpty()), "tests are not counted");
     }
   }
 
@@ -110,7 +108,7 @@ class CheckpointDeskTest {
   }
 
   @Test
-  void theListShowsTheLatestProbeOfEach() throws Exception {
+  void whatIsConfiguredIsProbed() throws Exception {
     try (ServerSocket target = new ServerSocket(0, 5, InetAddress.getByName("127.0.0.1"))) {
       CheckpointWiring wiring = wiring(target.getLocalPort());
       BlockingQueue<CheckpointRunner.Result> seen = new LinkedBlockingQueue<>();
@@ -122,7 +120,6 @@ class CheckpointDeskTest {
           first = seen.poll(10, TimeUnit.SECONDS);
         }
         assertTrue(first != null && first.verdict().ok(), "" + first);
-        assertTrue(wiring.desk().list().getFirst().last().orElseThrow().verdict().ok());
       }
     }
   }

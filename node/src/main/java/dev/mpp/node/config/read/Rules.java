@@ -414,12 +414,11 @@ final class Rules {
       for (SiteConfig site : config.sites()) {
         if (site.id().equals(here.site())) {
           when(site.witness(), at, "witness-pool", site.id());
-          here.pool().nodes().forEach(m -> ports(at, m.address(), site));
+          here.servers().forEach(server -> ports(at, server, site));
         }
       }
-      for (PoolConfig.Member m : here.pool().nodes()) {
-        NodeAddress address =
-            new NodeAddress(Addresses.canonical(m.address().host()), m.address().port());
+      for (NodeAddress server : here.servers()) {
+        NodeAddress address = canonical(server);
         Block other = pools.putIfAbsent(address, at);
         when(other != null, at, "server-twice", address, other == null ? "" : other.name);
       }
@@ -438,13 +437,17 @@ final class Rules {
     }
   }
 
+  private static NodeAddress canonical(NodeAddress server) {
+    return new NodeAddress(Addresses.canonical(server.host()), server.port());
+  }
+
   /** Once every pool is known. */
   private void followers(ServiceConfig s) {
     for (ServiceSite here : s.sites()) {
       Block at = block(here);
       when(s.roles() instanceof RoleRule.Cluster && at.has("followers"), at, "cluster-followers");
       for (NodeAddress f : here.followers()) {
-        NodeAddress address = new NodeAddress(Addresses.canonical(f.host()), f.port());
+        NodeAddress address = canonical(f);
         when(pools.putIfAbsent(address, at) != null, at, "follower-twice", address);
       }
     }

@@ -2,10 +2,10 @@ package dev.mpp.node.ledger.ratis;
 
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.node.ledger.LedgerCodec;
-import dev.mpp.node.ledger.LedgerTls;
 import dev.mpp.node.ledger.MemberId;
 import dev.mpp.node.ledger.UnreadableLedgerException;
 import dev.mpp.tls.Identity;
+import dev.mpp.tls.MutualTls;
 import dev.mpp.tls.SiteTls;
 import java.net.InetSocketAddress;
 import java.util.Map;
@@ -63,14 +63,14 @@ final class LedgerAuthorization implements ServerInterceptor {
   /** Votes refused within that time which a hand-over may cause. */
   private static final int HANDOVER = 4;
 
-  private final Optional<LedgerTls> tls;
+  private final Optional<MutualTls> tls;
   private final Incumbents incumbents;
   private final AtomicLong line = new AtomicLong(System.nanoTime() - 1_000_000_000L);
   private final AtomicLong contestedSince = new AtomicLong(System.nanoTime());
   private final AtomicInteger contests = new AtomicInteger();
   private final Map<String, AtomicLong> turns = new ConcurrentHashMap<>();
 
-  LedgerAuthorization(Optional<LedgerTls> tls, Incumbents incumbents) {
+  LedgerAuthorization(Optional<MutualTls> tls, Incumbents incumbents) {
     this.tls = tls;
     this.incumbents = incumbents;
   }

@@ -2,9 +2,9 @@ package dev.mpp.node.ledger.ratis;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import dev.mpp.node.ledger.LedgerTls;
 import dev.mpp.node.wire.ConnectionLimit;
 import dev.mpp.node.wire.GrpcTransport;
+import dev.mpp.tls.MutualTls;
 import dev.mpp.tls.Refusal;
 import dev.mpp.tls.SiteTls;
 import java.net.InetSocketAddress;
@@ -50,7 +50,7 @@ final class LedgerListener implements AutoCloseable {
   /** Bytes of the messages of one site that have not ended, or wait for their turn. */
   private static final long MOST_BYTES = Runtime.getRuntime().maxMemory() / 16;
 
-  private final Optional<LedgerTls> tls;
+  private final Optional<MutualTls> tls;
   private final ConnectionLimit<Channel> strangers = ConnectionLimit.ofStrangers();
   private final ConnectionLimit<Channel> sites = ConnectionLimit.ofSites();
   private final Map<String, ThreadPoolExecutor> lanes = new ConcurrentHashMap<>();
@@ -58,7 +58,7 @@ final class LedgerListener implements AutoCloseable {
   private final EventLoopGroup loops =
       new NioEventLoopGroup(2, Thread.ofPlatform().daemon().name("ledger-", 0).factory());
 
-  LedgerListener(Optional<LedgerTls> tls) {
+  LedgerListener(Optional<MutualTls> tls) {
     this.tls = tls;
   }
 
@@ -214,9 +214,9 @@ final class LedgerListener implements AutoCloseable {
   }
 
   private final class FirstBytes extends ChannelInboundHandlerAdapter {
-    private final LedgerTls tls;
+    private final MutualTls tls;
 
-    FirstBytes(LedgerTls tls) {
+    FirstBytes(MutualTls tls) {
       this.tls = tls;
     }
 

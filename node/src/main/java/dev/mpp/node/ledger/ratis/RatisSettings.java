@@ -2,7 +2,7 @@ package dev.mpp.node.ledger.ratis;
 
 import dev.mpp.node.ledger.LedgerConfig;
 import dev.mpp.node.ledger.LedgerStorage;
-import dev.mpp.node.ledger.LedgerTls;
+import dev.mpp.tls.MutualTls;
 import dev.mpp.tls.PeerRule;
 import java.time.Duration;
 import java.util.List;
@@ -118,7 +118,7 @@ final class RatisSettings {
     return parameters;
   }
 
-  private static GrpcTlsConfig mutual(LedgerConfig config, LedgerTls tls) {
+  private static GrpcTlsConfig mutual(LedgerConfig config, MutualTls tls) {
     GrpcTlsConfig.Builder builder = GrpcTlsConfig.newBuilder();
     builder.setKeyManager(tls.site().keys());
     builder.setTrustManager(tls.site().trust(rule(config)));

@@ -12,7 +12,7 @@ import dev.mpp.node.FreePorts;
 import dev.mpp.node.ledger.Agreement;
 import dev.mpp.node.ledger.LedgerConfig;
 import dev.mpp.node.ledger.LedgerMember;
-import dev.mpp.node.ledger.LedgerTls;
+import dev.mpp.tls.MutualTls;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -115,7 +115,7 @@ public final class RatisCluster implements AutoCloseable {
   public Map<ServiceName, Set<SiteId>> pools = Map.of();
 
   /** Of each member, for those that have TLS. */
-  public final Map<SiteId, LedgerTls> tls = new TreeMap<>();
+  public final Map<SiteId, MutualTls> tls = new TreeMap<>();
 
   public RatisCluster(Path directory, int size, long snapshotEvery) {
     ((Logger) LoggerFactory.getLogger("org.apache.ratis")).setLevel(Level.ERROR);

@@ -10,9 +10,9 @@ import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerOutcome;
 import dev.mpp.core.lease.Origin;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.node.ledger.LedgerTls;
 import dev.mpp.tls.Certificates;
 import dev.mpp.tls.Identity;
+import dev.mpp.tls.MutualTls;
 import dev.mpp.tls.SiteTls;
 import dev.mpp.tls.TlsFiles;
 import dev.mpp.tls.Turned;
@@ -54,7 +54,7 @@ final class RatisTlsTest {
       TlsFiles own = ca.site(site.name());
       files.put(site, own);
       cluster.tls.put(
-          site, new LedgerTls(Certificates.open(own, Identity.site("test", site.name())), turned));
+          site, new MutualTls(Certificates.open(own, Identity.site("test", site.name())), turned));
     }
     return cluster;
   }
@@ -73,7 +73,7 @@ final class RatisTlsTest {
   }
 
   /** The other two go on; the third never learns or says anything. */
-  private void outsider(LedgerTls third, String expected) {
+  private void outsider(MutualTls third, String expected) {
     try (RatisCluster cluster = cluster()) {
       if (third == null) {
         cluster.tls.remove(SITE3);
@@ -104,20 +104,20 @@ final class RatisTlsTest {
     SiteTls stranger = Certificates.open(theirs, Identity.site("test", "site3"));
     assertEquals("site3", Certificates.open(ours, stranger.identity()).identity().name());
     outsider(
-        new LedgerTls(stranger, new Turned()), "ledger 127.0.0.1 it refused the certificate shown");
+        new MutualTls(stranger, new Turned()), "ledger 127.0.0.1 it refused the certificate shown");
   }
 
   @Test
   void anOperatorIsNoMember() {
     outsider(
-        new LedgerTls(ca.openedOperator("eve"), new Turned()),
+        new MutualTls(ca.openedOperator("eve"), new Turned()),
         "its certificate is of operator eve of test");
   }
 
   @Test
   void aSiteCannotVoteForAnother() {
     outsider(
-        new LedgerTls(ca.opened("site4"), new Turned()),
+        new MutualTls(ca.opened("site4"), new Turned()),
         "it speaks for site site3, and its certificate is of site site4");
   }
 

@@ -1,0 +1,48 @@
+package dev.mpp.node.poll;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Work that is done in rounds on a thread of its own, with a rest after each, until it is closed.
+ */
+public abstract class Rounds implements AutoCloseable {
+  private final Thread.Builder builder;
+  private volatile @Nullable Thread thread;
+  private volatile boolean closed;
+
+  protected Rounds(Thread.Builder builder) {
+    this.builder = builder;
+  }
+
+  /** Does one round, the first at the start; returns how long to rest before the next. */
+  protected abstract Duration round() throws InterruptedException;
+
+  public final void start() {
+    thread = builder.start(this::run);
+  }
+
+  private void run() {
+    try {
+      while (!closed) {
+        Thread.sleep(round());
+      }
+    } catch (InterruptedException e) {
+      // Closed.
+    }
+  }
+
+  protected final boolean closed() {
+    return closed;
+  }
+
+  /** Interrupts a round that is under way, and does not wait for it. */
+  @Override
+  public void close() {
+    closed = true;
+    Thread running = thread;
+    if (running != null) {
+      running.interrupt();
+    }
+  }
+}

@@ -51,12 +51,9 @@ final class PeerTrust extends X509ExtendedTrustManager {
 
   private static String refused(X509Certificate shown, CertificateException e) {
     String who = Identity.of(shown).map(Identity::toString).orElse(subject(shown));
-    Throwable root = e;
-    while (root.getCause() != null) {
-      root = root.getCause();
-    }
+
     String why =
-        switch (root) {
+        switch (Refusal.causes(e).getLast()) {
           case java.security.cert.CertificateExpiredException x ->
               "expired on " + shown.getNotAfter().toInstant();
           case java.security.cert.CertificateNotYetValidException x ->

@@ -1,8 +1,11 @@
 package dev.mpp.tls;
 
 import java.security.cert.CertificateException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 
 /** Why a handshake failed, in a sentence for the journal. */
@@ -32,18 +35,23 @@ public final class Refusal {
 
   /** What this side's own judgement of the certificate said; empty when it was not that. */
   public static Optional<String> judged(Throwable cause) {
-    Throwable t = cause;
-    for (int depth = 0; t != null && depth < 20; depth++, t = t.getCause()) {
-      if (t instanceof CertificateException && t.getMessage() != null) {
-        return Optional.of(t.getMessage());
-      }
+    return causes(cause).stream()
+        .filter(t -> t instanceof CertificateException)
+        .flatMap(t -> Stream.ofNullable(t.getMessage()))
+        .findFirst();
+  }
+
+  /** The failure and what led to it, the root last; bounded. */
+  public static List<Throwable> causes(Throwable failure) {
+    List<Throwable> all = new ArrayList<>();
+    for (Throwable t = failure; t != null && all.size() < 20; t = t.getCause()) {
+      all.add(t);
     }
-    return Optional.empty();
+    return all;
   }
 
   private static Optional<String> spoken(Throwable cause) {
-    Throwable t = cause;
-    for (int depth = 0; t != null && depth < 20; depth++, t = t.getCause()) {
+    for (Throwable t : causes(cause)) {
       if (t.getClass().getSimpleName().equals("NotSslRecordException")) {
         // Its message holds what was sent.
         return Optional.of("it does not speak TLS");
@@ -57,10 +65,7 @@ public final class Refusal {
 
   /** The engine's own sentence is often only "Unexpected exception". */
   private static String root(Throwable cause) {
-    Throwable t = cause;
-    for (int depth = 0; t.getCause() != null && depth < 20; depth++) {
-      t = t.getCause();
-    }
+    Throwable t = causes(cause).getLast();
     return t instanceof SSLException
         ? ""
         : " ["

@@ -198,4 +198,13 @@ public final class SiteTls {
         .flatMap(Identity::of)
         .orElseThrow(() -> new SSLPeerUnverifiedException("the certificate names nobody"));
   }
+
+  /** As {@link #peer}; empty when it showed no certificate that names anybody. */
+  public static Optional<Identity> shown(SSLSession session) {
+    try {
+      return Optional.of(peer(session));
+    } catch (SSLPeerUnverifiedException e) {
+      return Optional.empty();
+    }
+  }
 }

@@ -4,11 +4,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.X509Certificate;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.TrustManager;
 
 /** Whose certificates a server may show that MPP asks and does not know. */
 public final class Trust {
@@ -25,17 +23,10 @@ public final class Trust {
       if (authority.isEmpty()) {
         return SSLContext.getDefault();
       }
-      KeyStore signers = KeyStore.getInstance(KeyStore.getDefaultType());
-      signers.load(null, null);
       Path file = authority.get();
-      for (X509Certificate signer : Pem.certificates(file, Files.readAllBytes(file))) {
-        signers.setCertificateEntry("signer-" + signers.size(), signer);
-      }
-      TrustManagerFactory trust =
-          TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      trust.init(signers);
+      TrustManager signers = Material.trust(Pem.certificates(file, Files.readAllBytes(file)));
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(null, trust.getTrustManagers(), null);
+      context.init(null, new TrustManager[] {signers}, null);
       return context;
     } catch (GeneralSecurityException | TlsProblem e) {
       throw new IOException("the authority cannot be used: " + e.getMessage(), e);

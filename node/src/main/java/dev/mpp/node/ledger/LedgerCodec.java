@@ -2,6 +2,7 @@ package dev.mpp.node.ledger;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
 import dev.mpp.core.lease.Acting;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LedgerCommand;
@@ -36,6 +37,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
 /**
@@ -160,28 +163,18 @@ public final class LedgerCodec {
    * @throws UnreadableLedgerException when the entry is damaged or of a newer version
    */
   public static LedgerCommand command(byte[] bytes) {
-    LedgerEntry entry = parsed("entry", () -> LedgerEntry.parseFrom(bytes));
-    requireKnown("entry", entry.getFormat(), entry);
-    return valid(
-        "entry",
-        () -> {
-          Origin origin =
-              new Origin(
-                  new SiteId(entry.getOrigin().getSite()),
-                  entry.getOrigin().getIncarnation(),
-                  entry.getOrigin().getSequence());
-          return command(origin, entry);
-        });
+    return read("entry", bytes, LedgerEntry.parser(), LedgerEntry::getFormat, LedgerCodec::command);
   }
 
-  private static LedgerCommand command(Origin origin, LedgerEntry entry) {
+  private static LedgerCommand command(LedgerEntry entry) {
+    LedgerOrigin by = entry.getOrigin();
+    Origin origin = new Origin(new SiteId(by.getSite()), by.getIncarnation(), by.getSequence());
     return switch (entry.getKindCase()) {
-      case CLAIM ->
-          new LedgerCommand.Claim(
-              origin,
-              new ServiceName(entry.getClaim().getService()),
-              entry.getClaim().getExpectedEpoch(),
-              entry.getClaim().getExpectedRenewal());
+      case CLAIM -> {
+        LedgerEntry.Claim c = entry.getClaim();
+        yield new LedgerCommand.Claim(
+            origin, new ServiceName(c.getService()), c.getExpectedEpoch(), c.getExpectedRenewal());
+      }
       case RENEW ->
           new LedgerCommand.Renew(
               origin,
@@ -208,13 +201,11 @@ public final class LedgerCodec {
             RelayLog.parse(entry.getInSync().getRelayLog()),
             server(entry.getInSync().getWriter()));
       }
-      case PAUSE ->
-          new LedgerCommand.Pause(
-              origin,
-              new ServiceName(entry.getPause().getService()),
-              entry.getPause().getOn(),
-              entry.getPause().getBy(),
-              entry.getPause().getReason());
+      case PAUSE -> {
+        LedgerEntry.Pause p = entry.getPause();
+        yield new LedgerCommand.Pause(
+            origin, new ServiceName(p.getService()), p.getOn(), p.getBy(), p.getReason());
+      }
       case ADOPT -> new LedgerCommand.TakeOverInstance(origin, entry.getAdopt().getExpectedTerm());
       case EXTEND -> {
         LedgerEntry.Extend e = entry.getExtend();
@@ -228,18 +219,16 @@ public final class LedgerCodec {
         HeldService h = entry.getFollow().getHeld();
         yield new LedgerCommand.Follow(origin, service(h), h.getEpoch());
       }
-      case BEGIN_MOVE ->
-          new LedgerCommand.StartSwitchover(
-              origin,
-              new ServiceName(entry.getBeginMove().getService()),
-              entry.getBeginMove().getEpoch(),
-              move(entry.getBeginMove().getMove()));
-      case END_MOVE ->
-          new LedgerCommand.CancelSwitchover(
-              origin,
-              new ServiceName(entry.getEndMove().getService()),
-              entry.getEndMove().getId(),
-              entry.getEndMove().getReason());
+      case BEGIN_MOVE -> {
+        LedgerEntry.BeginMove b = entry.getBeginMove();
+        yield new LedgerCommand.StartSwitchover(
+            origin, new ServiceName(b.getService()), b.getEpoch(), move(b.getMove()));
+      }
+      case END_MOVE -> {
+        LedgerEntry.EndMove e = entry.getEndMove();
+        yield new LedgerCommand.CancelSwitchover(
+            origin, new ServiceName(e.getService()), e.getId(), e.getReason());
+      }
       case HANDOVER -> {
         HeldService h = entry.getHandover().getHeld();
         yield new LedgerCommand.Handover(
@@ -249,13 +238,11 @@ public final class LedgerCodec {
             entry.getHandover().getId(),
             GtidSet.parse(entry.getHandover().getPosition()));
       }
-      case PREFER ->
-          new LedgerCommand.Prefer(
-              origin,
-              new ServiceName(entry.getPrefer().getService()),
-              site(entry.getPrefer().getSite()),
-              entry.getPrefer().getBy(),
-              entry.getPrefer().getReason());
+      case PREFER -> {
+        LedgerEntry.Prefer p = entry.getPrefer();
+        yield new LedgerCommand.Prefer(
+            origin, new ServiceName(p.getService()), site(p.getSite()), p.getBy(), p.getReason());
+      }
       case ORDER_SITE -> {
         LedgerEntry.OrderSite o = entry.getOrderSite();
         yield new LedgerCommand.OrderSite(
@@ -296,20 +283,31 @@ public final class LedgerCodec {
    * @throws UnreadableLedgerException when the reply is damaged or of a newer version
    */
   public static LedgerOutcome outcome(byte[] bytes) {
-    LedgerReply reply = parsed("reply", () -> LedgerReply.parseFrom(bytes));
-    requireKnown("reply", reply.getFormat(), reply);
-    return valid(
-        "reply",
-        () ->
-            switch (reply.getOutcomeCase()) {
-              case ACCEPTED ->
-                  new LedgerOutcome.Accepted(
-                      reply.getAccepted().getServicesList().stream()
-                          .map(ServiceName::new)
-                          .toList());
-              case REFUSED -> new LedgerOutcome.Refused(reply.getRefused().getReason());
-              case OUTCOME_NOT_SET -> throw new IllegalArgumentException("its outcome is missing");
-            });
+    return read("reply", bytes, LedgerReply.parser(), LedgerReply::getFormat, LedgerCodec::outcome);
+  }
+
+  private static LedgerOutcome outcome(LedgerReply reply) {
+    return switch (reply.getOutcomeCase()) {
+      case ACCEPTED ->
+          new LedgerOutcome.Accepted(
+              reply.getAccepted().getServicesList().stream().map(ServiceName::new).toList());
+      case REFUSED -> new LedgerOutcome.Refused(reply.getRefused().getReason());
+      case OUTCOME_NOT_SET -> throw new IllegalArgumentException("its outcome is missing");
+    };
+  }
+
+  private static LedgerMoveOutcome outcome(SwitchoverEntry.Outcome o) {
+    return LedgerMoveOutcome.newBuilder()
+        .setId(o.id())
+        .setTarget(o.target().name())
+        .setDone(o.done())
+        .setReason(o.reason())
+        .build();
+  }
+
+  private static SwitchoverEntry.Outcome outcome(LedgerMoveOutcome o) {
+    return new SwitchoverEntry.Outcome(
+        o.getId(), new SiteId(o.getTarget()), o.getDone(), o.getReason());
   }
 
   public static byte[] encode(LedgerState state) {
@@ -354,42 +352,39 @@ public final class LedgerCodec {
    * @throws UnreadableLedgerException when the snapshot is damaged or of a newer version
    */
   public static LedgerState state(byte[] bytes) {
-    LedgerSnapshot snapshot = parsed("snapshot", () -> LedgerSnapshot.parseFrom(bytes));
-    requireKnown("snapshot", snapshot.getFormat(), snapshot);
-    return valid(
-        "snapshot",
-        () -> {
-          Map<ServiceName, LeaseEntry> grants = new TreeMap<>();
-          for (LedgerGrant g : snapshot.getGrantsList()) {
-            ServiceName service = new ServiceName(g.getService());
-            grants.put(
-                service,
-                new LeaseEntry(
-                    service,
-                    g.getEpoch(),
-                    site(g.getHolder()),
-                    g.getIncarnation(),
-                    g.getRenewal(),
-                    g.getServing(),
-                    site(g.getServedBy()),
-                    sites(g.getInSyncList()),
-                    g.getStated(),
-                    site(g.getOpenedBy()),
-                    RelayLog.parse(g.getRelayLog()),
-                    server(g.getWriter()),
-                    directives(g)));
-          }
-          Map<SiteId, SiteOrder> sites = new TreeMap<>();
-          snapshot.getSitesList().forEach(o -> sites.put(new SiteId(o.getSite()), order(o)));
-          Map<SiteId, Acting> acting = new TreeMap<>();
-          snapshot
-              .getActingList()
-              .forEach(
-                  a ->
-                      acting.put(
-                          new SiteId(a.getSite()), new Acting(a.getIncarnation(), a.getTerm())));
-          return new LedgerState(grants, sites, acting);
-        });
+    return read(
+        "snapshot", bytes, LedgerSnapshot.parser(), LedgerSnapshot::getFormat, LedgerCodec::state);
+  }
+
+  private static LedgerState state(LedgerSnapshot snapshot) {
+    Map<ServiceName, LeaseEntry> grants = new TreeMap<>();
+    snapshot.getGrantsList().stream()
+        .map(LedgerCodec::entry)
+        .forEach(e -> grants.put(e.service(), e));
+    Map<SiteId, SiteOrder> sites = new TreeMap<>();
+    snapshot.getSitesList().forEach(o -> sites.put(new SiteId(o.getSite()), order(o)));
+    Map<SiteId, Acting> acting = new TreeMap<>();
+    for (var a : snapshot.getActingList()) {
+      acting.put(new SiteId(a.getSite()), new Acting(a.getIncarnation(), a.getTerm()));
+    }
+    return new LedgerState(grants, sites, acting);
+  }
+
+  private static LeaseEntry entry(LedgerGrant g) {
+    return new LeaseEntry(
+        new ServiceName(g.getService()),
+        g.getEpoch(),
+        site(g.getHolder()),
+        g.getIncarnation(),
+        g.getRenewal(),
+        g.getServing(),
+        site(g.getServedBy()),
+        sites(g.getInSyncList()),
+        g.getStated(),
+        site(g.getOpenedBy()),
+        RelayLog.parse(g.getRelayLog()),
+        server(g.getWriter()),
+        directives(g));
   }
 
   private static String server(Optional<NodeAddress> node) {
@@ -437,20 +432,6 @@ public final class LedgerCodec {
   private static Management management(LedgerManagement m) {
     return new Management(
         Management.Mode.valueOf(m.getMode()), site(m.getPrimary()), m.getBy(), m.getReason());
-  }
-
-  private static LedgerMoveOutcome outcome(SwitchoverEntry.Outcome o) {
-    return LedgerMoveOutcome.newBuilder()
-        .setId(o.id())
-        .setTarget(o.target().name())
-        .setDone(o.done())
-        .setReason(o.reason())
-        .build();
-  }
-
-  private static SwitchoverEntry.Outcome outcome(LedgerMoveOutcome o) {
-    return new SwitchoverEntry.Outcome(
-        o.getId(), new SiteId(o.getTarget()), o.getDone(), o.getReason());
   }
 
   private static LedgerMove move(SwitchoverEntry m) {
@@ -528,22 +509,15 @@ public final class LedgerCodec {
     return names.stream().map(SiteId::new).collect(Collectors.toSet());
   }
 
-  private interface Parser<T> {
-    T parse() throws InvalidProtocolBufferException;
-  }
-
-  private static <T> T parsed(String what, Parser<T> parser) {
+  private static <M extends Message, T> T read(
+      String what, byte[] bytes, Parser<M> parser, ToIntFunction<M> format, Function<M, T> decode) {
     try {
-      return parser.parse();
+      M message = parser.parseFrom(bytes);
+      requireKnown(what, format.applyAsInt(message), message);
+      return decode.apply(message);
     } catch (InvalidProtocolBufferException e) {
       throw new UnreadableLedgerException("a ledger " + what + " is damaged: " + e.getMessage(), e);
-    }
-  }
-
-  private static <T> T valid(String what, Parser<T> parser) {
-    try {
-      return parser.parse();
-    } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
+    } catch (IllegalArgumentException e) {
       throw new UnreadableLedgerException("a ledger " + what + " is invalid: " + e.getMessage(), e);
     }
   }

@@ -102,33 +102,6 @@ public record LedgerConfig(
     }
   }
 
-  /**
-   * With default timings, a snapshot each 2000 commands, bound to its own address, without TLS.
-   *
-   * @param self the voter that this member is
-   */
-  public static LedgerConfig of(
-      String deployment, SiteId self, List<LedgerMember> members, Path storage, boolean bootstrap) {
-    LedgerMember own =
-        members.stream()
-            .filter(m -> m.votes() && m.site().equals(self))
-            .findFirst()
-            .orElseThrow(
-                () -> new IllegalArgumentException(self + " is not one of the members " + members));
-    return new LedgerConfig(
-        deployment,
-        own,
-        members,
-        own.address(),
-        storage,
-        bootstrap,
-        false,
-        Timings.DEFAULT,
-        2000,
-        Optional.empty(),
-        Map::of);
-  }
-
   /** What this member is called: the site's name, or that and the instance's. */
   public String self() {
     return own.id();

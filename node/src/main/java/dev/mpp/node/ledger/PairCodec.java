@@ -49,13 +49,11 @@ public final class PairCodec {
     m.holds().forEach(s -> e.addHolds(s.name()));
     m.orders().forEach(o -> e.addOrders(encode(o)));
     m.forwards().forEach(f -> e.addForwards(ByteString.copyFrom(LedgerCodec.encode(f))));
-    m.answers()
-        .forEach(
-            a ->
-                e.addAnswers(
-                    PairAnswer.newBuilder()
-                        .setSequence(a.sequence())
-                        .setOutcome(ByteString.copyFrom(LedgerCodec.encode(a.outcome())))));
+    for (PairMessage.Answer a : m.answers()) {
+      e.addAnswersBuilder()
+          .setSequence(a.sequence())
+          .setOutcome(ByteString.copyFrom(LedgerCodec.encode(a.outcome())));
+    }
     return e.build();
   }
 
@@ -70,22 +68,12 @@ public final class PairCodec {
           e.getTo(),
           e.getSequence(),
           e.getAsk(),
-          e.getCopiesList().stream()
-              .map(
-                  c ->
-                      new PairMessage.Copy(
-                          register(c.getRegister()), c.hasClaimedAgo() ? c.getClaimedAgo() : -1))
-              .toList(),
+          e.getCopiesList().stream().map(PairCodec::copy).toList(),
           e.getOrdersList().stream().map(PairCodec::ordered).toList(),
           e.getAckedList(),
           e.getHoldsList().stream().map(ServiceName::new).collect(Collectors.toSet()),
           e.getForwardsList().stream().map(f -> LedgerCodec.command(f.toByteArray())).toList(),
-          e.getAnswersList().stream()
-              .map(
-                  a ->
-                      new PairMessage.Answer(
-                          a.getSequence(), LedgerCodec.outcome(a.getOutcome().toByteArray())))
-              .toList());
+          e.getAnswersList().stream().map(PairCodec::answer).toList());
     } catch (IllegalArgumentException wrong) {
       throw new UnreadableLedgerException(
           "a ledger message is invalid: " + wrong.getMessage(), wrong);
@@ -93,13 +81,10 @@ public final class PairCodec {
   }
 
   private static PairRegister encode(Register r) {
+    LedgerState one = new LedgerState(Map.of(r.entry().service(), r.entry()), Map.of(), Map.of());
     PairRegister.Builder b =
         PairRegister.newBuilder()
-            .setGrant(
-                ByteString.copyFrom(
-                    LedgerCodec.encode(
-                        new LedgerState(
-                            Map.of(r.entry().service(), r.entry()), Map.of(), Map.of()))))
+            .setGrant(ByteString.copyFrom(LedgerCodec.encode(one)))
             .setOwner(r.owner().name())
             .setChanges(r.version().changes())
             .setDurableEpoch(r.durable().epoch())
@@ -108,6 +93,16 @@ public final class PairCodec {
     r.forced()
         .ifPresent(f -> b.setForced(PairForced.newBuilder().setBy(f.by()).setReason(f.reason())));
     return b.build();
+  }
+
+  private static PairMessage.Copy copy(PairCopy c) {
+    return new PairMessage.Copy(
+        register(c.getRegister()), c.hasClaimedAgo() ? c.getClaimedAgo() : -1);
+  }
+
+  private static PairMessage.Answer answer(PairAnswer a) {
+    return new PairMessage.Answer(
+        a.getSequence(), LedgerCodec.outcome(a.getOutcome().toByteArray()));
   }
 
   private static Register register(PairRegister r) {

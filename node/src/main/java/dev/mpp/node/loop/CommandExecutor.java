@@ -97,50 +97,55 @@ public final class CommandExecutor implements AutoCloseable {
                       LOG.debug("proposal {} not confirmed: {}", p.command(), failure.toString());
                     }
                   });
-      case SiteCommand.FenceNode f ->
-          run(
-              () -> fenced(f.service(), f.node(), f.commandId(), fence(f)),
-              why -> fenced(f.service(), f.node(), f.commandId(), Done.of(false, why)));
-      case SiteCommand.FenceRemote f ->
-          run(
-              () -> fenced(f.service(), f.node(), f.commandId(), fence(f)),
-              why -> fenced(f.service(), f.node(), f.commandId(), Done.of(false, why)));
+      case SiteCommand.FenceNode f -> {
+        ServerCommand fence = new ServerCommand.Fence(f.reason(), false);
+        answer(
+            () -> server(f.node()).perform(fence, Duration.ofNanos(f.budget())),
+            r -> fenced(f.service(), f.node(), f.commandId(), r));
+      }
+      case SiteCommand.FenceRemote f -> {
+        ServerCommand fence = new ServerCommand.Fence(f.reason(), f.released());
+        answer(
+            () -> remote(f.service(), f.node()).perform(fence, Duration.ofNanos(f.budget())),
+            r -> fenced(f.service(), f.node(), f.commandId(), r));
+      }
       case SiteCommand.FenceHook f ->
           run(
               () -> hooks.run(f, commands.apply(f.service()), anywhere(f.service(), f.node())),
               why -> new SiteEvent.HookDone(f.service(), f.node(), f.commandId(), false, why));
-      case SiteCommand.Prepare p -> run(() -> prepare(p), why -> unprepared(p, why));
-      case SiteCommand.MakeWritable w ->
-          run(
-              () -> makeWritable(w),
-              why -> new SiteEvent.WritableDone(w.service(), w.node(), w.commandId(), false, why));
-      case SiteCommand.AdoptServer a ->
-          run(
-              () -> adopt(a),
-              why -> new SiteEvent.ChangeDone(a.service(), a.node(), a.commandId(), false, why));
+      case SiteCommand.Prepare p -> {
+        ServerCommand prepare = new ServerCommand.Prepare();
+        answer(
+            () -> server(p.node()).perform(prepare, Duration.ofNanos(p.budget())),
+            r -> prepared(p, r));
+      }
+      case SiteCommand.MakeWritable w -> {
+        ServerCommand open =
+            new ServerCommand.Open(w.service().name(), w.epoch(), self.name(), w.first());
+        answer(
+            () -> server(w.node()).perform(open, Duration.ofNanos(w.budget())), r -> opened(w, r));
+      }
+      case SiteCommand.AdoptServer a -> {
+        ServerCommand adopt = new ServerCommand.Adopt(a.service().name(), a.epoch(), self.name());
+        change(a.service(), a.node(), a.commandId(), adopt, Duration.ofNanos(a.budget()));
+      }
       case SiteCommand.SetReadOnly r ->
           change(r.service(), r.node(), r.commandId(), new ServerCommand.SetReadOnly(), CHANGE);
       case SiteCommand.ReleaseServer r ->
           change(r.service(), r.node(), r.commandId(), new ServerCommand.Release(), CHANGE);
       case SiteCommand.Manage m -> at(m.node(), s -> s.manage(m.act()));
-      case SiteCommand.StartReplication r ->
-          change(
-              r.service(),
-              r.node(),
-              r.commandId(),
-              new ServerCommand.StartReplication(r.acknowledges(), r.active()),
-              Duration.ofNanos(r.budget()));
+      case SiteCommand.StartReplication r -> {
+        ServerCommand start = new ServerCommand.StartReplication(r.acknowledges(), r.active());
+        change(r.service(), r.node(), r.commandId(), start, Duration.ofNanos(r.budget()));
+      }
       case SiteCommand.StopReplication r ->
           change(r.service(), r.node(), r.commandId(), new ServerCommand.StopReplication(), CHANGE);
       case SiteCommand.StopReceiver r ->
           change(r.service(), r.node(), r.commandId(), new ServerCommand.StopReceiver(), CHANGE);
-      case SiteCommand.FollowSource r ->
-          change(
-              r.service(),
-              r.node(),
-              r.commandId(),
-              new ServerCommand.Follow(r.source(), r.acknowledges(), r.active()),
-              Duration.ofNanos(r.budget()));
+      case SiteCommand.FollowSource r -> {
+        ServerCommand start = new ServerCommand.Follow(r.source(), r.acknowledges(), r.active());
+        change(r.service(), r.node(), r.commandId(), start, Duration.ofNanos(r.budget()));
+      }
       case SiteCommand.LeaveOpen l ->
           change(l.service(), l.node(), l.commandId(), s -> leaveOpen(s, l));
       case SiteCommand.SemiSync c ->
@@ -208,12 +213,14 @@ public final class CommandExecutor implements AutoCloseable {
 
   private void change(
       ServiceName service, NodeAddress node, long commandId, Function<MySqlServer, Done> change) {
-    run(
-        () -> {
-          Done c = change.apply(server(node));
-          return new SiteEvent.ChangeDone(service, node, commandId, c.ok(), c.detail());
-        },
-        why -> new SiteEvent.ChangeDone(service, node, commandId, false, why));
+    answer(
+        () -> change.apply(server(node)),
+        r -> new SiteEvent.ChangeDone(service, node, commandId, r.ok(), r.detail()));
+  }
+
+  /** What broke on the way is answered as what a server did not do. */
+  private void answer(Supplier<Done> work, Function<Done, SiteEvent> event) {
+    run(() -> event.apply(work.get()), why -> event.apply(Done.of(false, why)));
   }
 
   /**
@@ -246,16 +253,6 @@ public final class CommandExecutor implements AutoCloseable {
     return told;
   }
 
-  private Done fence(SiteCommand.FenceNode f) {
-    return server(f.node())
-        .perform(new ServerCommand.Fence(f.reason(), false), Duration.ofNanos(f.budget()));
-  }
-
-  private Done fence(SiteCommand.FenceRemote f) {
-    return remote(f.service(), f.node())
-        .perform(new ServerCommand.Fence(f.reason(), f.released()), Duration.ofNanos(f.budget()));
-  }
-
   private MySqlServer remote(ServiceName service, NodeAddress node) {
     return remotes.computeIfAbsent(node, n -> remote.apply(service, n));
   }
@@ -271,8 +268,7 @@ public final class CommandExecutor implements AutoCloseable {
         service, node, commandId, r.ok(), r.outcome().name(), r.micros(), r.detail());
   }
 
-  private SiteEvent prepare(SiteCommand.Prepare p) {
-    Done r = server(p.node()).perform(new ServerCommand.Prepare(), Duration.ofNanos(p.budget()));
+  private static SiteEvent prepared(SiteCommand.Prepare p, Done r) {
     return new SiteEvent.PrepareDone(
         p.service(),
         p.node(),
@@ -284,28 +280,9 @@ public final class CommandExecutor implements AutoCloseable {
         r.applies());
   }
 
-  private static SiteEvent unprepared(SiteCommand.Prepare p, String why) {
-    return new SiteEvent.PrepareDone(
-        p.service(), p.node(), p.commandId(), false, Optional.empty(), why);
-  }
-
-  private SiteEvent makeWritable(SiteCommand.MakeWritable w) {
-    Done r =
-        server(w.node())
-            .perform(
-                new ServerCommand.Open(w.service().name(), w.epoch(), self.name(), w.first()),
-                Duration.ofNanos(w.budget()));
+  private static SiteEvent opened(SiteCommand.MakeWritable w, Done r) {
     return new SiteEvent.WritableDone(
         w.service(), w.node(), w.commandId(), r.ok(), r.detail(), r.ended());
-  }
-
-  private SiteEvent adopt(SiteCommand.AdoptServer a) {
-    Done r =
-        server(a.node())
-            .perform(
-                new ServerCommand.Adopt(a.service().name(), a.epoch(), self.name()),
-                Duration.ofNanos(a.budget()));
-    return new SiteEvent.ChangeDone(a.service(), a.node(), a.commandId(), r.ok(), r.detail());
   }
 
   /** What becomes of the application's events when the role moves, in a sentence each. */

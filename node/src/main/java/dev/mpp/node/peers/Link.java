@@ -9,4 +9,8 @@ import dev.mpp.core.model.SiteId;
  * @param rttMicros of the last echo, -1 when unknown
  * @param heardAt monotonic instant of the last message; {@link Long#MIN_VALUE} before any
  */
-public record Link(SiteId site, boolean up, long rttMicros, long heardAt) {}
+public record Link(SiteId site, boolean up, long rttMicros, long heardAt) {
+  static Link down(SiteId site) {
+    return new Link(site, false, -1, Long.MIN_VALUE);
+  }
+}

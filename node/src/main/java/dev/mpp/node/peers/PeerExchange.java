@@ -14,7 +14,6 @@ import dev.mpp.proto.v1.ConfigurationRequest;
 import dev.mpp.proto.v1.Hello;
 import dev.mpp.proto.v1.PeerExchangeGrpc;
 import dev.mpp.proto.v1.PeerMessage;
-import dev.mpp.proto.v1.Told;
 import dev.mpp.tls.Identity;
 import dev.mpp.tls.PeerRule;
 import dev.mpp.tls.Refusal;
@@ -32,9 +31,12 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -45,6 +47,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -112,7 +115,7 @@ public final class PeerExchange implements AutoCloseable {
   private final GrpcTransport transport;
   private final LongSupplier nanos;
   private final Listener listener;
-  private final LogOnce once = new LogOnce(LOG);
+  private final LogOnce once = new LogOnce();
   private final ScheduledThreadPoolExecutor thread;
   private final Map<String, PeerLink> links = new LinkedHashMap<>();
   private final List<Dialler> diallers = new ArrayList<>();
@@ -129,6 +132,7 @@ public final class PeerExchange implements AutoCloseable {
 
   private @Nullable Server server;
   // Exchange thread only.
+  private final Map<SiteId, Map<String, Link>> told = new HashMap<>();
   private @Nullable SiteView encoded;
   private @Nullable PeerMessage message;
   private long tickedAt;
@@ -155,11 +159,28 @@ public final class PeerExchange implements AutoCloseable {
             // gRPC may still hand in callbacks of calls that close() has cancelled.
             new ThreadPoolExecutor.DiscardPolicy());
     thread.setRemoveOnCancelPolicy(true);
-    SiteLinks sites = new SiteLinks(listener);
+
     for (ExchangeConfig.Peer peer : config.peers()) {
-      links.put(peer.name(), new PeerLink(peer.site(), sites.of(peer), once));
+      links.put(peer.name(), new PeerLink(peer.site(), listener, now -> changed(peer, now), once));
       diallers.add(new Dialler(peer));
     }
+  }
+
+  /** The links to the two processes of a site are told as one: the site is up while either is. */
+  private void changed(ExchangeConfig.Peer peer, Link now) {
+    Map<String, Link> processes = told.computeIfAbsent(peer.site(), site -> new TreeMap<>());
+    Link before = best(processes, peer.site());
+    processes.put(peer.instance(), now);
+    Link after = best(processes, peer.site());
+    if (peer.instance().isEmpty()
+        || before.up() != after.up()
+        || before.rttMicros() != after.rttMicros()) {
+      listener.linkChanged(peer.site(), after.up(), after.rttMicros());
+    }
+  }
+
+  private static Link best(Map<String, Link> processes, SiteId site) {
+    return processes.values().stream().filter(Link::up).findFirst().orElse(Link.down(site));
   }
 
   /**
@@ -258,7 +279,8 @@ public final class PeerExchange implements AutoCloseable {
 
   private void stop() {
     diallers.forEach(Dialler::stop);
-    inbound.closeAll(Status.UNAVAILABLE.withDescription(config.self() + " is shutting down"));
+    Status why = Status.UNAVAILABLE.withDescription(config.self() + " is shutting down");
+    List.copyOf(inbound.open.keySet()).forEach(s -> s.close(why));
   }
 
   private boolean paired(PeerStream stream) {
@@ -296,7 +318,7 @@ public final class PeerExchange implements AutoCloseable {
     if (!now.equals(authority)) {
       authority = now;
       for (Dialler dialler : diallers) {
-        PeerStream stream = dialler.stream();
+        PeerStream stream = dialler.stream;
         if (stream != null) {
           stream.close(Status.UNAVAILABLE.withDescription("the authority was changed"));
         }
@@ -323,36 +345,11 @@ public final class PeerExchange implements AutoCloseable {
   }
 
   private List<PeerStream> streams() {
-    List<PeerStream> all = new ArrayList<>(inbound.open());
+    List<PeerStream> all = new ArrayList<>(inbound.open.keySet());
     for (Dialler dialler : diallers) {
-      Optional.ofNullable(dialler.stream()).ifPresent(all::add);
+      Optional.ofNullable(dialler.stream).ifPresent(all::add);
     }
     return all;
-  }
-
-  private PeerStream openOutbound(
-      Dialler dialler, ClientCallStreamObserver<PeerMessage> call, String remote) {
-    return new PeerStream(
-        new Ends(dialler, Optional.empty()),
-        nanos,
-        HelloCheck.own(config),
-        remote,
-        call,
-        why -> call.cancel(why.getDescription(), why.getCause()));
-  }
-
-  private PeerStream openInbound(ServerCallStreamObserver<PeerMessage> call, Caller caller) {
-    return new PeerStream(
-        new Ends(null, caller.certified()),
-        nanos,
-        HelloCheck.own(config),
-        caller.address(),
-        call,
-        why -> {
-          if (!call.isCancelled()) {
-            call.onError(why.asRuntimeException());
-          }
-        });
   }
 
   /**
@@ -375,7 +372,7 @@ public final class PeerExchange implements AutoCloseable {
 
     @Override
     public Optional<Status> hello(PeerStream stream, Hello theirs) {
-      Optional<ExchangeConfig.Peer> dialled = Optional.ofNullable(dialler).map(Dialler::peer);
+      Optional<ExchangeConfig.Peer> dialled = Optional.ofNullable(dialler).map(d -> d.peer);
       Optional<Status> refusal = HelloCheck.refusal(config, theirs, dialled, certified);
       if (refusal.isPresent()) {
         refused = true;
@@ -406,7 +403,7 @@ public final class PeerExchange implements AutoCloseable {
     @Override
     public void established(PeerStream stream) {
       if (dialler != null) {
-        dialler.succeeded();
+        dialler.failures = 0; // the next one is a first one
       }
       if (link != null) {
         link.attach(stream, dialler != null);
@@ -434,16 +431,9 @@ public final class PeerExchange implements AutoCloseable {
     }
 
     @Override
-    public void traits(PeerStream stream, dev.mpp.proto.v1.ServerTraits told) {
+    public void told(PeerMessage message) {
       if (link != null) {
-        link.traits(told);
-      }
-    }
-
-    @Override
-    public void told(PeerStream stream, Told told) {
-      if (link != null) {
-        link.told(told);
+        link.told(message);
       }
     }
 
@@ -464,7 +454,7 @@ public final class PeerExchange implements AutoCloseable {
     @Override
     public void closed(PeerStream stream, Status why) {
       if (why.getCode() == Status.Code.PERMISSION_DENIED && dialler != null && !refused) {
-        once.warn("peer " + dialler.peer().site() + " refuses this site: " + why.getDescription());
+        once.warn("peer " + dialler.peer.site() + " refuses this site: " + why.getDescription());
       }
       if (link != null) {
         link.detach(stream, why);
@@ -473,7 +463,7 @@ public final class PeerExchange implements AutoCloseable {
         impostor(stream, why);
         dialler.closed(stream);
       } else {
-        inbound.closed(stream);
+        inbound.open.remove(stream);
       }
     }
 
@@ -485,65 +475,6 @@ public final class PeerExchange implements AutoCloseable {
               said ->
                   transport.rejected(
                       DOOR, stream.remote().replaceFirst(":\\d+$", ""), "dialled, " + said));
-    }
-  }
-
-  /**
-   * The links to the processes of one site, told as one: the site is up while either is. Confined
-   * to the exchange thread.
-   */
-  private static final class SiteLinks {
-    private record State(boolean up, long rttMicros) {}
-
-    private static final State DOWN = new State(false, -1);
-
-    private final Listener listener;
-    private final Map<SiteId, Map<String, State>> sites = new HashMap<>();
-
-    SiteLinks(Listener listener) {
-      this.listener = listener;
-    }
-
-    /** What to tell of this process of a site. */
-    Listener of(ExchangeConfig.Peer peer) {
-      if (peer.instance().isEmpty()) {
-        return listener;
-      }
-      return new Listener() {
-        @Override
-        public void viewReceived(SiteView view, long arrivalNanos) {
-          listener.viewReceived(view, arrivalNanos);
-        }
-
-        @Override
-        public void traitsReceived(SiteId site, ServerTraits traits) {
-          listener.traitsReceived(site, traits);
-        }
-
-        @Override
-        public void deliveriesReceived(SiteId site, Deliveries deliveries) {
-          listener.deliveriesReceived(site, deliveries);
-        }
-
-        @Override
-        public void linkChanged(SiteId site, boolean up, long rttMicros) {
-          changed(peer, new State(up, rttMicros));
-        }
-      };
-    }
-
-    private void changed(ExchangeConfig.Peer peer, State now) {
-      Map<String, State> links = sites.computeIfAbsent(peer.site(), s -> new TreeMap<>());
-      State before = best(links);
-      links.put(peer.instance(), now);
-      State after = best(links);
-      if (!after.equals(before)) {
-        listener.linkChanged(peer.site(), after.up(), after.rttMicros());
-      }
-    }
-
-    private static State best(Map<String, State> links) {
-      return links.values().stream().filter(State::up).findFirst().orElse(DOWN);
     }
   }
 
@@ -570,14 +501,6 @@ public final class PeerExchange implements AutoCloseable {
       this.rule = PeerRule.site(config.deployment(), peer.site().name());
     }
 
-    ExchangeConfig.Peer peer() {
-      return peer;
-    }
-
-    @Nullable PeerStream stream() {
-      return stream;
-    }
-
     void dial() {
       if (stopped || stream != null) {
         return;
@@ -601,48 +524,44 @@ public final class PeerExchange implements AutoCloseable {
               .executor(thread)
               .build();
       channel = fresh;
-      PeerExchangeGrpc.newStub(fresh)
-          .exchange(
-              new ClientResponseObserver<PeerMessage, PeerMessage>() {
-                private @Nullable PeerStream opened;
-
-                @Override
-                public void beforeStart(ClientCallStreamObserver<PeerMessage> call) {
-                  PeerStream s = openOutbound(Dialler.this, call, remote);
-                  call.setOnReadyHandler(s::flush);
-                  opened = s;
-                  stream = s;
-                }
-
-                @Override
-                public void onNext(PeerMessage message) {
-                  if (opened != null) {
-                    opened.onNext(message);
-                  }
-                }
-
-                @Override
-                public void onError(Throwable t) {
-                  if (opened != null) {
-                    opened.onError(t);
-                  }
-                }
-
-                @Override
-                public void onCompleted() {
-                  if (opened != null) {
-                    opened.onCompleted();
-                  }
-                }
-              });
+      PeerExchangeGrpc.newStub(fresh).exchange(new Answers(remote));
       if (stream != null) {
         stream.sendHello();
       }
     }
 
-    /** The stream is established: the next failure is a first one. */
-    void succeeded() {
-      failures = 0;
+    /** Makes the stream once gRPC has made its call, which is before anything is heard. */
+    private final class Answers implements ClientResponseObserver<PeerMessage, PeerMessage> {
+      private final String remote;
+      private @Nullable PeerStream opened;
+
+      Answers(String remote) {
+        this.remote = remote;
+      }
+
+      @Override
+      public void beforeStart(ClientCallStreamObserver<PeerMessage> call) {
+        Consumer<Status> closer = why -> call.cancel(why.getDescription(), why.getCause());
+        Ends ends = new Ends(Dialler.this, Optional.empty());
+        opened = new PeerStream(ends, nanos, HelloCheck.own(config), remote, call, closer);
+        call.setOnReadyHandler(opened::flush);
+        stream = opened;
+      }
+
+      @Override
+      public void onNext(PeerMessage message) {
+        Objects.requireNonNull(opened).onNext(message);
+      }
+
+      @Override
+      public void onError(Throwable t) {
+        Objects.requireNonNull(opened).onError(t);
+      }
+
+      @Override
+      public void onCompleted() {
+        Objects.requireNonNull(opened).onCompleted();
+      }
     }
 
     /** The stream has ended: a fresh channel after a pause of at most half a second. */
@@ -687,7 +606,15 @@ public final class PeerExchange implements AutoCloseable {
     public StreamObserver<PeerMessage> exchange(StreamObserver<PeerMessage> responses) {
       var call = (ServerCallStreamObserver<PeerMessage>) responses;
       Caller caller = Caller.current();
-      PeerStream stream = openInbound(call, caller);
+      Consumer<Status> closer =
+          why -> {
+            if (!call.isCancelled()) {
+              call.onError(why.asRuntimeException());
+            }
+          };
+      Ends ends = new Ends(null, caller.certified());
+      PeerStream stream =
+          new PeerStream(ends, nanos, HelloCheck.own(config), caller.address(), call, closer);
       // With a cancel handler set, writing to a cancelled call is ignored instead of thrown.
       call.setOnCancelHandler(
           () -> stream.close(Status.CANCELLED.withDescription("the peer dropped the stream")));
@@ -711,17 +638,24 @@ public final class PeerExchange implements AutoCloseable {
       responses.onNext(reply.build());
       responses.onCompleted();
     }
+  }
 
-    List<PeerStream> open() {
-      return List.copyOf(open.keySet());
-    }
+  /**
+   * Says each thing once, however often a peer retries, until it is forgotten or pushed out by
+   * newer ones. Confined to the exchange thread.
+   */
+  static final class LogOnce {
+    private static final int REMEMBERED = 200;
 
-    void closed(PeerStream stream) {
-      open.remove(stream);
-    }
+    private final Set<String> said = new LinkedHashSet<>();
 
-    void closeAll(Status why) {
-      open().forEach(s -> s.close(why));
+    void warn(String line) {
+      if (said.add(line)) {
+        if (said.size() > REMEMBERED) {
+          said.remove(said.iterator().next());
+        }
+        LOG.warn(line);
+      }
     }
   }
 }

@@ -2,14 +2,13 @@ package dev.mpp.node.peers;
 
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
+import dev.mpp.node.peers.PeerExchange.LogOnce;
 import dev.mpp.node.wire.Deliveries;
 import dev.mpp.node.wire.TraitsCodec;
 import dev.mpp.node.wire.ViewCodec;
-import dev.mpp.proto.v1.Told;
+import dev.mpp.proto.v1.PeerMessage;
 import io.grpc.Status;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,6 +24,7 @@ final class PeerLink {
 
   private final SiteId site;
   private final PeerExchange.Listener listener;
+  private final Consumer<Link> changed;
   private final LogOnce once;
 
   private @Nullable PeerStream outbound;
@@ -35,22 +35,16 @@ final class PeerLink {
   private volatile Link state;
   private long reportedRtt = -1;
 
-  PeerLink(SiteId site, PeerExchange.Listener listener, LogOnce once) {
+  PeerLink(SiteId site, PeerExchange.Listener listener, Consumer<Link> changed, LogOnce once) {
+    this.changed = changed;
     this.site = site;
     this.listener = listener;
     this.once = once;
-    this.state = new Link(site, false, -1, Long.MIN_VALUE);
+    this.state = Link.down(site);
   }
 
   Link state() {
     return state;
-  }
-
-  List<PeerStream> streams() {
-    List<PeerStream> both = new ArrayList<>(2);
-    Optional.ofNullable(outbound).ifPresent(both::add);
-    Optional.ofNullable(inbound).ifPresent(both::add);
-    return both;
   }
 
   /** Whether the peer has another stream than this one, whose turn it is. */
@@ -110,21 +104,17 @@ final class PeerLink {
     }
   }
 
-  /** Both streams tell them. */
-  void traits(dev.mpp.proto.v1.ServerTraits told) {
+  /** What its servers are like, or of which events people heard; both streams tell them. */
+  void told(PeerMessage message) {
     try {
-      listener.traitsReceived(site, TraitsCodec.decode(told));
+      if (message.hasTraits()) {
+        listener.traitsReceived(site, TraitsCodec.decode(message.getTraits()));
+      } else {
+        listener.deliveriesReceived(site, Deliveries.decode(message.getTold()));
+      }
     } catch (RuntimeException e) {
-      once.warn("peer " + site + ": what it says of a server was ignored: " + e.getMessage());
-    }
-  }
-
-  /** Both streams tell them. */
-  void told(Told told) {
-    try {
-      listener.deliveriesReceived(site, Deliveries.decode(told));
-    } catch (RuntimeException e) {
-      once.warn("peer " + site + ": what it says of messages was ignored: " + e.getMessage());
+      String what = message.hasTraits() ? "a server" : "messages";
+      once.warn("peer " + site + ": what it says of " + what + " was ignored: " + e.getMessage());
     }
   }
 
@@ -147,7 +137,8 @@ final class PeerLink {
   }
 
   private void update(long rttMicros, long heardAt, String why) {
-    boolean up = streams().stream().anyMatch(PeerStream::established);
+    boolean up =
+        (outbound != null && outbound.established()) || (inbound != null && inbound.established());
     Link before = state;
     long rtt = up ? rttMicros : -1;
     state = new Link(site, up, rtt, heardAt);
@@ -158,7 +149,7 @@ final class PeerLink {
     if (up != before.up() || measured) {
       reportedRtt = rtt;
       try {
-        listener.linkChanged(site, up, rtt);
+        changed.accept(state);
       } catch (RuntimeException e) {
         LOG.error("a change of the link to {} could not be handed over", site, e);
       }

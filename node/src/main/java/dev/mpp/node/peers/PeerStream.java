@@ -4,9 +4,7 @@ import dev.mpp.proto.v1.Echo;
 import dev.mpp.proto.v1.Heartbeat;
 import dev.mpp.proto.v1.Hello;
 import dev.mpp.proto.v1.PeerMessage;
-import dev.mpp.proto.v1.ServerTraits;
 import dev.mpp.proto.v1.SiteView;
-import dev.mpp.proto.v1.Told;
 import io.grpc.Status;
 import io.grpc.stub.CallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -40,11 +38,8 @@ final class PeerStream implements StreamObserver<PeerMessage> {
       return Collections.emptySortedMap();
     }
 
-    /** A server of the other end's site is like that. */
-    default void traits(PeerStream stream, ServerTraits traits) {}
-
-    /** People heard of these events. */
-    default void told(PeerStream stream, Told told) {}
+    /** What a server of the other end's site is like, or of which events people heard. */
+    default void told(PeerMessage message) {}
 
     void received(PeerStream stream, SiteView view, long arrival);
 
@@ -198,26 +193,17 @@ final class PeerStream implements StreamObserver<PeerMessage> {
       close(Status.FAILED_PRECONDITION.withDescription("the first message is not a hello"));
       return;
     }
+    if (message.hasHello()) {
+      accept(message.getHello(), now);
+      return;
+    }
+    owner.heard(
+        this, now, message.hasEcho() ? roundTrip(now, message.getEcho().getStamp()) : NO_RTT);
     switch (message.getMessageCase()) {
-      case HELLO -> accept(message.getHello(), now);
-      case VIEW -> {
-        owner.heard(this, now, NO_RTT);
-        owner.received(this, message.getView(), now);
-      }
-      case HEARTBEAT -> {
-        owner.heard(this, now, NO_RTT);
-        echo(message.getHeartbeat().getStamp());
-      }
-      case ECHO -> owner.heard(this, now, roundTrip(now, message.getEcho().getStamp()));
-      case TRAITS -> {
-        owner.heard(this, now, NO_RTT);
-        owner.traits(this, message.getTraits());
-      }
-      case TOLD -> {
-        owner.heard(this, now, NO_RTT);
-        owner.told(this, message.getTold());
-      }
-      case MESSAGE_NOT_SET -> owner.heard(this, now, NO_RTT);
+      case VIEW -> owner.received(this, message.getView(), now);
+      case HEARTBEAT -> echo(message.getHeartbeat().getStamp());
+      case TRAITS, TOLD -> owner.told(message);
+      case HELLO, ECHO, MESSAGE_NOT_SET -> {}
     }
   }
 

@@ -2,7 +2,6 @@ package dev.mpp.node.store;
 
 import dev.mpp.core.journal.JournalHead;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
@@ -84,7 +83,7 @@ final class Batch {
       try {
         writeValues(connection);
         removeEntries(connection);
-        JournalHead next = writeEntries(connection, head);
+        JournalHead next = entries.isEmpty() ? head : JournalRows.write(connection, head, entries);
         transaction.execute("COMMIT");
         return next;
       } catch (SQLException e) {
@@ -111,71 +110,22 @@ final class Batch {
   }
 
   private void writeValues(Connection connection) throws SQLException {
-    if (values.isEmpty()) {
-      return;
-    }
-    try (PreparedStatement insert =
-            connection.prepareStatement("INSERT OR REPLACE INTO setting VALUES (?,?)");
-        PreparedStatement delete =
-            connection.prepareStatement("DELETE FROM setting WHERE key = ?")) {
-      for (Map.Entry<String, Optional<String>> value : values.entrySet()) {
-        PreparedStatement statement = value.getValue().isPresent() ? insert : delete;
-        statement.setString(1, value.getKey());
-        if (value.getValue().isPresent()) {
-          statement.setString(2, value.getValue().get());
-        }
-        statement.addBatch();
-      }
-      insert.executeBatch();
-      delete.executeBatch();
-    }
+    List<List<String>> set = new ArrayList<>();
+    List<List<String>> forgotten = new ArrayList<>();
+    values.forEach(
+        (key, value) ->
+            value.ifPresentOrElse(
+                v -> set.add(List.of(key, v)), () -> forgotten.add(List.of(key))));
+    Database.change(connection, "INSERT OR REPLACE INTO setting VALUES (?,?)", set);
+    Database.change(connection, "DELETE FROM setting WHERE key = ?", forgotten);
   }
 
   private void removeEntries(Connection connection) throws SQLException {
     JournalHead last = base;
-    if (last == null) {
-      return;
+    if (last != null) {
+      Database.change(
+          connection, "DELETE FROM journal WHERE sequence <= ?", List.of(List.of(last.sequence())));
+      ChainMarks.base(connection, last);
     }
-    try (PreparedStatement delete =
-        connection.prepareStatement("DELETE FROM journal WHERE sequence <= ?")) {
-      delete.setLong(1, last.sequence());
-      delete.executeUpdate();
-    }
-    ChainMarks.base(connection, last);
-  }
-
-  private JournalHead writeEntries(Connection connection, JournalHead before) throws SQLException {
-    if (entries.isEmpty()) {
-      return before;
-    }
-    JournalChain chain = new JournalChain();
-    JournalHead head = before;
-    try (PreparedStatement insert =
-        connection.prepareStatement(
-            "INSERT INTO journal ("
-                + JournalRows.COLUMNS
-                + ") VALUES (?,?,?,?,?,?,?,?,?,?,?,?,?)")) {
-      for (JournalEntry entry : entries) {
-        JournalEvent event = entry.event();
-        head = chain.next(head, entry);
-        insert.setLong(1, entry.sequence());
-        insert.setLong(2, event.wallMillis());
-        insert.setString(3, event.service());
-        insert.setString(4, event.kind());
-        insert.setString(5, event.subject());
-        insert.setString(6, event.from());
-        insert.setString(7, event.to());
-        insert.setLong(8, event.epoch());
-        insert.setString(9, event.reason());
-        insert.setString(10, event.by());
-        insert.setString(11, head.hash());
-        insert.setLong(12, event.sinceMillis());
-        insert.setString(13, event.lost());
-        insert.addBatch();
-      }
-      insert.executeBatch();
-    }
-    ChainMarks.head(connection, head);
-    return head;
   }
 }

@@ -2,11 +2,10 @@ package dev.mpp.node.store;
 
 import dev.mpp.core.journal.JournalHead;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -22,13 +21,12 @@ record ChainMarks(JournalHead base, JournalHead head) {
   /** Empty when somebody took them out. */
   static Optional<ChainMarks> read(Connection connection) throws SQLException {
     Map<String, JournalHead> found = new HashMap<>();
-    try (Statement statement = connection.createStatement();
-        ResultSet row = statement.executeQuery("SELECT name, sequence, hash FROM journal_chain")) {
-      while (row.next()) {
-        found.put(
-            JournalRows.text(row, 1),
-            new JournalHead(row.getLong(2), JournalCheck.whole(row.getString(3))));
-      }
+    try {
+      Database.rows(
+              connection,
+              "SELECT sequence, hash, name FROM journal_chain",
+              row -> Map.entry(Database.text(row, 3), mark(row)))
+          .forEach(e -> found.put(e.getKey(), e.getValue()));
     } catch (IllegalArgumentException e) {
       return Optional.empty();
     }
@@ -37,6 +35,11 @@ record ChainMarks(JournalHead base, JournalHead head) {
     return base == null || head == null
         ? Optional.empty()
         : Optional.of(new ChainMarks(base, head));
+  }
+
+  /** Of a row that begins with a sequence and a hash. */
+  static JournalHead mark(ResultSet row) throws SQLException {
+    return new JournalHead(row.getLong(1), JournalCheck.whole(row.getString(2)));
   }
 
   /** Part of the transaction that appended the entries. */
@@ -51,12 +54,9 @@ record ChainMarks(JournalHead base, JournalHead head) {
 
   private static void put(Connection connection, String name, JournalHead value)
       throws SQLException {
-    try (PreparedStatement insert =
-        connection.prepareStatement("INSERT OR REPLACE INTO journal_chain VALUES (?,?,?)")) {
-      insert.setString(1, name);
-      insert.setLong(2, value.sequence());
-      insert.setString(3, value.hash());
-      insert.executeUpdate();
-    }
+    Database.change(
+        connection,
+        "INSERT OR REPLACE INTO journal_chain VALUES (?,?,?)",
+        List.of(List.of(name, value.sequence(), value.hash())));
   }
 }

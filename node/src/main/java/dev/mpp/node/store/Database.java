@@ -3,16 +3,18 @@ package dev.mpp.node.store;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
-/** The SQLite file: one connection that writes and one that reads. */
+/** The SQLite file: one connection that writes and one that reads, and how statements are run. */
 final class Database implements AutoCloseable {
   private static final int BUSY_MILLIS = 5_000;
 
@@ -48,15 +50,17 @@ final class Database implements AutoCloseable {
    * Opens a file to read it and changes nothing, not even beside it: a node may be using it, or it
    * is a copy on read-only media.
    */
-  static Connection readOnly(Path file) throws StoreException {
+  static Database readOnly(Path file) throws StoreException {
     SqliteLibrary.place(folder(file));
     boolean alone = !Files.exists(Path.of(file + "-wal"));
     SQLiteConfig config = new SQLiteConfig();
     config.setReadOnly(true);
     config.setBusyTimeout(BUSY_MILLIS);
     try {
-      return config.createConnection(
-          "jdbc:sqlite:" + file.toUri() + (alone ? "?immutable=1" : "?mode=ro"));
+      Connection only =
+          config.createConnection(
+              "jdbc:sqlite:" + file.toUri() + (alone ? "?immutable=1" : "?mode=ro"));
+      return new Database(file, only, only);
     } catch (SQLException e) {
       throw translate(file, e);
     }
@@ -76,12 +80,10 @@ final class Database implements AutoCloseable {
   }
 
   private static void check(Connection connection, Path file) throws SQLException, StoreException {
-    try (Statement statement = connection.createStatement();
-        ResultSet result = statement.executeQuery("PRAGMA quick_check(1)")) {
-      String verdict = result.next() ? result.getString(1) : "no answer";
-      if (!verdict.equals("ok")) {
-        throw damaged(file, verdict, null);
-      }
+    List<String> said = rows(connection, "PRAGMA quick_check(1)", row -> row.getString(1));
+    String verdict = said.isEmpty() ? "no answer" : said.getFirst();
+    if (!verdict.equals("ok")) {
+      throw damaged(file, verdict, null);
     }
   }
 
@@ -90,16 +92,72 @@ final class Database implements AutoCloseable {
     return writer;
   }
 
-  /** Guard it by the reader's lock: one statement at a time. */
-  Connection reader() {
-    return reader;
+  /** What is made of a connection or of a row. */
+  interface Reading<F, T> {
+    T from(F source) throws SQLException;
+  }
+
+  /** Reads what is committed; one at a time. */
+  synchronized <T> T read(Reading<Connection, T> query) throws StoreException {
+    try {
+      return query.from(reader);
+    } catch (SQLException e) {
+      throw translate(e);
+    }
+  }
+
+  static <T> List<T> rows(
+      Connection connection, String sql, Reading<ResultSet, T> row, Object... values)
+      throws SQLException {
+    try (PreparedStatement statement = connection.prepareStatement(sql)) {
+      bind(statement, List.of(values));
+      List<T> all = new ArrayList<>();
+      try (ResultSet result = statement.executeQuery()) {
+        while (result.next()) {
+          all.add(row.from(result));
+        }
+      }
+      return all;
+    }
+  }
+
+  /** The first column of the first row; 0 without one. */
+  static long number(Connection connection, String sql, Object... values) throws SQLException {
+    return rows(connection, sql, row -> row.getLong(1), values).stream().findFirst().orElse(0L);
+  }
+
+  /** Runs a statement once for each list of values. */
+  static void change(Connection connection, String sql, List<? extends List<?>> each)
+      throws SQLException {
+    if (each.isEmpty()) {
+      return;
+    }
+    try (PreparedStatement statement = connection.prepareStatement(sql)) {
+      for (List<?> values : each) {
+        bind(statement, values);
+        statement.addBatch();
+      }
+      statement.executeBatch();
+    }
+  }
+
+  private static void bind(PreparedStatement statement, List<?> values) throws SQLException {
+    for (int i = 0; i < values.size(); i++) {
+      statement.setObject(i + 1, values.get(i));
+    }
+  }
+
+  /** A file that somebody changed has NULL where no version of MPP writes it. */
+  static String text(ResultSet row, int column) throws SQLException {
+    String value = row.getString(column);
+    return value == null ? "" : value;
   }
 
   StoreException translate(SQLException e) {
     return translate(file, e);
   }
 
-  static StoreException translate(Path file, SQLException e) {
+  private static StoreException translate(Path file, SQLException e) {
     SQLiteErrorCode code =
         e instanceof SQLiteException sqlite
             ? sqlite.getResultCode()
@@ -138,7 +196,7 @@ final class Database implements AutoCloseable {
   }
 
   @Override
-  public void close() throws StoreException {
+  public synchronized void close() throws StoreException {
     try (reader;
         writer) {
       // Both close, whatever the other does; what is not committed rolls back.

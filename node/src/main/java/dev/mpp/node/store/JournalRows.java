@@ -1,8 +1,8 @@
 package dev.mpp.node.store;
 
+import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalQuery;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -10,7 +10,7 @@ import java.util.List;
 
 /** The columns of the table {@code journal}, in the order in which they are hashed. */
 final class JournalRows {
-  static final String COLUMNS =
+  private static final String COLUMNS =
       "sequence, wall_millis, service, kind, subject, from_state, to_state, epoch, reason,"
           + " operator, hash, since_millis, lost";
 
@@ -25,43 +25,71 @@ final class JournalRows {
             + " AND (?3 = '' OR service = ?3) AND (?4 = '' OR kind = ?4) ORDER BY sequence "
             + (q.newest() ? "DESC" : "ASC")
             + " LIMIT ?5";
-    List<JournalEntry> found = new ArrayList<>();
-    try (PreparedStatement statement = connection.prepareStatement(sql)) {
-      statement.setLong(1, q.after());
-      statement.setLong(2, q.sinceWallMillis());
-      statement.setString(3, q.service());
-      statement.setString(4, q.kind());
-      statement.setInt(5, q.max());
-      try (ResultSet row = statement.executeQuery()) {
-        while (row.next()) {
-          found.add(entry(row));
-        }
-      }
-    }
+    List<JournalEntry> found =
+        Database.rows(
+            connection,
+            sql,
+            JournalRows::entry,
+            q.after(),
+            q.sinceWallMillis(),
+            q.service(),
+            q.kind(),
+            q.max());
     return q.newest() ? found.reversed() : found;
   }
 
-  /** A file that somebody changed has NULL where no version of MPP writes it. */
-  static String text(ResultSet row, int column) throws SQLException {
-    String value = row.getString(column);
-    return value == null ? "" : value;
+  /**
+   * Appends entries, chained to those before.
+   *
+   * @return the head of the journal after them
+   */
+  static JournalHead write(Connection connection, JournalHead before, List<JournalEntry> entries)
+      throws SQLException {
+    JournalChain chain = new JournalChain();
+    JournalHead head = before;
+    List<List<?>> rows = new ArrayList<>();
+    for (JournalEntry entry : entries) {
+      JournalEvent e = entry.event();
+      head = chain.next(head, entry);
+      rows.add(
+          List.of(
+              entry.sequence(),
+              e.wallMillis(),
+              e.service(),
+              e.kind(),
+              e.subject(),
+              e.from(),
+              e.to(),
+              e.epoch(),
+              e.reason(),
+              e.by(),
+              head.hash(),
+              e.sinceMillis(),
+              e.lost()));
+    }
+    Database.change(
+        connection,
+        "INSERT INTO journal (" + COLUMNS + ") VALUES (?,?,?,?,?,?,?,?,?,?,?,?,?)",
+        rows);
+    ChainMarks.head(connection, head);
+    return head;
   }
 
-  static JournalEntry entry(ResultSet row) throws SQLException {
+  private static JournalEntry entry(ResultSet row) throws SQLException {
     return new JournalEntry(
         row.getLong(1),
         new JournalEvent(
             row.getLong(2),
-            text(row, 3),
-            text(row, 4),
-            text(row, 5),
-            text(row, 6),
-            text(row, 7),
+            Database.text(row, 3),
+            Database.text(row, 4),
+            Database.text(row, 5),
+            Database.text(row, 6),
+            Database.text(row, 7),
             row.getLong(8),
-            text(row, 9),
-            text(row, 10),
+            Database.text(row, 9),
+            Database.text(row, 10),
             row.getLong(12),
-            text(row, 13)),
-        text(row, 11));
+            Database.text(row, 13)),
+        Database.text(row, 11));
   }
 }

@@ -16,7 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -25,7 +24,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -46,8 +44,7 @@ public final class NodeStore implements AutoCloseable {
 
   private final Database database;
   private final Writer writer;
-  private final ReentrantLock reading = new ReentrantLock();
-  private final ReentrantLock appending = new ReentrantLock();
+
   private final Optional<String> tampering;
   private long lastSequence;
 
@@ -137,10 +134,10 @@ public final class NodeStore implements AutoCloseable {
 
   private static JournalEnd end(Database database) throws StoreException {
     try {
-      return JournalEnd.read(database.reader());
-    } catch (SQLException e) {
+      return database.read(JournalEnd::read);
+    } catch (StoreException e) {
       database.close();
-      throw database.translate(e);
+      throw e;
     }
   }
 
@@ -201,19 +198,14 @@ public final class NodeStore implements AutoCloseable {
     return append(event.plain(), Batch::add);
   }
 
-  private Appended append(
+  private synchronized Appended append(
       JournalEvent event, BiFunction<Batch, JournalEntry, CompletableFuture<Void>> write) {
-    appending.lock();
-    try {
-      long sequence = lastSequence + 1;
-      var durable = writer.add(batch -> write.apply(batch, new JournalEntry(sequence, event)));
-      if (!durable.isCompletedExceptionally()) {
-        lastSequence = sequence;
-      }
-      return new Appended(sequence, durable);
-    } finally {
-      appending.unlock();
+    long sequence = lastSequence + 1;
+    var durable = writer.add(batch -> write.apply(batch, new JournalEntry(sequence, event)));
+    if (!durable.isCompletedExceptionally()) {
+      lastSequence = sequence;
     }
+    return new Appended(sequence, durable);
   }
 
   /**
@@ -223,15 +215,7 @@ public final class NodeStore implements AutoCloseable {
    * @return whether some were removed and there may be more
    */
   public boolean prune(Retention retention, long wallMillis) throws StoreException {
-    Optional<Retention.Cut> cut;
-    reading.lock();
-    try {
-      cut = retention.cut(database.reader(), wallMillis);
-    } catch (SQLException e) {
-      throw database.translate(e);
-    } finally {
-      reading.unlock();
-    }
+    Optional<Retention.Cut> cut = database.read(c -> retention.cut(c, wallMillis));
     if (cut.isEmpty()) {
       return false;
     }
@@ -243,13 +227,8 @@ public final class NodeStore implements AutoCloseable {
   }
 
   /** Sequence of the last {@link #append}, committed or not; 0 for an empty journal. */
-  public long lastSequence() {
-    appending.lock();
-    try {
-      return lastSequence;
-    } finally {
-      appending.unlock();
-    }
+  public synchronized long lastSequence() {
+    return lastSequence;
   }
 
   /** Replaces the record of a node. */
@@ -325,14 +304,7 @@ public final class NodeStore implements AutoCloseable {
 
   /** The journal entries that are asked for, oldest first. */
   public List<JournalEntry> journal(JournalQuery q) throws StoreException {
-    reading.lock();
-    try {
-      return JournalRows.read(database.reader(), q);
-    } catch (SQLException e) {
-      throw database.translate(e);
-    } finally {
-      reading.unlock();
-    }
+    return database.read(c -> JournalRows.read(c, q));
   }
 
   /**
@@ -344,7 +316,7 @@ public final class NodeStore implements AutoCloseable {
   public JournalReport verify(List<Testimony> testimonies) throws StoreException {
     List<Testimony> all = new ArrayList<>(testimonies);
     all.add(new Testimony("this process wrote", writer.head()));
-    return steady(this::marks, all, this::journal);
+    return steady(database, all);
   }
 
   /**
@@ -356,58 +328,28 @@ public final class NodeStore implements AutoCloseable {
     if (!Files.isRegularFile(file)) {
       throw new StoreException("there is no file " + file, null);
     }
-    try (Connection connection = Database.readOnly(file)) {
-      long version = Schema.version(connection);
+    try (Database database = Database.readOnly(file)) {
+      long version = database.read(Schema::version);
       if (version != Schema.VERSION) {
         throw Schema.refused(file, version);
       }
-      return steady(
-          () -> {
-            try {
-              return ChainMarks.read(connection);
-            } catch (SQLException e) {
-              throw Database.translate(file, e);
-            }
-          },
-          testimonies,
-          (after, max) -> {
-            try {
-              return JournalRows.read(connection, JournalQuery.after(after, max));
-            } catch (SQLException e) {
-              throw Database.translate(file, e);
-            }
-          });
-    } catch (SQLException e) {
-      throw Database.translate(file, e);
+      return steady(database, testimonies);
     }
   }
 
-  private interface Marks {
-    Optional<ChainMarks> read() throws StoreException;
-  }
-
   /** Again when the oldest entries were removed for their age while they were read. */
-  private static JournalReport steady(
-      Marks marks, List<Testimony> testimonies, JournalCheck.Pages pages) throws StoreException {
-    Optional<ChainMarks> now = marks.read();
+  private static JournalReport steady(Database database, List<Testimony> testimonies)
+      throws StoreException {
+    JournalCheck.Pages pages =
+        (after, max) -> database.read(c -> JournalRows.read(c, JournalQuery.after(after, max)));
+    Optional<ChainMarks> now = database.read(ChainMarks::read);
     while (true) {
       JournalReport report = JournalCheck.run(now, testimonies, pages);
-      Optional<ChainMarks> after = marks.read();
+      Optional<ChainMarks> after = database.read(ChainMarks::read);
       if (after.map(ChainMarks::base).equals(now.map(ChainMarks::base))) {
         return report;
       }
       now = after;
-    }
-  }
-
-  private Optional<ChainMarks> marks() throws StoreException {
-    reading.lock();
-    try {
-      return ChainMarks.read(database.reader());
-    } catch (SQLException e) {
-      throw database.translate(e);
-    } finally {
-      reading.unlock();
     }
   }
 
@@ -430,14 +372,11 @@ public final class NodeStore implements AutoCloseable {
   @Override
   public void close() throws StoreException {
     writer.close();
-    reading.lock();
     try (directoryLock;
         database) {
       // Both close, in reverse order, whatever the other does.
     } catch (IOException e) {
       throw new StoreException("the lock of the data directory cannot be released", e);
-    } finally {
-      reading.unlock();
     }
   }
 
@@ -445,32 +384,18 @@ public final class NodeStore implements AutoCloseable {
     return database;
   }
 
-  private interface Row<T> {
-    T read(String key, String value);
-  }
-
-  private <T> List<T> kept(String kind, Row<T> row) throws StoreException {
+  private <T> List<T> kept(String kind, BiFunction<String, String, T> row) throws StoreException {
     return query("substr(key, 1, length(?1)) = ?1 ORDER BY key", kind, row);
   }
 
-  private <T> List<T> query(String which, String key, Row<T> row) throws StoreException {
-    reading.lock();
-    try (PreparedStatement statement =
-        database.reader().prepareStatement("SELECT key, value FROM setting WHERE " + which)) {
-      statement.setString(1, key);
-      List<T> out = new ArrayList<>();
-      try (ResultSet result = statement.executeQuery()) {
-        while (result.next()) {
-          out.add(row.read(JournalRows.text(result, 1), JournalRows.text(result, 2)));
-        }
-      } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException e) {
-        throw new SQLException("a row is damaged: " + e.getMessage(), e);
-      }
-      return out;
-    } catch (SQLException e) {
-      throw database.translate(e);
-    } finally {
-      reading.unlock();
+  private <T> List<T> query(String which, String key, BiFunction<String, String, T> parse)
+      throws StoreException {
+    String sql = "SELECT key, value FROM setting WHERE " + which;
+    Database.Reading<ResultSet, T> row = r -> parse.apply(Database.text(r, 1), Database.text(r, 2));
+    try {
+      return database.read(c -> Database.rows(c, sql, row, key));
+    } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException e) {
+      throw database.translate(new SQLException("a row is damaged: " + e.getMessage(), e));
     }
   }
 

@@ -1,12 +1,12 @@
 package dev.mpp.node.store;
 
+import static dev.mpp.node.store.Database.number;
+
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalReport.Fault;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -97,12 +97,17 @@ public record Retention(Duration keep, long size) {
       return Optional.empty();
     }
     long last = Math.min(wanted, oldest + AT_ONCE - 1);
-    String why = large > old ? "more than %,d MB".formatted(size >> 20) : "older than " + days();
-    return find(connection, marks.get().base(), last, last < wanted, why);
-  }
-
-  private String days() {
-    return keep.toDays() + " days";
+    String why =
+        large > old
+            ? "more than %,d MB".formatted(size >> 20)
+            : "older than " + keep.toDays() + " days";
+    // Somebody may have taken the very last one out: then it is the one before.
+    String sql =
+        "SELECT sequence, hash, wall_millis FROM journal WHERE sequence <= ? ORDER BY sequence DESC LIMIT 1";
+    Database.Reading<ResultSet, Cut> cut =
+        row ->
+            new Cut(marks.get().base(), ChainMarks.mark(row), row.getLong(3), last < wanted, why);
+    return Database.rows(connection, sql, cut, last).stream().findFirst();
   }
 
   /** The last one that is older than {@code keep}; 0 when it is not worth an entry yet. */
@@ -114,38 +119,7 @@ public record Retention(Duration keep, long size) {
     }
     return number(
         connection,
-        "SELECT COALESCE((SELECT sequence FROM journal WHERE wall_millis >= "
-            + limit
-            + " ORDER BY sequence LIMIT 1) - 1, (SELECT MAX(sequence) FROM journal))");
-  }
-
-  /** Somebody may have taken the very last one out: then it is the one before. */
-  private static Optional<Cut> find(
-      Connection connection, JournalHead base, long last, boolean more, String why)
-      throws SQLException {
-    try (PreparedStatement statement =
-        connection.prepareStatement(
-            "SELECT sequence, hash, wall_millis FROM journal WHERE sequence <= ?"
-                + " ORDER BY sequence DESC LIMIT 1")) {
-      statement.setLong(1, last);
-      try (ResultSet row = statement.executeQuery()) {
-        return row.next()
-            ? Optional.of(
-                new Cut(
-                    base,
-                    new JournalHead(row.getLong(1), JournalCheck.whole(row.getString(2))),
-                    row.getLong(3),
-                    more,
-                    why))
-            : Optional.empty();
-      }
-    }
-  }
-
-  private static long number(Connection connection, String sql) throws SQLException {
-    try (Statement statement = connection.createStatement();
-        ResultSet result = statement.executeQuery(sql)) {
-      return result.next() ? result.getLong(1) : 0;
-    }
+        "SELECT COALESCE((SELECT sequence FROM journal WHERE wall_millis >= ? ORDER BY sequence LIMIT 1) - 1, (SELECT MAX(sequence) FROM journal))",
+        limit);
   }
 }

@@ -3,7 +3,6 @@ package dev.mpp.node.store;
 import dev.mpp.core.journal.JournalHead;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
@@ -52,10 +51,11 @@ final class Schema {
   static void prepare(Connection connection, Path file) throws SQLException, StoreException {
     long version = version(connection);
     if (version == VERSION) {
-      complete(connection);
+
       return;
     }
-    if (pragma(connection, "application_id") != 0 || pragma(connection, "user_version") != 0) {
+    if (Database.number(connection, "PRAGMA application_id") != 0
+        || Database.number(connection, "PRAGMA user_version") != 0) {
       throw refused(file, version);
     }
     connection.setAutoCommit(false);
@@ -73,22 +73,6 @@ final class Schema {
       throw e;
     } finally {
       connection.setAutoCommit(true);
-    }
-  }
-
-  /** Columns that came later: an older MPP goes on without them. */
-  private static void complete(Connection connection) throws SQLException {
-    try (Statement statement = connection.createStatement()) {
-      boolean there;
-      try (ResultSet found =
-          statement.executeQuery(
-              "SELECT 1 FROM pragma_table_info('journal') WHERE name = 'since_millis'")) {
-        there = found.next();
-      }
-      if (!there) {
-        statement.execute("ALTER TABLE journal ADD COLUMN since_millis INTEGER NOT NULL DEFAULT 0");
-        statement.execute("ALTER TABLE journal ADD COLUMN lost TEXT NOT NULL DEFAULT ''");
-      }
     }
   }
 
@@ -111,15 +95,8 @@ final class Schema {
 
   /** The version of a file of ours; 0 for any other. */
   static long version(Connection connection) throws SQLException {
-    return pragma(connection, "application_id") == APPLICATION
-        ? pragma(connection, "user_version")
+    return Database.number(connection, "PRAGMA application_id") == APPLICATION
+        ? Database.number(connection, "PRAGMA user_version")
         : 0;
-  }
-
-  private static long pragma(Connection connection, String name) throws SQLException {
-    try (Statement statement = connection.createStatement();
-        ResultSet result = statement.executeQuery("PRAGMA " + name)) {
-      return result.next() ? result.getLong(1) : 0;
-    }
   }
 }

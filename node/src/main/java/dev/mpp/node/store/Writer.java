@@ -5,8 +5,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 
 /**
@@ -20,8 +18,7 @@ final class Writer implements AutoCloseable {
   private final Database database;
   private final StoreListener listener;
   private final Duration retry;
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition changed = lock.newCondition();
+
   private final Thread thread;
   private Batch open = new Batch();
   private boolean closing;
@@ -52,22 +49,17 @@ final class Writer implements AutoCloseable {
    *
    * @return completes once it is on disk; exceptionally if it never will be
    */
-  CompletableFuture<Void> add(Function<Batch, CompletableFuture<Void>> write) {
-    lock.lock();
-    try {
-      if (closing) {
-        return CompletableFuture.failedFuture(new StoreException("the store is closed", null));
-      }
-      if (open.entries() >= CAPACITY) {
-        return CompletableFuture.failedFuture(
-            new StoreException("the disk does not accept the journal and memory is full", null));
-      }
-      CompletableFuture<Void> ticket = write.apply(open);
-      changed.signalAll();
-      return ticket;
-    } finally {
-      lock.unlock();
+  synchronized CompletableFuture<Void> add(Function<Batch, CompletableFuture<Void>> write) {
+    if (closing) {
+      return CompletableFuture.failedFuture(new StoreException("the store is closed", null));
     }
+    if (open.entries() >= CAPACITY) {
+      return CompletableFuture.failedFuture(
+          new StoreException("the disk does not accept the journal and memory is full", null));
+    }
+    CompletableFuture<Void> ticket = write.apply(open);
+    notifyAll();
+    return ticket;
   }
 
   private void run() {
@@ -75,35 +67,27 @@ final class Writer implements AutoCloseable {
       for (Batch batch = next(); !batch.isEmpty(); batch = next()) {
         persist(batch);
       }
+    } catch (InterruptedException e) {
+      // Nobody else has this thread.
     } finally {
       end();
     }
   }
 
   /** Nobody may wait for a thread that is gone. */
-  private void end() {
-    lock.lock();
-    try {
-      closing = true;
-      open.abandon(new StoreException("the store is closed", null));
-    } finally {
-      lock.unlock();
-    }
+  private synchronized void end() {
+    closing = true;
+    open.abandon(new StoreException("the store is closed", null));
   }
 
   /** Waits for work; an empty batch means the end. */
-  private Batch next() {
-    lock.lock();
-    try {
-      while (open.isEmpty() && !closing) {
-        changed.awaitUninterruptibly();
-      }
-      Batch batch = open;
-      open = new Batch();
-      return batch;
-    } finally {
-      lock.unlock();
+  private synchronized Batch next() throws InterruptedException {
+    while (open.isEmpty() && !closing) {
+      wait();
     }
+    Batch batch = open;
+    open = new Batch();
+    return batch;
   }
 
   private void persist(Batch batch) {
@@ -137,30 +121,24 @@ final class Writer implements AutoCloseable {
   }
 
   /** Whether another attempt makes sense. */
-  private boolean pause() {
-    lock.lock();
+  private synchronized boolean pause() {
+    long end = System.nanoTime() + retry.toNanos();
     try {
-      long left = retry.toNanos();
-      while (left > 0 && !closing) {
-        left = changed.awaitNanos(left);
+      for (long left = retry.toNanos(); left > 0 && !closing; left = end - System.nanoTime()) {
+        TimeUnit.NANOSECONDS.timedWait(this, left);
       }
       return !closing;
     } catch (InterruptedException e) {
       return false;
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Writes what is left, at most 10 s, and ends. */
   @Override
   public void close() {
-    lock.lock();
-    try {
+    synchronized (this) {
       closing = true;
-      changed.signalAll();
-    } finally {
-      lock.unlock();
+      notifyAll();
     }
     try {
       thread.join(TimeUnit.SECONDS.toMillis(10));

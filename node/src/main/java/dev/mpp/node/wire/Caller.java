@@ -12,8 +12,6 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import java.net.InetSocketAddress;
 import java.util.Optional;
-import javax.net.ssl.SSLPeerUnverifiedException;
-import javax.net.ssl.SSLSession;
 
 /**
  * Who makes a call.
@@ -50,14 +48,7 @@ public record Caller(String address, Optional<Identity> certified) {
             : "unknown";
     return new Caller(
         address,
-        Optional.ofNullable(attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION)).flatMap(Caller::peer));
-  }
-
-  private static Optional<Identity> peer(SSLSession session) {
-    try {
-      return Optional.of(SiteTls.peer(session));
-    } catch (SSLPeerUnverifiedException e) {
-      return Optional.empty();
-    }
+        Optional.ofNullable(attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION))
+            .flatMap(SiteTls::shown));
   }
 }

@@ -19,6 +19,9 @@ import java.util.TreeMap;
 
 /** {@link ServerFacts} to and from its form on the wire. */
 final class FactsCodec {
+  private static final WireEnum<Commits.Outcome, CommitOutcome> COMMITS =
+      new WireEnum<>(Commits.Outcome.UNKNOWN, CommitOutcome.COMMIT_OUTCOME_UNSPECIFIED);
+
   private FactsCodec() {}
 
   static dev.mpp.proto.v1.ServerFacts encode(ServerFacts f) {
@@ -86,14 +89,7 @@ final class FactsCodec {
         .setConnections(v.connections())
         .setConnectionLimit(v.connectionLimit())
         .setBeat(v.beat())
-        .setCommits(
-            switch (v.commits().outcome()) {
-              case UNKNOWN -> CommitOutcome.COMMIT_OUTCOME_UNSPECIFIED;
-              case DONE -> CommitOutcome.COMMIT_OUTCOME_DONE;
-              case WAITS_FOR_REPLICA -> CommitOutcome.COMMIT_OUTCOME_WAITS_FOR_REPLICA;
-              case STALLED -> CommitOutcome.COMMIT_OUTCOME_STALLED;
-              case FAILED -> CommitOutcome.COMMIT_OUTCOME_FAILED;
-            })
+        .setCommits(COMMITS.encode(v.commits().outcome()))
         .setCommitMillis(v.commits().millis())
         .setCommitDetail(v.commits().detail())
         .build();
@@ -104,16 +100,7 @@ final class FactsCodec {
         v.getConnections(),
         v.getConnectionLimit(),
         v.getBeat(),
-        new Commits(
-            switch (v.getCommits()) {
-              case COMMIT_OUTCOME_UNSPECIFIED, UNRECOGNIZED -> Commits.Outcome.UNKNOWN;
-              case COMMIT_OUTCOME_DONE -> Commits.Outcome.DONE;
-              case COMMIT_OUTCOME_WAITS_FOR_REPLICA -> Commits.Outcome.WAITS_FOR_REPLICA;
-              case COMMIT_OUTCOME_STALLED -> Commits.Outcome.STALLED;
-              case COMMIT_OUTCOME_FAILED -> Commits.Outcome.FAILED;
-            },
-            v.getCommitMillis(),
-            v.getCommitDetail()));
+        new Commits(COMMITS.decode(v.getCommits()), v.getCommitMillis(), v.getCommitDetail()));
   }
 
   private static GtidSet executed(dev.mpp.proto.v1.ServerFacts f) {

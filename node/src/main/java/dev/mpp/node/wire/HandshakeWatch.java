@@ -43,6 +43,21 @@ final class HandshakeWatch extends Newcomers {
     return channel;
   }
 
+  private void shaken(Channel connection, SslHandler tls, @Nullable Throwable failure) {
+    String from = address(connection);
+    if (failure != null) {
+      rejections.rejected(endpoint, from, Refusal.atDoor(failure));
+      return;
+    }
+    SSLSession session = tls.engine().getSession();
+    known(connection);
+    bound(connection, session);
+    if (site != null) {
+      recheck(
+          connection, session, site, () -> rejections.rejected(endpoint, from, SiteTls.WITHDRAWN));
+    }
+  }
+
   /** A site's certificate is good for a few of them; people's are not counted. */
   private void bound(Channel connection, SSLSession session) {
     try {
@@ -69,26 +84,7 @@ final class HandshakeWatch extends Newcomers {
       if (tls != null) {
         Channel connection = context.channel();
         var unused =
-            tls.handshakeFuture()
-                .addListener(
-                    done -> {
-                      if (done.cause() == null) {
-                        SSLSession session = tls.engine().getSession();
-                        known(connection);
-                        bound(connection, session);
-                        if (site != null) {
-                          String from = address(connection);
-                          recheck(
-                              connection,
-                              session,
-                              site,
-                              () -> rejections.rejected(endpoint, from, SiteTls.WITHDRAWN));
-                        }
-                      } else {
-                        rejections.rejected(
-                            endpoint, address(connection), Refusal.atDoor(done.cause()));
-                      }
-                    });
+            tls.handshakeFuture().addListener(done -> shaken(connection, tls, done.cause()));
       } else if (bytes instanceof ByteBuf text
           && text.isReadable(3)
           && text.toString(text.readerIndex(), 3, US_ASCII).equals("PRI")) {

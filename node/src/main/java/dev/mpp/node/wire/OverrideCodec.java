@@ -1,11 +1,7 @@
 package dev.mpp.node.wire;
 
 import dev.mpp.core.model.NodeOverride;
-import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.SiteView.OverrideView;
-import dev.mpp.core.model.State;
-import dev.mpp.core.model.Status;
-import dev.mpp.proto.v1.Health;
 import dev.mpp.proto.v1.Override;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -22,7 +18,7 @@ public final class OverrideCodec {
             .setReason(o.reason());
     o.what().state().ifPresent(s -> b.setState(ViewCodec.encode(s)));
     o.what().status().ifPresent(s -> b.setStatus(ViewCodec.encode(s)));
-    o.what().type().ifPresent(t -> b.setType(ViewCodec.encode(t)));
+    o.what().type().ifPresent(t -> b.setType(ViewCodec.TYPE.encode(t)));
     o.what().weight().ifPresent(b::setWeight);
     return b.build();
   }
@@ -31,35 +27,16 @@ public final class OverrideCodec {
    * @throws IllegalArgumentException if a part of it is not allowed; the message says which
    */
   public static OverrideView decode(Override o) {
-    return new OverrideView(
-        new NodeOverride(state(o), status(o), type(o), weight(o)),
-        o.getUntilWallMillis(),
-        o.getBy(),
-        o.getReason());
-  }
-
-  private static Optional<State> state(Override o) {
-    return o.getState() == dev.mpp.proto.v1.State.STATE_UNSPECIFIED
-        ? Optional.empty()
-        : Optional.of(ViewCodec.decode(o.getState()));
-  }
-
-  private static Optional<Status> status(Override o) {
-    return o.getStatus() == Health.HEALTH_UNSPECIFIED
-        ? Optional.empty()
-        : Optional.of(ViewCodec.decode(o.getStatus()));
-  }
-
-  private static Optional<NodeType> type(Override o) {
-    return switch (o.getType()) {
-      case NODE_TYPE_PRIMARY -> Optional.of(NodeType.PRIMARY);
-      case NODE_TYPE_SECONDARY -> Optional.of(NodeType.SECONDARY);
-      case NODE_TYPE_READ_ONLY -> Optional.of(NodeType.READ_ONLY);
-      case NODE_TYPE_UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
-    };
-  }
-
-  private static OptionalInt weight(Override o) {
-    return o.hasWeight() ? OptionalInt.of(o.getWeight()) : OptionalInt.empty();
+    NodeOverride what =
+        new NodeOverride(
+            o.getStateValue() == 0
+                ? Optional.empty()
+                : Optional.of(ViewCodec.STATE.decode(o.getState())),
+            o.getStatusValue() == 0
+                ? Optional.empty()
+                : Optional.of(ViewCodec.HEALTH.decode(o.getStatus())),
+            ViewCodec.TYPE.known(o.getType()),
+            o.hasWeight() ? OptionalInt.of(o.getWeight()) : OptionalInt.empty());
+    return new OverrideView(what, o.getUntilWallMillis(), o.getBy(), o.getReason());
   }
 }

@@ -68,7 +68,7 @@ public final class TwinCodec {
                     new InstanceState.Floor(
                         new ServiceName(f.getService()),
                         new NodeAddress(f.getHost(), f.getPort()),
-                        ViewCodec.decode(f.getFloor())))
+                        ViewCodec.HEALTH.decode(f.getFloor())))
             .toList());
   }
 }

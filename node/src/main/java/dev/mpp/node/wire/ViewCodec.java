@@ -27,6 +27,20 @@ import java.util.Optional;
  * set of either family arrives as the empty MariaDB set, which every set contains.
  */
 public final class ViewCodec {
+  static final WireEnum<Status, Health> HEALTH =
+      new WireEnum<>(Status.FAIL, Health.HEALTH_UNSPECIFIED);
+  static final WireEnum<State, dev.mpp.proto.v1.State> STATE =
+      new WireEnum<>(State.UNKNOWN, dev.mpp.proto.v1.State.STATE_UNSPECIFIED);
+  static final WireEnum<NodeType, dev.mpp.proto.v1.NodeType> TYPE =
+      new WireEnum<>(NodeType.SECONDARY, dev.mpp.proto.v1.NodeType.NODE_TYPE_UNSPECIFIED);
+  private static final WireEnum<Reach, dev.mpp.proto.v1.Reach> REACH =
+      new WireEnum<>(Reach.NONE, dev.mpp.proto.v1.Reach.REACH_UNSPECIFIED);
+  private static final WireEnum<CheckpointClass, dev.mpp.proto.v1.CheckpointClass> CLASS =
+      new WireEnum<>(
+          CheckpointClass.INTERNAL, dev.mpp.proto.v1.CheckpointClass.CHECKPOINT_CLASS_UNSPECIFIED);
+  private static final WireEnum<Guard.Kind, GuardKind> GUARD =
+      new WireEnum<>(Guard.Kind.OTHER, GuardKind.GUARD_KIND_UNSPECIFIED);
+
   private ViewCodec() {}
 
   public static dev.mpp.proto.v1.SiteView encode(SiteView v) {
@@ -38,7 +52,7 @@ public final class ViewCodec {
             .setWitness(v.witness())
             .setVersion(v.version())
             .setConfigHash(v.configHash())
-            .setReach(encode(v.reach()))
+            .setReach(REACH.encode(v.reach()))
             .setInstance(v.instance())
             .setPassive(v.passive());
     v.checkpoints().forEach(c -> b.addCheckpoints(encode(c)));
@@ -61,7 +75,7 @@ public final class ViewCodec {
         v.getWitness(),
         v.getVersion(),
         v.getConfigHash(),
-        decode(v.getReach()),
+        REACH.decode(v.getReach()),
         v.getCheckpointsList().stream().map(ViewCodec::decode).toList(),
         v.getPoolsList().stream().map(ViewCodec::decode).toList(),
         v.getLinksList().stream().map(ViewCodec::decode).toList(),
@@ -111,31 +125,20 @@ public final class ViewCodec {
 
   public static dev.mpp.proto.v1.Guard encode(Guard g) {
     return dev.mpp.proto.v1.Guard.newBuilder()
-        .setKind(GuardKind.valueOf("GUARD_KIND_" + g.kind().name()))
+        .setKind(GUARD.encode(g.kind()))
         .setWhat(g.what())
         .setRemedy(g.remedy())
         .build();
   }
 
   private static Guard decode(dev.mpp.proto.v1.Guard g) {
-    return new Guard(
-        switch (g.getKind()) {
-          case GUARD_KIND_UNSPECIFIED, UNRECOGNIZED -> Guard.Kind.OTHER;
-          default -> Guard.Kind.valueOf(g.getKind().name().substring("GUARD_KIND_".length()));
-        },
-        g.getWhat(),
-        g.getRemedy());
+    return new Guard(GUARD.decode(g.getKind()), g.getWhat(), g.getRemedy());
   }
 
   private static dev.mpp.proto.v1.CheckpointView encode(CheckpointView c) {
     return dev.mpp.proto.v1.CheckpointView.newBuilder()
         .setSpec(c.spec())
-        .setKind(
-            switch (c.kind()) {
-              case INTERNAL -> dev.mpp.proto.v1.CheckpointClass.CHECKPOINT_CLASS_INTERNAL;
-              case EDGE -> dev.mpp.proto.v1.CheckpointClass.CHECKPOINT_CLASS_EDGE;
-              case EXTERNAL -> dev.mpp.proto.v1.CheckpointClass.CHECKPOINT_CLASS_EXTERNAL;
-            })
+        .setKind(CLASS.encode(c.kind()))
         .setReq(c.req())
         .setStatus(encode(c.status()))
         .setLastWallMillis(c.lastWallMillis())
@@ -146,14 +149,9 @@ public final class ViewCodec {
   private static CheckpointView decode(dev.mpp.proto.v1.CheckpointView c) {
     return new CheckpointView(
         c.getSpec(),
-        switch (c.getKind()) {
-          case CHECKPOINT_CLASS_EDGE -> CheckpointClass.EDGE;
-          case CHECKPOINT_CLASS_EXTERNAL -> CheckpointClass.EXTERNAL;
-          case CHECKPOINT_CLASS_INTERNAL, CHECKPOINT_CLASS_UNSPECIFIED, UNRECOGNIZED ->
-              CheckpointClass.INTERNAL;
-        },
+        CLASS.decode(c.getKind()),
         c.getReq(),
-        decode(c.getStatus()),
+        HEALTH.decode(c.getStatus()),
         c.getLastWallMillis(),
         c.getMessage());
   }
@@ -187,7 +185,7 @@ public final class ViewCodec {
     return new PoolView(
         new ServiceName(p.getService()),
         p.getName(),
-        decode(p.getStatus()),
+        HEALTH.decode(p.getStatus()),
         p.getEligible(),
         p.getReason(),
         p.hasBest() ? Optional.of(GtidSet.parse(p.getBest())) : Optional.empty(),
@@ -211,7 +209,7 @@ public final class ViewCodec {
         dev.mpp.proto.v1.NodeView.newBuilder()
             .setHost(n.address().host())
             .setPort(n.address().port())
-            .setType(encode(n.type()))
+            .setType(TYPE.encode(n.type()))
             .setReq(n.req())
             .setStatus(encode(n.status()))
             .setState(encode(n.state()))
@@ -226,26 +224,14 @@ public final class ViewCodec {
     return b.build();
   }
 
-  static dev.mpp.proto.v1.NodeType encode(NodeType type) {
-    return switch (type) {
-      case PRIMARY -> dev.mpp.proto.v1.NodeType.NODE_TYPE_PRIMARY;
-      case SECONDARY -> dev.mpp.proto.v1.NodeType.NODE_TYPE_SECONDARY;
-      case READ_ONLY -> dev.mpp.proto.v1.NodeType.NODE_TYPE_READ_ONLY;
-    };
-  }
-
   private static NodeView decode(dev.mpp.proto.v1.NodeView n) {
     return new NodeView(
         new NodeAddress(n.getHost(), n.getPort()),
-        switch (n.getType()) {
-          case NODE_TYPE_PRIMARY -> NodeType.PRIMARY;
-          case NODE_TYPE_READ_ONLY -> NodeType.READ_ONLY;
-          case NODE_TYPE_SECONDARY, NODE_TYPE_UNSPECIFIED, UNRECOGNIZED -> NodeType.SECONDARY;
-        },
+        TYPE.decode(n.getType()),
         n.getReq(),
-        decode(n.getStatus()),
-        decode(n.getMeasured()),
-        decode(n.getState()),
+        HEALTH.decode(n.getStatus()),
+        HEALTH.decode(n.getMeasured()),
+        STATE.decode(n.getState()),
         n.getMessage(),
         n.getLastWallMillis(),
         n.getSkipped(),
@@ -276,60 +262,10 @@ public final class ViewCodec {
   }
 
   public static Health encode(Status status) {
-    return switch (status) {
-      case OK -> Health.HEALTH_OK;
-      case OK_INFO -> Health.HEALTH_OK_INFO;
-      case OK_WARN -> Health.HEALTH_OK_WARN;
-      case OK_CRITICAL -> Health.HEALTH_OK_CRITICAL;
-      case FAIL -> Health.HEALTH_FAIL;
-    };
-  }
-
-  static Status decode(Health status) {
-    return switch (status) {
-      case HEALTH_OK -> Status.OK;
-      case HEALTH_OK_INFO -> Status.OK_INFO;
-      case HEALTH_OK_WARN -> Status.OK_WARN;
-      case HEALTH_OK_CRITICAL -> Status.OK_CRITICAL;
-      case HEALTH_FAIL, HEALTH_UNSPECIFIED, UNRECOGNIZED -> Status.FAIL;
-    };
+    return HEALTH.encode(status);
   }
 
   public static dev.mpp.proto.v1.State encode(State state) {
-    return switch (state) {
-      case UNKNOWN -> dev.mpp.proto.v1.State.STATE_UNKNOWN;
-      case STANDBY -> dev.mpp.proto.v1.State.STATE_STANDBY;
-      case ACTIVE -> dev.mpp.proto.v1.State.STATE_ACTIVE;
-      case FAILED_ONLINE -> dev.mpp.proto.v1.State.STATE_FAILED_ONLINE;
-      case FAILED_OFFLINE -> dev.mpp.proto.v1.State.STATE_FAILED_OFFLINE;
-    };
-  }
-
-  static State decode(dev.mpp.proto.v1.State state) {
-    return switch (state) {
-      case STATE_STANDBY -> State.STANDBY;
-      case STATE_ACTIVE -> State.ACTIVE;
-      case STATE_FAILED_ONLINE -> State.FAILED_ONLINE;
-      case STATE_FAILED_OFFLINE -> State.FAILED_OFFLINE;
-      case STATE_UNKNOWN, STATE_UNSPECIFIED, UNRECOGNIZED -> State.UNKNOWN;
-    };
-  }
-
-  private static dev.mpp.proto.v1.Reach encode(Reach reach) {
-    return switch (reach) {
-      case GLOBAL -> dev.mpp.proto.v1.Reach.REACH_GLOBAL;
-      case WAN -> dev.mpp.proto.v1.Reach.REACH_WAN;
-      case LAN -> dev.mpp.proto.v1.Reach.REACH_LAN;
-      case NONE -> dev.mpp.proto.v1.Reach.REACH_NONE;
-    };
-  }
-
-  private static Reach decode(dev.mpp.proto.v1.Reach reach) {
-    return switch (reach) {
-      case REACH_GLOBAL -> Reach.GLOBAL;
-      case REACH_WAN -> Reach.WAN;
-      case REACH_LAN -> Reach.LAN;
-      case REACH_NONE, REACH_UNSPECIFIED, UNRECOGNIZED -> Reach.NONE;
-    };
+    return STATE.encode(state);
   }
 }

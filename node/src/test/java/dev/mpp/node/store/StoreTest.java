@@ -153,7 +153,7 @@ class StoreTest {
   @Test
   void settingsAreDurable() throws Exception {
     try (NodeStore store = open();
-        Statement statement = store.database().reader().createStatement()) {
+        Statement statement = store.database().read(c -> c).createStatement()) {
       assertEquals("wal", statement.executeQuery("PRAGMA journal_mode").getString(1));
       assertEquals(2, statement.executeQuery("PRAGMA synchronous").getInt(1));
     }

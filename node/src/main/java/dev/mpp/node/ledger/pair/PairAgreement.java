@@ -16,6 +16,7 @@ import dev.mpp.node.ledger.PairCodec;
 import dev.mpp.node.ledger.PairStorage;
 import dev.mpp.node.ledger.UnreadableLedgerException;
 import dev.mpp.node.wire.GrpcTransport;
+import dev.mpp.proto.v1.Health;
 import dev.mpp.proto.v1.PairEnvelope;
 import dev.mpp.proto.v1.PairLedgerGrpc;
 import dev.mpp.proto.v1.PairReceipt;
@@ -162,7 +163,8 @@ public final class PairAgreement implements Agreement {
       listen();
     }
     in(new PairInput.Reaches(reaches));
-    var unused = thread.scheduleAtFixedRate(this::tick, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
+    var unused =
+        thread.scheduleAtFixedRate(guarded(this::tick), 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
     LOG.info(
         "Ledger: {}, storage {}, {} way(s)",
         config.solo()
@@ -190,29 +192,25 @@ public final class PairAgreement implements Agreement {
   }
 
   private void tick() {
-    try {
-      long now = nanos.getAsLong();
-      ways.forEach(p -> p.tend(now));
-      handle(new PairInput.Tick());
-    } catch (RuntimeException e) {
-      broken(e);
-    }
+    long now = nanos.getAsLong();
+    ways.forEach(p -> p.tend(now));
+    handle(new PairInput.Tick());
   }
 
   private void in(PairInput input) {
-    thread.execute(
-        () -> {
-          try {
-            handle(input);
-          } catch (RuntimeException e) {
-            broken(e);
-          }
-        });
+    thread.execute(guarded(() -> handle(input)));
   }
 
-  private void broken(RuntimeException e) {
-    LOG.error("the ledger failed", e);
-    fatal("the ledger failed: " + e);
+  /** What fails on the ledger's thread ends the process. */
+  private Runnable guarded(Runnable work) {
+    return () -> {
+      try {
+        work.run();
+      } catch (RuntimeException e) {
+        LOG.error("the ledger failed", e);
+        fatal("the ledger failed: " + e);
+      }
+    };
   }
 
   private void fatal(String why) {
@@ -308,11 +306,7 @@ public final class PairAgreement implements Agreement {
     thread.execute(
         () -> {
           proposals.put(command.origin().sequence(), result);
-          try {
-            handle(new PairInput.Propose(command));
-          } catch (RuntimeException e) {
-            broken(e);
-          }
+          guarded(() -> handle(new PairInput.Propose(command))).run();
         });
     return result.orTimeout(config.timing().lease() * 2, TimeUnit.NANOSECONDS);
   }

@@ -15,8 +15,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
-import javax.net.ssl.SSLPeerUnverifiedException;
-import javax.net.ssl.SSLSession;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftClientRequestProto;
@@ -25,6 +23,7 @@ import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.proto.RaftProtos.TransferLeadershipRequestProto;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.thirdparty.io.grpc.Attributes;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Grpc;
@@ -33,6 +32,7 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -63,6 +63,7 @@ final class LedgerAuthorization implements ServerInterceptor {
   /** Votes refused within that time which a hand-over may cause. */
   private static final int HANDOVER = 4;
 
+  private final String own;
   private final Optional<MutualTls> tls;
   private final Incumbents incumbents;
   private final AtomicLong line = new AtomicLong(System.nanoTime() - 1_000_000_000L);
@@ -70,7 +71,8 @@ final class LedgerAuthorization implements ServerInterceptor {
   private final AtomicInteger contests = new AtomicInteger();
   private final Map<String, AtomicLong> turns = new ConcurrentHashMap<>();
 
-  LedgerAuthorization(Optional<MutualTls> tls, Incumbents incumbents) {
+  LedgerAuthorization(RaftPeerId own, Optional<MutualTls> tls, Incumbents incumbents) {
+    this.own = own.toString();
     this.tls = tls;
     this.incumbents = incumbents;
   }
@@ -93,15 +95,7 @@ final class LedgerAuthorization implements ServerInterceptor {
   /** Whose certificate a call came with. */
   static Optional<Identity> shown(Attributes attributes) {
     return Optional.ofNullable(attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION))
-        .flatMap(LedgerAuthorization::shown);
-  }
-
-  static Optional<Identity> shown(SSLSession session) {
-    try {
-      return Optional.of(SiteTls.peer(session));
-    } catch (SSLPeerUnverifiedException e) {
-      return Optional.empty();
-    }
+        .flatMap(SiteTls::shown);
   }
 
   /**
@@ -138,6 +132,9 @@ final class LedgerAuthorization implements ServerInterceptor {
     private final String source;
     private final Optional<Identity> shown;
     private boolean refused;
+
+    /** Something was meant for another storage. */
+    private boolean misdirected;
 
     /** Whose entries come here; empty when nobody's. */
     private String leading = "";
@@ -180,7 +177,26 @@ final class LedgerAuthorization implements ServerInterceptor {
       if (request instanceof AppendEntriesRequestProto r) {
         incumbents.came(r.getEntriesList());
       }
-      super.onMessage(request);
+      deliver(request);
+    }
+
+    /**
+     * Answers only what is meant for this very storage. The library looks at the group alone: a
+     * member on an empty disk, at the address of the one it replaces, would acknowledge entries and
+     * vote in the name of the lost one, and the others would count that. (Raft, section 6 of the
+     * thesis, takes for granted that a server keeps its state or has another name.)
+     */
+    private void deliver(Q request) {
+      RaftRpcRequestProto header = header(request);
+      if (!misdirected && header != null && !header.getReplyId().toStringUtf8().equals(own)) {
+        misdirected = true;
+        LOG.debug("Ledger: {} refused what was meant for another storage", own);
+        call.close(
+            Status.NOT_FOUND.withDescription("this is the ledger storage " + own), new Metadata());
+      }
+      if (!misdirected) {
+        super.onMessage(request);
+      }
     }
 
     private void ended() {
@@ -193,7 +209,7 @@ final class LedgerAuthorization implements ServerInterceptor {
     @Override
     public void onHalfClose() {
       ended();
-      if (!refused) {
+      if (!refused && !misdirected) {
         super.onHalfClose();
       }
     }
@@ -216,16 +232,13 @@ final class LedgerAuthorization implements ServerInterceptor {
    * @return why it is refused; empty when it is not
    */
   static Optional<String> refusal(Object request, Optional<Identity> shown) {
+    RaftRpcRequestProto header = header(request);
     Optional<String> speaker;
     switch (request) {
       case AppendEntriesRequestProto r when r.getServerRequest().getRequestorId().size() > 255 -> {
         return Optional.of("it has no proper name");
       }
-      case RequestVoteRequestProto r -> speaker = requestor(r.getServerRequest());
-      case AppendEntriesRequestProto r -> speaker = requestor(r.getServerRequest());
-      case InstallSnapshotRequestProto r -> speaker = requestor(r.getServerRequest());
-      case ReadIndexRequestProto r -> speaker = requestor(r.getServerRequest());
-      case StartLeaderElectionRequestProto r -> speaker = requestor(r.getServerRequest());
+      case Object r when header != null -> speaker = Optional.of(MemberId.site(name(header)));
       case RaftClientRequestProto r when r.getTypeCase() == RaftClientRequestProto.TypeCase.WRITE ->
           speaker = proposer(r.getMessage().getContent().toByteArray());
       case TransferLeadershipRequestProto r when r.hasNewLeader() ->
@@ -300,8 +313,16 @@ final class LedgerAuthorization implements ServerInterceptor {
     return r.getRequestorId().toStringUtf8();
   }
 
-  private static Optional<String> requestor(RaftRpcRequestProto r) {
-    return Optional.of(MemberId.site(name(r)));
+  /** Of what one replica asks of another; null for anything else. */
+  private static @Nullable RaftRpcRequestProto header(Object request) {
+    return switch (request) {
+      case RequestVoteRequestProto r -> r.getServerRequest();
+      case AppendEntriesRequestProto r -> r.getServerRequest();
+      case InstallSnapshotRequestProto r -> r.getServerRequest();
+      case ReadIndexRequestProto r -> r.getServerRequest();
+      case StartLeaderElectionRequestProto r -> r.getServerRequest();
+      default -> null;
+    };
   }
 
   /** What nobody can read goes on: the leader refuses it with its reason. */

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -124,23 +125,16 @@ final class LedgerListener implements AutoCloseable {
    */
   private <Q, R> @Nullable Executor lane(ServerCall<Q, R> call, Metadata headers) {
     return LedgerAuthorization.shown(call.getAttributes())
-        .map(
-            who ->
-                lanes.computeIfAbsent(
-                    who.name(),
-                    name -> {
-                      ThreadPoolExecutor one =
-                          new ThreadPoolExecutor(
-                              1,
-                              1,
-                              30,
-                              TimeUnit.SECONDS,
-                              new LinkedBlockingQueue<>(),
-                              Thread.ofPlatform().daemon().name("ledger-of-" + name).factory());
-                      one.allowCoreThreadTimeOut(true);
-                      return one;
-                    }))
+        .map(who -> lanes.computeIfAbsent(who.name(), LedgerListener::newLane))
         .orElse(null);
+  }
+
+  private static ThreadPoolExecutor newLane(String site) {
+    ThreadFactory threads = Thread.ofPlatform().daemon().name("ledger-of-" + site).factory();
+    ThreadPoolExecutor one =
+        new ThreadPoolExecutor(1, 1, 30, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
+    one.allowCoreThreadTimeOut(true);
+    return one;
   }
 
   private ServerChannel listening() {
@@ -220,8 +214,19 @@ final class LedgerListener implements AutoCloseable {
       this.tls = tls;
     }
 
+    private void shaken(Channel connection, SslHandler handler, @Nullable Throwable failure) {
+      if (failure != null) {
+        tls.rejections().rejected(NAME, address(connection), Refusal.atDoor(failure));
+        return;
+      }
+      SSLSession session = handler.engine().getSession();
+      strangers.forget(connection);
+      bound(connection, session);
+      recheck(connection, session);
+    }
+
     private void bound(Channel connection, SSLSession session) {
-      LedgerAuthorization.shown(session)
+      SiteTls.shown(session)
           .flatMap(who -> sites.admit(connection, who.name()))
           .ifPresent(LedgerListener::hangUp);
       var unused = connection.closeFuture().addListener(closed -> sites.forget(connection));
@@ -253,17 +258,7 @@ final class LedgerListener implements AutoCloseable {
         var unused =
             handler
                 .handshakeFuture()
-                .addListener(
-                    done -> {
-                      if (done.cause() == null) {
-                        strangers.forget(connection);
-                        bound(connection, handler.engine().getSession());
-                        recheck(connection, handler.engine().getSession());
-                      } else {
-                        tls.rejections()
-                            .rejected(NAME, address(connection), Refusal.atDoor(done.cause()));
-                      }
-                    });
+                .addListener(done -> shaken(connection, handler, done.cause()));
       }
       context.pipeline().remove(this);
       context.fireChannelRead(bytes);

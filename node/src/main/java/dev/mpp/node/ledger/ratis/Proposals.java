@@ -211,15 +211,7 @@ final class Proposals {
    * @throws IOException when the leader refused or did not answer
    */
   void takeLeadership(RaftPeerId leader) throws IOException {
-    RaftClientReply reply =
-        rpc.sendRequest(
-            new TransferLeadershipRequest(
-                client,
-                leader,
-                group,
-                calls.incrementAndGet(),
-                server.getId(),
-                timings.electionMin().toMillis()));
+    RaftClientReply reply = rpc.sendRequest(transfer(leader, server.getId()));
     if (!reply.isSuccess()) {
       throw new IOException(String.valueOf(reply.getException()));
     }
@@ -238,14 +230,7 @@ final class Proposals {
   void change(
       List<RaftPeer> from, List<RaftPeer> to, List<RaftPeer> followers, BooleanSupplier agreed)
       throws IOException {
-    SetConfigurationRequest.Arguments arguments =
-        SetConfigurationRequest.Arguments.newBuilder()
-            .setServersInCurrentConf(from)
-            .setListenersInCurrentConf(followers)
-            .setServersInNewConf(to)
-            .setListenersInNewConf(followers)
-            .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
-            .build();
+    SetConfigurationRequest.Arguments arguments = members(from, followers, to, followers);
     long deadline = System.nanoTime() + CHANGE.toNanos();
     while (true) {
       RaftPeerId leader = knownLeader.get();
@@ -282,12 +267,7 @@ final class Proposals {
         takeLeadership(leader);
         return new IOException("this member did not become the leader, which changes members");
       }
-      return server
-          .setConfigurationAsync(
-              new SetConfigurationRequest(
-                  client, leader, group, calls.incrementAndGet(), arguments))
-          .get(CHANGE.toMillis(), TimeUnit.MILLISECONDS)
-          .getException();
+      return configure(arguments).get(CHANGE.toMillis(), TimeUnit.MILLISECONDS).getException();
     } catch (ExecutionException e) {
       return e.getCause() instanceof IOException io ? io : new IOException(e.getCause());
     } catch (IOException | TimeoutException e) {
@@ -296,11 +276,6 @@ final class Proposals {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted", e);
     }
-  }
-
-  /** Gives the leadership of this member up; waits for no answer. */
-  void stepDown() throws IOException {
-    handLeadership(null);
   }
 
   /**
@@ -312,20 +287,7 @@ final class Proposals {
    */
   void setFollowers(List<RaftPeer> voters, List<RaftPeer> present, List<RaftPeer> followers)
       throws IOException {
-    var unused =
-        server.setConfigurationAsync(
-            new SetConfigurationRequest(
-                client,
-                server.getId(),
-                group,
-                calls.incrementAndGet(),
-                SetConfigurationRequest.Arguments.newBuilder()
-                    .setServersInCurrentConf(voters)
-                    .setListenersInCurrentConf(present)
-                    .setServersInNewConf(voters)
-                    .setListenersInNewConf(followers)
-                    .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
-                    .build()));
+    var unused = configure(members(voters, present, voters, followers));
   }
 
   /**
@@ -334,15 +296,35 @@ final class Proposals {
    * @param to null for whoever is elected
    */
   void handLeadership(@Nullable RaftPeerId to) throws IOException {
-    var unused =
-        server.transferLeadershipAsync(
-            new TransferLeadershipRequest(
-                client,
-                server.getId(),
-                group,
-                calls.incrementAndGet(),
-                to,
-                timings.electionMin().toMillis()));
+    var unused = server.transferLeadershipAsync(transfer(server.getId(), to));
+  }
+
+  private TransferLeadershipRequest transfer(RaftPeerId leader, @Nullable RaftPeerId to) {
+    return new TransferLeadershipRequest(
+        client, leader, group, calls.incrementAndGet(), to, timings.electionMin().toMillis());
+  }
+
+  /** Only on the leader. */
+  private CompletableFuture<RaftClientReply> configure(SetConfigurationRequest.Arguments members)
+      throws IOException {
+    return server.setConfigurationAsync(
+        new SetConfigurationRequest(
+            client, server.getId(), group, calls.incrementAndGet(), members));
+  }
+
+  /** Other members, if the present ones are still these. */
+  private static SetConfigurationRequest.Arguments members(
+      List<RaftPeer> voters,
+      List<RaftPeer> followers,
+      List<RaftPeer> newVoters,
+      List<RaftPeer> newFollowers) {
+    return SetConfigurationRequest.Arguments.newBuilder()
+        .setServersInCurrentConf(voters)
+        .setListenersInCurrentConf(followers)
+        .setServersInNewConf(newVoters)
+        .setListenersInNewConf(newFollowers)
+        .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
+        .build();
   }
 
   /** Fails what is under way. */

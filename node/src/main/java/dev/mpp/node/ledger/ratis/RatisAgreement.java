@@ -11,11 +11,11 @@ import dev.mpp.node.ledger.LedgerStartException;
 import dev.mpp.node.ledger.LedgerStorage;
 import dev.mpp.node.ledger.MemberId;
 import dev.mpp.node.ledger.PeerChannels;
+import dev.mpp.proto.v1.Health;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -54,10 +54,9 @@ import org.slf4j.LoggerFactory;
  * without a vote, which are the second instances of sites.
  *
  * <pre>{@code
- * var config = LedgerConfig.of("db.example.com", site2, members, Path.of("/var/lib/mpp/ledger"), bootstrap);
- * try (var ledger = new RatisAgreement(config, listener, reason -> exitProcess(reason))) {
+ *  try (var ledger = new RatisAgreement(config, listener, reason -> exitProcess(reason))) {
  *   ledger.start();
- *   ledger.propose(new LedgerCommand.Beat(origin));
+ *   ledger.propose(new LedgerCommand.NoOp(origin));
  * }
  * }</pre>
  *
@@ -87,6 +86,7 @@ public final class RatisAgreement implements Agreement {
   private final AtomicBoolean asking = new AtomicBoolean();
   private volatile long askedNanos = Long.MIN_VALUE;
   private volatile @Nullable Running running;
+  private volatile @Nullable Thread watch;
 
   /** What exists from a successful start to the close. */
   private record Running(
@@ -94,8 +94,21 @@ public final class RatisAgreement implements Agreement {
       RaftServer.Division division,
       RaftClientRpc rpc,
       Proposals proposals,
-      PeerChannels channels,
-      Thread watch) {}
+      PeerChannels channels) {
+    /** As agreed now. */
+    List<RaftPeer> voters() {
+      return List.copyOf(division.getRaftConf().getCurrentPeers());
+    }
+
+    List<RaftPeer> followers() {
+      return List.copyOf(division.getRaftConf().getAllPeers(RaftPeerRole.LISTENER));
+    }
+  }
+
+  /** Null before the start, and from the close on. */
+  private @Nullable Running open() {
+    return closing.get() ? null : running;
+  }
 
   /**
    * @param onFatal told once, with a sentence for the operator, when the replica can no longer
@@ -193,15 +206,12 @@ public final class RatisAgreement implements Agreement {
                     .filter(id -> !id.equals(server.getId()))
                     .toList(),
             config.timings().electionMax());
+    Running r = new Running(server, division, rpc, proposals, channels);
     // What sleeps and looks wakes the processor once; a virtual thread takes three threads for
     // that.
-    Thread watch =
-        Thread.ofPlatform()
-            .daemon()
-            .name("ledger-watch")
-            .start(() -> watch(server, founders, division, rpc, channels, proposals));
-    warnIfMembersDiffer(group, division);
-    return new Running(server, division, rpc, proposals, channels, watch);
+    watch = Thread.ofPlatform().daemon().name("ledger-watch").start(() -> watch(r, founders));
+    warnIfMembersDiffer(group, r);
+    return r;
   }
 
   /** Those that a new ledger begins with. */
@@ -235,13 +245,9 @@ public final class RatisAgreement implements Agreement {
   }
 
   /** The recovered membership counts, not the configured one: addresses are part of the log. */
-  private static void warnIfMembersDiffer(RaftGroup configured, RaftServer.Division division) {
-    List<String> now =
-        addresses(
-            configured.getPeers().stream()
-                .filter(p -> p.getStartupRole() == RaftPeerRole.FOLLOWER)
-                .toList());
-    List<String> stored = addresses(List.copyOf(division.getRaftConf().getCurrentPeers()));
+  private static void warnIfMembersDiffer(RaftGroup configured, Running r) {
+    List<String> now = addresses(with(RaftPeerRole.FOLLOWER, configured));
+    List<String> stored = addresses(r.voters());
     if (!stored.isEmpty() && !stored.equals(now)) {
       LOG.warn(
           "Ledger: the configured members {} differ from the agreed ones {}, which are used",
@@ -254,32 +260,24 @@ public final class RatisAgreement implements Agreement {
    * A follower that the agreed membership lacks is added by the leader: it has no vote, so nothing
    * that was agreed can be lost by it. Voters are never changed here.
    */
-  private void addFollowers(RaftGroup configured, RaftServer.Division division, Proposals proposals)
-      throws IOException {
-    List<RaftPeer> followers = listeners(configured.getPeers());
-    List<RaftPeer> agreed = List.copyOf(division.getRaftConf().getAllPeers(RaftPeerRole.LISTENER));
-    if (division.getInfo().isLeaderReady() && !addresses(followers).equals(addresses(agreed))) {
+  private static void addFollowers(RaftGroup configured, Running r) throws IOException {
+    List<RaftPeer> followers = with(RaftPeerRole.LISTENER, configured);
+    List<RaftPeer> agreed = r.followers();
+    if (r.division().getInfo().isLeaderReady() && !addresses(followers).equals(addresses(agreed))) {
       LOG.info("Ledger: followers become {} (they were {})", followers, agreed);
-      proposals.setFollowers(
-          List.copyOf(division.getRaftConf().getCurrentPeers()), agreed, followers);
+      r.proposals().setFollowers(r.voters(), agreed, followers);
     }
   }
 
-  private static List<RaftPeer> listeners(Collection<RaftPeer> peers) {
-    return peers.stream().filter(p -> p.getStartupRole() == RaftPeerRole.LISTENER).toList();
+  private static List<RaftPeer> with(RaftPeerRole role, RaftGroup group) {
+    return group.getPeers().stream().filter(p -> p.getStartupRole() == role).toList();
   }
 
   private static List<String> addresses(List<RaftPeer> peers) {
     return peers.stream().map(p -> p.getId() + "=" + p.getAddress()).sorted().toList();
   }
 
-  private void watch(
-      RaftServer server,
-      RaftGroup founders,
-      RaftServer.Division division,
-      RaftClientRpc rpc,
-      PeerChannels channels,
-      Proposals proposals) {
+  private void watch(Running r, RaftGroup founders) {
     Duration rebuild = config.timings().electionMin();
     StuckLeader stuck = new StuckLeader(rebuild.multipliedBy(3).dividedBy(4));
     Duration tick = Duration.ofMillis(Math.min(250, rebuild.toMillis()));
@@ -292,33 +290,33 @@ public final class RatisAgreement implements Agreement {
       } catch (InterruptedException e) {
         return;
       }
-      DivisionInfo info = division.getInfo();
-      if (!info.isAlive() || server.getLifeCycleState().isClosingOrClosed()) {
+      DivisionInfo info = r.division().getInfo();
+      if (!info.isAlive() || r.server().getLifeCycleState().isClosingOrClosed()) {
         fatal(
             "the ledger's replica closed itself: either this member was removed from the ledger"
                 + " (ask another node: mpp member list), or its log names the cause");
         return;
       }
       try {
-        RaftConfiguration agreed = division.getRaftConf();
+        RaftConfiguration agreed = r.division().getRaftConf();
         if (!agreed.equals(known) || voters.isEmpty()) {
           known = agreed;
-          rpc.addRaftPeers(agreed.getAllPeers());
+          r.rpc().addRaftPeers(agreed.getAllPeers());
           voters = told(voters);
         }
-        if ((info.isLeader() && channels.lostMajority(info.getRoleInfoProto()))
+        if ((info.isLeader() && r.channels().lostMajority(info.getRoleInfoProto()))
             || stuck.stuck(
                 info.getCurrentRole(),
                 info.isLeaderReady(),
                 info.getCurrentTerm(),
                 System.nanoTime())) {
           LOG.warn("Ledger: {} leads but cannot commit, giving the leadership up", config.self());
-          proposals.stepDown();
+          r.proposals().handLeadership(null);
         }
         if (System.nanoTime() - rebuilt >= rebuild.toNanos()) {
           rebuilt = System.nanoTime();
-          channels.rebuildSilent(info.getRoleInfoProto());
-          addFollowers(founders, division, proposals);
+          r.channels().rebuildSilent(info.getRoleInfoProto());
+          addFollowers(founders, r);
         }
       } catch (IOException | RuntimeException e) {
         LOG.debug("Ledger: the role changed meanwhile", e);
@@ -345,8 +343,8 @@ public final class RatisAgreement implements Agreement {
   /** {@inheritDoc} Voters of older versions, and a configuration that names other members. */
   @Override
   public List<String> alarms() {
-    Running r = running;
-    if (r == null || closing.get()) {
+    Running r = open();
+    if (r == null) {
       return List.of();
     }
     List<String> all = new ArrayList<>();
@@ -375,7 +373,7 @@ public final class RatisAgreement implements Agreement {
     Running r = running;
     return r == null
         ? List.of()
-        : r.division().getRaftConf().getCurrentPeers().stream()
+        : r.voters().stream()
             .map(p -> new Member(MemberId.site(p.getId()), p.getId().toString(), p.getAddress()))
             .sorted(Comparator.comparing(Member::site))
             .toList();
@@ -389,8 +387,8 @@ public final class RatisAgreement implements Agreement {
 
   @Override
   public void changeMembers(List<Member> from, List<Member> to) throws IOException {
-    Running r = running;
-    if (r == null || closing.get()) {
+    Running r = open();
+    if (r == null) {
       throw new IOException("the ledger is not running");
     }
     if (!config.own().votes()) {
@@ -407,7 +405,7 @@ public final class RatisAgreement implements Agreement {
         .change(
             peers(from),
             peers(to),
-            List.copyOf(r.division().getRaftConf().getAllPeers(RaftPeerRole.LISTENER)),
+            r.followers(),
             () -> members().stream().map(Member::id).collect(sorted()).equals(wanted));
   }
 
@@ -425,10 +423,9 @@ public final class RatisAgreement implements Agreement {
 
   /** An entry that a member cannot read would stop its replica. Names one that could not. */
   private Optional<String> older(Running r) {
-    RaftConfiguration agreed = r.division().getRaftConf();
     return Stream.concat(
-            agreed.getCurrentPeers().stream().map(p -> MemberId.site(p.getId()).name()),
-            agreed.getAllPeers(RaftPeerRole.LISTENER).stream().map(p -> p.getId().toString()))
+            r.voters().stream().map(p -> MemberId.site(p.getId()).name()),
+            r.followers().stream().map(p -> p.getId().toString()))
         .filter(m -> formats.getOrDefault(m, LedgerCodec.FORMAT) < LedgerCodec.FORMAT)
         .findFirst()
         .map(
@@ -443,8 +440,8 @@ public final class RatisAgreement implements Agreement {
    */
   @Override
   public CompletableFuture<LedgerOutcome> propose(LedgerCommand command) {
-    Running r = running;
-    if (r == null || closing.get()) {
+    Running r = open();
+    if (r == null) {
       return CompletableFuture.failedFuture(new IOException("the ledger is not running"));
     }
     Optional<String> tooMuch = incumbents.bounds(command);
@@ -463,10 +460,9 @@ public final class RatisAgreement implements Agreement {
    */
   @Override
   public void preferLeadership() {
-    Running r = running;
+    Running r = open();
     long now = System.nanoTime();
     if (r == null
-        || closing.get()
         || !config.own().votes()
         || r.division().getInfo().isLeader()
         || (askedNanos != Long.MIN_VALUE
@@ -495,13 +491,13 @@ public final class RatisAgreement implements Agreement {
   /** {@inheritDoc} Does nothing unless this member leads. */
   @Override
   public void yieldLeadership(SiteId to) {
-    Running r = running;
-    if (r == null || closing.get() || !r.division().getInfo().isLeader()) {
+    Running r = open();
+    if (r == null || !r.division().getInfo().isLeader()) {
       return;
     }
     try {
       Optional<RaftPeerId> voter =
-          r.division().getRaftConf().getCurrentPeers().stream()
+          r.voters().stream()
               .map(RaftPeer::getId)
               .filter(id -> MemberId.site(id).equals(to))
               .findFirst();
@@ -516,8 +512,8 @@ public final class RatisAgreement implements Agreement {
 
   @Override
   public Health health() {
-    Running r = running;
-    if (r == null || closing.get()) {
+    Running r = open();
+    if (r == null) {
       return new Health("", "CLOSED", 0, 0);
     }
     DivisionInfo info = r.division().getInfo();
@@ -539,7 +535,7 @@ public final class RatisAgreement implements Agreement {
     if (r == null) {
       return;
     }
-    r.watch().interrupt();
+    Optional.ofNullable(watch).ifPresent(Thread::interrupt);
     r.proposals().close();
     dropSilent(r);
     Thread closer =

@@ -99,8 +99,8 @@ final class RatisSettings {
         parameters,
         (builder, types) -> {
           builder.keepAliveTime(10, TimeUnit.SECONDS).keepAliveTimeout(5, TimeUnit.SECONDS);
-          builder.intercept(new StorageIdCheck(own));
-          builder.intercept(new LedgerAuthorization(config.tls(), incumbents));
+
+          builder.intercept(new LedgerAuthorization(own, config.tls(), incumbents));
           builder.maxInboundMessageSize(MESSAGE);
           door.install(builder);
           return builder;

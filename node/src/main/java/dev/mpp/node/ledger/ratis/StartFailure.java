@@ -4,9 +4,9 @@ import dev.mpp.node.ledger.LedgerConfig;
 import dev.mpp.node.ledger.LedgerStartException;
 import dev.mpp.node.ledger.LedgerStorage;
 import dev.mpp.node.ledger.UnreadableLedgerException;
+import dev.mpp.tls.Refusal;
 import java.net.BindException;
 import java.nio.channels.OverlappingFileLockException;
-import java.util.ArrayList;
 import java.util.List;
 import org.apache.ratis.protocol.exceptions.ChecksumException;
 
@@ -18,50 +18,35 @@ final class StartFailure {
     if (thrown instanceof LedgerStartException e) {
       return e;
     }
-    List<Throwable> chain = chain(thrown);
+    return new LedgerStartException(sentence(config, Refusal.causes(thrown)), thrown);
+  }
+
+  private static String sentence(LedgerConfig config, List<Throwable> chain) {
     String detail = detail(chain);
     if (has(chain, BindException.class) || says(chain, "Failed to bind to address")) {
-      return new LedgerStartException(
-          ("%s cannot listen on port %d of \"%s\" (%s). Stop the other process, or correct the"
-                  + " member's address, port or bind address.")
-              .formatted(config.self(), config.own().port(), config.bindAddress(), detail),
-          thrown);
+      return ("%s cannot listen on port %d of \"%s\" (%s). Stop the other process, or correct the"
+              + " member's address, port or bind address.")
+          .formatted(config.self(), config.own().port(), config.bindAddress(), detail);
     }
     if (has(chain, OverlappingFileLockException.class) || says(chain, "already locked")) {
-      return new LedgerStartException(
-          "the ledger storage %s is in use by another process (%s). Stop it; never share one."
-              .formatted(config.storage(), detail),
-          thrown);
+      return "the ledger storage %s is in use by another process (%s). Stop it; never share one."
+          .formatted(config.storage(), detail);
     }
     if (has(chain, UnreadableLedgerException.class) && says(chain, "another version")) {
-      return new LedgerStartException(
-          "the ledger storage %s is not readable: %s. Upgrade this member to the others' version."
-              .formatted(config.storage(), detail),
-          thrown);
+      return "the ledger storage %s is not readable: %s. Upgrade this member to the others' version."
+          .formatted(config.storage(), detail);
     }
     if (has(chain, ChecksumException.class)
         || has(chain, UnreadableLedgerException.class)
         || says(chain, "Failed to initRaftLog")
         || says(chain, "MD5")
         || says(chain, "checksum")) {
-      return new LedgerStartException(
-          ("the ledger's log in %s is damaged (%s). The other members have it; this one must not"
-                  + " vote with a part of it. %s")
-              .formatted(config.storage(), detail, LedgerStorage.rejoin(config)),
-          thrown);
+      return ("the ledger's log in %s is damaged (%s). The other members have it; this one must not"
+              + " vote with a part of it. %s")
+          .formatted(config.storage(), detail, LedgerStorage.rejoin(config));
     }
-    return new LedgerStartException(
-        "the ledger of %s did not start with storage %s: %s"
-            .formatted(config.self(), config.storage(), detail),
-        thrown);
-  }
-
-  private static List<Throwable> chain(Throwable thrown) {
-    List<Throwable> chain = new ArrayList<>();
-    for (Throwable t = thrown; t != null && chain.size() < 20; t = t.getCause()) {
-      chain.add(t);
-    }
-    return chain;
+    return "the ledger of %s did not start with storage %s: %s"
+        .formatted(config.self(), config.storage(), detail);
   }
 
   private static String detail(List<Throwable> chain) {

@@ -11,7 +11,6 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.node.ledger.Agreement;
 import dev.mpp.node.ledger.LedgerCodec;
 import dev.mpp.node.ledger.LedgerCodecTest;
-import dev.mpp.node.ledger.LedgerConfig;
 import dev.mpp.node.ledger.LedgerMember;
 import dev.mpp.node.ledger.UnreadableLedgerException;
 import dev.mpp.proto.v1.LedgerEntry;
@@ -35,7 +34,7 @@ class LedgerStateMachineTest implements Agreement.Listener {
       new LedgerStateMachine(
           this,
           new Incumbents(
-              LedgerConfig.of(
+              RatisCluster.config(
                   "test",
                   new SiteId("site1"),
                   List.of(new LedgerMember(new SiteId("site1"), "127.0.0.1", 1)),

@@ -138,7 +138,7 @@ public final class RatisCluster implements AutoCloseable {
 
   private LedgerConfig config(SiteId site, boolean bootstrap, boolean join) {
     LedgerConfig c =
-        LedgerConfig.of("test", site, members, directory.resolve(site.name()), bootstrap);
+        RatisCluster.config("test", site, members, directory.resolve(site.name()), bootstrap);
     return new LedgerConfig(
         c.deployment(),
         c.own(),
@@ -304,5 +304,32 @@ public final class RatisCluster implements AutoCloseable {
   public void close() {
     List.copyOf(runs.values()).forEach(r -> r.agreement.close());
     runs.clear();
+  }
+
+  /**
+   * With default timings, a snapshot each 2000 commands, bound to its own address, without TLS.
+   *
+   * @param self the voter that this member is
+   */
+  public static LedgerConfig config(
+      String deployment, SiteId self, List<LedgerMember> members, Path storage, boolean bootstrap) {
+    LedgerMember own =
+        members.stream()
+            .filter(m -> m.votes() && m.site().equals(self))
+            .findFirst()
+            .orElseThrow(
+                () -> new IllegalArgumentException(self + " is not one of the members " + members));
+    return new LedgerConfig(
+        deployment,
+        own,
+        members,
+        own.address(),
+        storage,
+        bootstrap,
+        false,
+        LedgerConfig.Timings.DEFAULT,
+        2000,
+        Optional.empty(),
+        Map::of);
   }
 }

@@ -82,7 +82,7 @@ class RatisStorageTest {
       cluster.start(SITE, true);
       cluster.stop(SITE);
       LedgerConfig own = cluster.config(SITE, true);
-      LedgerConfig other = LedgerConfig.of("other", SITE, own.members(), own.storage(), true);
+      LedgerConfig other = RatisCluster.config("other", SITE, own.members(), own.storage(), true);
       String message =
           assertThrows(
                   LedgerStartException.class, () -> new RatisCluster.Run(other).agreement.start())

@@ -6,24 +6,33 @@ import dev.mpp.tls.TlsFiles;
 import dev.mpp.tls.TlsProblem;
 import java.io.IOException;
 import java.math.BigInteger;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
+import java.security.cert.CertificateEncodingException;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Collection;
 import java.util.Date;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.bouncycastle.asn1.x500.X500Name;
@@ -268,6 +277,60 @@ public final class Authority {
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(
           "\"" + text + "\" is no IP address and no host name (no port, no mask)", e);
+    }
+  }
+
+  /** A certificate and its key on disk, written once. */
+  private record CertificateFiles(Path directory, String name) {
+    private static final Base64.Encoder LINES =
+        Base64.getMimeEncoder(64, "\n".getBytes(StandardCharsets.US_ASCII));
+
+    private TlsFiles files() {
+      return TlsFiles.in(directory, name);
+    }
+
+    void requireAbsent() throws TlsProblem {
+      for (Path file : new Path[] {files().certificate(), files().key()}) {
+        if (Files.exists(file)) {
+          throw new TlsProblem(
+              file + " exists and is never overwritten: move it away, or write elsewhere");
+        }
+      }
+    }
+
+    void write(PrivateKey key, X509Certificate certificate) throws IOException {
+      create(files().key(), "rw-------", "PRIVATE KEY", key.getEncoded());
+      try {
+        create(files().certificate(), "rw-r--r--", "CERTIFICATE", certificate.getEncoded());
+      } catch (CertificateEncodingException e) {
+        throw new IOException("the certificate cannot be written", e);
+      }
+    }
+
+    private static void create(Path file, String permissions, String label, byte[] der)
+        throws IOException {
+      String pem =
+          "-----BEGIN %s-----%n%s%n-----END %s-----%n"
+              .formatted(label, LINES.encodeToString(der), label);
+      try (FileChannel out =
+          FileChannel.open(
+              file,
+              Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+              attributes(file, permissions))) {
+        ByteBuffer bytes = ByteBuffer.wrap(pem.getBytes(StandardCharsets.US_ASCII));
+        while (bytes.hasRemaining()) {
+          out.write(bytes);
+        }
+        out.force(true);
+      }
+    }
+
+    private static FileAttribute<?>[] attributes(Path file, String permissions) {
+      return file.getFileSystem().supportedFileAttributeViews().contains("posix")
+          ? new FileAttribute<?>[] {
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions))
+          }
+          : new FileAttribute<?>[0];
     }
   }
 }

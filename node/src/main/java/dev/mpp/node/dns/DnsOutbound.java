@@ -65,7 +65,7 @@ public final class DnsOutbound implements AutoCloseable {
   private final @Nullable SecondaryZone zone;
   private final Optional<CopySigner> signing;
   private final List<ZoneNotify> notifies;
-  private final List<PushWorker> pushes;
+  private final List<PushWorker> pushes = new ArrayList<>();
   private final Signal changes = new Signal();
   private final List<Thread> threads = new ArrayList<>();
 
@@ -96,24 +96,14 @@ public final class DnsOutbound implements AutoCloseable {
     this.notifies =
         secondaries.stream().map(s -> new ZoneNotify(apex, s.server(), s.key())).toList();
     long lease = tables.settings().leaseNanos();
-    this.pushes =
-        pushes.stream()
-            .map(
-                p ->
-                    new PushWorker(
-                        new PushRule(p.service(), lease, p.withdraw()),
-                        new DynamicUpdate(
-                            p.server(),
-                            Name.fromConstantString(p.zone() + "."),
-                            Name.fromConstantString(p.name() + "."),
-                            p.ttl(),
-                            PUSH_TIMEOUT),
-                        () -> p.key().read().tsig(),
-                        snapshot,
-                        nanos,
-                        changes,
-                        journal))
-            .toList();
+    for (Push p : pushes) {
+      Name there = Name.fromConstantString(p.zone() + ".");
+      Name name = Name.fromConstantString(p.name() + ".");
+      DynamicUpdate target = new DynamicUpdate(p.server(), there, name, p.ttl(), PUSH_TIMEOUT);
+      PushRule rule = new PushRule(p.service(), lease, p.withdraw());
+      PushWorker.Key key = () -> p.key().read().tsig();
+      this.pushes.add(new PushWorker(rule, target, key, snapshot, nanos, changes, journal));
+    }
   }
 
   /** Begins to tell. */
@@ -191,10 +181,9 @@ public final class DnsOutbound implements AutoCloseable {
   private Map<Map<String, String>, Long> notifyCounts() {
     Map<Map<String, String>, Long> out = new HashMap<>();
     for (ZoneNotify n : notifies) {
-      String server = text(n.server());
-      out.merge(Map.of("server", server, "result", "acknowledged"), n.acknowledged(), Long::sum);
-      out.merge(Map.of("server", server, "result", "refused"), n.refused(), Long::sum);
-      out.merge(Map.of("server", server, "result", "unanswered"), n.unanswered(), Long::sum);
+      for (ZoneNotify.Result result : ZoneNotify.Result.values()) {
+        out.merge(labels(n.server(), result), n.count(result), Long::sum);
+      }
     }
     return out;
   }
@@ -203,17 +192,14 @@ public final class DnsOutbound implements AutoCloseable {
     Map<Map<String, String>, Long> out = new HashMap<>();
     for (PushWorker p : pushes) {
       for (PushWorker.Result result : PushWorker.Result.values()) {
-        out.merge(
-            Map.of(
-                "server",
-                text(p.target().server()),
-                "result",
-                result.name().toLowerCase(Locale.ROOT)),
-            p.count(result),
-            Long::sum);
+        out.merge(labels(p.target().server(), result), p.count(result), Long::sum);
       }
     }
     return out;
+  }
+
+  private static Map<String, String> labels(InetSocketAddress server, Enum<?> result) {
+    return Map.of("server", text(server), "result", result.name().toLowerCase(Locale.ROOT));
   }
 
   static String text(InetSocketAddress a) {

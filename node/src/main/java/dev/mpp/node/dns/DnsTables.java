@@ -97,23 +97,6 @@ public final class DnsTables {
       near = Map.copyOf(near);
       stateReaders = List.copyOf(stateReaders);
     }
-
-    /** Without anything that an operator has to ask for. */
-    public Settings(String zone, long ttl, List<NameServer> nameServers, long leaseNanos) {
-      this(
-          zone,
-          ttl,
-          nameServers,
-          leaseNanos,
-          StalePolicy.SERVFAIL,
-          "hostmaster." + zone,
-          "ro",
-          10,
-          Map.of(),
-          List.of(),
-          ExtraRecords.NONE,
-          Optional.empty());
-    }
   }
 
   /**

@@ -116,18 +116,12 @@ record DynamicUpdate(InetSocketAddress server, Name zone, Name name, long ttl, D
       case Rcode.NXRRSET, Rcode.YXRRSET -> Outcome.OVERTAKEN;
       case Rcode.REFUSED ->
           throw new IOException(
-              "the update is refused: may the key change A, AAAA and TXT of "
-                  + name
-                  + " and "
-                  + mark()
-                  + "?");
+              "the update is refused: may the key change A, AAAA and TXT of %s and %s?"
+                  .formatted(name, mark()));
       case Rcode.NOTAUTH, Rcode.NOTZONE ->
           throw new IOException(
-              "the update is answered with "
-                  + Rcode.string(rcode)
-                  + ": is this the primary of zone "
-                  + zone
-                  + "?");
+              "the update is answered with %s: is this the primary of zone %s?"
+                  .formatted(Rcode.string(rcode), zone));
       default -> throw new IOException("the update is answered with " + Rcode.string(rcode));
     };
   }

@@ -85,15 +85,8 @@ sealed interface PushPlan {
     EpochMark there = mark.get();
     if (there.epoch() > wanted.epoch()) {
       return new Blocked(
-          "the server has epoch "
-              + there.epoch()
-              + " of "
-              + there.site()
-              + ", newer than this site's "
-              + wanted.epoch()
-              + ": it is left alone. If that is of a deployment that is gone, remove the TXT at "
-              + EpochMark.LABEL
-              + " in front of the name");
+          "the server has epoch %s of %s, newer than this site's %s: it is left alone. If that is of a deployment that is gone, remove the TXT at %s in front of the name"
+              .formatted(there.epoch(), there.site(), wanted.epoch(), EpochMark.LABEL));
     }
     boolean right =
         there.epoch() == wanted.epoch()

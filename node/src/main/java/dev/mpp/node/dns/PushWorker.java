@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -53,7 +52,7 @@ final class PushWorker implements Runnable {
   private final Signal changes;
   private final Consumer<SiteCommand.Journal> journal;
   private final Backoff backoff = new Backoff(200, 10_000);
-  private final Map<Result, AtomicLong> counts = new ConcurrentHashMap<>();
+  private final Map<Result, Long> counts = new ConcurrentHashMap<>();
   private Optional<PushPlan.Wanted> tried = Optional.empty();
   private Optional<PushPlan.Wanted> confirmed = Optional.empty();
   private Optional<EpochMark> written = Optional.empty();
@@ -210,12 +209,11 @@ final class PushWorker implements Runnable {
   }
 
   private void counted(Result result) {
-    counts.computeIfAbsent(result, r -> new AtomicLong()).incrementAndGet();
+    counts.merge(result, 1L, Long::sum);
   }
 
   long count(Result result) {
-    AtomicLong count = counts.get(result);
-    return count == null ? 0 : count.get();
+    return counts.getOrDefault(result, 0L);
   }
 
   DynamicUpdate target() {

@@ -4,8 +4,9 @@ import dev.mpp.checkpoints.dns.DnsClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.ConcurrentHashMap;
 import org.xbill.DNS.DClass;
 import org.xbill.DNS.Flags;
 import org.xbill.DNS.Message;
@@ -28,14 +29,20 @@ public final class ZoneNotify implements Runnable {
   private static final int ATTEMPTS = 8;
   private static final long IDLE_MILLIS = 60_000;
 
+  /** What became of a message, counted. */
+  enum Result {
+    ACKNOWLEDGED,
+    REFUSED,
+    UNANSWERED
+  }
+
   private final Name zone;
   private final InetSocketAddress server;
   private final Optional<DnsOutbound.KeySource> key;
   private final Signal changes = new Signal();
   private final Backoff backoff = new Backoff(500, 8_000);
-  private final AtomicLong acknowledged = new AtomicLong();
-  private final AtomicLong refused = new AtomicLong();
-  private final AtomicLong unanswered = new AtomicLong();
+  private final Map<Result, Long> counts = new ConcurrentHashMap<>();
+
   private volatile long wanted = -1;
   private volatile long told = -1;
   private volatile String trouble = "";
@@ -86,17 +93,17 @@ public final class ZoneNotify implements Runnable {
       try {
         int rcode = new DnsClient(server, TIMEOUT, signer()).exchange(message(), false).getRcode();
         if (rcode == Rcode.NOERROR) {
-          acknowledged.incrementAndGet();
+          counts.merge(Result.ACKNOWLEDGED, 1L, Long::sum);
           told = serial;
           trouble = "";
         } else {
-          refused.incrementAndGet();
+          counts.merge(Result.REFUSED, 1L, Long::sum);
           trouble = "it answers NOTIFY with " + Rcode.string(rcode) + ": is this its primary?";
         }
         return serial;
       } catch (IOException | RuntimeException e) {
         // A key that is no key any more included: it is read again for the next attempt.
-        unanswered.incrementAndGet();
+        counts.merge(Result.UNANSWERED, 1L, Long::sum);
         trouble = String.valueOf(e.getMessage());
         pause(serial, backoff.failed());
       }
@@ -130,16 +137,8 @@ public final class ZoneNotify implements Runnable {
     return server;
   }
 
-  long acknowledged() {
-    return acknowledged.get();
-  }
-
-  long refused() {
-    return refused.get();
-  }
-
-  long unanswered() {
-    return unanswered.get();
+  long count(Result result) {
+    return counts.getOrDefault(result, 0L);
   }
 
   /** Where it stands, in a sentence. */

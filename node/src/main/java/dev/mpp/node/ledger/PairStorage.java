@@ -10,6 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.Map;
+import java.util.Set;
 import java.util.zip.CRC32C;
 
 /**
@@ -77,13 +79,7 @@ public final class PairStorage {
                 .formatted(site, directory));
       }
       Files.createDirectories(directory);
-      PairStored empty =
-          new PairStored(
-              peer.isEmpty(),
-              java.util.Map.of(),
-              java.util.Map.of(),
-              java.util.Set.of(),
-              java.util.Set.of());
+      PairStored empty = new PairStored(peer.isEmpty(), Map.of(), Map.of(), Set.of(), Set.of());
       write(empty);
       return empty;
     } catch (IOException e) {

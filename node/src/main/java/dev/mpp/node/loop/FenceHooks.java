@@ -13,7 +13,6 @@ import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.MySqlServer.Done;
 import dev.mpp.node.mysql.ServerCommand;
 import java.io.IOException;
-import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.NoRouteToHostException;
 import java.net.Socket;
@@ -24,6 +23,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /**
  * Fence tier 4: the operator's commands. What a command says of itself counts for nothing: the
@@ -117,12 +117,7 @@ final class FenceHooks {
 
   /** Two attempts that time out, or that no router knows a way for. */
   private static boolean unreachable(NodeAddress node) {
-    for (int attempt = 0; attempt < 2; attempt++) {
-      if (!silent(node)) {
-        return false;
-      }
-    }
-    return true;
+    return IntStream.range(0, 2).allMatch(attempt -> silent(node));
   }
 
   private static boolean silent(NodeAddress node) {
@@ -132,10 +127,8 @@ final class FenceHooks {
       return false;
     } catch (SocketTimeoutException | NoRouteToHostException e) {
       return true;
-    } catch (ConnectException e) {
-      return false; // refused: somebody is there
     } catch (IOException e) {
-      return false;
+      return false; // refused, above all: somebody is there
     }
   }
 }

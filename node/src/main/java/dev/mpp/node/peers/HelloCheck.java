@@ -44,11 +44,8 @@ final class HelloCheck {
     }
     if (!hello.getDeployment().equals(config.deployment())) {
       return denied(
-          "it belongs to deployment \""
-              + printable(hello.getDeployment())
-              + "\", this is \""
-              + config.deployment()
-              + "\"");
+          "it belongs to deployment \"%s\", this is \"%s\""
+              .formatted(printable(hello.getDeployment()), config.deployment()));
     }
     String name = ExchangeConfig.Peer.name(hello.getSite(), hello.getInstance());
     if (dialled.isPresent() && !name.equals(dialled.get().name())) {
@@ -64,11 +61,8 @@ final class HelloCheck {
     if (hello.getProtocolVersion() < PROTOCOL_VERSION) {
       return Optional.of(
           Status.FAILED_PRECONDITION.withDescription(
-              "it speaks protocol "
-                  + hello.getProtocolVersion()
-                  + ", at least "
-                  + PROTOCOL_VERSION
-                  + " is needed"));
+              "it speaks protocol %s, at least %s is needed"
+                  .formatted(hello.getProtocolVersion(), PROTOCOL_VERSION)));
     }
     return Optional.empty();
   }

@@ -390,12 +390,9 @@ public final class PeerExchange implements AutoCloseable {
           .forEach(p -> listener.greeted(p, theirs.getConfigHash(), ledger));
       if (!theirs.getConfigHash().equals(config.configuration().get().hash())) {
         once.warn(
-            "peer "
-                + theirs.getSite()
-                + " runs another configuration of the deployment: its hash is "
-                + theirs.getConfigHash()
-                + ", here "
-                + config.configuration().get().hash());
+            "peer %s runs another configuration of the deployment: its hash is %s, here %s"
+                .formatted(
+                    theirs.getSite(), theirs.getConfigHash(), config.configuration().get().hash()));
       }
       return Optional.empty();
     }

@@ -6,7 +6,6 @@ import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.config.yaml.ConfigException;
 import dev.mpp.node.config.yaml.Problem;
-import dev.mpp.node.peers.ExchangeConfig;
 import dev.mpp.node.peers.PeerConfiguration;
 import java.io.IOException;
 import java.util.List;
@@ -80,19 +79,14 @@ public final class ConfigReload implements ConfigControl {
   public Compared compare() {
     NodeSettings own = live.now();
     Map<String, String> keys = own.shared().keys().get();
-    List<Other> others =
-        peers.get().stream()
-            .map(
-                p ->
-                    new Other(
-                        p.peer(),
-                        p.configuration().map(ExchangeConfig.Configuration::hash).orElse(""),
-                        p.problem(),
-                        p.configuration()
-                            .map(c -> ConfigChanges.between(keys, c.keys().get()))
-                            .orElse(List.of())))
-            .toList();
+    List<Other> others = peers.get().stream().map(p -> other(p, keys)).toList();
     return new Compared(own.config().site().name(), own.hash(), others);
+  }
+
+  private static Other other(PeerConfiguration peer, Map<String, String> own) {
+    return peer.configuration()
+        .map(c -> new Other(peer.peer(), c.hash(), "", ConfigChanges.between(own, c.keys().get())))
+        .orElse(new Other(peer.peer(), "", peer.problem(), List.of()));
   }
 
   private Reloaded reload(boolean dryRun) {
@@ -162,15 +156,10 @@ public final class ConfigReload implements ConfigControl {
   private static void log(Reloaded done) {
     done.problems().forEach(p -> LOG.error("{}{} ({})", place(p), p.what(), p.remedy()));
     done.warnings().forEach(w -> LOG.warn("{}{} ({})", place(w), w.what(), w.remedy()));
-    done.changes()
-        .forEach(
-            c ->
-                LOG.info(
-                    "{}: {} -> {}{}",
-                    c.key(),
-                    c.before(),
-                    c.after(),
-                    c.now() ? "" : ", with the next restart"));
+    for (Change c : done.changes()) {
+      String when = c.now() ? "" : ", with the next restart";
+      LOG.info("{}: {} -> {}{}", c.key(), c.before(), c.after(), when);
+    }
     if (done.problems().isEmpty()) {
       long now = done.changes().stream().filter(Change::now).count();
       long later = done.changes().size() - now;

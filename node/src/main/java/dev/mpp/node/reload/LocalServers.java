@@ -138,18 +138,16 @@ public final class LocalServers implements AutoCloseable {
    */
   synchronized List<Answer.Refused> moved(MppConfig config) {
     List<Answer.Refused> moved = new ArrayList<>();
-    in(config)
-        .forEach(
-            (address, service) -> {
-              ServiceName now = services.getOrDefault(address, service.name());
-              if (!now.equals(service.name())) {
-                moved.add(
-                    new Answer.Refused(
-                        "%s is a server of %s and cannot become one of %s at once"
-                            .formatted(address, now, service.name()),
-                        "take it out and reload, then add it and reload again"));
-              }
-            });
+    for (var wanted : in(config).entrySet()) {
+      ServiceName next = wanted.getValue().name();
+      ServiceName now = services.getOrDefault(wanted.getKey(), next);
+      if (!now.equals(next)) {
+        String why =
+            "%s is a server of %s and cannot become one of %s at once"
+                .formatted(wanted.getKey(), now, next);
+        moved.add(new Answer.Refused(why, "take it out and reload, then add it and reload again"));
+      }
+    }
     return moved;
   }
 

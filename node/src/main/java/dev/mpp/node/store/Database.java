@@ -177,11 +177,8 @@ final class Database implements AutoCloseable {
 
   private static StoreException damaged(Path file, String detail, @Nullable Throwable cause) {
     return new StoreException(
-        file
-            + " is damaged ("
-            + detail
-            + "); it was left as it is. Keep a copy, move it away with its -wal and -shm files and"
-            + " start again: roles are in the ledger and only the local journal begins anew",
+        "%s is damaged (%s); it was left as it is. Keep a copy, move it away with its -wal and -shm files and start again: roles are in the ledger and only the local journal begins anew"
+            .formatted(file, detail),
         cause);
   }
 

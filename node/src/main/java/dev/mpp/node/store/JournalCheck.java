@@ -161,13 +161,8 @@ final class JournalCheck {
     fault(
         Kind.REWRITTEN,
         sequence,
-        "entry #"
-            + sequence
-            + " has another hash than "
-            + t.who()
-            + " ("
-            + t.head().hash()
-            + "): the journal was rewritten up to there");
+        "entry #%s has another hash than %s (%s): the journal was rewritten up to there"
+            .formatted(sequence, t.who(), t.head().hash()));
   }
 
   private static String changed(JournalHead last, JournalEntry e, JournalHead base) {
@@ -201,11 +196,9 @@ final class JournalCheck {
         fault(
             Kind.TRUNCATED,
             last.sequence() + 1,
-            range(last.sequence() + 1, t.head().sequence())
-                + " at the end: "
-                + t.who()
-                + " saw #"
-                + t.head().sequence());
+            "%s at the end: %s saw #%s"
+                .formatted(
+                    range(last.sequence() + 1, t.head().sequence()), t.who(), t.head().sequence()));
       }
     }
   }

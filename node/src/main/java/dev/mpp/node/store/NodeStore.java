@@ -178,11 +178,8 @@ public final class NodeStore implements AutoCloseable {
 
   private static StoreException refusal(Path directory, String owner, @Nullable Throwable cause) {
     return new StoreException(
-        "the data directory "
-            + directory
-            + " is in use by "
-            + owner
-            + "; stop that process, or give this one its own data-dir",
+        "the data directory %s is in use by %s; stop that process, or give this one its own data-dir"
+            .formatted(directory, owner),
         cause);
   }
 

@@ -84,12 +84,8 @@ final class Schema {
         version == 0
             ? file
                 + " is not a store of MPP (mpp.db in its data-dir); move it away, or name another"
-            : file
-                + " has schema version "
-                + version
-                + " and this version of MPP knows "
-                + VERSION
-                + "; run that version, or move the file away to begin with an empty journal",
+            : "%s has schema version %s and this version of MPP knows %s; run that version, or move the file away to begin with an empty journal"
+                .formatted(file, version, VERSION),
         null);
   }
 

@@ -12,6 +12,7 @@ import dev.mpp.node.dns.DnsTables;
 import dev.mpp.node.resolve.HostPort;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -61,34 +62,28 @@ public final class DnsOutboundSettings {
       Supplier<@Nullable NodeSnapshot> snapshot,
       LongSupplier nanos,
       Consumer<SiteCommand.Journal> journal) {
-    List<DnsOutbound.Secondary> told =
-        dns.secondaries().stream()
-            .flatMap(s -> s.servers().stream())
-            .flatMap(
-                s ->
-                    s.notified().stream()
-                        .map(
-                            at ->
-                                new DnsOutbound.Secondary(
-                                    HostPort.literal(at, 53),
-                                    s.key().map(DnsOutboundSettings::source))))
-            .toList();
-    List<DnsOutbound.Push> pushes =
-        dns.push().stream()
-            .map(
-                p ->
-                    new DnsOutbound.Push(
-                        HostPort.literal(p.server(), 53),
-                        p.zone(),
-                        p.service(),
-                        p.name(),
-                        p.ttl().toSeconds(),
-                        p.withdraw(),
-                        source(p.key())))
-            .toList();
+    List<DnsOutbound.Secondary> told = new ArrayList<>();
+    for (DnsConfig.Secondary s : dns.secondaries().map(d -> d.servers()).orElse(List.of())) {
+      Optional<DnsOutbound.KeySource> key = s.key().map(DnsOutboundSettings::source);
+      s.notified()
+          .forEach(at -> told.add(new DnsOutbound.Secondary(HostPort.literal(at, 53), key)));
+    }
+    List<DnsOutbound.Push> pushes = dns.push().stream().map(DnsOutboundSettings::push).toList();
     return zones.isEmpty() && pushes.isEmpty()
         ? Optional.empty()
         : Optional.of(new DnsOutbound(tables, zones, told, pushes, snapshot, nanos, journal));
+  }
+
+  private static DnsOutbound.Push push(DnsConfig.Push p) {
+    InetSocketAddress server = HostPort.literal(p.server(), 53);
+    return new DnsOutbound.Push(
+        server,
+        p.zone(),
+        p.service(),
+        p.name(),
+        p.ttl().toSeconds(),
+        p.withdraw(),
+        source(p.key()));
   }
 
   /** Read anew each time: a key is needed seldom, and may have been changed. */

@@ -14,11 +14,14 @@ import dev.mpp.dns.answer.AnswerEngine;
 import dev.mpp.dns.answer.Response;
 import dev.mpp.dns.answer.Transport;
 import dev.mpp.dns.zone.AnswerTable;
+import dev.mpp.dns.zone.ExtraRecords;
+import dev.mpp.dns.zone.StalePolicy;
 import dev.mpp.node.ledger.Agreement;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -42,7 +45,15 @@ final class DnsTablesTest {
               "eraser.test",
               2,
               List.of(new DnsTables.NameServer("ns1.eraser.test", "192.0.2.1")),
-              6 * S));
+              6 * S,
+              StalePolicy.SERVFAIL,
+              "hostmaster.eraser.test",
+              "ro",
+              10,
+              Map.of(),
+              List.of(),
+              ExtraRecords.NONE,
+              Optional.empty()));
 
   private static LeaseEntry entry(boolean held, boolean serving) {
     return LeaseEntry.none(SERVICE)

@@ -42,9 +42,13 @@ public record Token(String name, Role role, Optional<Instant> ends, String hash)
 
   /** What is kept of a secret. With 256 random bits in it, nobody finds it from that. */
   public static String hash(String secret) {
+    return HexFormat.of().formatHex(sha256(secret));
+  }
+
+  /** Of its bytes in UTF-8. */
+  public static byte[] sha256(String text) {
     try {
-      byte[] bytes = secret.getBytes(StandardCharsets.UTF_8);
-      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
+      return MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("every Java platform has SHA-256", e);
     }

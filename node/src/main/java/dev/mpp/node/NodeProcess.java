@@ -11,7 +11,6 @@ import dev.mpp.core.site.SiteController;
 import dev.mpp.dns.socket.DnsBindException;
 import dev.mpp.node.api.OperatorServer;
 import dev.mpp.node.api.OperatorService;
-import dev.mpp.node.api.control.ConfigControl;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.hook.RoleHooks;
 import dev.mpp.node.http.CounterSource;
@@ -455,7 +454,7 @@ final class NodeProcess implements AutoCloseable {
       LOG.warn("{}: the configuration is not read anew while this process starts", why);
       return;
     }
-    ConfigControl.Reloaded unused = r.reload(false, "", why);
+    var unused = r.reload(false, "", why);
   }
 
   private void suspicious(NodeStore store, String what) {

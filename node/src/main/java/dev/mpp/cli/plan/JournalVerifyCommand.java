@@ -7,11 +7,12 @@ import dev.mpp.cli.terminal.Json;
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalReport;
 import dev.mpp.core.journal.Testimony;
+import dev.mpp.node.api.JournalCodec;
+import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.store.NodeStore;
 import dev.mpp.node.store.StoreException;
 import dev.mpp.node.wire.ViewCodec;
 import dev.mpp.proto.v1.JournalFault;
-import dev.mpp.proto.v1.JournalFaultKind;
 import dev.mpp.proto.v1.VerifyJournalReply;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -96,21 +97,7 @@ public final class JournalVerifyCommand implements Callable<Integer> {
     } catch (StoreException e) {
       throw CliFailure.refused(String.valueOf(e.getMessage()));
     }
-    VerifyJournalReply.Builder reply =
-        VerifyJournalReply.newBuilder()
-            .setSite(file.toString())
-            .setChecked(report.checked())
-            .setHead(ViewCodec.encode(report.head()))
-            .setBase(report.base())
-            .setMore(report.more());
-    for (JournalReport.Fault f : report.faults()) {
-      reply.addFaults(
-          JournalFault.newBuilder()
-              .setKind(JournalFaultKind.valueOf("JOURNAL_FAULT_KIND_" + f.kind()))
-              .setSequence(f.sequence())
-              .setText(f.text()));
-    }
-    return reply.build();
+    return JournalCodec.encode(file.toString(), new NodeControl.Verified(report, List.of()));
   }
 
   private static boolean whole(VerifyJournalReply r) {

@@ -12,12 +12,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /** Which sites could have a role, and whether operators left any to take one over. */
-public final class FailoverTargets {
-  private final NodeSnapshot snapshot;
-
-  public FailoverTargets(NodeSnapshot snapshot) {
-    this.snapshot = snapshot;
-  }
+public record FailoverTargets(NodeSnapshot snapshot) {
 
   Set<SiteId> witnesses() {
     Set<SiteId> all = new TreeSet<>();
@@ -29,9 +24,7 @@ public final class FailoverTargets {
   }
 
   private Set<SiteId> withServers() {
-    Set<SiteId> all = new TreeSet<>();
-    all.add(snapshot.local().site());
-    snapshot.peers().forEach(p -> all.add(p.site()));
+    Set<SiteId> all = new TreeSet<>(snapshot.sites());
     all.removeAll(witnesses());
     return all;
   }

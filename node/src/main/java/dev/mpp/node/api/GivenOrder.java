@@ -2,7 +2,6 @@ package dev.mpp.node.api;
 
 import dev.mpp.access.OrderKind;
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.Management;
 import dev.mpp.core.lease.SiteOrder;
 import dev.mpp.core.model.Answer;
@@ -16,11 +15,13 @@ import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.api.control.NodeControl.MemberChange;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.wire.OverrideCodec;
+import dev.mpp.proto.v1.ConfiguredPool;
 import dev.mpp.proto.v1.Order;
 import dev.mpp.proto.v1.OrderAnswer;
 import dev.mpp.proto.v1.OrderAnswer.Outcome;
 import dev.mpp.proto.v1.OrderReply;
 import dev.mpp.proto.v1.SwitchoverEnd;
+import dev.mpp.proto.v1.SwitchoverEvent;
 import dev.mpp.proto.v1.SwitchoverRequest;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -35,6 +36,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -76,6 +79,7 @@ final class GivenOrder {
   private final long wallMillis;
   private final long within;
   private final NodeSnapshot snapshot;
+  private final Targets targets;
   private final long begun;
   private final String by;
   private final String reason;
@@ -100,9 +104,10 @@ final class GivenOrder {
     this.wallMillis = wallMillis;
     this.within = Math.max(0, within);
     this.snapshot = control.snapshot();
+    this.targets = new Targets(snapshot);
     this.begun = nanos.getAsLong();
-    this.by = InputSanitizer.clean(order.getUser());
-    this.reason = InputSanitizer.clean(order.getReason());
+    this.by = Targets.clean(order.getUser());
+    this.reason = Targets.clean(order.getReason());
   }
 
   /**
@@ -124,7 +129,7 @@ final class GivenOrder {
           kind,
           by.isEmpty() ? "nobody named" : by,
           reason.isEmpty() ? "no reason given" : reason,
-          InputSanitizer.clean(order.getField(kind.field()).toString()));
+          Targets.clean(order.getField(kind.field()).toString()));
     }
     answers().forEach(a -> reply.addAnswers(encode(a)));
     return reply.build();
@@ -134,10 +139,10 @@ final class GivenOrder {
     return switch (order.getWhatCase()) {
       case SWITCHOVER -> switchover(order.getSwitchover());
       case CANCEL_SWITCHOVER -> {
-        ServiceName service = service(order.getCancelSwitchover().getService());
+        ServiceName service = targets.service(order.getCancelSwitchover().getService());
         yield agreed(
             new SiteEvent.OperatorCancelSwitchover(service, by, reason),
-            next -> entry(next, service).switchover().isEmpty());
+            next -> next.service(service).entry().switchover().isEmpty());
       }
       case PAUSE -> pause(order.getPause(), true);
       case RESUME -> pause(order.getResume(), false);
@@ -145,7 +150,7 @@ final class GivenOrder {
       case ACTIVATE_PRIMARY ->
           decided(
               new SiteEvent.OperatorActivate(
-                  targets().pool(order.getActivatePrimary().getPool()).service(),
+                  targets.pool(order.getActivatePrimary().getPool()).service(),
                   Optional.empty(),
                   by,
                   reason));
@@ -164,12 +169,15 @@ final class GivenOrder {
       case SET_SERVER -> decided(override(order.getSetServer()));
       case UNSET_SERVER -> {
         Order.OfServer what = order.getUnsetServer();
-        Targets.Node node = targets().node(what.getServer(), what.getPool());
+        Targets.Node node = targets.node(what.getServer(), what.getPool());
         yield decided(new SiteEvent.OperatorLift(node.service(), node.address(), by, reason));
       }
-      case MANAGE -> manage(service(order.getManage().getService()), true, false);
+      case MANAGE -> manage(targets.service(order.getManage().getService()), true, false);
       case RELEASE ->
-          manage(service(order.getRelease().getService()), false, order.getRelease().getForce());
+          manage(
+              targets.service(order.getRelease().getService()),
+              false,
+              order.getRelease().getForce());
       case HAND_OVER -> decided(new SiteEvent.OperatorTwin(by, reason));
       case RESTART_NODE ->
           decided(new SiteEvent.OperatorRestart(0, order.getRestartNode().getForce(), by, reason));
@@ -185,15 +193,13 @@ final class GivenOrder {
       case DELETE_POOL -> forget(order.getDeletePool().getPool());
       case ANNOUNCE_DRILL -> {
         control.announceDrill(
-            service(order.getAnnounceDrill().getService()),
-            InputSanitizer.clean(order.getAnnounceDrill().getText()),
+            targets.service(order.getAnnounceDrill().getService()),
+            Targets.clean(order.getAnnounceDrill().getText()),
             reason,
             by);
         yield List.of(Answer.done("it is announced"));
       }
-      case TEST_NOTIFY -> {
-        yield control.testNotify(InputSanitizer.clean(order.getTestNotify().getTarget()), by);
-      }
+      case TEST_NOTIFY -> control.testNotify(Targets.clean(order.getTestNotify().getTarget()), by);
       case WHAT_NOT_SET -> throw new IllegalArgumentException("no order");
     };
   }
@@ -208,7 +214,7 @@ final class GivenOrder {
 
   /** What the controller calls done is only proposed, unless it was so before. */
   private List<Answer> begun(List<Answer> answers, SiteEvent.OperatorPrefer e) {
-    return entry(snapshot, e.service()).settings().preferred().equals(e.site())
+    return snapshot.service(e.service()).entry().settings().preferred().equals(e.site())
         ? answers
         : answers.stream()
             .map(a -> a instanceof Answer.Done done ? Answer.begun(done.what()) : a)
@@ -240,11 +246,6 @@ final class GivenOrder {
               seen.complete(null);
             }
           }
-
-          @Override
-          public void entry(NodeControl.JournalEntry entry) {
-            // Only the ledger's word counts.
-          }
         };
     NodeControl.Subscription watching = control.subscribe(watcher);
     try {
@@ -265,14 +266,10 @@ final class GivenOrder {
       }
       return answers; // without one it is refused, or in force already
     } catch (TimeoutException e) {
+      String why =
+          "the ledger did not confirm it within %.1f s: no majority? It may still come into force";
       return List.of(
-          Answer.refused(
-              String.format(
-                  Locale.ROOT,
-                  "the ledger did not confirm it within %.1f s: no majority? It may still come into"
-                      + " force",
-                  within / 1e9),
-              "look at mpp status"));
+          Answer.refused(String.format(Locale.ROOT, why, within / 1e9), "look at mpp status"));
     } catch (ExecutionException e) {
       throw new IllegalStateException(e);
     } catch (InterruptedException e) {
@@ -310,25 +307,6 @@ final class GivenOrder {
 
   // ---- what it is about ---------------------------------------------------------------------
 
-  private Targets targets() {
-    return new Targets(snapshot);
-  }
-
-  private ServiceName service(String text) {
-    return targets().services(text, false).getFirst();
-  }
-
-  private static NodeSnapshot.Service found(NodeSnapshot snapshot, ServiceName name) {
-    return snapshot.services().stream()
-        .filter(s -> s.name().equals(name))
-        .findFirst()
-        .orElseThrow();
-  }
-
-  private static LeaseEntry entry(NodeSnapshot snapshot, ServiceName name) {
-    return found(snapshot, name).entry();
-  }
-
   private Stream<NodeSnapshot.Service> activeAt(SiteId site) {
     return snapshot.services().stream().filter(s -> s.active(begun).equals(Optional.of(site)));
   }
@@ -337,7 +315,7 @@ final class GivenOrder {
 
   private SiteEvent recover(Order.Recover what) {
     if (!what.getServer().isEmpty()) {
-      Targets.Node node = targets().node(what.getServer(), what.getPool());
+      Targets.Node node = targets.node(what.getServer(), what.getPool());
       return new SiteEvent.OperatorRecover(
           node.service(), Optional.of(node.address()), what.getForce(), by, reason);
     }
@@ -345,7 +323,7 @@ final class GivenOrder {
       throw new IllegalArgumentException("name a server (HOST:PORT), or a pool with --pool");
     }
     return new SiteEvent.OperatorRecover(
-        targets().pool(what.getPool()).service(), Optional.empty(), what.getForce(), by, reason);
+        targets.pool(what.getPool()).service(), Optional.empty(), what.getForce(), by, reason);
   }
 
   private SiteEvent override(Order.SetServer what) {
@@ -361,7 +339,7 @@ final class GivenOrder {
               + seconds
               + "s is outside 1s to 30d; without --for it stands until mpp server unset");
     }
-    Targets.Node node = targets().node(what.getServer(), what.getPool());
+    Targets.Node node = targets.node(what.getServer(), what.getPool());
     long until = seconds == 0 ? 0 : wallMillis + TimeUnit.SECONDS.toMillis(seconds);
     return new SiteEvent.OperatorOverride(
         node.service(),
@@ -379,20 +357,18 @@ final class GivenOrder {
         control.stored().stream()
             .filter(s -> s.pool().equals(pool) || s.service().name().equals(pool))
             .toList();
-    Optional<NodeControl.Pool> configured =
+    Optional<ConfiguredPool> configured =
         control.pools().stream()
-            .filter(p -> p.name().equals(pool) || p.service().name().equals(pool))
+            .filter(p -> p.getName().equals(pool) || p.getService().equals(pool))
             .findFirst();
+    if (gone.isEmpty() && configured.isPresent()) {
+      throw new IllegalArgumentException(
+          "pool %s is configured at %s: take it out of mpp.yml first and restart that site's MPP"
+              .formatted(configured.get().getName(), configured.get().getSite()));
+    }
     if (gone.isEmpty()) {
       throw new IllegalArgumentException(
-          configured
-              .map(
-                  p ->
-                      "pool %s is configured at %s: take it out of mpp.yml first and restart that"
-                              .formatted(p.name(), p.site())
-                          + " site's MPP")
-              .orElse(
-                  "nothing is kept of a pool " + InputSanitizer.clean(pool) + " here (mpp list)"));
+          "nothing is kept of a pool " + Targets.clean(pool) + " here (mpp list)");
     }
     String nodes = gone.stream().map(s -> s.node().toString()).collect(Collectors.joining(", "));
     if (dry) {
@@ -401,7 +377,7 @@ final class GivenOrder {
     }
     control.forget(gone, by, reason);
     String stays =
-        configured.map(p -> "; pool " + p.name() + " is configured and stays").orElse("");
+        configured.map(p -> "; pool " + p.getName() + " is configured and stays").orElse("");
     return List.of(Answer.done("forgot " + nodes + stays));
   }
 
@@ -410,9 +386,7 @@ final class GivenOrder {
   /** A service that is refused does not keep the others from it. */
   private List<Answer> pause(Order.OfServices what, boolean on) {
     List<Supplier<List<Answer>>> all =
-        targets().services(what.getService(), what.getAll()).stream()
-            .map(s -> pause(s, on))
-            .toList();
+        targets.services(what.getService(), what.getAll()).stream().map(s -> pause(s, on)).toList();
     return all.stream().flatMap(each -> each.get().stream()).toList();
   }
 
@@ -420,21 +394,15 @@ final class GivenOrder {
     SiteEvent event = new SiteEvent.OperatorPause(service, on, by, reason);
     if (!dry) {
       Supplier<List<Answer>> agreed =
-          proposed(event, next -> entry(next, service).paused().isPresent() == on);
-      return () ->
-          instead(
-              agreed.get(), Answer.done(service + (on ? " is paused" : " is not paused any more")));
+          proposed(event, next -> next.service(service).entry().paused().isPresent() == on);
+      Answer done = Answer.done(service + (on ? " is paused" : " is not paused any more"));
+      return () -> instead(agreed.get(), done);
     }
-    return () ->
-        instead(
-            decided(event),
-            Answer.begun(
-                service
-                    + (on
-                        ? " stays where it is until it is resumed: if its ACTIVE server fails,"
-                            + " nobody takes over"
-                        : " fails over by itself again, at once if its ACTIVE server has"
-                            + " failed")));
+    String follows =
+        on
+            ? " stays where it is until it is resumed: if its ACTIVE server fails, nobody takes over"
+            : " fails over by itself again, at once if its ACTIVE server has failed";
+    return () -> instead(decided(event), Answer.begun(service + follows));
   }
 
   /** Says what has begun in other words. */
@@ -443,14 +411,12 @@ final class GivenOrder {
   }
 
   private List<Answer> prefer(Order.Prefer what) {
-    ServiceName service = service(what.getService());
+    ServiceName service = targets.service(what.getService());
     Optional<SiteId> site =
-        what.getSite().isEmpty()
-            ? Optional.empty()
-            : Optional.of(SwitchoverFollower.site(snapshot, what.getSite()));
+        what.getSite().isEmpty() ? Optional.empty() : Optional.of(targets.site(what.getSite()));
     return agreed(
         new SiteEvent.OperatorPrefer(service, site, by, reason),
-        next -> entry(next, service).settings().preferred().equals(site));
+        next -> next.service(service).entry().settings().preferred().equals(site));
   }
 
   /** Refused with everything that is in the way, so that all can be repaired in one go. */
@@ -474,11 +440,11 @@ final class GivenOrder {
             next ->
                 act
                     ? !observed(next, service)
-                    : entry(next, service).settings().is(Management.Mode.OBSERVED));
+                    : next.service(service).entry().settings().is(Management.Mode.OBSERVED));
   }
 
   private static boolean observed(NodeSnapshot snapshot, ServiceName service) {
-    return snapshot.observes(found(snapshot, service));
+    return snapshot.observes(snapshot.service(service));
   }
 
   private List<Answer> switchover(Order.Switchover what) {
@@ -491,18 +457,14 @@ final class GivenOrder {
             .setReason(reason)
             .setUser(by)
             .build();
-    SwitchoverEnd end =
-        new SwitchoverFollower(
-                control,
-                request,
-                nanos,
-                event -> {
-                  if (dry && event.hasPhase()) {
-                    answers.add(Answer.begun(event.getPhase().getText()));
-                  }
-                },
-                () -> nanos.getAsLong() - begun >= FOLLOWED)
-            .run();
+    Consumer<SwitchoverEvent> told =
+        event -> {
+          if (dry && event.hasPhase()) {
+            answers.add(Answer.begun(event.getPhase().getText()));
+          }
+        };
+    BooleanSupplier late = () -> nanos.getAsLong() - begun >= FOLLOWED;
+    SwitchoverEnd end = new SwitchoverFollower(control, request, nanos, told, late).run();
     if (end.getPauseMillis() > 0) {
       reply.setPauseMillis(end.getPauseMillis());
     }
@@ -524,7 +486,7 @@ final class GivenOrder {
   }
 
   private List<Answer> takeover(Order.Takeover what) {
-    ServiceName service = service(what.getService());
+    ServiceName service = targets.service(what.getService());
     SiteId here = snapshot.local().site();
     if (!dry && !what.getConfirm().equals(service.name())) {
       throw new IllegalArgumentException("not confirmed: the service is " + service);
@@ -533,8 +495,7 @@ final class GivenOrder {
       throw new IllegalArgumentException(
           "this is %s, and the takeover was confirmed for %s: ask that one"
               .formatted(
-                  here,
-                  what.getSite().isEmpty() ? "no site" : InputSanitizer.clean(what.getSite())));
+                  here, what.getSite().isEmpty() ? "no site" : Targets.clean(what.getSite())));
     }
     if (!snapshot.hasQuorum(begun, control.failover(service).timing().duration())) {
       return List.of(
@@ -564,9 +525,9 @@ final class GivenOrder {
    * @param mode empty: ends what was ordered
    */
   private List<Answer> site(String name, Optional<SiteOrder.Mode> mode) {
-    SiteId site = SwitchoverFollower.site(snapshot, name);
-    FailoverTargets targets = new FailoverTargets(snapshot);
-    if (mode.isPresent() && targets.witnesses().contains(site)) {
+    SiteId site = targets.site(name);
+    FailoverTargets others = new FailoverTargets(snapshot);
+    if (mode.isPresent() && others.witnesses().contains(site)) {
       throw new IllegalArgumentException(
           site + " is a witness: it votes, and never has a role to stand aside from");
     }
@@ -580,25 +541,19 @@ final class GivenOrder {
     }
     Set<SiteId> aside = new TreeSet<>(snapshot.siteOrders().keySet());
     aside.add(site);
-    targets.nobodyElse(aside).ifPresent(reply::addWarnings);
+    others.nobodyElse(aside).ifPresent(reply::addWarnings);
     if (!dry || answers.stream().noneMatch(Answer.Begun.class::isInstance)) {
       return answers;
     }
-    return Stream.concat(
-            activeAt(site)
-                .map(
-                    s ->
-                        mode.get() == SiteOrder.Mode.DRAIN
-                            ? drained(s, site)
-                            : s.name() + " stays there")
-                .map(Answer::begun),
-            answers.stream())
-        .toList();
+    boolean drains = mode.get() == SiteOrder.Mode.DRAIN;
+    Stream<String> roles =
+        activeAt(site).map(s -> drains ? drained(s, site) : s.name() + " stays there");
+    return Stream.concat(roles.map(Answer::begun), answers.stream()).toList();
   }
 
   /** Services that would move to where the server that is ACTIVE now could not follow. */
   private List<Answer> stranded(String name) {
-    SiteId site = SwitchoverFollower.site(snapshot, name);
+    SiteId site = targets.site(name);
     List<Answer> all = new ArrayList<>();
     for (NodeSnapshot.Service s : activeAt(site).toList()) {
       Map<SiteId, String> strands =

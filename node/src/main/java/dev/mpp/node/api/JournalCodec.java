@@ -6,16 +6,15 @@ import dev.mpp.core.journal.JournalReport;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.wire.ViewCodec;
-import dev.mpp.proto.v1.JournalFault;
+import dev.mpp.proto.v1.JournalEntry;
 import dev.mpp.proto.v1.JournalFaultKind;
 import dev.mpp.proto.v1.JournalPage;
 import dev.mpp.proto.v1.JournalRequest;
 import dev.mpp.proto.v1.VerifyJournalReply;
-import dev.mpp.proto.v1.VerifyJournalRequest;
 import java.util.List;
 
 /** Questions about the journal, and the answers. */
-final class JournalCodec {
+public final class JournalCodec {
   private static final int DEFAULT_PAGE = 100;
   private static final int MAX_PAGE = 1_000;
 
@@ -32,49 +31,40 @@ final class JournalCodec {
    * @param head as it was before the entries were read
    */
   static JournalPage page(
-      SiteId site, JournalHead head, JournalQuery query, List<NodeControl.JournalEntry> entries) {
-    JournalPage.Builder page =
-        JournalPage.newBuilder()
-            .setSite(site.name())
-            .setHead(ViewCodec.encode(head))
-            .setThrough(through(head, query, entries));
-    entries.forEach(e -> page.addEntries(StatusCodec.encode(e)));
-    return page.build();
+      SiteId site, JournalHead head, JournalQuery query, List<JournalEntry> entries) {
+    return JournalPage.newBuilder()
+        .setSite(site.name())
+        .setHead(ViewCodec.encode(head))
+        .setThrough(through(head, query, entries))
+        .addAllEntries(entries)
+        .build();
   }
 
   /** What does not match, up to the head, was looked at too, unless the page was full before. */
-  static long through(
-      JournalHead head, JournalQuery query, List<NodeControl.JournalEntry> entries) {
+  private static long through(JournalHead head, JournalQuery query, List<JournalEntry> entries) {
     boolean all = query.newest() || entries.size() < query.max();
-    long last = entries.isEmpty() ? query.after() : entries.getLast().sequence();
+    long last = entries.isEmpty() ? query.after() : entries.getLast().getSequence();
     return all ? Math.max(last, head.sequence()) : last;
   }
 
   /**
-   * @throws IllegalArgumentException if one is not the end of a journal
+   * @param whose the site, or the file
    */
-  static List<JournalHead> known(VerifyJournalRequest r) {
-    return r.getKnownList().stream().map(ViewCodec::decode).toList();
-  }
-
-  static VerifyJournalReply encode(SiteId site, NodeControl.Verified verified) {
+  public static VerifyJournalReply encode(String whose, NodeControl.Verified verified) {
     JournalReport report = verified.report();
     VerifyJournalReply.Builder b =
         VerifyJournalReply.newBuilder()
-            .setSite(site.name())
+            .setSite(whose)
             .setChecked(report.checked())
             .setHead(ViewCodec.encode(report.head()))
             .setBase(report.base())
             .setMore(report.more());
-    report
-        .faults()
-        .forEach(
-            f ->
-                b.addFaults(
-                    JournalFault.newBuilder()
-                        .setKind(JournalFaultKind.valueOf("JOURNAL_FAULT_KIND_" + f.kind()))
-                        .setSequence(f.sequence())
-                        .setText(f.text())));
+    for (JournalReport.Fault f : report.faults()) {
+      b.addFaultsBuilder()
+          .setKind(JournalFaultKind.valueOf("JOURNAL_FAULT_KIND_" + f.kind()))
+          .setSequence(f.sequence())
+          .setText(f.text());
+    }
     verified.seen().forEach(t -> b.addSeen(t.who() + " #" + t.head().sequence()));
     return b.build();
   }

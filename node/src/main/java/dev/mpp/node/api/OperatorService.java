@@ -4,12 +4,15 @@ import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalQuery;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.api.control.NodeControl;
+import dev.mpp.node.wire.ViewCodec;
+import dev.mpp.proto.v1.CheckpointView;
 import dev.mpp.proto.v1.CheckpointsReply;
 import dev.mpp.proto.v1.CheckpointsRequest;
 import dev.mpp.proto.v1.CompareConfigurationsReply;
 import dev.mpp.proto.v1.CompareConfigurationsRequest;
 import dev.mpp.proto.v1.JournalPage;
 import dev.mpp.proto.v1.JournalRequest;
+import dev.mpp.proto.v1.ListedCheckpoint;
 import dev.mpp.proto.v1.MeasuredReply;
 import dev.mpp.proto.v1.MeasuredRequest;
 import dev.mpp.proto.v1.MembersReply;
@@ -82,79 +85,59 @@ public final class OperatorService extends OperatorGrpc.OperatorImplBase {
 
   @Override
   public void status(StatusRequest request, StreamObserver<StatusReply> out) {
-    answer(
-        out,
-        StatusCodec.encode(
-            control.snapshot(),
-            control.chronicle(),
-            control.alarms(),
-            control.outbound(),
-            control.traits(),
-            nanos.getAsLong(),
-            wallMillis.getAsLong()));
+    StatusCodec status =
+        new StatusCodec(
+            control.snapshot(), control.chronicle(), nanos.getAsLong(), wallMillis.getAsLong());
+    run("status", out, () -> status.encode(control.alarms(), control.outbound(), control.traits()));
   }
 
   @Override
   public void journal(JournalRequest request, StreamObserver<JournalPage> out) {
-    run(
-        "journal",
-        out,
-        () -> {
-          JournalQuery query = JournalCodec.query(request, wallMillis.getAsLong());
-          JournalHead head = control.journalHead();
-          return JournalCodec.page(site(), head, query, control.journal(query));
-        });
+    run("journal", out, () -> page(JournalCodec.query(request, wallMillis.getAsLong())));
+  }
+
+  private JournalPage page(JournalQuery query) {
+    JournalHead head = control.journalHead();
+    return JournalCodec.page(site(), head, query, control.journal(query));
   }
 
   @Override
-  public void followJournal(JournalRequest request, StreamObserver<JournalPage> responses) {
-    var out = (ServerCallStreamObserver<JournalPage>) responses;
-    FollowStream stream =
-        new FollowStream(
-            out, control, executor, JournalCodec.query(request, wallMillis.getAsLong()));
-    NodeControl.Subscription subscription = control.subscribe(stream);
-    out.setOnCancelHandler(subscription::close);
-    out.setOnCloseHandler(subscription::close);
-    out.setOnReadyHandler(stream::wake);
+  public void followJournal(JournalRequest request, StreamObserver<JournalPage> out) {
+    JournalQuery first = JournalCodec.query(request, wallMillis.getAsLong());
+    FollowStream stream = new FollowStream(out, control, executor, first);
+    var unused = stream.watch(control);
     stream.wake();
   }
 
   @Override
   public void verifyJournal(VerifyJournalRequest request, StreamObserver<VerifyJournalReply> out) {
-    run(
-        "journal verify",
-        out,
-        () -> JournalCodec.encode(site(), control.verifyJournal(JournalCodec.known(request))));
+    run("journal verify", out, () -> verified(request));
+  }
+
+  private VerifyJournalReply verified(VerifyJournalRequest request) {
+    List<JournalHead> known = request.getKnownList().stream().map(ViewCodec::decode).toList();
+    return JournalCodec.encode(site().name(), control.verifyJournal(known));
   }
 
   @Override
   public void whyNot(WhyNotRequest request, StreamObserver<WhyNotReply> out) {
-    run(
-        "why-not",
-        out,
-        () ->
-            new WhyNot(control.snapshot(), control.chronicle(), nanos.getAsLong(), control.traits())
-                .answer(request));
+    WhyNot why =
+        new WhyNot(control.snapshot(), control.chronicle(), nanos.getAsLong(), control.traits());
+    run("why-not", out, () -> why.answer(request));
   }
 
   @Override
   public void ready(ReadyRequest request, StreamObserver<ReadyReply> out) {
-    run(
-        "ready",
-        out,
-        () ->
-            new ReadyCodec(control.snapshot(), nanos.getAsLong(), control.traits())
-                .answer(request, control::failover));
+    run("ready", out, () -> forecast().ready(request));
   }
 
   @Override
   public void planFailover(PlanFailoverRequest request, StreamObserver<PlanFailoverReply> out) {
-    run(
-        "plan failover",
-        out,
-        () ->
-            new FailoverCodec(control.snapshot(), nanos.getAsLong())
-                .answer(request, control::failover));
+    run("plan failover", out, () -> forecast().plan(request));
+  }
+
+  private FailoverCodec forecast() {
+    return new FailoverCodec(control, control.snapshot(), nanos.getAsLong());
   }
 
   private SiteId site() {
@@ -162,13 +145,9 @@ public final class OperatorService extends OperatorGrpc.OperatorImplBase {
   }
 
   @Override
-  public void watch(WatchRequest request, StreamObserver<WatchEvent> responses) {
-    var out = (ServerCallStreamObserver<WatchEvent>) responses;
+  public void watch(WatchRequest request, StreamObserver<WatchEvent> out) {
     WatchStream stream = new WatchStream(out, executor, wallMillis);
-    NodeControl.Subscription subscription = control.subscribe(stream);
-    out.setOnCancelHandler(subscription::close);
-    out.setOnCloseHandler(subscription::close);
-    out.setOnReadyHandler(stream::wake);
+    NodeControl.Subscription subscription = stream.watch(control);
     try {
       stream.begin(
           request.hasAfter()
@@ -176,7 +155,7 @@ public final class OperatorService extends OperatorGrpc.OperatorImplBase {
               : List.of());
     } catch (RuntimeException e) {
       subscription.close();
-      refuse(responses, "watch", e);
+      refuse(out, "watch", e);
       return;
     }
     stream.snapshot(control.snapshot());
@@ -210,20 +189,11 @@ public final class OperatorService extends OperatorGrpc.OperatorImplBase {
     var out = (ServerCallStreamObserver<SwitchoverEvent>) responses;
     // Without a handler a message to an asker who left would throw.
     out.setOnCancelHandler(() -> {});
-    run(
-        "switchover",
-        out,
-        () -> new SwitchoverFollower(control, request, nanos, out::onNext, out::isCancelled));
-  }
-
-  private static void run(
-      String what,
-      ServerCallStreamObserver<SwitchoverEvent> out,
-      Supplier<SwitchoverFollower> work) {
     try {
-      var unused = work.get().run();
+      var unused =
+          new SwitchoverFollower(control, request, nanos, out::onNext, out::isCancelled).run();
     } catch (RuntimeException e) {
-      refuse(out, what, e);
+      refuse(out, "switchover", e);
       return;
     }
     out.onCompleted();
@@ -231,47 +201,73 @@ public final class OperatorService extends OperatorGrpc.OperatorImplBase {
 
   @Override
   public void pools(PoolsRequest request, StreamObserver<PoolsReply> out) {
-    run("pools", out, () -> InventoryCodec.pools(control));
+    run("pools", out, this::configuredAndStored);
+  }
+
+  private PoolsReply configuredAndStored() {
+    PoolsReply.Builder b = PoolsReply.newBuilder().addAllPools(control.pools());
+    for (NodeControl.Stored s : control.stored()) {
+      b.addStoredBuilder()
+          .setService(s.service().name())
+          .setPool(s.pool())
+          .setNode(s.node().toString())
+          .setState(ViewCodec.encode(s.state()))
+          .setStatus(ViewCodec.encode(s.status()))
+          .setLastWallMillis(s.lastWallMillis())
+          .setOverride(s.override());
+    }
+    return b.build();
   }
 
   @Override
   public void checkpoints(CheckpointsRequest request, StreamObserver<CheckpointsReply> out) {
-    run(
-        "checkpoints",
-        out,
-        () ->
-            InventoryCodec.checkpoints(
-                control.checkpoints(), control.snapshot(), wallMillis.getAsLong()));
+    run("checkpoints", out, this::checkpointsWithResults);
+  }
+
+  private CheckpointsReply checkpointsWithResults() {
+    List<CheckpointView> results =
+        ViewCodec.encode(control.snapshot().local()).getCheckpointsList();
+    var b = CheckpointsReply.newBuilder().addAllCheckpoints(control.checkpoints().list());
+    for (ListedCheckpoint.Builder each : b.getCheckpointsBuilderList()) {
+      for (CheckpointView v : results) {
+        if (v.getSpec().equals(each.getView().getSpec())) {
+          each.setView(v);
+          if (v.getLastWallMillis() > 0) {
+            each.setAgeMillis(Math.max(0, wallMillis.getAsLong() - v.getLastWallMillis()));
+          }
+        }
+      }
+    }
+    return b.build();
   }
 
   @Override
   public void testCheckpoint(
       TestCheckpointRequest request, StreamObserver<TestCheckpointReply> out) {
-    run(
-        "checkpoint test",
-        out,
-        () -> InventoryCodec.encode(control.checkpoints().test(request.getCheckpoint())));
+    run("checkpoint test", out, () -> control.checkpoints().test(request.getCheckpoint()));
   }
 
   @Override
   public void measured(MeasuredRequest request, StreamObserver<MeasuredReply> out) {
-    run("measured", out, () -> InventoryCodec.encode(control.times()));
+    run("measured", out, control::times);
   }
 
   @Override
   public void reload(ReloadRequest request, StreamObserver<ReloadReply> out) {
-    run("reload", out, () -> ConfigCodec.answer(control.configuration(), request));
+    String by = Targets.clean(request.getUser());
+    String reason = Targets.clean(request.getReason());
+    run("reload", out, () -> control.configuration().reload(request.getDryRun(), by, reason));
   }
 
   @Override
   public void compareConfigurations(
       CompareConfigurationsRequest request, StreamObserver<CompareConfigurationsReply> out) {
-    run("config diff", out, () -> ConfigCodec.encode(control.configuration().compare()));
+    run("config diff", out, () -> control.configuration().compare());
   }
 
   @Override
   public void members(MembersRequest request, StreamObserver<MembersReply> out) {
-    run("member list", out, () -> MemberCodec.encode(control.voters()));
+    run("member list", out, () -> MembersReply.newBuilder().addAllVoters(control.voters()).build());
   }
 
   private static <T> void run(String what, StreamObserver<T> out, Supplier<T> work) {
@@ -282,30 +278,20 @@ public final class OperatorService extends OperatorGrpc.OperatorImplBase {
       refuse(out, what, e);
       return;
     }
-    answer(out, reply);
-  }
-
-  private static <T> void answer(StreamObserver<T> out, T reply) {
     out.onNext(reply);
     out.onCompleted();
   }
 
-  private static StatusRuntimeException refusal(RuntimeException no) {
-    return Status.FAILED_PRECONDITION
-        .withDescription(String.valueOf(no.getMessage()))
-        .asRuntimeException();
-  }
-
   private static void refuse(StreamObserver<?> out, String what, RuntimeException cause) {
-    switch (cause) {
-      case StatusRuntimeException said -> out.onError(said);
-      case IllegalArgumentException no -> out.onError(refusal(no));
-      case IllegalStateException no -> out.onError(refusal(no));
-      default -> {
-        LOG.error("{} failed", what, cause);
-        out.onError(
-            Status.INTERNAL.withDescription(what + " failed: " + cause).asRuntimeException());
-      }
+    if (cause instanceof StatusRuntimeException) {
+      out.onError(cause);
+    } else if (cause instanceof IllegalArgumentException
+        || cause instanceof IllegalStateException) {
+      String why = String.valueOf(cause.getMessage());
+      out.onError(Status.FAILED_PRECONDITION.withDescription(why).asRuntimeException());
+    } else {
+      LOG.error("{} failed", what, cause);
+      out.onError(Status.INTERNAL.withDescription(what + " failed: " + cause).asRuntimeException());
     }
   }
 }

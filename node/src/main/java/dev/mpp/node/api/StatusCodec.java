@@ -4,72 +4,55 @@ import dev.mpp.core.lease.Management;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.ready.Standby;
-import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.snapshot.Chronicle;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.ServiceVerdict;
 import dev.mpp.node.wire.ViewCodec;
-import dev.mpp.proto.v1.JournalEntry;
 import dev.mpp.proto.v1.LedgerStatus;
-import dev.mpp.proto.v1.Moving;
-import dev.mpp.proto.v1.Paused;
 import dev.mpp.proto.v1.PeerStatus;
 import dev.mpp.proto.v1.ServiceStatus;
-import dev.mpp.proto.v1.SiteAddresses;
 import dev.mpp.proto.v1.StatusReply;
 import dev.mpp.proto.v1.TwinStatus;
 import dev.mpp.proto.v1.Verdict;
 import java.util.List;
 import java.util.Locale;
 
-/** The snapshot as it goes to an operator: monotonic instants become durations. */
-final class StatusCodec {
+/**
+ * The snapshot as it goes to an operator: monotonic instants become durations.
+ *
+ * @param now of the clock that the snapshot's instants come from
+ */
+record StatusCodec(NodeSnapshot s, Chronicle chronicle, long now, long wallMillis) {
   private static final long NANOS_PER_MILLI = 1_000_000;
 
-  private StatusCodec() {}
-
-  /**
-   * @param now of the clock that the snapshot's instants come from
-   */
-  static StatusReply encode(
-      NodeSnapshot s,
-      Chronicle chronicle,
-      List<String> alarms,
-      List<String> outbound,
-      Standby.Known traits,
-      long now,
-      long wallMillis) {
-    ReadyCodec ready = new ReadyCodec(s, now, traits);
+  StatusReply encode(List<String> alarms, List<String> outbound, Standby.Known traits) {
     var b =
         StatusReply.newBuilder()
             .setWallMillis(wallMillis)
             .setAgeMillis(millis(now - s.takenAt()))
             .setStale(now - s.takenAt() > NodeSnapshot.SILENT_NANOS)
-            .setLocal(view(s.local(), chronicle, now, wallMillis))
-            .setLedger(ledger(s, now))
+            .setLocal(view(s.local()))
+            .setLedger(ledger())
             .setInsecure(s.insecure())
             .addAllAlarms(alarms)
             .addAllOutboundDns(outbound)
             .setLastEventSequence(s.lastEventSequence());
-    s.peers().forEach(p -> b.addPeers(peer(p, chronicle, now, wallMillis)));
-    s.services()
-        .forEach(
-            v ->
-                b.addServices(
-                    service(s, v, chronicle, now, wallMillis).setDiffers(ready.differs(v.name()))));
-    s.siteOrders()
-        .forEach(
-            (site, o) ->
-                b.addSiteOrdersBuilder()
-                    .setSite(site.name())
-                    .setMode(o.mode().name().toLowerCase(Locale.ROOT))
-                    .setBy(o.by())
-                    .setReason(o.reason()));
-    s.twin().ifPresent(t -> b.setTwin(twin(t, now)));
+    s.peers().forEach(p -> b.addPeers(peer(p)));
+    for (NodeSnapshot.Service v : s.services()) {
+      b.addServices(service(v).setDiffers(Standby.summary(s.standbys(v.name(), now, traits))));
+    }
+    for (var order : s.siteOrders().entrySet()) {
+      b.addSiteOrdersBuilder()
+          .setSite(order.getKey().name())
+          .setMode(order.getValue().mode().name().toLowerCase(Locale.ROOT))
+          .setBy(order.getValue().by())
+          .setReason(order.getValue().reason());
+    }
+    s.twin().ifPresent(t -> b.setTwin(twin(t)));
     return b.build();
   }
 
-  private static TwinStatus twin(NodeSnapshot.Twin t, long now) {
+  private TwinStatus twin(NodeSnapshot.Twin t) {
     var b = TwinStatus.newBuilder().setUp(t.up()).setSentence(t.sentence());
     if (t.heardAt() != Long.MIN_VALUE) {
       b.setHeardAgeMillis(millis(now - t.heardAt()));
@@ -79,8 +62,7 @@ final class StatusCodec {
   }
 
   /** A site's view, with what only this node knows of it. */
-  private static dev.mpp.proto.v1.SiteView view(
-      SiteView v, Chronicle chronicle, long now, long wallMillis) {
+  private dev.mpp.proto.v1.SiteView view(SiteView v) {
     dev.mpp.proto.v1.SiteView.Builder b = ViewCodec.encode(v).toBuilder();
     for (int p = 0; p < v.pools().size(); p++) {
       SiteView.PoolView pool = v.pools().get(p);
@@ -94,8 +76,7 @@ final class StatusCodec {
     return b.build();
   }
 
-  private static PeerStatus peer(
-      NodeSnapshot.Peer p, Chronicle chronicle, long now, long wallMillis) {
+  private PeerStatus peer(NodeSnapshot.Peer p) {
     var b =
         PeerStatus.newBuilder()
             .setSite(p.site().name())
@@ -106,12 +87,11 @@ final class StatusCodec {
     if (p.heardAt() != Long.MIN_VALUE) {
       b.setHeardAgeMillis(millis(now - p.heardAt()));
     }
-    p.view().ifPresent(v -> b.setView(view(v, chronicle, now, wallMillis)));
+    p.view().ifPresent(v -> b.setView(view(v)));
     return b.build();
   }
 
-  private static ServiceStatus.Builder service(
-      NodeSnapshot s, NodeSnapshot.Service v, Chronicle chronicle, long now, long wallMillis) {
+  private ServiceStatus.Builder service(NodeSnapshot.Service v) {
     var b =
         ServiceStatus.newBuilder()
             .setService(v.name().name())
@@ -130,22 +110,18 @@ final class StatusCodec {
                     : "")
             .setSentence(v.sentence())
             .setNobodyElse(s.nobodyElse(v, now).orElse(""))
-            .setVerdict(verdict(ServiceVerdict.of(s, v, chronicle, now), wallMillis));
-    v.entry()
-        .paused()
-        .ifPresent(p -> b.setPaused(Paused.newBuilder().setBy(p.by()).setReason(p.reason())));
+            .setVerdict(verdict(ServiceVerdict.of(s, v, chronicle, now)));
+    v.entry().paused().ifPresent(p -> b.getPausedBuilder().setBy(p.by()).setReason(p.reason()));
     v.entry().settings().preferred().ifPresent(p -> b.setPreferred(p.name()));
-    v.entry()
-        .switchover()
-        .ifPresent(
-            m ->
-                b.setMoving(
-                    Moving.newBuilder()
-                        .setId(m.id())
-                        .setTarget(m.target().name())
-                        .setBy(m.by())
-                        .setReason(m.reason())
-                        .setHandedOver(m.position().isPresent())));
+    if (v.entry().switchover().isPresent()) {
+      var m = v.entry().switchover().get();
+      b.getMovingBuilder()
+          .setId(m.id())
+          .setTarget(m.target().name())
+          .setBy(m.by())
+          .setReason(m.reason())
+          .setHandedOver(m.position().isPresent());
+    }
     v.entry().inSync().forEach(site -> b.addInSync(site.name()));
     if (v.leaseEnd() != Long.MIN_VALUE) {
       b.setLeaseLeftMillis(millis(v.leaseEnd() - now));
@@ -153,17 +129,15 @@ final class StatusCodec {
     if (v.holding()) {
       b.setOwnLeftMillis(millis(v.validUntil() - now));
     }
-    v.addresses()
-        .forEach(
-            a ->
-                b.addAddresses(
-                    SiteAddresses.newBuilder()
-                        .setSite(a.site().name())
-                        .addAllAddresses(a.addresses().isEmpty() ? a.all() : a.addresses())));
+    for (NodeSnapshot.SiteAddress a : v.addresses()) {
+      b.addAddressesBuilder()
+          .setSite(a.site().name())
+          .addAllAddresses(a.addresses().isEmpty() ? a.all() : a.addresses());
+    }
     return b;
   }
 
-  private static Verdict verdict(ServiceVerdict v, long wallMillis) {
+  private Verdict verdict(ServiceVerdict v) {
     Verdict.Builder b =
         Verdict.newBuilder()
             .setLevel(Verdict.Level.valueOf(v.level().name()))
@@ -175,7 +149,7 @@ final class StatusCodec {
     return b.build();
   }
 
-  private static LedgerStatus ledger(NodeSnapshot s, long now) {
+  private LedgerStatus ledger() {
     var b =
         LedgerStatus.newBuilder()
             .setLeader(s.ledger().leader())
@@ -186,23 +160,6 @@ final class StatusCodec {
       b.setFreshAgeMillis(millis(now - s.ledgerFreshAt()));
     }
     return b.build();
-  }
-
-  static JournalEntry encode(NodeControl.JournalEntry e) {
-    return JournalEntry.newBuilder()
-        .setSequence(e.sequence())
-        .setWallMillis(e.wallMillis())
-        .setService(e.service())
-        .setKind(e.kind())
-        .setSubject(e.subject())
-        .setEpoch(e.epoch())
-        .setText(e.text())
-        .setUser(e.user())
-        .setHash(e.hash())
-        .setSinceWallMillis(e.sinceMillis())
-        .setLost(e.lost())
-        .setNews(Chronicle.news(e.kind(), e.user()))
-        .build();
   }
 
   static long millis(long nanos) {

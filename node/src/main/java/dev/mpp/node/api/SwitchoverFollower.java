@@ -15,6 +15,7 @@ import dev.mpp.core.ready.Standby;
 import dev.mpp.core.switchover.SwitchoverGate;
 import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.snapshot.NodeSnapshot;
+import dev.mpp.proto.v1.MeasuredTime;
 import dev.mpp.proto.v1.SwitchoverEnd;
 import dev.mpp.proto.v1.SwitchoverEnd.Result;
 import dev.mpp.proto.v1.SwitchoverEvent;
@@ -23,7 +24,6 @@ import dev.mpp.proto.v1.SwitchoverRequest;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -32,6 +32,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,13 +103,13 @@ final class SwitchoverFollower implements NodeControl.Watcher {
     this.begun = nanos.getAsLong();
     this.orderedAt = begun;
     NodeSnapshot now = control.snapshot();
-    this.service = new Targets(now).services(request.getWhat().getService(), false).getFirst();
+    this.service = new Targets(now).service(request.getWhat().getService());
     String to = request.getWhat().getSite();
     // The name of a site has neither.
     boolean named = to.indexOf(':') >= 0 || to.indexOf('.') >= 0;
     this.server =
         named ? Optional.of(new Targets(now).node(to, service.name()).address()) : Optional.empty();
-    this.target = named ? now.local().site() : site(now, to);
+    this.target = named ? now.local().site() : new Targets(now).site(to);
     long millis = request.getWhat().getTimeoutMillis();
     this.budget = millis == 0 ? DEFAULT_BUDGET : TimeUnit.MILLISECONDS.toNanos(millis);
     if (millis < 0 || budget > LONGEST_BUDGET) {
@@ -120,25 +121,10 @@ final class SwitchoverFollower implements NodeControl.Watcher {
     }
   }
 
-  static SiteId site(NodeSnapshot snapshot, String name) {
-    TreeSet<String> known = new TreeSet<>();
-    known.add(snapshot.local().site().name());
-    snapshot.peers().forEach(p -> known.add(p.site().name()));
-    String wanted = name.toLowerCase(Locale.ROOT);
-    if (!known.contains(wanted)) {
-      throw new IllegalArgumentException(
-          "there is no site "
-              + InputSanitizer.clean(name)
-              + "; there is "
-              + String.join(", ", known));
-    }
-    return new SiteId(wanted);
-  }
-
   /** Runs to the end and tells it. */
   SwitchoverEnd run() {
     try (NodeControl.Subscription unused = control.subscribe(this)) {
-      SwitchoverEnd end = begin(control.snapshot()).orElseGet(this::follow);
+      SwitchoverEnd end = begin(control.snapshot()).or(this::follow).orElseThrow();
       out.accept(event().setEnd(end).build());
       return end;
     }
@@ -148,8 +134,7 @@ final class SwitchoverFollower implements NodeControl.Watcher {
   private Optional<SwitchoverEnd> begin(NodeSnapshot snapshot) {
     LeaseEntry g = entry(snapshot);
     before = g.settings().lastSwitchover().map(SwitchoverEntry.Outcome::id).orElse("");
-    Optional<SwitchoverEntry.Outcome> last = outcome(g);
-    if (last.isPresent()) {
+    if (outcome(g).isPresent()) {
       seen = true;
       return Optional.empty(); // asked again after it ended
     }
@@ -161,10 +146,8 @@ final class SwitchoverFollower implements NodeControl.Watcher {
       }
     }
     if (g.switchover().isEmpty() && g.serving() && g.holder().equals(Optional.of(target))) {
-      return Optional.of(
-          end(
-              Result.NOTHING_TO_DO,
-              "%s is ACTIVE already, in epoch %d".formatted(target, g.epoch())));
+      return end(
+          Result.NOTHING_TO_DO, "%s is ACTIVE already, in epoch %d".formatted(target, g.epoch()));
     }
     if (g.switchover().filter(m -> m.target().equals(target)).isPresent() && !request.getDryRun()) {
       SwitchoverEntry m = g.switchover().get();
@@ -179,30 +162,20 @@ final class SwitchoverFollower implements NodeControl.Watcher {
     gates.forEach(this::tell);
     Optional<String> obstacle = SwitchoverGate.obstacle(gates);
     if (obstacle.isPresent()) {
-      return Optional.of(end(Result.REFUSED, obstacle.get()));
+      return end(Result.REFUSED, obstacle.get());
     }
     if (request.getDryRun()) {
       control.events(service).forEach(e -> phase("EVENTS", target, e));
+      return possible(target, lastPause());
     }
-    return request.getDryRun()
-        ? Optional.of(
-            end(
-                    Result.POSSIBLE,
-                    "a switchover of %s to %s could begin now".formatted(service, target))
-                .toBuilder()
-                .setPauseMillis(lastPause())
-                .build())
-        : order(planned());
+    return order(planned());
   }
 
   // ---- from one server of a site to another one of it ----------------------------------------
 
   private SiteEvent.OperatorActivate activation() {
     return new SiteEvent.OperatorActivate(
-        service,
-        server,
-        InputSanitizer.clean(request.getUser()),
-        InputSanitizer.clean(request.getReason()));
+        service, server, Targets.clean(request.getUser()), Targets.clean(request.getReason()));
   }
 
   /** The site decides alone, and judges the order itself. */
@@ -214,60 +187,41 @@ final class SwitchoverFollower implements NodeControl.Watcher {
     }
     String steps = Answer.lines(outlook).replace("OK: ", "").replace("\n", "; ");
     if (outlook.stream().allMatch(Answer.Done.class::isInstance)) {
-      return Optional.of(end(Result.NOTHING_TO_DO, steps));
+      return end(Result.NOTHING_TO_DO, steps);
     }
     phase("PLAN", target, steps);
-    return request.getDryRun()
-        ? Optional.of(
-            end(
-                Result.POSSIBLE,
-                "a switchover of %s to %s could begin now".formatted(service, server.get())))
-        : order(activation());
+    return request.getDryRun() ? possible(server.orElseThrow(), 0) : order(activation());
   }
 
   /** Another site opens the server that is first there. */
   private Optional<SwitchoverEnd> notFirst(NodeSnapshot snapshot) {
-    return pool(snapshot, target).stream()
-        .flatMap(p -> p.nodes().stream())
-        .filter(n -> n.state() == State.STANDBY && n.facts().isPresent())
-        .map(NodeView::address)
-        .findFirst()
+    String why = "%s would open %s first: switch over to %2$s, and then to %s";
+    return first(snapshot, n -> n.state() == State.STANDBY && n.facts().isPresent())
         .filter(first -> !server.equals(Optional.of(first)))
-        .map(
-            first ->
-                end(
-                    Result.REFUSED,
-                    "%s would open %s first: switch over to %s, and then to %s"
-                        .formatted(target, first, first, server.orElseThrow())));
+        .flatMap(first -> end(Result.REFUSED, why.formatted(target, first, server.orElseThrow())));
   }
 
   /** Its site shows who is ACTIVE. */
   private Optional<SwitchoverEnd> lookInside(NodeSnapshot snapshot, LeaseEntry g) {
-    NodeView active =
-        pool(snapshot, target).stream()
-            .flatMap(p -> p.nodes().stream())
-            .filter(n -> n.state() == State.ACTIVE)
-            .findFirst()
-            .orElse(null);
+    Optional<NodeAddress> active = first(snapshot, n -> n.state() == State.ACTIVE);
     boolean holds = g.holder().equals(Optional.of(target));
-    if (active == null && holds) {
+    if (active.isEmpty() && holds) {
       fencedAt = orderedAt;
       phase("TAKE_OVER", target, "no server takes writes; " + server.orElseThrow() + " is opened");
       return Optional.empty();
     }
-    if (active != null && server.equals(Optional.of(active.address()))) {
+    if (active.isPresent() && active.equals(server)) {
       long pause = TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong() - orderedAt);
-      SwitchoverEnd done = end(Result.DONE, active.address() + " is ACTIVE");
-      return Optional.of(done.toBuilder().setPauseMillis(pause).build());
+      return end(Result.DONE, active.get() + " is ACTIVE", pause);
     }
-    return fencedAt == Long.MIN_VALUE && holds
-        ? Optional.empty()
-        : Optional.of(
-            end(
-                Result.ROLLED_BACK,
-                active == null
-                    ? target + " has lost the role"
-                    : active.address() + " is ACTIVE; mpp journal says why"));
+    if (fencedAt == Long.MIN_VALUE && holds) {
+      return Optional.empty();
+    }
+    return end(
+        Result.ROLLED_BACK,
+        active
+            .map(a -> a + " is ACTIVE; mpp journal says why")
+            .orElse(target + " has lost the role"));
   }
 
   // ---- between sites --------------------------------------------------------------------------
@@ -279,22 +233,20 @@ final class SwitchoverFollower implements NodeControl.Watcher {
     String why =
         Standby.strands(snapshot.standbys(service, nanos.getAsLong(), control.traits()))
             .getOrDefault(target, "");
-    return new SwitchoverGate(
-        "follows",
-        why.isEmpty() || request.getWhat().getForce(),
-        why.isEmpty()
-            ? "nothing known keeps the present ACTIVE from following afterwards"
-            : target
-                + ": "
-                + why
-                + (request.getWhat().getForce() ? "" : " (--force goes on without it)"));
+    if (why.isEmpty()) {
+      return new SwitchoverGate(
+          "follows", true, "nothing known keeps the present ACTIVE from following afterwards");
+    }
+    boolean force = request.getWhat().getForce();
+    String remedy = force ? "" : " (--force goes on without it)";
+    return new SwitchoverGate("follows", force, target + ": " + why + remedy);
   }
 
   /** How long writes paused the last time; 0 when this node saw none. */
   private long lastPause() {
-    return control.times().times().stream()
-        .filter(t -> t.service().equals(service) && t.stage().equals("switchover"))
-        .mapToLong(NodeControl.Time::millis)
+    return control.times().getTimesList().stream()
+        .filter(t -> t.getService().equals(service.name()) && t.getStage().equals("switchover"))
+        .mapToLong(MeasuredTime::getMillis)
         .findFirst()
         .orElse(0);
   }
@@ -306,20 +258,15 @@ final class SwitchoverFollower implements NodeControl.Watcher {
         target,
         budget,
         request.getWhat().getIgnoreSilent(),
-        InputSanitizer.clean(request.getUser()),
-        InputSanitizer.clean(request.getReason()));
+        Targets.clean(request.getUser()),
+        Targets.clean(request.getReason()));
   }
 
   private Optional<SwitchoverEnd> order(SiteEvent order) {
     Optional<String> veto = control.veto(planned());
     if (veto.isPresent()) {
-      return veto.map(
-          why ->
-              end(
-                  Result.REFUSED,
-                  "a hook refused it: "
-                      + why
-                      + "; to go without it, take it out of hooks: in mpp.yml, then mpp reload"));
+      String remedy = "to go without it, take it out of hooks: in mpp.yml, then mpp reload";
+      return end(Result.REFUSED, "a hook refused it: " + veto.get() + "; " + remedy);
     }
     orderedAt = nanos.getAsLong();
     return refused(GivenOrder.await(control.order(order)));
@@ -328,17 +275,16 @@ final class SwitchoverFollower implements NodeControl.Watcher {
   private static Optional<SwitchoverEnd> refused(List<Answer> answers) {
     return answers.stream()
         .filter(Answer.Refused.class::isInstance)
-        .map(a -> end(Result.REFUSED, ((Answer.Refused) a).sentence()))
-        .findFirst();
+        .findFirst()
+        .flatMap(a -> end(Result.REFUSED, ((Answer.Refused) a).sentence()));
   }
 
-  private SwitchoverEnd follow() {
+  private Optional<SwitchoverEnd> follow() {
     long until = orderedAt + budget + MARGIN;
-    NodeSnapshot snapshot = control.snapshot();
-    while (true) {
+    for (NodeSnapshot snapshot = control.snapshot(); ; snapshot = next(snapshot)) {
       Optional<SwitchoverEnd> end = look(snapshot);
       if (end.isPresent()) {
-        return end.get();
+        return end;
       }
       long now = nanos.getAsLong();
       if (gone.getAsBoolean() || now - until >= 0) {
@@ -347,7 +293,6 @@ final class SwitchoverFollower implements NodeControl.Watcher {
             "no end within %d s; the switchover continues: mpp status shows it"
                 .formatted(TimeUnit.NANOSECONDS.toSeconds(now - begun)));
       }
-      snapshot = next(snapshot);
     }
   }
 
@@ -389,26 +334,21 @@ final class SwitchoverFollower implements NodeControl.Watcher {
     }
     Optional<SwitchoverEntry.Outcome> ended = outcome(g);
     if (ended.isEmpty()) {
-      boolean lost = !seen && nanos.getAsLong() - orderedAt > CONFIRM;
-      return lost
-          ? Optional.of(
-              end(
-                  Result.UNKNOWN,
-                  "the ledger did not confirm the order: no majority? It may still come into"
-                      + " force: look at mpp status"))
-          : Optional.empty();
+      if (seen || nanos.getAsLong() - orderedAt <= CONFIRM) {
+        return Optional.empty();
+      }
+      return end(
+          Result.UNKNOWN,
+          "the ledger did not confirm the order: no majority? It may still come into force: look at"
+              + " mpp status");
     }
     seen = true;
     if (!ended.get().done()) {
-      return Optional.of(
-          end(
-              Result.ROLLED_BACK,
-              "%s; %s"
-                  .formatted(
-                      ended.get().reason(),
-                      g.holder()
-                          .map(h -> h + " has the role, epoch " + g.epoch())
-                          .orElse("nobody has the role at this moment"))));
+      String role =
+          g.holder()
+              .map(h -> h + " has the role, epoch " + g.epoch())
+              .orElse("nobody has the role at this moment");
+      return end(Result.ROLLED_BACK, ended.get().reason() + "; " + role);
     }
     return acknowledged(snapshot, g);
   }
@@ -418,7 +358,8 @@ final class SwitchoverFollower implements NodeControl.Watcher {
     String name =
         move.position().isPresent()
             ? "TAKE_OVER"
-            : pool(snapshot, where)
+            : snapshot
+                .pool(where, service, snapshot.takenAt())
                 .map(PoolView::phase)
                 .filter(p -> !p.isEmpty())
                 .orElse("ORDERED");
@@ -442,100 +383,86 @@ final class SwitchoverFollower implements NodeControl.Watcher {
   private Optional<SwitchoverEnd> acknowledged(NodeSnapshot snapshot, LeaseEntry g) {
     doneAt = doneAt == Long.MIN_VALUE ? nanos.getAsLong() : doneAt;
     TreeSet<String> missing = new TreeSet<>();
-    for (SiteView v : views(snapshot)) {
-      boolean follows =
-          v.roles().stream().anyMatch(r -> r.service().equals(service) && r.epoch() >= g.epoch());
-      if (!follows) {
+    for (SiteView v : snapshot.present(snapshot.takenAt())) {
+      if (v.roles().stream()
+          .noneMatch(r -> r.service().equals(service) && r.epoch() >= g.epoch())) {
         missing.add(v.site().name());
       }
     }
-    long pause = fencedAt == Long.MIN_VALUE ? 0 : TimeUnit.NANOSECONDS.toMillis(doneAt - fencedAt);
+    String active = "%s is ACTIVE in epoch %d".formatted(target, g.epoch());
     if (missing.isEmpty()) {
-      return Optional.of(
-          end(
-                  Result.DONE,
-                  "%s is ACTIVE in epoch %d; the answers and checks of every site follow"
-                      .formatted(target, g.epoch()))
-              .toBuilder()
-              .setPauseMillis(pause)
-              .build());
+      long pause =
+          fencedAt == Long.MIN_VALUE ? 0 : TimeUnit.NANOSECONDS.toMillis(doneAt - fencedAt);
+      return end(Result.DONE, active + "; the answers and checks of every site follow", pause);
     }
     phase("ACKNOWLEDGE", target, "waiting for the answers and checks of " + missing);
-    return nanos.getAsLong() - doneAt < ACKNOWLEDGE
-        ? Optional.empty()
-        : Optional.of(
-            end(
-                Result.UNKNOWN,
-                "%s is ACTIVE in epoch %d, but %s did not acknowledge it within %d s: clients there may still be sent to the former site"
-                    .formatted(
-                        target, g.epoch(), missing, TimeUnit.NANOSECONDS.toSeconds(ACKNOWLEDGE))));
+    if (nanos.getAsLong() - doneAt < ACKNOWLEDGE) {
+      return Optional.empty();
+    }
+    return end(
+        Result.UNKNOWN,
+        "%s, but %s did not acknowledge it within %d s: clients there may still be sent to the former site"
+            .formatted(active, missing, TimeUnit.NANOSECONDS.toSeconds(ACKNOWLEDGE)));
   }
 
   private Optional<SwitchoverEntry.Outcome> outcome(LeaseEntry g) {
     return g.settings().lastSwitchover().filter(o -> o.id().equals(followed));
   }
 
-  /** Of this site and of every peer that is heard now. */
-  private static List<SiteView> views(NodeSnapshot snapshot) {
-    List<SiteView> views = new java.util.ArrayList<>();
-    views.add(snapshot.local());
-    snapshot.peers().stream()
-        .filter(p -> p.fresh(snapshot.takenAt()))
-        .map(NodeSnapshot.Peer::view)
-        .flatMap(Optional::stream)
-        .forEach(views::add);
-    return views;
-  }
-
-  private Optional<PoolView> pool(NodeSnapshot snapshot, SiteId site) {
-    return views(snapshot).stream()
-        .filter(v -> v.site().equals(site))
-        .findFirst()
-        .flatMap(v -> v.pool(service));
+  /** The first such server at the target. */
+  private Optional<NodeAddress> first(NodeSnapshot snapshot, Predicate<NodeView> wanted) {
+    return snapshot
+        .servers(target, service, snapshot.takenAt())
+        .filter(wanted)
+        .map(NodeView::address)
+        .findFirst();
   }
 
   private SwitchoverGate.Sight sight(NodeSnapshot snapshot) {
     Map<SiteId, PoolView> pools = new HashMap<>();
-    views(snapshot).forEach(v -> v.pool(service).ifPresent(p -> pools.put(v.site(), p)));
-    TreeSet<SiteId> silent = new TreeSet<>();
-    snapshot.peers().stream()
-        .filter(p -> !p.fresh(snapshot.takenAt()))
-        .forEach(p -> silent.add(p.site()));
+    TreeSet<SiteId> silent = new TreeSet<>(snapshot.sites());
+    for (SiteView v : snapshot.present(snapshot.takenAt())) {
+      silent.remove(v.site());
+      v.pool(service).ifPresent(p -> pools.put(v.site(), p));
+    }
     return new SwitchoverGate.Sight(entry(snapshot), pools, silent, snapshot.siteOrders());
   }
 
   private LeaseEntry entry(NodeSnapshot snapshot) {
-    return snapshot.services().stream()
-        .filter(s -> s.name().equals(service))
-        .findFirst()
-        .orElseThrow()
-        .entry();
+    return snapshot.service(service).entry();
   }
 
   private void tell(SwitchoverGate gate) {
-    out.accept(
-        event()
-            .setGate(
-                dev.mpp.proto.v1.SwitchoverGate.newBuilder()
-                    .setName(gate.name())
-                    .setOk(gate.ok())
-                    .setText(gate.text()))
-            .build());
+    SwitchoverEvent.Builder event = event();
+    event.getGateBuilder().setName(gate.name()).setOk(gate.ok()).setText(gate.text());
+    out.accept(event.build());
   }
 
   private void phase(String name, SiteId where, String text) {
     if (!said.equals(name)) {
       said = name;
-      out.accept(
-          event()
-              .setPhase(
-                  SwitchoverPhase.newBuilder().setName(name).setSite(where.name()).setText(text))
-              .build());
+      var phase = SwitchoverPhase.newBuilder().setName(name).setSite(where.name()).setText(text);
+      out.accept(event().setPhase(phase).build());
     }
   }
 
-  private static SwitchoverEnd end(Result result, String text) {
-    return SwitchoverEnd.newBuilder().setResult(result).setText(text).build();
+  private static Optional<SwitchoverEnd> end(Result result, String text) {
+    return end(result, text, 0);
+  }
+
+  private static Optional<SwitchoverEnd> end(Result result, String text, long pauseMillis) {
+    return Optional.of(
+        SwitchoverEnd.newBuilder()
+            .setResult(result)
+            .setText(text)
+            .setPauseMillis(pauseMillis)
+            .build());
+  }
+
+  /** The end of a dry run. */
+  private Optional<SwitchoverEnd> possible(Object to, long pauseMillis) {
+    String text = "a switchover of %s to %s could begin now".formatted(service, to);
+    return end(Result.POSSIBLE, text, pauseMillis);
   }
 
   private SwitchoverEvent.Builder event() {
@@ -549,10 +476,5 @@ final class SwitchoverFollower implements NodeControl.Watcher {
     if (dropped != null) {
       boolean unused = snapshots.offer(snapshot);
     }
-  }
-
-  @Override
-  public void entry(NodeControl.JournalEntry entry) {
-    // The ledger and the views say everything.
   }
 }

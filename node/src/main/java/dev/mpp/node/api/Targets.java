@@ -2,8 +2,10 @@ package dev.mpp.node.api;
 
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
+import dev.mpp.core.text.PlainText;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -18,6 +20,30 @@ import java.util.stream.Collectors;
  * choices.
  */
 record Targets(NodeSnapshot snapshot) {
+  private static final int LONGEST = 500;
+
+  /** What an operator typed, for the log, the journal and other terminals: one line, bounded. */
+  static String clean(String text) {
+    return PlainText.line(text, LONGEST);
+  }
+
+  /** The site of that name. */
+  SiteId site(String name) {
+    List<String> known = snapshot.sites().stream().map(SiteId::name).sorted().toList();
+    String wanted = name.toLowerCase(Locale.ROOT);
+    if (!known.contains(wanted)) {
+      throw new IllegalArgumentException(
+          "there is no site " + clean(name) + "; there is " + String.join(", ", known));
+    }
+    return new SiteId(wanted);
+  }
+
+  /**
+   * @param text empty when there is one only
+   */
+  ServiceName service(String text) {
+    return services(text, false).getFirst();
+  }
 
   /** A node of this site and its pool. */
   record Node(ServiceName service, String pool, NodeAddress address) {}
@@ -105,12 +131,8 @@ record Targets(NodeSnapshot snapshot) {
             .findFirst()
             .orElse("; no site lists it (mpp list)");
     return Status.NOT_FOUND
-        .withDescription(what + " is not " + kind + " of " + site() + owner)
+        .withDescription(what + " is not " + kind + " of " + snapshot.local().site() + owner)
         .asRuntimeException();
-  }
-
-  private String site() {
-    return snapshot.local().site().name();
   }
 
   private static boolean has(PoolView pool, NodeAddress node) {

@@ -4,11 +4,13 @@ import dev.mpp.core.explain.Fault;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.ready.Standby;
 import dev.mpp.node.snapshot.Chronicle;
 import dev.mpp.node.snapshot.NodeSnapshot;
+import dev.mpp.node.snapshot.NodeSnapshot.Peer;
 import dev.mpp.node.wire.ViewCodec;
 import dev.mpp.proto.v1.WhyNotReply;
 import dev.mpp.proto.v1.WhyNotRequest;
@@ -26,125 +28,75 @@ record WhyNot(NodeSnapshot snapshot, Chronicle chronicle, long now, Standby.Know
   private static final String STRANGER = "too many acknowledge";
 
   WhyNotReply answer(WhyNotRequest request) {
-    ServiceName name = new Targets(snapshot).services(request.getService(), false).getFirst();
-    NodeSnapshot.Service service =
-        snapshot.services().stream().filter(s -> s.name().equals(name)).findFirst().orElseThrow();
-    String text = request.getSite().toLowerCase(Locale.ROOT);
-    SiteId local = snapshot.local().site();
-    WhyNotReply.Builder b =
-        WhyNotReply.newBuilder()
-            .setService(name.name())
-            .setEpoch(service.entry().epoch())
-            .setActiveSite(service.active(now).map(SiteId::name).orElse(""))
-            .setServing(service.entry().serving())
-            .setAskedSite(local.name())
-            .setInsecure(snapshot.insecure());
-    if (text.isEmpty() || text.equals(local.name())) {
-      long age = now - snapshot.takenAt();
-      return local(b, service, age);
-    }
-    NodeSnapshot.Peer peer =
-        snapshot.peers().stream()
-            .filter(p -> p.site().name().equals(text))
-            .findFirst()
-            .orElseThrow(() -> new IllegalArgumentException(unknown(request.getSite())));
-    return peer(b, service, peer);
-  }
-
-  private String unknown(String site) {
-    List<String> all = new ArrayList<>(List.of(snapshot.local().site().name()));
-    snapshot.peers().forEach(p -> all.add(p.site().name()));
-    return "there is no site " + site + "; there is " + String.join(", ", all);
-  }
-
-  private WhyNotReply local(WhyNotReply.Builder b, NodeSnapshot.Service service, long age) {
-    SiteId site = snapshot.local().site();
-    List<Guard> guards = new ArrayList<>();
-    boolean stale = age > NodeSnapshot.SILENT_NANOS;
-    if (stale) {
-      guards.add(
-          new Guard(
-              Guard.Kind.SILENT,
-              site + " has decided nothing for " + seconds(age) + ": its loop is stuck",
-              "restart MPP there; what follows is what was so then"));
-    }
-    b.setAgeMillis(StatusCodec.millis(age));
-    return reply(
-        b,
-        service,
-        site,
-        snapshot.local().witness(),
-        snapshot.local().pool(service.name()),
-        stale,
-        guards);
-  }
-
-  private WhyNotReply peer(
-      WhyNotReply.Builder b, NodeSnapshot.Service service, NodeSnapshot.Peer peer) {
-    List<Guard> guards = new ArrayList<>();
-    boolean heard = peer.heardAt() != Long.MIN_VALUE && peer.view().isPresent();
-    long age = now - peer.heardAt();
-    boolean stale = !peer.fresh(now);
-    if (stale) {
-      guards.add(
-          new Guard(
-              Guard.Kind.SILENT,
-              snapshot.local().site()
-                  + (heard
-                      ? " has not heard " + peer.site() + " for " + seconds(age)
-                      : " has never heard " + peer.site() + " since it started"),
-              "start MPP there, or repair the way to it; or ask a node that hears it (mpp list"
-                  + " site)"));
-    }
-    if (heard) {
-      b.setAgeMillis(StatusCodec.millis(age));
-    }
-    return reply(
-        b,
-        service,
-        peer.site(),
-        peer.witness(),
-        peer.view().flatMap(v -> v.pool(service.name())),
-        stale,
-        guards);
-  }
-
-  private WhyNotReply reply(
-      WhyNotReply.Builder b,
-      NodeSnapshot.Service service,
-      SiteId site,
-      boolean witness,
-      Optional<PoolView> pool,
-      boolean stale,
-      List<Guard> guards) {
+    Targets targets = new Targets(snapshot);
+    ServiceName name = targets.service(request.getService());
+    NodeSnapshot.Service service = snapshot.service(name);
+    SiteView local = snapshot.local();
+    SiteId site = request.getSite().isEmpty() ? local.site() : targets.site(request.getSite());
+    Optional<Peer> peer = snapshot.peer(site);
+    Optional<SiteView> view = peer.map(Peer::view).orElse(Optional.of(local));
+    long saidAt = peer.map(Peer::heardAt).orElse(snapshot.takenAt());
+    boolean heard = view.isPresent() && saidAt != Long.MIN_VALUE;
+    boolean stale = peer.map(p -> !p.fresh(now)).orElse(now - saidAt > NodeSnapshot.SILENT_NANOS);
+    boolean witness = peer.map(Peer::witness).orElse(local.witness());
     boolean active = service.active(now).equals(Optional.of(site));
-    pool.ifPresent(
-        p -> {
-          b.setReason(p.reason());
-          guards.addAll(p.guards());
-        });
+    Optional<PoolView> pool = view.flatMap(v -> v.pool(name));
+
+    List<Guard> guards = new ArrayList<>();
+    if (stale) {
+      guards.add(silent(site, heard, now - saidAt));
+    }
+    pool.ifPresent(p -> guards.addAll(p.guards()));
     if (pool.isEmpty() && (!stale || witness)) {
       guards.add(
           new Guard(
               Guard.Kind.NO_POOL,
-              site + (witness ? " is a witness" : " has no pool of " + service.name()),
+              site + (witness ? " is a witness" : " has no pool of " + name),
               witness
                   ? "a witness votes, and has no servers"
                   : "services: in mpp.yml says which sites have it"));
     }
+
+    List<Standby> standbys =
+        snapshot.standbys(name, now, traits).stream().filter(s -> s.site().equals(site)).toList();
+    WhyNotReply.Builder b =
+        WhyNotReply.newBuilder()
+            .setService(name.name())
+            .setSite(site.name())
+            .setEpoch(service.entry().epoch())
+            .setActiveSite(service.active(now).map(SiteId::name).orElse(""))
+            .setServing(service.entry().serving())
+            .setAskedSite(local.site().name())
+            .setInsecure(snapshot.insecure())
+            .setReason(pool.map(PoolView::reason).orElse(""))
+            .setHint(active ? "" : Standby.summary(standbys))
+            .setActive(active)
+            .setStale(stale);
+    if (heard) {
+      b.setAgeMillis(StatusCodec.millis(now - saidAt));
+    }
     // A silent site may have the role: its lease is the evidence, not what it said last.
-    boolean serves = active && service.entry().serving();
-    if (!serves || stale) {
+    if (!active || !service.entry().serving() || stale) {
       causes(guards, service, site)
           .forEach(g -> b.addGuards(ViewCodec.encode(explained(g, service))));
     }
-    String hint = new ReadyCodec(snapshot, now, traits).differs(service.name(), site);
-    return b.setService(service.name().name())
-        .setSite(site.name())
-        .setHint(active ? "" : hint)
-        .setActive(active)
-        .setStale(stale)
-        .build();
+    return b.build();
+  }
+
+  private Guard silent(SiteId site, boolean heard, long age) {
+    SiteId local = snapshot.local().site();
+    if (site.equals(local)) {
+      return new Guard(
+          Guard.Kind.SILENT,
+          site + " has decided nothing for " + seconds(age) + ": its loop is stuck",
+          "restart MPP there; what follows is what was so then");
+    }
+    return new Guard(
+        Guard.Kind.SILENT,
+        heard
+            ? local + " has not heard " + site + " for " + seconds(age)
+            : local + " has never heard " + site + " since it started",
+        "start MPP there, or repair the way to it; or ask a node that hears it (mpp list site)");
   }
 
   /**

@@ -21,7 +21,6 @@ import dev.mpp.proto.v1.ReadyRequest;
 import dev.mpp.proto.v1.StatusReply;
 import dev.mpp.proto.v1.StatusRequest;
 import dev.mpp.proto.v1.Timeline;
-import dev.mpp.proto.v1.TimelineEvent;
 import dev.mpp.proto.v1.WhyNotReply;
 import dev.mpp.proto.v1.WhyNotRequest;
 import io.grpc.StatusRuntimeException;
@@ -186,16 +185,15 @@ final class ApiController {
   private static Timeline timeline(JournalPage page) {
     Timeline.Builder all = Timeline.newBuilder().setSite(page.getSite());
     for (News n : News.of(page.getEntriesList())) {
-      all.addEvents(
-          TimelineEvent.newBuilder()
-              .setSequence(n.entry().getSequence())
-              .setWallMillis(n.entry().getWallMillis())
-              .setService(n.entry().getService())
-              .setEpoch(n.entry().getEpoch())
-              .setRole(!n.entry().getLost().isEmpty())
-              .addSummary(n.text())
-              .addAllEntries(n.how())
-              .addEntries(n.entry()));
+      all.addEventsBuilder()
+          .setSequence(n.entry().getSequence())
+          .setWallMillis(n.entry().getWallMillis())
+          .setService(n.entry().getService())
+          .setEpoch(n.entry().getEpoch())
+          .setRole(!n.entry().getLost().isEmpty())
+          .addSummary(n.text())
+          .addAllEntries(n.how())
+          .addEntries(n.entry());
     }
     return all.build();
   }

@@ -93,17 +93,10 @@ final class ClassicController {
           n.state().name(),
           n.message());
     }
-    site.checkpoints()
-        .forEach(
-            c ->
-                table.row(
-                    "C",
-                    c.spec(),
-                    c.req(),
-                    time(c.lastWallMillis()),
-                    c.status().classic().name(),
-                    "-",
-                    c.message()));
+    for (SiteView.CheckpointView c : site.checkpoints()) {
+      String status = c.status().classic().name();
+      table.row("C", c.spec(), c.req(), time(c.lastWallMillis()), status, "-", c.message());
+    }
     return table.toString();
   }
 

@@ -24,7 +24,7 @@ final class HealthController {
     Admission.check(request);
     HealthSource.Health health = source.judge();
     return HttpResponse.<String>status(
-            health.healthy() ? HttpStatus.OK : HttpStatus.SERVICE_UNAVAILABLE)
-        .body(JsonText.of(health.json()));
+            health.problems().isEmpty() ? HttpStatus.OK : HttpStatus.SERVICE_UNAVAILABLE)
+        .body(JsonText.of(health));
   }
 }

@@ -7,12 +7,11 @@ import dev.mpp.core.model.Status;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The health of this process. Handed to the HTTP edge as a bean; without it the edge has no {@code
@@ -24,48 +23,35 @@ import java.util.function.Supplier;
 public record HealthSource(Supplier<NodeSnapshot> snapshot, LongSupplier nanos, Duration lease) {
 
   /**
-   * @param acts by its own evidence; the other one follows and touches nothing
-   */
-  record Instance(String name, boolean acts) {}
-
-  /**
+   * As it goes out; public for whoever writes it.
+   *
    * @param instance which of the site's two this is; empty where there is one
+   * @param acts by its own evidence; the other one follows and touches nothing
    * @param problems why it is not healthy, one sentence each; empty when it is
    * @param warnings what may become a problem; healthy all the same
-   * @param ledgerAgeMillis -1 before the first applied command
+   * @param ledgerAgeMs null before the first applied command
    */
-  record Health(
+  public record Health(
+      String status,
       String site,
-      Optional<Instance> instance,
+      Optional<String> instance,
+      Optional<Boolean> acts,
       List<String> problems,
       List<String> warnings,
-      long loopAgeMillis,
-      long ledgerAgeMillis,
+      long loopAgeMs,
+      @Nullable Long ledgerAgeMs,
       boolean insecure,
-      List<Map<String, Object>> services) {
+      List<Service> services) {}
 
-    boolean healthy() {
-      return problems.isEmpty();
-    }
-
-    Map<String, Object> json() {
-      Map<String, Object> json = new LinkedHashMap<>();
-      json.put("status", healthy() ? "UP" : "DOWN");
-      json.put("site", site);
-      instance.ifPresent(
-          i -> {
-            json.put("instance", i.name());
-            json.put("acts", i.acts());
-          });
-      json.put("problems", problems);
-      json.put("warnings", warnings);
-      json.put("loop_age_ms", loopAgeMillis);
-      json.put("ledger_age_ms", ledgerAgeMillis < 0 ? null : ledgerAgeMillis);
-      json.put("insecure", insecure);
-      json.put("services", services);
-      return json;
-    }
-  }
+  /** As above. */
+  public record Service(
+      String service,
+      long epoch,
+      String active,
+      boolean lapsed,
+      boolean serving,
+      boolean holding,
+      String sentence) {}
 
   Health judge() {
     NodeSnapshot s = snapshot.get();
@@ -97,17 +83,10 @@ public record HealthSource(Supplier<NodeSnapshot> snapshot, LongSupplier nanos, 
       } else if (v.active(now).isEmpty()) {
         problems.add(v.name().name() + ": nobody is ACTIVE" + last(v));
       }
+      String paused = "%s: paused by %s (%s): nobody takes over, whatever fails";
       v.entry()
           .paused()
-          .ifPresent(
-              p ->
-                  warnings.add(
-                      v.name().name()
-                          + ": paused by "
-                          + p.by()
-                          + " ("
-                          + p.reason()
-                          + "): nobody takes over, whatever fails"));
+          .ifPresent(p -> warnings.add(paused.formatted(v.name(), p.by(), p.reason())));
       s.local().pool(v.name()).stream()
           .flatMap(p -> p.nodes().stream())
           .filter(SiteView.NodeView::unguarded)
@@ -116,12 +95,14 @@ public record HealthSource(Supplier<NodeSnapshot> snapshot, LongSupplier nanos, 
           .ifPresent(why -> warnings.add(v.name().name() + ": no site to fail over to: " + why));
     }
     return new Health(
+        problems.isEmpty() ? "UP" : "DOWN",
         s.local().site().name(),
-        s.twin().map(t -> new Instance(s.local().instance(), !s.local().passive())),
+        s.twin().map(t -> s.local().instance()),
+        s.twin().map(t -> !s.local().passive()),
         problems,
         warnings,
         loopAge,
-        ledgerAge,
+        ledgerAge < 0 ? null : ledgerAge,
         s.insecure(),
         s.services().stream().map(v -> service(v, now)).toList());
   }
@@ -146,15 +127,15 @@ public record HealthSource(Supplier<NodeSnapshot> snapshot, LongSupplier nanos, 
         .orElse("");
   }
 
-  private static Map<String, Object> service(NodeSnapshot.Service v, long now) {
-    Map<String, Object> json = new LinkedHashMap<>();
-    json.put("service", v.name().name());
-    json.put("epoch", v.entry().epoch());
-    json.put("active", v.entry().holder().map(SiteId::name).orElse(""));
-    json.put("lapsed", v.lapsed(now));
-    json.put("serving", v.entry().serving());
-    json.put("holding", v.holding());
-    json.put("sentence", v.sentence());
-    return json;
+  private static Service service(NodeSnapshot.Service v, long now) {
+    String holder = v.entry().holder().map(SiteId::name).orElse("");
+    return new Service(
+        v.name().name(),
+        v.entry().epoch(),
+        holder,
+        v.lapsed(now),
+        v.entry().serving(),
+        v.holding(),
+        v.sentence());
   }
 }

@@ -1,8 +1,16 @@
 package dev.mpp.node.http;
 
+import dev.mpp.json.JsonText;
 import dev.mpp.node.http.connection.NewestConnections;
 import dev.mpp.node.http.connection.TlsListener;
+import dev.mpp.node.http.login.Refusal;
 import io.micronaut.context.ApplicationContext;
+import io.micronaut.http.HttpStatus;
+import io.micronaut.http.MediaType;
+import io.micronaut.http.MutableHttpResponse;
+import io.micronaut.http.server.exceptions.response.Error;
+import io.micronaut.http.server.exceptions.response.ErrorContext;
+import io.micronaut.http.server.exceptions.response.ErrorResponseProcessor;
 import io.micronaut.http.server.netty.NettyEmbeddedServer;
 import io.micronaut.http.server.netty.configuration.NettyHttpServerConfiguration;
 import io.micronaut.http.server.netty.configuration.NettyHttpServerConfiguration.NettyListenerConfiguration;
@@ -11,11 +19,13 @@ import io.micronaut.scheduling.TaskExecutors;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -153,6 +163,48 @@ public final class HttpEdge implements AutoCloseable {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Whatever goes wrong is answered with problem details (RFC 9457). */
+  private static final class ProblemResponse implements ErrorResponseProcessor<String> {
+
+    @Override
+    public MutableHttpResponse<String> processResponse(
+        ErrorContext context, MutableHttpResponse<?> response) {
+      HttpStatus status = response.status();
+      String detail =
+          status == HttpStatus.INTERNAL_SERVER_ERROR
+              ? "see the log of this node"
+              : context.getErrors().stream()
+                  .map(Error::getMessage)
+                  .collect(Collectors.joining("; "));
+      if (context.getRootCause().orElse(null) instanceof Refusal refusal) {
+        refusal.headers().forEach(response::header);
+        return of(response, status, detail, refusal.remedy());
+      }
+      return of(response, status, detail, "");
+    }
+
+    /**
+     * @param detail one sentence for whoever asked; may be empty
+     * @param remedy what to do about it; may be empty
+     */
+    private static MutableHttpResponse<String> of(
+        MutableHttpResponse<?> response, HttpStatus status, String detail, String remedy) {
+      Map<String, Object> problem = new LinkedHashMap<>();
+      problem.put("title", status.getReason());
+      problem.put("status", status.getCode());
+      if (!detail.isEmpty()) {
+        problem.put("detail", detail);
+      }
+      if (!remedy.isEmpty()) {
+        problem.put("remedy", remedy);
+      }
+      return response
+          .status(status)
+          .contentType(MediaType.APPLICATION_JSON_PROBLEM)
+          .body(JsonText.of(problem));
     }
   }
 }

@@ -151,8 +151,7 @@ public record LoadBalancerCheck(boolean criticalIsUp, Duration lease) {
     if (at.site().equals(s.local().site())) {
       return new Place(node, v, at, s.local().pool(v.name()), Optional.empty());
     }
-    Optional<NodeSnapshot.Peer> peer =
-        s.peers().stream().filter(p -> p.site().equals(at.site())).findFirst();
+    Optional<NodeSnapshot.Peer> peer = s.peer(at.site());
     boolean kept = v.restarting() && v.entry().named().equals(Optional.of(at.site()));
     Optional<String> silent =
         kept || peer.filter(p -> p.fresh(now)).isPresent()

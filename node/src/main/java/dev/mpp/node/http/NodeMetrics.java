@@ -53,9 +53,6 @@ public final class NodeMetrics implements AutoCloseable {
     this.sources = List.copyOf(all);
     for (SnapshotGauges.Family family : SnapshotGauges.ALL) {
       MultiGauge.Builder builder = MultiGauge.builder(family.name()).description(family.help());
-      if (!family.unit().isEmpty()) {
-        builder.baseUnit(family.unit());
-      }
       gauges.add(new Gauge(family, builder.register(registry)));
     }
     new JvmMemoryMetrics().bindTo(registry);
@@ -84,14 +81,17 @@ public final class NodeMetrics implements AutoCloseable {
   }
 
   private String read() {
-    NodeSnapshot known = snapshot.get();
+    NodeSnapshot s = snapshot.get();
     long now = nanos.getAsLong();
     for (Gauge gauge : gauges) {
       List<MultiGauge.Row<?>> rows = new ArrayList<>();
-      gauge
-          .family()
-          .read()
-          .read(known, now, (value, labels) -> rows.add(MultiGauge.Row.of(tags(labels), value)));
+      SnapshotGauges.Sink known =
+          (value, labels) -> {
+            if (!Double.isNaN(value)) {
+              rows.add(MultiGauge.Row.of(Tags.of(labels), value));
+            }
+          };
+      gauge.family().read().read(s, now, known);
       gauge.meter().register(rows, true);
     }
     for (CounterSource source : sources) {
@@ -113,12 +113,34 @@ public final class NodeMetrics implements AutoCloseable {
         });
   }
 
-  private static Tags tags(String... labels) {
-    return Tags.of(labels);
-  }
-
   @Override
   public void close() {
     registry.close();
+  }
+
+  /** The poll cycles skipped because the poll before outlasted them, from the snapshot. */
+  private record SkippedPolls(Supplier<NodeSnapshot> snapshot) implements CounterSource {
+    @Override
+    public String name() {
+      return "mpp.node.polls.skipped";
+    }
+
+    @Override
+    public String help() {
+      return "Poll cycles skipped because the poll before outlasted them";
+    }
+
+    @Override
+    public Map<Map<String, String>, Long> counts() {
+      Map<Map<String, String>, Long> counts = new HashMap<>();
+      for (var pool : snapshot.get().local().pools()) {
+        for (var node : pool.nodes()) {
+          counts.put(
+              Map.of("service", pool.service().name(), "node", node.address().toString()),
+              node.skipped());
+        }
+      }
+      return counts;
+    }
   }
 }

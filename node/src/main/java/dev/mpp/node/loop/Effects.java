@@ -21,6 +21,7 @@ import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.store.JournalEvent;
 import dev.mpp.node.store.NodeRecord;
 import dev.mpp.node.store.NodeStore;
+import dev.mpp.proto.v1.JournalEntry;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -273,22 +274,25 @@ public final class Effects implements NodeLoop.Shell {
     return running().ask(order);
   }
 
-  public static NodeControl.JournalEntry entry(dev.mpp.node.store.JournalEntry e) {
+  public static JournalEntry entry(dev.mpp.node.store.JournalEntry e) {
     JournalEvent j = e.event();
-    return new NodeControl.JournalEntry(
-        e.sequence(),
-        j.wallMillis(),
-        j.service(),
-        j.kind(),
-        j.subject(),
-        j.epoch(),
-        Chronicle.tells(j.kind())
-            ? j.reason()
-            : (change(j.from(), j.to()) + " " + j.reason()).strip(),
-        j.by(),
-        e.hash(),
-        j.sinceMillis(),
-        j.lost());
+    return JournalEntry.newBuilder()
+        .setSequence(e.sequence())
+        .setWallMillis(j.wallMillis())
+        .setService(j.service())
+        .setKind(j.kind())
+        .setSubject(j.subject())
+        .setEpoch(j.epoch())
+        .setText(
+            Chronicle.tells(j.kind())
+                ? j.reason()
+                : (change(j.from(), j.to()) + " " + j.reason()).strip())
+        .setUser(j.by())
+        .setHash(e.hash())
+        .setSinceWallMillis(j.sinceMillis())
+        .setNews(Chronicle.news(j.kind(), j.by()))
+        .setLost(j.lost())
+        .build();
   }
 
   public NodeControl.Subscription subscribe(NodeControl.Watcher watcher) {

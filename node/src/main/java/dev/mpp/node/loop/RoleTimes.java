@@ -7,9 +7,9 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.State;
-import dev.mpp.node.api.control.NodeControl.Time;
-import dev.mpp.node.api.control.NodeControl.Times;
 import dev.mpp.node.snapshot.NodeSnapshot;
+import dev.mpp.proto.v1.MeasuredReply;
+import dev.mpp.proto.v1.MeasuredTime;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -50,16 +50,16 @@ public final class RoleTimes {
     }
   }
 
-  public synchronized Times measured() {
-    List<Time> all = new ArrayList<>();
+  public synchronized MeasuredReply measured() {
+    List<MeasuredTime> all = new ArrayList<>();
     tracks.values().forEach(t -> all.addAll(t.last.values()));
-    return new Times(since, all);
+    return MeasuredReply.newBuilder().setSinceWallMillis(since).addAllTimes(all).build();
   }
 
   /** One service. */
   private final class Track {
     private final ServiceName service;
-    private final Map<String, Time> last = new LinkedHashMap<>();
+    private final Map<String, MeasuredTime> last = new LinkedHashMap<>();
     private final Map<NodeAddress, Long> failing = new HashMap<>();
     private final Map<NodeAddress, State> states = new HashMap<>();
     private @Nullable Long failedAt;
@@ -171,7 +171,15 @@ public final class RoleTimes {
     }
 
     private void put(String stage, long nanos, String text) {
-      last.put(stage, new Time(service, stage, nanos / 1_000_000, wallMillis.getAsLong(), text));
+      last.put(
+          stage,
+          MeasuredTime.newBuilder()
+              .setService(service.name())
+              .setStage(stage)
+              .setMillis(nanos / 1_000_000)
+              .setWallMillis(wallMillis.getAsLong())
+              .setText(text)
+              .build());
     }
   }
 }

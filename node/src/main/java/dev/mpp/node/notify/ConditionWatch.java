@@ -6,6 +6,8 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.node.config.NotifyConfig.Event;
+import dev.mpp.node.notify.Notice.Details;
+import dev.mpp.node.notify.Notice.Phase;
 import dev.mpp.node.snapshot.Chronicle;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.ServiceVerdict;
@@ -61,21 +63,20 @@ final class ConditionWatch {
 
   /** Those that have lasted. */
   List<Condition> look(NodeSnapshot snapshot, long now, long wallMillis) {
-    Round round = new Round(now, wallMillis);
     SiteId self = snapshot.local().site();
+    Round round = new Round(self, now, wallMillis);
     boolean quorum = snapshot.hasQuorum(now);
     boolean served = snapshot.services().stream().anyMatch(s -> s.entry().epoch() > 0);
-    round.add(
-        "quorum/" + self,
-        Event.NO_QUORUM,
-        Optional.empty(),
-        List.of(self),
-        quorum || !served // a new deployment starts site by site
-            ? Optional.empty()
-            : Optional.of(
+    // A new deployment starts site by site.
+    Optional<String> lost =
+        Optional.of(
                 self
-                    + " hears no majority of sites: unless the others do, no service takes writes;"
-                    + " ask another site"),
+                    + " hears no majority of sites: unless the others do, no service takes writes; ask another site")
+            .filter(text -> served && !quorum);
+    round.own(
+        "quorum",
+        Event.NO_QUORUM,
+        lost,
         self + " hears a majority of sites again",
         "mpp list site",
         QUORUM);
@@ -84,33 +85,23 @@ final class ConditionWatch {
           .filter(s -> s.entry().epoch() > 0 && !snapshot.observes(s))
           .forEach(s -> service(snapshot, s, round));
     }
-    snapshot.views().stream()
-        .filter(v -> v.site().equals(self) || fresh(snapshot, v.site(), now))
-        .forEach(v -> servers(v, released(snapshot), round));
-    round.add(
-        "certificate/" + self,
+    snapshot.present(now).forEach(v -> servers(v, released(snapshot), round));
+    round.own(
+        "certificate",
         Event.CERTIFICATE,
-        Optional.empty(),
-        List.of(self),
         certificate.get().map(what -> self + ": " + what),
         "the certificate of " + self + " is in order again",
         "mpp certs check /etc/mpp/tls",
         LOCAL);
-    round.add(
-        "disk/" + self,
+    round.own(
+        "disk",
         Event.DISK,
-        Optional.empty(),
-        List.of(self),
         disk.get().map(what -> self + ": " + what),
         "the disk with MPP's data at " + self + " has room again",
         "df -h",
         LOCAL);
     seen = round.next;
     return round.lasting;
-  }
-
-  private static boolean fresh(NodeSnapshot snapshot, SiteId site, long now) {
-    return snapshot.peers().stream().anyMatch(p -> p.site().equals(site) && p.fresh(now));
   }
 
   private void service(NodeSnapshot snapshot, NodeSnapshot.Service service, Round round) {
@@ -161,23 +152,25 @@ final class ConditionWatch {
     List<SiteId> tellers = first(view.site());
     for (SiteView.PoolView pool : view.pools()) {
       for (NodeView server : pool.nodes()) {
+        ServiceName name = pool.service();
+        Optional<String> wrong =
+            Fault.of(view.site(), pool, false).stream()
+                .filter(f -> server.state().failed() && !released.contains(name))
+                .filter(f -> f.server().equals(Optional.of(server.address())))
+                .findFirst()
+                .map(
+                    f ->
+                        name
+                            + ": "
+                            + f.text(chronicle.lasts(name, f, round.now))
+                            + " -> "
+                            + f.remedy());
         round.add(
-            "server/" + pool.service() + "/" + server.address(),
+            "server/" + name + "/" + server.address(),
             Event.SERVER_FAILED,
-            Optional.of(pool.service()),
+            Optional.of(name),
             tellers,
-            server.state().failed() && !released.contains(pool.service())
-                ? Fault.of(view.site(), pool, false).stream()
-                    .filter(f -> f.server().equals(Optional.of(server.address())))
-                    .findFirst()
-                    .map(
-                        f ->
-                            "%s: %s -> %s"
-                                .formatted(
-                                    pool.service(),
-                                    f.text(chronicle.lasts(pool.service(), f, round.now)),
-                                    f.remedy()))
-                : Optional.empty(),
+            wrong,
             "%s at %s is well again (%s)".formatted(server.address(), view.site(), pool.service()),
             "mpp status --all",
             SERVER);
@@ -187,14 +180,27 @@ final class ConditionWatch {
 
   /** One look at everything. */
   private final class Round {
+    private final SiteId self;
     private final long now;
     private final long wallMillis;
     private final Map<String, Seen> next = new HashMap<>();
     private final List<Condition> lasting = new ArrayList<>();
 
-    Round(long now, long wallMillis) {
+    Round(SiteId self, long now, long wallMillis) {
+      this.self = self;
       this.now = now;
       this.wallMillis = wallMillis;
+    }
+
+    /** What is this site's own affair. */
+    void own(
+        String what,
+        Event event,
+        Optional<String> wrong,
+        String right,
+        String look,
+        Duration hold) {
+      add(what + "/" + self, event, Optional.empty(), List.of(self), wrong, right, look, hold);
     }
 
     void add(
@@ -217,6 +223,51 @@ final class ConditionWatch {
             new Condition(
                 subject, event, service, tellers, wrong, right, look, is.since(), is.wallMillis()));
       }
+    }
+  }
+
+  /**
+   * A state that is wrong or right, as this site sees it. What a target was told last of it is odd
+   * while that was its beginning: whoever tells next compares that with what is, whether or not it
+   * saw the state change.
+   *
+   * @param wrong what is the matter, as a headline; empty when nothing is
+   * @param right the headline once it is over
+   * @param since monotonic nanoseconds of when it became so
+   */
+  record Condition(
+      String subject,
+      Event event,
+      Optional<ServiceName> service,
+      List<SiteId> tellers,
+      Optional<String> wrong,
+      String right,
+      String look,
+      long since,
+      long wallMillis) {
+
+    /**
+     * What to tell a target.
+     *
+     * @param told the number of the last event that it knows; 0 for none
+     */
+    Optional<Notice> after(long told) {
+      boolean known = told % 2 == 1;
+      return known == wrong.isPresent()
+          ? Optional.empty()
+          : Optional.of(
+              new Notice(
+                  subject,
+                  told + 1,
+                  event,
+                  known ? Phase.ENDS : Phase.BEGINS,
+                  service,
+                  wrong.orElse(right),
+                  Details.of(Optional.empty(), look),
+                  tellers,
+                  since,
+                  wallMillis,
+                  1));
     }
   }
 }

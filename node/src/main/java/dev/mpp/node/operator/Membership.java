@@ -4,11 +4,11 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.api.control.NodeControl.MemberChange;
-import dev.mpp.node.api.control.NodeControl.Voter;
 import dev.mpp.node.ledger.Agreement;
 import dev.mpp.node.ledger.Agreement.Member;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.wiring.PeerVersions;
+import dev.mpp.proto.v1.LedgerVoter;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,47 +62,36 @@ public final class Membership {
     this.journal = journal;
   }
 
-  List<Voter> voters() {
+  List<LedgerVoter> voters() {
     List<Member> agreed = agreement.members();
     if (agreed.isEmpty()) {
       return configured.entrySet().stream()
-          .map(
-              c ->
-                  new Voter(
-                      c.getKey(),
-                      "",
-                      c.getValue(),
-                      false,
-                      connected(c.getKey()),
-                      joining() ? UNKNOWN : FIXED))
+          .map(c -> voter(c.getKey(), "", c.getValue(), false, joining() ? UNKNOWN : FIXED))
           .toList();
     }
     String leader = agreement.health().leader();
-    List<Voter> all = new ArrayList<>();
+    List<LedgerVoter> all = new ArrayList<>();
     for (Member m : agreed) {
-      all.add(
-          new Voter(
-              m.site(),
-              m.id(),
-              m.address(),
-              m.site().name().equals(leader),
-              connected(m.site()),
-              note(m)));
+      all.add(voter(m.site(), m.id(), m.address(), m.site().name().equals(leader), note(m)));
     }
     configured.forEach(
         (site, address) -> {
           if (agreed.stream().noneMatch(m -> m.site().equals(site))) {
-            all.add(
-                new Voter(
-                    site,
-                    "",
-                    address,
-                    false,
-                    connected(site),
-                    "in mpp.yml, does not vote: add it"));
+            all.add(voter(site, "", address, false, "in mpp.yml, does not vote: add it"));
           }
         });
     return all;
+  }
+
+  private LedgerVoter voter(SiteId site, String id, String address, boolean leader, String note) {
+    return LedgerVoter.newBuilder()
+        .setSite(site.name())
+        .setId(id)
+        .setAddress(address)
+        .setLeader(leader)
+        .setConnected(connected(site))
+        .setNote(note)
+        .build();
   }
 
   /** Who came back without the ledger that it had, and how it votes again. */

@@ -12,6 +12,7 @@ import dev.mpp.core.ready.Standby;
 import dev.mpp.node.api.control.Checkpoints;
 import dev.mpp.node.api.control.ConfigControl;
 import dev.mpp.node.api.control.NodeControl;
+import dev.mpp.node.api.control.NodeControl.MemberChange;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.hook.RoleHooks;
 import dev.mpp.node.loop.Effects;
@@ -22,6 +23,10 @@ import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.store.NodeStore;
 import dev.mpp.node.store.StoreException;
 import dev.mpp.node.wiring.ServiceWiring;
+import dev.mpp.proto.v1.ConfiguredPool;
+import dev.mpp.proto.v1.JournalEntry;
+import dev.mpp.proto.v1.LedgerVoter;
+import dev.mpp.proto.v1.MeasuredReply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -193,7 +198,7 @@ public final class OperatorDesk implements NodeControl {
   }
 
   @Override
-  public List<Pool> pools() {
+  public List<ConfiguredPool> pools() {
     return PoolTexts.of(config.get());
   }
 
@@ -238,7 +243,7 @@ public final class OperatorDesk implements NodeControl {
   }
 
   @Override
-  public Times times() {
+  public MeasuredReply times() {
     return times.measured();
   }
 
@@ -277,7 +282,7 @@ public final class OperatorDesk implements NodeControl {
   }
 
   @Override
-  public List<Voter> voters() {
+  public List<LedgerVoter> voters() {
     return membership.voters();
   }
 

@@ -4,11 +4,11 @@ import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.RoleRule;
-import dev.mpp.node.api.control.NodeControl.Pool;
-import dev.mpp.node.api.control.NodeControl.Setting;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.config.yaml.Durations;
+import dev.mpp.proto.v1.ConfiguredPool;
+import dev.mpp.proto.v1.Setting;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,21 +19,22 @@ import java.util.stream.Collectors;
 final class PoolTexts {
   private PoolTexts() {}
 
-  static List<Pool> of(MppConfig config) {
-    List<Pool> all = new ArrayList<>();
+  static List<ConfiguredPool> of(MppConfig config) {
+    List<ConfiguredPool> all = new ArrayList<>();
     for (ServiceConfig s : config.services()) {
       for (ServiceConfig.ServiceSite at : s.sites()) {
         PoolConfig p = at.pool();
         all.add(
-            new Pool(
-                at.site(),
-                s.name(),
-                p.name(),
-                logic(p.roles()),
-                p.text(),
-                yaml(p),
-                policies(s, p),
-                p.nodes().stream().map(PoolConfig.Member::address).toList()));
+            ConfiguredPool.newBuilder()
+                .setSite(at.site().name())
+                .setService(s.name().name())
+                .setName(p.name())
+                .setLogic(logic(p.roles()))
+                .setLine(p.text())
+                .setYaml(yaml(p))
+                .addAllPolicies(policies(s, p))
+                .addAllNodes(p.nodes().stream().map(m -> m.address().toString()).toList())
+                .build());
       }
     }
     return all;
@@ -70,31 +71,35 @@ final class PoolTexts {
 
   private static List<Setting> policies(ServiceConfig s, PoolConfig p) {
     List<Setting> all = new ArrayList<>();
-    all.add(new Setting("logic", logic(p.roles())));
+    all.add(setting("logic", logic(p.roles())));
     switch (p.roles()) {
-      case RoleRule.Failover f -> all.add(new Setting("node-failback", word(f.failback())));
-      case RoleRule.Cluster c -> all.add(new Setting("active", c.min() + ".." + c.max()));
+      case RoleRule.Failover f -> all.add(setting("node-failback", word(f.failback())));
+      case RoleRule.Cluster c -> all.add(setting("active", c.min() + ".." + c.max()));
     }
-    all.add(new Setting("recovery", p.provenRecovery() ? "proven" : "manual"));
-    all.add(new Setting("site-failback", word(s.siteFailback())));
+    all.add(setting("recovery", p.provenRecovery() ? "proven" : "manual"));
+    all.add(setting("site-failback", word(s.siteFailback())));
     all.add(setting("hold-down", s.holdDown()));
-    all.add(new Setting("ladder", p.ladder().toString()));
-    all.add(new Setting("fail-at", p.failAt().name()));
+    all.add(setting("ladder", p.ladder().toString()));
+    all.add(setting("fail-at", p.failAt().name()));
     all.add(setting("poll.interval", s.poll().interval()));
     all.add(setting("poll.retry-interval", s.poll().retryInterval()));
     all.add(setting("poll.timeout", s.poll().timeout()));
     all.add(setting("lag-limit", s.lagLimit()));
     all.add(setting("heartbeat.interval", s.heartbeat().interval()));
-    all.add(new Setting("heartbeat.on-stall", word(s.heartbeat().onStall())));
-    all.add(new Setting("rpo", s.bound().map(b -> "bounded " + b).orElse(word(s.rpo()))));
-    all.add(new Setting("semi-sync", Boolean.toString(s.semiSync())));
-    all.add(new Setting("require-reach", word(s.requireReach())));
-    all.add(new Setting("checkpoint-policy", word(s.checkpointPolicy())));
+    all.add(setting("heartbeat.on-stall", word(s.heartbeat().onStall())));
+    all.add(setting("rpo", s.bound().map(b -> "bounded " + b).orElse(word(s.rpo()))));
+    all.add(setting("semi-sync", Boolean.toString(s.semiSync())));
+    all.add(setting("require-reach", word(s.requireReach())));
+    all.add(setting("checkpoint-policy", word(s.checkpointPolicy())));
     return all;
   }
 
   private static Setting setting(String key, Duration value) {
-    return new Setting(key, Durations.print(value));
+    return setting(key, Durations.print(value));
+  }
+
+  private static Setting setting(String key, String value) {
+    return Setting.newBuilder().setKey(key).setValue(value).build();
   }
 
   private static String word(Enum<?> value) {

@@ -1,10 +1,10 @@
 package dev.mpp.node.reload;
 
-import dev.mpp.node.api.control.ConfigControl.Change;
-import dev.mpp.node.api.control.ConfigControl.Difference;
 import dev.mpp.node.config.ConfigKeys;
 import dev.mpp.node.config.ConfigKeys.Value;
 import dev.mpp.node.config.MppConfig;
+import dev.mpp.proto.v1.ConfigChange;
+import dev.mpp.proto.v1.ConfigDifference;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -22,7 +22,7 @@ final class ConfigChanges {
    * @param next with what it would go on
    * @param read what the file says
    */
-  static List<Change> of(MppConfig runs, MppConfig next, MppConfig read) {
+  static List<ConfigChange> of(MppConfig runs, MppConfig next, MppConfig read) {
     Map<String, Value> before = ConfigKeys.of(runs);
     Map<String, Value> after = ConfigKeys.of(read);
     Map<String, Value> taken = ConfigKeys.of(next);
@@ -31,22 +31,26 @@ final class ConfigChanges {
             key -> {
               Value is = after.getOrDefault(key, NONE);
               String was = before.getOrDefault(key, NONE).text();
-              return new Change(
-                  key,
-                  was,
-                  was.equals(is.text()) ? "another one, which is not shown" : is.text(),
-                  taken.getOrDefault(key, NONE).exact().equals(is.exact()));
+              return ConfigChange.newBuilder()
+                  .setKey(key)
+                  .setBefore(was)
+                  .setAfter(was.equals(is.text()) ? "another one, which is not shown" : is.text())
+                  .setRestart(!taken.getOrDefault(key, NONE).exact().equals(is.exact()))
+                  .build();
             })
         .toList();
   }
 
   /** The keys that have one value here and another one there. */
-  static List<Difference> between(Map<String, String> here, Map<String, String> there) {
+  static List<ConfigDifference> between(Map<String, String> here, Map<String, String> there) {
     return differing(here, there).stream()
         .map(
             key ->
-                new Difference(
-                    key, here.getOrDefault(key, NONE.text()), there.getOrDefault(key, NONE.text())))
+                ConfigDifference.newBuilder()
+                    .setKey(key)
+                    .setHere(here.getOrDefault(key, NONE.text()))
+                    .setThere(there.getOrDefault(key, NONE.text()))
+                    .build())
         .toList();
   }
 

@@ -7,6 +7,11 @@ import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.config.yaml.ConfigException;
 import dev.mpp.node.config.yaml.Problem;
 import dev.mpp.node.peers.PeerConfiguration;
+import dev.mpp.proto.v1.CompareConfigurationsReply;
+import dev.mpp.proto.v1.ConfigChange;
+import dev.mpp.proto.v1.ConfigFinding;
+import dev.mpp.proto.v1.OtherConfiguration;
+import dev.mpp.proto.v1.ReloadReply;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -63,8 +68,8 @@ public final class ConfigReload implements ConfigControl {
   }
 
   @Override
-  public synchronized Reloaded reload(boolean dryRun, String by, String reason) {
-    Reloaded done = reload(dryRun);
+  public synchronized ReloadReply reload(boolean dryRun, String by, String reason) {
+    ReloadReply done = reload(dryRun);
     if (!dryRun) {
       alarm = alarm(done);
       log(done);
@@ -76,20 +81,23 @@ public final class ConfigReload implements ConfigControl {
   }
 
   @Override
-  public Compared compare() {
+  public CompareConfigurationsReply compare() {
     NodeSettings own = live.now();
     Map<String, String> keys = own.shared().keys().get();
-    List<Other> others = peers.get().stream().map(p -> other(p, keys)).toList();
-    return new Compared(own.config().site().name(), own.hash(), others);
+    return CompareConfigurationsReply.newBuilder()
+        .setSite(own.config().site().name())
+        .setConfigHash(own.hash())
+        .addAllOthers(peers.get().stream().map(p -> other(p, keys)).toList())
+        .build();
   }
 
-  private static Other other(PeerConfiguration peer, Map<String, String> own) {
-    return peer.configuration()
-        .map(c -> new Other(peer.peer(), c.hash(), "", ConfigChanges.between(own, c.keys().get())))
-        .orElse(new Other(peer.peer(), "", peer.problem(), List.of()));
+  private static OtherConfiguration other(PeerConfiguration peer, Map<String, String> own) {
+    var other = OtherConfiguration.newBuilder().setSite(peer.peer()).setProblem(peer.problem());
+    peer.configuration().ifPresent(c -> other.setConfigHash(c.hash()).addAllDifferences(ConfigChanges.between(own, c.keys().get())));
+    return other.build();
   }
 
-  private Reloaded reload(boolean dryRun) {
+  private ReloadReply reload(boolean dryRun) {
     ConfigFile.Loaded loaded;
     try {
       loaded = source.read();
@@ -99,26 +107,34 @@ public final class ConfigReload implements ConfigControl {
     MppConfig read = loaded.config();
     MppConfig runs = live.config();
     MppConfig next = RunningConfig.after(runs, read);
-    List<Change> changes = ConfigChanges.of(runs, next, read);
-    List<Finding> warnings = findings(loaded.warnings());
+    List<ConfigChange> changes = ConfigChanges.of(runs, next, read);
+    List<ConfigFinding> warnings = findings(loaded.warnings());
     try {
       if (dryRun) {
         live.judge(next, parts);
-      } else if (changes.stream().anyMatch(Change::now)) {
+      } else if (changes.stream().anyMatch(ConfigReload::atOnce)) {
         live.use(next, changes.stream().anyMatch(ConfigReload::isProbed), parts);
       }
     } catch (LiveSettings.Refused e) {
       return refused(
-          e.answers().stream().map(a -> new Finding("", a.why(), a.remedy())).toList(), warnings);
+          e.answers().stream().map(a -> finding("", a.why(), a.remedy())).toList(), warnings);
     } catch (IOException e) {
       String what = String.valueOf(e.getMessage());
-      return refused(List.of(new Finding("", what, "")), warnings);
+      return refused(List.of(finding("", what, "")), warnings);
     }
-    return new Reloaded(changes, List.of(), warnings, live.now().hash());
+    return ReloadReply.newBuilder()
+        .addAllChanges(changes)
+        .addAllWarnings(warnings)
+        .setConfigHash(live.now().hash())
+        .build();
   }
 
-  private Reloaded refused(List<Finding> problems, List<Finding> warnings) {
-    return new Reloaded(List.of(), problems, warnings, live.now().hash());
+  private ReloadReply refused(List<ConfigFinding> problems, List<ConfigFinding> warnings) {
+    return ReloadReply.newBuilder()
+        .addAllProblems(problems)
+        .addAllWarnings(warnings)
+        .setConfigHash(live.now().hash())
+        .build();
   }
 
   /** What the file says and the node does not do; empty when nothing. */
@@ -126,69 +142,78 @@ public final class ConfigReload implements ConfigControl {
     return alarm;
   }
 
-  private static Optional<String> alarm(Reloaded done) {
-    if (!done.problems().isEmpty()) {
+  private static Optional<String> alarm(ReloadReply done) {
+    if (!done.getProblemsList().isEmpty()) {
       return Optional.of(
           "mpp.yml was read anew and not used; correct it before MPP is restarted: "
-              + place(done.problems().getFirst())
-              + done.problems().getFirst().what());
+              + place(done.getProblemsList().getFirst())
+              + done.getProblemsList().getFirst().getWhat());
     }
-    String later = keys(done.changes(), false);
+    String later = keys(done.getChangesList(), false);
     return later.isEmpty()
         ? Optional.empty()
         : Optional.of("mpp.yml says otherwise than what runs; restart MPP for " + later);
   }
 
-  private static String place(Finding finding) {
-    return finding.place().isEmpty() ? "" : finding.place() + ": ";
+  private static ConfigFinding finding(String place, String what, String remedy) {
+    return ConfigFinding.newBuilder().setPlace(place).setWhat(what).setRemedy(remedy).build();
   }
 
-  private static boolean isProbed(Change c) {
-    return c.now() && (c.key().startsWith("checkpoints") || c.key().startsWith("profiles"));
+  private static boolean atOnce(ConfigChange c) {
+    return !c.getRestart();
   }
 
-  private static List<Finding> findings(List<Problem> problems) {
+  private static String place(ConfigFinding finding) {
+    return finding.getPlace().isEmpty() ? "" : finding.getPlace() + ": ";
+  }
+
+  private static boolean isProbed(ConfigChange c) {
+    return atOnce(c) && (c.getKey().startsWith("checkpoints") || c.getKey().startsWith("profiles"));
+  }
+
+  private static List<ConfigFinding> findings(List<Problem> problems) {
     return problems.stream()
-        .map(p -> new Finding(p.file() + ":" + p.line() + ":" + p.column(), p.what(), p.remedy()))
+        .map(p -> finding(p.file() + ":" + p.line() + ":" + p.column(), p.what(), p.remedy()))
         .toList();
   }
 
-  private static void log(Reloaded done) {
-    done.problems().forEach(p -> LOG.error("{}{} ({})", place(p), p.what(), p.remedy()));
-    done.warnings().forEach(w -> LOG.warn("{}{} ({})", place(w), w.what(), w.remedy()));
-    for (Change c : done.changes()) {
-      String when = c.now() ? "" : ", with the next restart";
-      LOG.info("{}: {} -> {}{}", c.key(), c.before(), c.after(), when);
+  private static void log(ReloadReply done) {
+    done.getProblemsList().forEach(p -> LOG.error("{}{} ({})", place(p), p.getWhat(), p.getRemedy()));
+    done.getWarningsList().forEach(w -> LOG.warn("{}{} ({})", place(w), w.getWhat(), w.getRemedy()));
+    for (ConfigChange c : done.getChangesList()) {
+      String when = atOnce(c) ? "" : ", with the next restart";
+      LOG.info("{}: {} -> {}{}", c.getKey(), c.getBefore(), c.getAfter(), when);
     }
-    if (done.problems().isEmpty()) {
-      long now = done.changes().stream().filter(Change::now).count();
-      long later = done.changes().size() - now;
+    if (done.getProblemsList().isEmpty()) {
+      long now = done.getChangesList().stream().filter(ConfigReload::atOnce).count();
+      long later = done.getChangesList().size() - now;
       LOG.info("read anew: {} keys changed, {} wait for a restart", now, later);
     } else {
-      LOG.error("read anew: not used, nothing has changed: {} problems", done.problems().size());
+      LOG.error(
+          "read anew: not used, nothing has changed: {} problems", done.getProblemsList().size());
     }
   }
 
-  private static String text(Reloaded done) {
-    if (!done.problems().isEmpty()) {
-      Finding first = done.problems().getFirst();
-      int more = done.problems().size() - 1;
+  private static String text(ReloadReply done) {
+    if (!done.getProblemsList().isEmpty()) {
+      ConfigFinding first = done.getProblemsList().getFirst();
+      int more = done.getProblemsList().size() - 1;
       return "the configuration was read anew and not used, nothing has changed: %s%s%s"
-          .formatted(place(first), first.what(), more == 0 ? "" : "; and " + more + " more");
+          .formatted(place(first), first.getWhat(), more == 0 ? "" : "; and " + more + " more");
     }
-    String now = keys(done.changes(), true);
-    String later = keys(done.changes(), false);
+    String now = keys(done.getChangesList(), true);
+    String later = keys(done.getChangesList(), false);
     return "the configuration was read anew: "
         + (now.isEmpty() ? "nothing changed" : "changed " + now)
         + (later.isEmpty() ? "" : "; a restart is needed for " + later);
   }
 
-  private static String keys(List<Change> changes, boolean now) {
-    List<Change> these = changes.stream().filter(c -> c.now() == now).toList();
+  private static String keys(List<ConfigChange> changes, boolean now) {
+    List<ConfigChange> these = changes.stream().filter(c -> atOnce(c) == now).toList();
     String some =
         these.stream()
             .limit(JOURNALLED)
-            .map(c -> now ? c.key() + " " + c.before() + " -> " + c.after() : c.key())
+            .map(c -> now ? c.getKey() + " " + c.getBefore() + " -> " + c.getAfter() : c.getKey())
             .collect(Collectors.joining(", "));
     int more = these.size() - JOURNALLED;
     return more > 0 ? some + " and " + more + " more" : some;

@@ -287,8 +287,7 @@ public final class Chronicle {
     }
     boolean serves = service.active(now).filter(site::equals).isPresent();
     List<Fault> all =
-        s.view(site, now)
-            .flatMap(v -> v.pool(service.name()))
+        s.pool(site, service.name(), now)
             .map(p -> new ArrayList<>(Fault.of(site, p, serves)))
             .orElseGet(ArrayList::new);
     if (s.siteOrders().containsKey(site)) {
@@ -352,9 +351,7 @@ public final class Chronicle {
   public synchronized OptionalLong stays(
       SiteId site, ServiceName service, NodeAddress address, long now) {
     Stay stay = states.get(new Server(site, service, address));
-    return stay == null || !stay.known()
-        ? OptionalLong.empty()
-        : OptionalLong.of((now - stay.nanos()) / 1_000_000);
+    return stay == null ? OptionalLong.empty() : millis(stay.known(), now - stay.nanos());
   }
 
   private static SiteCommand.Journal trouble(
@@ -383,11 +380,9 @@ public final class Chronicle {
   }
 
   private static long begins(NodeSnapshot s, Fault f, long now) {
-    return s.peers().stream()
-        .filter(p -> f.server().isEmpty() && p.site().equals(f.site()) && !p.fresh(now))
-        .filter(p -> p.heardAt() != Long.MIN_VALUE)
+    return s.peer(f.site())
+        .filter(p -> f.server().isEmpty() && !p.fresh(now) && p.heardAt() != Long.MIN_VALUE)
         .map(NodeSnapshot.Peer::heardAt)
-        .findFirst()
         .orElse(now);
   }
 
@@ -417,9 +412,7 @@ public final class Chronicle {
   /** Milliseconds for which a fault has lasted; empty when it was there before the first look. */
   public synchronized OptionalLong lasts(ServiceName service, Fault f, long now) {
     Since since = faults.get(key(service, f));
-    return since == null || !since.known()
-        ? OptionalLong.empty()
-        : OptionalLong.of((now - since.nanos()) / 1_000_000);
+    return since == null ? OptionalLong.empty() : millis(since.known(), now - since.nanos());
   }
 
   // ---- who takes the writes -----------------------------------------------------------------
@@ -427,9 +420,9 @@ public final class Chronicle {
   /** Milliseconds since clients could write last; empty when that was before the first look. */
   public synchronized OptionalLong down(ServiceName service, long now) {
     Track t = tracks.get(service);
-    return t == null || t.writableAt == Long.MIN_VALUE
+    return t == null
         ? OptionalLong.empty()
-        : OptionalLong.of((now - t.writableAt) / 1_000_000);
+        : millis(t.writableAt != Long.MIN_VALUE, now - t.writableAt);
   }
 
   /** The newest outage that is over. */
@@ -475,8 +468,7 @@ public final class Chronicle {
       t.ended = ended(service);
     }
     Optional<SiteId> active = service.entry().serving() ? service.active(now) : Optional.empty();
-    Optional<PoolView> pool =
-        active.flatMap(a -> snapshot.view(a, now)).flatMap(v -> v.pool(service.name()));
+    Optional<PoolView> pool = active.flatMap(a -> snapshot.pool(a, service.name(), now));
     Optional<NodeView> server = pool.flatMap(Chronicle::writable);
     boolean silent = active.isPresent() && pool.isEmpty();
     if (server.isEmpty() && !(silent && !moved(t, active.get()))) {
@@ -510,7 +502,8 @@ public final class Chronicle {
       t.inSync = service.entry().inSync();
       if (server.get().lastWallMillis() != t.poll || t.writableAt == Long.MIN_VALUE) {
         t.poll = server.get().lastWallMillis();
-        t.writableAt = heardAt(snapshot, active.get());
+        t.writableAt =
+            snapshot.peer(active.get()).map(NodeSnapshot.Peer::heardAt).orElse(snapshot.takenAt());
       }
     }
   }
@@ -613,11 +606,7 @@ public final class Chronicle {
     };
   }
 
-  private static long heardAt(NodeSnapshot snapshot, SiteId site) {
-    return snapshot.peers().stream()
-        .filter(p -> p.site().equals(site))
-        .map(NodeSnapshot.Peer::heardAt)
-        .findFirst()
-        .orElse(snapshot.takenAt());
+  private static OptionalLong millis(boolean known, long nanos) {
+    return known ? OptionalLong.of(nanos / 1_000_000) : OptionalLong.empty();
   }
 }

@@ -104,6 +104,40 @@ public record NodeSnapshot(
         .anyMatch(n -> n.facts().isPresent() && n.req() == 0);
   }
 
+  /**
+   * The service of that name.
+   *
+   * @throws NoSuchElementException if there is none
+   */
+  public Service service(ServiceName name) {
+    return services.stream().filter(s -> s.name().equals(name)).findFirst().orElseThrow();
+  }
+
+  /** Empty for this site itself. */
+  public Optional<Peer> peer(SiteId site) {
+    return peers.stream().filter(p -> p.site().equals(site)).findFirst();
+  }
+
+  /** This site, and then the others. */
+  public List<SiteId> sites() {
+    return Stream.concat(Stream.of(local.site()), peers.stream().map(Peer::site)).toList();
+  }
+
+  /** What this site says of itself, and every other one that is heard now. */
+  public List<SiteView> present(long now) {
+    return sites().stream().flatMap(site -> view(site, now).stream()).toList();
+  }
+
+  /** A service's pool at a site that is heard now. */
+  public Optional<PoolView> pool(SiteId site, ServiceName service, long now) {
+    return view(site, now).flatMap(v -> v.pool(service));
+  }
+
+  /** The servers of that pool. */
+  public Stream<SiteView.NodeView> servers(SiteId site, ServiceName service, long now) {
+    return pool(site, service, now).stream().flatMap(p -> p.nodes().stream());
+  }
+
   /** What every site said of itself last. */
   public List<SiteView> views() {
     return Stream.concat(Stream.of(local), peers.stream().flatMap(p -> p.view().stream())).toList();
@@ -148,7 +182,7 @@ public record NodeSnapshot(
     List<String> reasons = new ArrayList<>();
     for (SiteAddress site : service.addresses()) {
       if (!site.site().equals(active.get())) {
-        Optional<PoolView> pool = view(site.site(), now).flatMap(v -> v.pool(service.name()));
+        Optional<PoolView> pool = pool(site.site(), service.name(), now);
         if (pool.filter(PoolView::eligible).isPresent()) {
           return Optional.empty();
         }
@@ -172,9 +206,11 @@ public record NodeSnapshot(
    * @param within nanoseconds since something was agreed
    */
   public boolean hasQuorum(long now, long within) {
-    return ledger.role().startsWith("pair")
-        || ledger.role().equals("solo")
-        || (ledgerFreshAt != Long.MIN_VALUE && now - ledgerFreshAt <= within);
+    return nobodyVotes() || (ledgerFreshAt != Long.MIN_VALUE && now - ledgerFreshAt <= within);
+  }
+
+  private boolean nobodyVotes() {
+    return ledger.role().startsWith("pair") || ledger.role().equals("solo");
   }
 
   /**
@@ -226,8 +262,8 @@ public record NodeSnapshot(
 
   /** Why nobody could be granted a role without that site; empty when a majority would be left. */
   private Optional<String> outvotedWithout(SiteId lost, long now) {
-    if (ledger.role().startsWith("pair") || ledger.role().equals("solo")) {
-      return Optional.empty(); // nobody votes
+    if (nobodyVotes()) {
+      return Optional.empty();
     }
     int voters = peers.size() + 1;
     List<String> mute =
@@ -278,10 +314,7 @@ public record NodeSnapshot(
   Optional<SiteView> view(SiteId site, long now) {
     return site.equals(local.site())
         ? Optional.of(local)
-        : peers.stream()
-            .filter(p -> p.site().equals(site) && p.fresh(now))
-            .flatMap(p -> p.view().stream())
-            .findFirst();
+        : peer(site).filter(p -> p.fresh(now)).flatMap(Peer::view);
   }
 
   /**

@@ -59,12 +59,7 @@ public final class ServerHistory {
       return;
     }
     looked = s.takenAt();
-    add(s.local(), looked);
-    for (NodeSnapshot.Peer peer : s.peers()) {
-      if (peer.fresh(looked)) {
-        peer.view().ifPresent(view -> add(view, looked));
-      }
-    }
+    s.present(looked).forEach(view -> add(view, looked));
   }
 
   private void add(SiteView view, long now) {

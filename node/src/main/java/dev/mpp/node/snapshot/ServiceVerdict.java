@@ -13,11 +13,13 @@ import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.core.ready.Standby;
 import dev.mpp.core.text.Elapsed;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What is broken, since when, whether data is lost, and what to do, in one line. Every screen, API
@@ -86,10 +88,8 @@ public record ServiceVerdict(
       }
       Optional<String> writer = unadopted();
       if (writer.isPresent()) {
-        return verdict(
-            Level.DEGRADED,
+        return degraded(
             writer.get() + " takes the writes; nobody would take over until MPP has adopted it",
-            OptionalLong.empty(),
             "if this stays: mpp why-not " + service.name());
       }
       Optional<SiteId> active = service.active(now);
@@ -140,10 +140,7 @@ public record ServiceVerdict(
       }
       List<NodeAddress> writers =
           service.addresses().stream()
-              .flatMap(at -> snapshot.view(at.site(), now).stream())
-              .flatMap(view -> view.pools().stream())
-              .filter(pool -> pool.service().equals(service.name()))
-              .flatMap(pool -> pool.nodes().stream())
+              .flatMap(at -> servers(at.site()))
               .filter(n -> n.state() == State.STANDBY)
               .filter(n -> n.facts().filter(f -> !f.readOnly()).isPresent())
               .map(NodeView::address)
@@ -202,9 +199,7 @@ public record ServiceVerdict(
             "ask another site; if there is none, start MPP there");
       }
       boolean heard =
-          snapshot.peers().stream()
-              .anyMatch(
-                  p -> service.entry().holder().equals(Optional.of(p.site())) && p.fresh(now));
+          service.entry().holder().flatMap(snapshot::peer).filter(p -> p.fresh(now)).isPresent();
       if (service.entry().serving() && service.leaseEnd() == Long.MIN_VALUE && heard) {
         return down(
             "not known yet: %s has just started, and %s was ACTIVE last"
@@ -215,22 +210,14 @@ public record ServiceVerdict(
           faults().stream()
               .filter(f -> service.addresses().stream().anyMatch(a -> a.site().equals(f.site())))
               .toList();
-      Optional<SiteId> last = service.entry().holder().or(service.entry()::servedBy);
-      String broken =
-          faults.isEmpty()
-              ? last.map(s -> "no site is ACTIVE (last: " + s + ")")
-                  .orElse("no site was ever ACTIVE")
-              : faults.stream()
-                  .collect(
-                      Collectors.toMap(
-                          Fault::site, f -> f, (a, b) -> a, java.util.LinkedHashMap::new))
-                  .values()
-                  .stream()
-                  .map(this::text)
-                  .collect(Collectors.joining(", "));
+      Map<SiteId, String> worst = new LinkedHashMap<>();
+      faults.forEach(f -> worst.putIfAbsent(f.site(), text(f)));
+      String none =
+          last().map(s -> "no site is ACTIVE (last: " + s + ")").orElse("no site was ever ACTIVE");
+      String broken = faults.isEmpty() ? none : String.join(", ", worst.values());
       String next = ready(Optional.empty());
       if (!next.isEmpty()) {
-        return down(stopped() + broken + "; " + next.replaceFirst(",.*", "") + " takes over", "");
+        return down(stopped() + broken + takesOver(next), "");
       }
       return waits(stopped() + broken, faults);
     }
@@ -240,7 +227,7 @@ public record ServiceVerdict(
      * lost what it had received.
      */
     private ServiceVerdict waits(String what, List<Fault> faults) {
-      Optional<SiteId> last = service.entry().holder().or(service.entry()::servedBy);
+      Optional<SiteId> last = last();
       return down(
           what,
           last.map(s -> s + " has all the data").orElse(""),
@@ -255,21 +242,14 @@ public record ServiceVerdict(
     /** The site that has the role is not heard: it may be gone, or only the way to it. */
     private ServiceVerdict silent(SiteId active) {
       Fault fault = Fault.silent(active, false);
-      long heardAt =
-          snapshot.peers().stream()
-              .filter(p -> p.site().equals(active))
-              .map(NodeSnapshot.Peer::heardAt)
-              .findFirst()
-              .orElse(Long.MIN_VALUE);
+      long heardAt = snapshot.peer(active).map(NodeSnapshot.Peer::heardAt).orElse(Long.MIN_VALUE);
       boolean renews = chronicle.renewedSince(service.name(), heardAt + 1_000_000_000L);
       String next = ready(Optional.of(active));
       long left = Math.max(0, (service.leaseEnd() - now + 999_999_999L) / 1_000_000_000L);
       String goesOn =
           renews
               ? "; other sites hear it, and it serves"
-              : next.isEmpty()
-                  ? "; nobody can take over"
-                  : "; " + next.replaceFirst(",.*", "") + " takes over in " + left + " s";
+              : next.isEmpty() ? "; nobody can take over" : takesOver(next) + " in " + left + " s";
       return new ServiceVerdict(
           service.name(),
           Level.DEGRADED,
@@ -283,8 +263,7 @@ public record ServiceVerdict(
      * A pause or an override keeps a server ACTIVE that does not answer; a failover needs a while.
      */
     private Optional<NodeView> failing(SiteId site) {
-      return snapshot.view(site, now).flatMap(v -> v.pool(service.name())).stream()
-          .flatMap(p -> p.nodes().stream())
+      return servers(site)
           .filter(n -> n.state() == State.ACTIVE && !n.vouched())
           .filter(n -> n.measured().atLeast(Status.OK_CRITICAL) || !Chronicle.takesCommits(n))
           .findFirst();
@@ -293,8 +272,7 @@ public record ServiceVerdict(
     /** A failover inside the site that has the role. */
     private boolean opensAnother(SiteId site) {
       return snapshot
-          .view(site, now)
-          .flatMap(v -> v.pool(service.name()))
+          .pool(site, service.name(), now)
           .filter(p -> p.nodes().stream().noneMatch(n -> n.state() == State.ACTIVE))
           .isPresent();
     }
@@ -304,10 +282,7 @@ public record ServiceVerdict(
       Optional<Fault> fault = Chronicle.faults(snapshot, service, active, now).stream().findFirst();
       String broken = fault.map(this::text).orElse(active + " opens another of its servers");
       Optional<NodeView> sibling =
-          snapshot.view(active, now).flatMap(v -> v.pool(service.name())).stream()
-              .flatMap(p -> p.nodes().stream())
-              .filter(n -> n.state() == State.STANDBY)
-              .findFirst();
+          servers(active).filter(n -> n.state() == State.STANDBY).findFirst();
       if (fault.isPresent() && sibling.isPresent() && failing(active).isEmpty()) {
         return down(stopped() + broken + "; " + active + " opens " + sibling.get().address(), "");
       }
@@ -321,7 +296,7 @@ public record ServiceVerdict(
       String next = ready(Optional.of(active));
       return next.isEmpty()
           ? waits(stopped() + broken + "; nobody can take over", faults())
-          : down(stopped() + broken + "; " + next.replaceFirst(",.*", "") + " takes over", "");
+          : down(stopped() + broken + takesOver(next), "");
     }
 
     // ---- writable -----------------------------------------------------------------------------
@@ -338,11 +313,7 @@ public record ServiceVerdict(
               : snapshot.nobodyElse(service, now);
       String standby = nobody.isPresent() ? "without a standby" : ready + " ready to take over";
       if (order.isPresent()) {
-        return verdict(
-            Level.DEGRADED,
-            serves + "; " + order.get().text() + more(faults, 0),
-            OptionalLong.empty(),
-            order.get().remedy());
+        return degraded(serves + "; " + order.get().text() + more(faults, 0), order.get().remedy());
       }
       if (!faults.isEmpty()) {
         Fault worst = faults.getFirst();
@@ -358,16 +329,15 @@ public record ServiceVerdict(
             chronicle.lasts(service.name(), worst, now),
             worst.remedy());
       }
-      if (nobody.isPresent() && service.alone()) {
-        return verdict(Level.DEGRADED, serves + " without a standby", OptionalLong.empty(), "");
+      if (nobody.isEmpty()) {
+        return verdict(Level.OK, serves + "; " + standby, OptionalLong.empty(), "");
       }
-      return nobody.isPresent()
-          ? verdict(
-              Level.DEGRADED,
-              serves + (oneSite() ? "; " : "; no site to fail over to: ") + nobody.get(),
-              OptionalLong.empty(),
-              "")
-          : verdict(Level.OK, serves + "; " + standby, OptionalLong.empty(), "");
+      String why = (oneSite() ? "; " : "; no site to fail over to: ") + nobody.get();
+      return degraded(serves + (service.alone() ? " without a standby" : why), "");
+    }
+
+    private ServiceVerdict degraded(String what, String remedy) {
+      return verdict(Level.DEGRADED, what, OptionalLong.empty(), remedy);
     }
 
     /** One more is told, of others how many there are. */
@@ -410,14 +380,10 @@ public record ServiceVerdict(
     private Optional<Order> order() {
       var orders = service.entry().settings();
       if (orders.paused().isPresent()) {
-        return orders
-            .paused()
-            .map(
-                p ->
-                    new Order(
-                        "paused by %s (%s): nobody takes over, whatever fails"
-                            .formatted(p.by(), p.reason()),
-                        "mpp resume " + service.name()));
+        var p = orders.paused().get();
+        String text = "paused by %s (%s): nobody takes over, whatever fails";
+        return Optional.of(
+            new Order(text.formatted(p.by(), p.reason()), "mpp resume " + service.name()));
       }
       if (orders.is(Management.Mode.RELEASING)) {
         return Optional.of(new Order("being released: nobody takes over", ""));
@@ -427,6 +393,20 @@ public record ServiceVerdict(
           .map(m -> new Order("switchover to " + m.target() + " under way, by " + m.by(), ""));
     }
 
+    private Stream<NodeView> servers(SiteId site) {
+      return snapshot.servers(site, service.name(), now);
+    }
+
+    /** The site that has the role, or served last. */
+    private Optional<SiteId> last() {
+      return service.entry().holder().or(service.entry()::servedBy);
+    }
+
+    /** The first one of those that are ready. */
+    private static String takesOver(String ready) {
+      return "; " + ready.replaceFirst(",.*", "") + " takes over";
+    }
+
     private boolean oneSite() {
       return service.addresses().size() < 2;
     }
@@ -434,24 +414,19 @@ public record ServiceVerdict(
     /** Sites that would take over; with one site, its servers that would. */
     private String ready(Optional<SiteId> active) {
       if (oneSite() && active.isPresent()) {
-        return snapshot.view(active.get(), now).flatMap(v -> v.pool(service.name())).stream()
-            .flatMap(p -> p.nodes().stream())
+        return servers(active.get())
             .filter(n -> n.state() == State.STANDBY)
             .map(n -> n.address().host())
             .collect(Collectors.joining(", "));
       }
-      List<String> sites = new ArrayList<>();
-      for (NodeSnapshot.SiteAddress a : service.addresses()) {
-        if (!active.equals(Optional.of(a.site()))
-            && snapshot
-                .view(a.site(), now)
-                .flatMap(v -> v.pool(service.name()))
-                .filter(PoolView::eligible)
-                .isPresent()) {
-          sites.add(a.site().name());
-        }
-      }
-      return String.join(", ", sites);
+      return service.addresses().stream()
+          .map(NodeSnapshot.SiteAddress::site)
+          .filter(site -> !active.equals(Optional.of(site)))
+          .filter(
+              site ->
+                  snapshot.pool(site, service.name(), now).filter(PoolView::eligible).isPresent())
+          .map(SiteId::name)
+          .collect(Collectors.joining(", "));
     }
 
     /** With the server, where the site has one only. */
@@ -473,14 +448,7 @@ public record ServiceVerdict(
     }
 
     private static String at(String what, SiteId site, Optional<Standby.Active> server) {
-      return what
-          + " at "
-          + site
-          + server
-              .map(Standby.Active::server)
-              .map(NodeAddress::host)
-              .map(h -> " (" + h + ")")
-              .orElse("");
+      return what + " at " + site + server.map(a -> " (" + a.server().host() + ")").orElse("");
     }
   }
 }

@@ -1,5 +1,7 @@
 package dev.mpp.node.wiring;
 
+import dev.mpp.proto.v1.TestCheckpointReply;
+import dev.mpp.proto.v1.ListedCheckpoint;
 import dev.mpp.checkpoints.CheckpointRunner;
 import dev.mpp.checkpoints.Pacer;
 import dev.mpp.core.reach.Verdict;
@@ -58,11 +60,11 @@ public final class RunningCheckpoints implements Checkpoints, AutoCloseable {
   }
 
   @Override
-  public List<Listed> list() {
+  public List<ListedCheckpoint> list() {
     return wiring.specs().stream()
         .map(
             s ->
-                new Listed(
+                Checkpoints.listed(
                     s.toString(),
                     s.method().toString(),
                     s.profile().timeout(),
@@ -71,11 +73,11 @@ public final class RunningCheckpoints implements Checkpoints, AutoCloseable {
   }
 
   @Override
-  public Tested test(String spec) {
+  public TestCheckpointReply test(String spec) {
     String text = spec.strip();
     try {
       Verdict verdict = wiring.desk().test(text);
-      return new Tested(text, verdict.ok(), verdict.micros(), verdict.message());
+      return TestCheckpointReply.newBuilder().setCheckpoint(text).setOk(verdict.ok()).setMicros(verdict.micros()).setMessage(verdict.message()).build();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted", e);

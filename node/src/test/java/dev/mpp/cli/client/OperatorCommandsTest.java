@@ -12,16 +12,16 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.NodeOverride;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.ServiceName;
-import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.Snapshots;
-import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.snapshot.NodeSnapshot;
+import dev.mpp.proto.v1.ConfiguredPool;
 import dev.mpp.proto.v1.OrderAnswer;
 import dev.mpp.proto.v1.OrderAnswer.Outcome;
 import dev.mpp.proto.v1.OrderReply;
+import dev.mpp.proto.v1.Setting;
 import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -304,15 +304,17 @@ final class OperatorCommandsTest {
   void aPoolIsShownAsConfigured() {
     for (String site : List.of("site1", "site2", "site4")) {
       control.pools.add(
-          new NodeControl.Pool(
-              new SiteId(site),
-              Snapshots.SERVICE,
-              "pool_" + site,
-              "failover",
-              "name:pool_" + site + ";primary:10.1.0.1",
-              "pool:\n  name: pool_" + site + "\n",
-              List.of(new NodeControl.Setting("fail-at", "FAIL")),
-              List.of(Snapshots.P1)));
+          ConfiguredPool.newBuilder()
+              .setSite(site)
+              .setService(Snapshots.SERVICE.name())
+              .setName("pool_" + site)
+              .setLogic("failover")
+              .setLine("name:pool_" + site + ";primary:10.1.0.1")
+              .setYaml("pool:\n  name: pool_" + site + "\n")
+              .addAllPolicies(
+                  List.of(Setting.newBuilder().setKey("fail-at").setValue("FAIL").build()))
+              .addNodes(Snapshots.P1.toString())
+              .build());
     }
     control.snapshot = Snapshots.silent(Snapshots.standard());
     String all = mpp("list", "pool", "site1", "--all").out();

@@ -13,6 +13,12 @@ import dev.mpp.node.api.control.Checkpoints;
 import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.snapshot.Chronicle;
 import dev.mpp.node.snapshot.NodeSnapshot;
+import dev.mpp.proto.v1.ConfiguredPool;
+import dev.mpp.proto.v1.JournalEntry;
+import dev.mpp.proto.v1.ListedCheckpoint;
+import dev.mpp.proto.v1.MeasuredReply;
+import dev.mpp.proto.v1.MeasuredTime;
+import dev.mpp.proto.v1.TestCheckpointReply;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,9 +30,9 @@ public final class FakeControl implements NodeControl {
   public volatile NodeSnapshot snapshot = Snapshots.standard();
   public final List<SiteEvent> orders = new CopyOnWriteArrayList<>();
   public final List<Watcher> watchers = new CopyOnWriteArrayList<>();
-  public final List<Pool> pools = new CopyOnWriteArrayList<>();
+  public final List<ConfiguredPool> pools = new CopyOnWriteArrayList<>();
   public final List<Stored> stored = new CopyOnWriteArrayList<>();
-  public final List<Time> measured = new CopyOnWriteArrayList<>();
+  public final List<MeasuredTime> measured = new CopyOnWriteArrayList<>();
   public static final String HASH = "9f".repeat(32);
   private final List<JournalEntry> journal = new CopyOnWriteArrayList<>();
   public final List<JournalHead> verified = new CopyOnWriteArrayList<>();
@@ -77,9 +83,9 @@ public final class FakeControl implements NodeControl {
   public List<JournalEntry> journal(JournalQuery q) {
     List<JournalEntry> matching =
         journal.stream()
-            .filter(e -> e.sequence() > q.after() && e.wallMillis() >= q.sinceWallMillis())
-            .filter(e -> q.service().isEmpty() || e.service().equals(q.service()))
-            .filter(e -> q.kind().isEmpty() || e.kind().equals(q.kind()))
+            .filter(e -> e.getSequence() > q.after() && e.getWallMillis() >= q.sinceWallMillis())
+            .filter(e -> q.service().isEmpty() || e.getService().equals(q.service()))
+            .filter(e -> q.kind().isEmpty() || e.getKind().equals(q.kind()))
             .toList();
     int count = matching.size();
     return q.newest()
@@ -112,7 +118,7 @@ public final class FakeControl implements NodeControl {
   }
 
   @Override
-  public List<Pool> pools() {
+  public List<ConfiguredPool> pools() {
     return pools;
   }
 
@@ -130,26 +136,37 @@ public final class FakeControl implements NodeControl {
   public Checkpoints checkpoints() {
     return new Checkpoints() {
       @Override
-      public List<Listed> list() {
+      public List<ListedCheckpoint> list() {
         return snapshot.local().checkpoints().stream()
-            .map(c -> new Listed(c.spec(), "http", Duration.ofSeconds(4), Duration.ofSeconds(2)))
+            .map(
+                c ->
+                    Checkpoints.listed(
+                        c.spec(), "http", Duration.ofSeconds(4), Duration.ofSeconds(2)))
             .toList();
       }
 
       @Override
-      public Tested test(String spec) {
-        if (list().stream().noneMatch(c -> c.spec().equals(spec))) {
+      public TestCheckpointReply test(String spec) {
+        if (list().stream().noneMatch(c -> c.getView().getSpec().equals(spec))) {
           throw new IllegalArgumentException("\"" + spec + "\" is not class:method:target:profile");
         }
         boolean ok = spec.startsWith("external");
-        return new Tested(spec, ok, 12_300, ok ? "HTTP 200" : "connection timed out after 4 s");
+        return TestCheckpointReply.newBuilder()
+            .setCheckpoint(spec)
+            .setOk(ok)
+            .setMicros(12_300)
+            .setMessage(ok ? "HTTP 200" : "connection timed out after 4 s")
+            .build();
       }
     };
   }
 
   @Override
-  public Times times() {
-    return new Times(Snapshots.WALL, measured);
+  public MeasuredReply times() {
+    return MeasuredReply.newBuilder()
+        .setSinceWallMillis(Snapshots.WALL)
+        .addAllTimes(measured)
+        .build();
   }
 
   public void publish(NodeSnapshot next) {
@@ -159,18 +176,18 @@ public final class FakeControl implements NodeControl {
 
   public void log(String kind, String text, String user) {
     JournalEntry entry =
-        new JournalEntry(
-            journal.size() + 1,
-            Snapshots.WALL,
-            Snapshots.SERVICE.name(),
-            kind,
-            Snapshots.SERVICE.name(),
-            7,
-            text,
-            user,
-            HASH,
-            0,
-            "");
+        JournalEntry.newBuilder()
+            .setSequence(journal.size() + 1)
+            .setWallMillis(Snapshots.WALL)
+            .setService(Snapshots.SERVICE.name())
+            .setKind(kind)
+            .setSubject(Snapshots.SERVICE.name())
+            .setEpoch(7)
+            .setText(text)
+            .setUser(user)
+            .setHash(HASH)
+            .setNews(Chronicle.news(kind, user))
+            .build();
     journal.add(entry);
     for (Watcher w : new ArrayList<>(watchers)) {
       w.entry(entry);

@@ -15,8 +15,8 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.OperatorService;
 import dev.mpp.node.api.Snapshots;
-import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.http.login.Logins;
+import dev.mpp.proto.v1.MeasuredTime;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -320,7 +320,12 @@ final class OrderControllerTest {
   @Test
   void aSwitchoversDryRunSaysHowLongWritesPausedTheLastTime() throws IOException {
     CONTROL.measured.add(
-        new NodeControl.Time(Snapshots.SERVICE, "switchover", 420, Snapshots.WALL, ""));
+        MeasuredTime.newBuilder()
+            .setService(Snapshots.SERVICE.name())
+            .setStage("switchover")
+            .setMillis(420)
+            .setWallMillis(Snapshots.WALL)
+            .build());
     try {
       Answer answer =
           order("switchover", "{\"site\":\"site2\",\"ignore_silent\":true,\"dry_run\":true}");

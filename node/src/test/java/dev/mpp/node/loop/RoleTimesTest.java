@@ -13,8 +13,8 @@ import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.node.api.Snapshots;
-import dev.mpp.node.api.control.NodeControl.Time;
 import dev.mpp.node.snapshot.NodeSnapshot;
+import dev.mpp.proto.v1.MeasuredTime;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -65,9 +65,9 @@ class RoleTimesTest {
   }
 
   private long millis(String stage) {
-    return times.measured().times().stream()
-        .filter(t -> t.stage().equals(stage))
-        .mapToLong(Time::millis)
+    return times.measured().getTimesList().stream()
+        .filter(t -> t.getStage().equals(stage))
+        .mapToLong(MeasuredTime::getMillis)
         .findFirst()
         .orElse(-1);
   }
@@ -75,7 +75,7 @@ class RoleTimesTest {
   @Test
   void everyStageOfAFailoverBetweenSites() {
     snapshot(0, 0, State.ACTIVE, 7, "site1", true);
-    assertEquals(List.of(), times.measured().times());
+    assertEquals(List.of(), times.measured().getTimesList());
     snapshot(1_000, 1, State.ACTIVE, 7, "site1", true);
     snapshot(1_200, 2, State.ACTIVE, 7, "site1", true);
     snapshot(1_600, 4, State.FAILED_OFFLINE, 7, "site1", true);
@@ -144,7 +144,7 @@ class RoleTimesTest {
       moving(1, "", Optional.of(move), Optional.empty(), fresh);
       moving(3, "", Optional.empty(), Optional.of(done), fresh);
       moving(4, "", Optional.empty(), Optional.of(done), Snapshots.NOW);
-      assertEquals(List.of(), times.measured().times());
+      assertEquals(List.of(), times.measured().getTimesList());
     }
     moving(1_000, "FENCE", Optional.of(move), Optional.of(done));
     moving(1_300, "", Optional.empty(), Optional.of(done));

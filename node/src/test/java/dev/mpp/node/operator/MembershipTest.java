@@ -121,7 +121,7 @@ final class MembershipTest {
       refused(kind, TWO, "in pair and solo mode the sites of mpp.yml are the members");
     }
     assertTrue(
-        membership.voters().stream().allMatch(v -> v.note().contains("fixed in pair")),
+        membership.voters().stream().allMatch(v -> v.getNote().contains("fixed in pair")),
         membership.voters().toString());
   }
 
@@ -133,7 +133,7 @@ final class MembershipTest {
     versions.greeted(THREE, "site3", "h", "site3~00000001");
     assertTrue(
         membership.voters().stream()
-            .anyMatch(v -> v.site().equals(THREE) && v.note().contains("replace it")));
+            .anyMatch(v -> v.getSite().equals(THREE.name()) && v.getNote().contains("replace it")));
     assertTrue(
         order(Kind.REPLACE, THREE, false).startsWith("OK: site3 votes with its new storage"));
     assertEquals(
@@ -168,7 +168,7 @@ final class MembershipTest {
         membership.alarms().toString());
     refused(Kind.REPLACE, ONE, "ask the ACTIVE site's node");
     assertTrue(
-        membership.voters().stream().allMatch(v -> v.note().contains("does not vote yet")),
+        membership.voters().stream().allMatch(v -> v.getNote().contains("does not vote yet")),
         membership.voters().toString());
   }
 

@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.node.api.control.ConfigControl.Change;
 import dev.mpp.node.config.ConfigKeys;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.Schema;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.config.yaml.ConfigException;
+import dev.mpp.proto.v1.ConfigChange;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,9 +55,9 @@ final class RunningConfigTest {
     MppConfig runs = in(mode, first);
     for (MppConfig one : Samples.ALL.subList(1, Samples.ALL.size())) {
       MppConfig read = in(one.mode() == first.mode() ? mode : other(mode), one);
-      List<Change> changes = ConfigChanges.of(runs, RunningConfig.after(runs, read), read);
+      List<ConfigChange> changes = ConfigChanges.of(runs, RunningConfig.after(runs, read), read);
       assertFalse(changes.isEmpty(), () -> "a change that no key shows: " + one);
-      changes.forEach(c -> all.merge(c.key(), c.now(), Boolean::logicalAnd));
+      changes.forEach(c -> all.merge(c.getKey(), !c.getRestart(), Boolean::logicalAnd));
     }
     return all;
   }
@@ -86,7 +86,14 @@ final class RunningConfigTest {
     MppConfig runs = read(FILE);
     MppConfig read = read(FILE.replace(from, to));
     return ConfigChanges.of(runs, RunningConfig.after(runs, read), read).stream()
-        .map(c -> (c.now() ? "now " : "later ") + c.key() + " " + c.before() + " > " + c.after())
+        .map(
+            c ->
+                (c.getRestart() ? "later " : "now ")
+                    + c.getKey()
+                    + " "
+                    + c.getBefore()
+                    + " > "
+                    + c.getAfter())
         .toList();
   }
 

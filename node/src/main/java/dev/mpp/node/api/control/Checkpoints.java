@@ -1,13 +1,16 @@
 package dev.mpp.node.api.control;
 
+import dev.mpp.proto.v1.CheckpointView;
+import dev.mpp.proto.v1.ListedCheckpoint;
+import dev.mpp.proto.v1.TestCheckpointReply;
 import java.time.Duration;
 import java.util.List;
 
 /** A site's checkpoints, for operators. Results are in the snapshot. */
 public interface Checkpoints {
 
-  /** Those configured, in the order of the file. */
-  List<Listed> list();
+  /** Those configured, in the order of the file; their views have the spec only. */
+  List<ListedCheckpoint> list();
 
   /**
    * Probes once, now; blocks for at most the checkpoint's timeout and a second. Counts nowhere.
@@ -15,16 +18,15 @@ public interface Checkpoints {
    * @param spec {@code class:method:target:profile}, configured or not
    * @throws IllegalArgumentException saying what is wrong with it
    */
-  Tested test(String spec);
+  TestCheckpointReply test(String spec);
 
-  /**
-   * @param spec {@code class:method:target:profile}
-   */
-  record Listed(String spec, String method, Duration timeout, Duration interval) {}
-
-  /**
-   * @param spec as it was understood
-   * @param message what answered, or what went wrong; one line
-   */
-  record Tested(String spec, boolean ok, long micros, String message) {}
+  /** One for {@link #list}. */
+  static ListedCheckpoint listed(String spec, String method, Duration timeout, Duration interval) {
+    return ListedCheckpoint.newBuilder()
+        .setView(CheckpointView.newBuilder().setSpec(spec))
+        .setMethod(method)
+        .setTimeoutMillis(timeout.toMillis())
+        .setIntervalMillis(interval.toMillis())
+        .build();
+  }
 }

@@ -15,6 +15,10 @@ import dev.mpp.core.model.Status;
 import dev.mpp.core.ready.Standby;
 import dev.mpp.node.snapshot.Chronicle;
 import dev.mpp.node.snapshot.NodeSnapshot;
+import dev.mpp.proto.v1.ConfiguredPool;
+import dev.mpp.proto.v1.JournalEntry;
+import dev.mpp.proto.v1.LedgerVoter;
+import dev.mpp.proto.v1.MeasuredReply;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -84,7 +88,7 @@ public interface NodeControl {
   Subscription subscribe(Watcher watcher);
 
   /** The pools of every site, as this node's configuration has them. */
-  List<Pool> pools();
+  List<ConfiguredPool> pools();
 
   /** Nodes that are kept on disk and in no pool of this site any more; may block on the disk. */
   List<Stored> stored();
@@ -100,32 +104,7 @@ public interface NodeControl {
   Checkpoints checkpoints();
 
   /** How long the stages of the last changes of roles took. */
-  Times times();
-
-  /**
-   * One line of the journal.
-   *
-   * @param sequence grows with every entry of this node
-   * @param service empty for what concerns the whole node
-   * @param kind short name of what happened
-   * @param subject pool, node or site it is about, may be empty
-   * @param user empty when the node acted by itself
-   * @param hash empty before it is on disk
-   * @param sinceMillis when it had begun, of what is over with this entry; otherwise 0
-   * @param lost of the confirmed writes, as a clause; empty when it is not about data
-   */
-  record JournalEntry(
-      long sequence,
-      long wallMillis,
-      String service,
-      String kind,
-      String subject,
-      long epoch,
-      String text,
-      String user,
-      String hash,
-      long sinceMillis,
-      String lost) {}
+  MeasuredReply times();
 
   /**
    * @param seen by other sites, as this node heard of it
@@ -135,32 +114,6 @@ public interface NodeControl {
       seen = List.copyOf(seen);
     }
   }
-
-  /**
-   * A configured pool.
-   *
-   * @param logic {@code failover} or {@code cluster}
-   * @param line {@code name:N;primary:H;…}
-   * @param yaml the same as part of {@code mpp.yml}
-   * @param policies what judges its nodes
-   */
-  record Pool(
-      SiteId site,
-      ServiceName service,
-      String name,
-      String logic,
-      String line,
-      String yaml,
-      List<Setting> policies,
-      List<NodeAddress> nodes) {
-    public Pool {
-      policies = List.copyOf(policies);
-      nodes = List.copyOf(nodes);
-    }
-  }
-
-  /** A key of {@code mpp.yml} and its value. */
-  record Setting(String key, String value) {}
 
   /**
    * What is left of a node.
@@ -176,30 +129,12 @@ public interface NodeControl {
       long lastWallMillis,
       String override) {}
 
-  /**
-   * @param sinceWallMillis nothing before it was watched
-   */
-  record Times(long sinceWallMillis, List<Time> times) {
-    public Times {
-      times = List.copyOf(times);
-    }
-  }
-
-  /**
-   * The last time of one stage.
-   *
-   * @param stage {@code detection}, {@code takeover}, {@code release}, {@code claim}, {@code
-   *     promotion}, or of a planned {@code switchover} how long writes paused
-   * @param text from what to what
-   */
-  record Time(ServiceName service, String stage, long millis, long wallMillis, String text) {}
-
   /** Called on any thread, the loop's included: must return at once and must not throw. */
   interface Watcher {
-    void snapshot(NodeSnapshot snapshot);
+    default void snapshot(NodeSnapshot snapshot) {}
 
     /** An entry that is on its way to the disk. */
-    void entry(JournalEntry entry);
+    default void entry(JournalEntry entry) {}
 
     /** Some more entries are on the disk. */
     default void committed() {}
@@ -243,7 +178,7 @@ public interface NodeControl {
   default void announceDrill(ServiceName service, String what, String reason, String user) {}
 
   /** The ledger's voters as known here; never blocks. */
-  default List<Voter> voters() {
+  default List<LedgerVoter> voters() {
     return List.of();
   }
 
@@ -256,15 +191,6 @@ public interface NodeControl {
   default Answer changeMember(MemberChange change) {
     throw new IllegalStateException("this node has no ledger");
   }
-
-  /**
-   * A voter, or a site that waits to be one.
-   *
-   * @param id name of its storage, empty when it is no voter
-   * @param note what does not fit, may be empty
-   */
-  record Voter(
-      SiteId site, String id, String address, boolean leader, boolean connected, String note) {}
 
   /**
    * @param force remove it although it holds a service

@@ -4,14 +4,26 @@ import dev.mpp.node.wire.Newcomers;
 import io.micronaut.http.netty.channel.ChannelPipelineCustomizer;
 import io.micronaut.http.server.netty.NettyServerCustomizer;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandler.Sharable;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpStatusClass;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.SocketAddress;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
@@ -118,5 +130,110 @@ public final class NewestConnections implements NettyServerCustomizer {
 
   private static int port(Channel channel) {
     return channel.localAddress() instanceof InetSocketAddress at ? at.getPort() : -1;
+  }
+
+  /**
+   * What browsers are told with every answer, errors too: nothing is kept, shown within another
+   * page, or taken for something that it is not. A page that needs more says so itself. There is no
+   * Strict-Transport-Security: it would be about every other port of this host as well.
+   */
+  @Sharable
+  private static final class AnswerHeaders extends ChannelOutboundHandlerAdapter {
+    private static final Map<String, String> ALL =
+        Map.of(
+            "Cache-Control", "no-store",
+            "Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'",
+            "Cross-Origin-Embedder-Policy", "require-corp",
+            "Cross-Origin-Opener-Policy", "same-origin",
+            "Cross-Origin-Resource-Policy", "same-origin",
+            "Permissions-Policy", "camera=(), geolocation=(), microphone=()",
+            "Referrer-Policy", "no-referrer",
+            "X-Content-Type-Options", "nosniff",
+            "X-Frame-Options", "DENY");
+
+    @Override
+    public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+      // An interim answer is a constant of the server.
+      if (message instanceof HttpResponse answer
+          && answer.status().codeClass() != HttpStatusClass.INFORMATIONAL) {
+        if (String.valueOf(answer.headers().get("Content-Type")).startsWith("image/")) {
+          // By an image a dashboard sees whether another site answers.
+          answer.headers().set("Cross-Origin-Resource-Policy", "cross-origin");
+        }
+        ALL.forEach(
+            (name, value) -> {
+              if (!answer.headers().contains(name)) {
+                answer.headers().set(name, value);
+              }
+            });
+      }
+      var unused = context.write(message, promise);
+    }
+  }
+
+  /**
+   * Hangs up on who sends a body without an end, or the next request before the last answer has
+   * left. The server would read that body on and throw it away. One packet holds thousands of
+   * requests, whose answers would wait in memory for somebody who does not read. For one
+   * connection.
+   */
+  private static final class RequestLimits extends ChannelDuplexHandler {
+    /**
+     * Bytes. {@code max-request-size} bounds what a route reads, and is answered with 413; this
+     * leaves that answer the time to arrive.
+     */
+    private static final int MOST = 1 << 20;
+
+    private final ChannelGroup followers;
+    private long bytes;
+    private boolean answering;
+    private boolean ended;
+
+    /**
+     * @param followers gets this connection when its answer is a stream of events
+     */
+    RequestLimits(ChannelGroup followers) {
+      this.followers = followers;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+      boolean early = message instanceof HttpRequest && answering;
+      if (message instanceof HttpRequest) {
+        bytes = 0;
+        answering = true;
+      }
+      if (message instanceof HttpContent part) {
+        bytes += part.content().readableBytes();
+      }
+      if (!ended && !early && bytes <= MOST) {
+        context.fireChannelRead(message);
+        return;
+      }
+      ReferenceCountUtil.release(message);
+      if (!ended) {
+        ended = true;
+        var unused = context.close();
+      }
+    }
+
+    @Override
+    public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+      if (message instanceof HttpResponse answer
+          && answer.headers().contains("Content-Type", "text/event-stream", true)) {
+        followers.add(context.channel());
+      }
+      ChannelPromise sent = promise.unvoid();
+      if (message instanceof LastHttpContent && !interim(message)) {
+        var unused = sent.addListener(done -> answering = false);
+      }
+      var unused = context.write(message, sent);
+    }
+
+    /** {@code 100 Continue} is not the answer yet. */
+    private static boolean interim(Object message) {
+      return message instanceof HttpResponse response
+          && response.status().codeClass() == HttpStatusClass.INFORMATIONAL;
+    }
   }
 }

@@ -2,14 +2,21 @@ package dev.mpp.node.http.login;
 
 import dev.mpp.access.Token;
 import dev.mpp.access.TokenFile;
+import io.micronaut.http.HttpStatus;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.security.MessageDigest;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -135,5 +142,128 @@ public final class Logins {
   /** Nobody showed anything. */
   public static Refusal nobody() {
     return Refusal.unknown("this needs a login, or a token (Authorization: Bearer)");
+  }
+
+  /**
+   * Counts wrong tokens by address, so that a program that goes on with an old one is told to wait
+   * and shows in the log. Nobody is kept from logging in by what others try: a right token is
+   * always taken, since 256 random bits are not found by trying. Thread-safe.
+   */
+  private static final class WrongTokens {
+    private static final int MOST = 10;
+    private static final long WINDOW = TimeUnit.MINUTES.toNanos(1);
+    private static final int ADDRESSES = 1_000;
+
+    /** Since when, and how many. */
+    private record Count(long since, int wrong) {}
+
+    private final Map<String, Count> counts =
+        new LinkedHashMap<>(16, 0.75f, true) {
+          private static final long serialVersionUID = 1;
+
+          @Override
+          protected boolean removeEldestEntry(Map.Entry<String, Count> eldest) {
+            return size() > ADDRESSES;
+          }
+        };
+
+    /**
+     * Counts one.
+     *
+     * @param now monotonic nanoseconds
+     * @return seconds to wait; 0 while there were few
+     */
+    synchronized long wrong(String address, long now) {
+      Count before = counts.get(address);
+      Count count =
+          before == null || now - before.since() >= WINDOW
+              ? new Count(now, 1)
+              : new Count(before.since(), before.wrong() + 1);
+      counts.put(address, count);
+      return count.wrong() <= MOST
+          ? 0
+          : TimeUnit.NANOSECONDS.toSeconds(WINDOW - (now - count.since())) + 1;
+    }
+
+    /** Whether the last one counted was the first that has to wait. */
+    synchronized boolean began(String address) {
+      Count count = counts.get(address);
+      return count != null && count.wrong() == MOST + 1;
+    }
+  }
+
+  /**
+   * The tokens of this site, read again when the file changed. A file that cannot be used lets
+   * nobody in: the one before may have had somebody who was removed since. Thread-safe.
+   */
+  private static final class KnownTokens {
+    private static final Logger LOG = LoggerFactory.getLogger(KnownTokens.class);
+
+    /** What is on disk, and what was read then; without tokens when it could not be used. */
+    private record Read(String stamp, Optional<List<Token>> tokens) {}
+
+    private final TokenFile file;
+    private final InstantSource wall;
+    private @Nullable Read newest;
+
+    /**
+     * @param wall decides which tokens are over
+     */
+    KnownTokens(TokenFile file, InstantSource wall) {
+      this.file = file;
+      this.wall = wall;
+    }
+
+    /**
+     * The token with this hash, if it is valid now. Compares with every one, in constant time.
+     *
+     * @throws Refusal when the file cannot be used
+     */
+    Optional<Token> find(String hash) {
+      byte[] wanted = hash.getBytes(StandardCharsets.US_ASCII);
+      Token found = null;
+      for (Token t : tokens()) {
+        if (MessageDigest.isEqual(wanted, t.hash().getBytes(StandardCharsets.US_ASCII))) {
+          found = t;
+        }
+      }
+      return Optional.ofNullable(found).filter(t -> t.valid(wall.instant()));
+    }
+
+    private synchronized List<Token> tokens() {
+      String stamp = stamp();
+      Read read = newest;
+      if (read == null || !read.stamp().equals(stamp)) {
+        read = new Read(stamp, read());
+        newest = read;
+      }
+      return read.tokens()
+          .orElseThrow(
+              () ->
+                  Refusal.of(
+                      HttpStatus.SERVICE_UNAVAILABLE,
+                      "this node cannot use its file of tokens",
+                      "its log says why"));
+    }
+
+    private Optional<List<Token>> read() {
+      try {
+        return Optional.of(file.read());
+      } catch (IOException e) {
+        LOG.error("nobody can log in by HTTP: {}", e.toString());
+        return Optional.empty();
+      }
+    }
+
+    /** Another one after every change, of the permissions too. */
+    private String stamp() {
+      try {
+        BasicFileAttributes a = Files.readAttributes(file.path(), BasicFileAttributes.class);
+        Object changed = Files.getAttribute(file.path(), "unix:ctime");
+        return a.lastModifiedTime() + " " + a.size() + " " + a.fileKey() + " " + changed;
+      } catch (IOException | UnsupportedOperationException e) {
+        return e.getClass().getName();
+      }
+    }
   }
 }

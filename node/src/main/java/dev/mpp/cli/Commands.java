@@ -144,13 +144,13 @@ public final class Commands {
 
   private Object command(String name) {
     return switch (name) {
-      case "status" -> new StatusCommand(cli);
-      case "watch" -> new WatchCommand(cli);
-      case "why-not" -> new WhyNotCommand(cli);
-      case "journal" -> with(new JournalCommand(cli), new JournalVerifyCommand(cli));
-      case "takeover" -> new TakeoverCommand(cli);
-      case "ready" -> new ReadyCommand(cli);
-      case "switchover" -> new SwitchoverCommand(cli);
+      case "status" -> new StatusCommand();
+      case "watch" -> new WatchCommand();
+      case "why-not" -> new WhyNotCommand();
+      case "journal" -> with(new JournalCommand(), new JournalVerifyCommand());
+      case "takeover" -> new TakeoverCommand();
+      case "ready" -> new ReadyCommand();
+      case "switchover" -> new SwitchoverCommand();
       case "init" -> new InitCommand(cli);
       case "mysql" ->
           group(
@@ -160,15 +160,15 @@ public final class Commands {
               new MySqlRotatePasswordCommand(cli),
               new MySqlCheckCommand(cli));
       case "node" ->
-          with(daemon.get(), new NodeRestartCommand(cli)).addSubcommand("stop", order("node stop"));
-      case "list" -> new ListCommand(cli);
+          with(daemon.get(), new NodeRestartCommand()).addSubcommand("stop", order("node stop"));
+      case "list" -> new ListCommand();
       case "plan" ->
           group(
               "Computes what would happen, before it does.",
-              new PlanTimingCommand(cli),
-              new PlanFailoverCommand(cli));
-      case "is-active" -> new IsActiveCommand(cli);
-      case "checkpoint" -> new CheckpointCommand(cli);
+              new PlanTimingCommand(),
+              new PlanFailoverCommand());
+      case "is-active" -> new IsActiveCommand();
+      case "checkpoint" -> new CheckpointCommand();
       case "site" ->
           orders(
               "Keeps a site from taking roles, and lets it again.",
@@ -180,19 +180,19 @@ public final class Commands {
       case "errant" -> new ErrantCommand(cli);
       case "server" ->
           orders("Overrides what MPP thinks of one MySQL server, and ends that.", "server unset")
-              .addSubcommand(new ServerSetCommand(cli));
+              .addSubcommand(new ServerSetCommand());
       case "certs" ->
           group(
               "Makes and checks certificates, for those without a PKI; needs no node.",
-              new CertsCommands.Init(cli),
-              new CertsCommands.Issue(cli),
-              new CertsCommands.Check(cli));
-      case "reload" -> new ReloadCommand(cli);
+              new CertsCommands.Init(),
+              new CertsCommands.Issue(),
+              new CertsCommands.Check());
+      case "reload" -> new ReloadCommand();
       case "config" ->
           group(
               "Explains the keys of mpp.yml, and compares what the sites run with.",
-              new ConfigExplainCommand(cli),
-              new ConfigDiffCommand(cli));
+              new ConfigExplainCommand(),
+              new ConfigDiffCommand());
       case "observe" -> orders("Orders about services that MPP only watches.", "observe end");
       case "release" -> new ReleaseCommand(cli);
       case "member" ->
@@ -201,32 +201,32 @@ public final class Commands {
                   "member add",
                   "member remove",
                   "member replace")
-              .addSubcommand(new MembersCommand(cli));
+              .addSubcommand(new MembersCommand());
       case "twin" -> orders("Orders about the two instances of a site.", "twin handover");
       case "notify" -> orders("Tests who is told of events (notify: in mpp.yml).", "notify test");
       case "token" ->
           group(
               "Says who may log in to the dashboard and the HTTP API of a site.",
-              new TokenCommands.Add(cli),
-              new TokenCommands.Show(cli),
-              new TokenCommands.Remove(cli));
-      case "context" -> new ContextCommand(cli);
-      case "integrations" -> new IntegrationsCommand(cli);
+              new TokenCommands.Add(),
+              new TokenCommands.Show(),
+              new TokenCommands.Remove());
+      case "context" -> new ContextCommand();
+      case "integrations" -> new IntegrationsCommand();
       case "help" -> new HelpCommand();
       case "names" -> new NamesCommand(cli);
       case "dns" ->
           with(
-              new DnsCommand(cli),
-              new DnsQuestions.Query(cli),
-              new DnsQuestions.Check(cli),
-              new DnsKeys.Make(cli),
-              new DnsKeys.Show(cli),
-              new DnsKeys.ForParent(cli),
-              new DnsKeys.Retire(cli));
+              new DnsCommand(),
+              new DnsQuestions.Query(),
+              new DnsQuestions.Check(),
+              new DnsKeys.Make(),
+              new DnsKeys.Show(),
+              new DnsKeys.ForParent(),
+              new DnsKeys.Retire());
       case "simulate" ->
           group(
                   "Plays what-if scenarios on this machine; needs no node.",
-                  new SimulatePoolCommand(cli))
+                  new SimulatePoolCommand())
               .setUsageHelpWidth(SIMULATION_COLUMNS);
       default -> order(name);
     };

@@ -3,7 +3,7 @@ package dev.mpp.cli;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.show.NamesCommand;
-import dev.mpp.cli.status.StatusCommand;
+import dev.mpp.cli.status.StatusBrief;
 import dev.mpp.cli.terminal.Terminal;
 
 /**
@@ -25,7 +25,7 @@ public final class QuickStatus {
       Cli cli = new Cli(terminal);
       return words.length == 2
           ? new NamesCommand(cli).print(words[1])
-          : new StatusCommand(cli).call();
+          : StatusBrief.print(cli.nodes().status(), terminal);
     } catch (RuntimeException e) {
       return CliFailure.report(e, terminal.err());
     }

@@ -3,6 +3,7 @@ package dev.mpp.cli.certs;
 import dev.mpp.certs.Authority;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.tls.Identity;
 import dev.mpp.tls.Material;
@@ -20,20 +21,15 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code mpp certs init}, {@code issue} and {@code check}. */
-public abstract class CertsCommands implements Callable<Integer> {
-  final Cli cli;
-  final Instant now = InstantSource.system().instant();
+public abstract class CertsCommands extends Subcommand {
 
-  CertsCommands(Cli cli) {
-    this.cli = cli;
-  }
+  final Instant now = InstantSource.system().instant();
 
   abstract boolean run() throws TlsProblem, IOException;
 
@@ -50,7 +46,6 @@ public abstract class CertsCommands implements Callable<Integer> {
 
   @Command(
       name = "init",
-      mixinStandardHelpOptions = true,
       description = {
         "Makes an authority: authority.crt, which every site and operator needs, and authority.key,"
             + " which signs.",
@@ -77,10 +72,6 @@ public abstract class CertsCommands implements Callable<Integer> {
         description = "How long it is valid (default: ${DEFAULT-VALUE}).")
     private int days = 3650;
 
-    public Init(Cli cli) {
-      super(cli);
-    }
-
     @Override
     boolean run() throws TlsProblem, IOException {
       Cli.positive("--days", days);
@@ -90,7 +81,7 @@ public abstract class CertsCommands implements Callable<Integer> {
                 .formatted(Text.clean(deployment)));
       }
       Authority made = Authority.init(directory, deployment, Duration.ofDays(days), now);
-      cli.terminal()
+      terminal()
           .print(
               "authority of %s until %s in %s%n"
                   .formatted(made.deployment(), made.expires(), directory));
@@ -100,7 +91,6 @@ public abstract class CertsCommands implements Callable<Integer> {
 
   @Command(
       name = "issue",
-      mixinStandardHelpOptions = true,
       description = {
         "Makes a key and a certificate for one site (NAME.crt, NAME.key) or one operator"
             + " (operator-NAME.crt, operator-NAME.key).",
@@ -149,10 +139,6 @@ public abstract class CertsCommands implements Callable<Integer> {
         description = "Where to (default: the authority's directory); nothing is overwritten.")
     private Optional<Path> out = Optional.empty();
 
-    public Issue(Cli cli) {
-      super(cli);
-    }
-
     @Override
     boolean run() throws TlsProblem, IOException {
       Cli.positive("--days", days);
@@ -166,14 +152,13 @@ public abstract class CertsCommands implements Callable<Integer> {
               : Identity.operator(authority.deployment(), operator.orElseThrow());
       TlsFiles made =
           authority.issue(identity, addresses, Duration.ofDays(days), now, out.orElse(directory));
-      cli.terminal().print("%s: %s, %s%n".formatted(identity, made.certificate(), made.key()));
+      terminal().print("%s: %s, %s%n".formatted(identity, made.certificate(), made.key()));
       return true;
     }
   }
 
   @Command(
       name = "check",
-      mixinStandardHelpOptions = true,
       description = {
         "Checks certificates: identity, expiry, and that the private key beside them (NAME.key) is"
             + " theirs and nobody else can read it, and that the authority (authority.crt beside them)"
@@ -198,10 +183,6 @@ public abstract class CertsCommands implements Callable<Integer> {
         description = "The authority's certificate, if it is not authority.crt beside each.")
     private Optional<Path> authority = Optional.empty();
 
-    public Check(Cli cli) {
-      super(cli);
-    }
-
     @Override
     boolean run() throws IOException {
       boolean good = true;
@@ -213,7 +194,7 @@ public abstract class CertsCommands implements Callable<Integer> {
           good = false;
           verdict = "WRONG: " + Text.clean(String.valueOf(e.getMessage()));
         }
-        cli.terminal().print(file + ": " + verdict + "\n");
+        terminal().print(file + ": " + verdict + "\n");
       }
       return good;
     }

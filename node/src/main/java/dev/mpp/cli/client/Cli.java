@@ -2,22 +2,14 @@ package dev.mpp.cli.client;
 
 import dev.mpp.cli.Commands;
 import dev.mpp.cli.terminal.Terminal;
-import dev.mpp.proto.v1.JournalHead;
-import dev.mpp.proto.v1.MeasuredReply;
-import dev.mpp.proto.v1.MeasuredRequest;
 import dev.mpp.proto.v1.Order;
 import dev.mpp.proto.v1.StatusReply;
-import dev.mpp.proto.v1.VerifyJournalReply;
-import dev.mpp.proto.v1.VerifyJournalRequest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.Writer;
-import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Properties;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
@@ -54,7 +46,6 @@ import picocli.CommandLine.Spec;
       "Every command explains itself: mpp COMMAND --help.",
     })
 public final class Cli implements Runnable {
-  private static final long VERIFY_SECONDS = 600;
 
   private final Terminal terminal;
 
@@ -67,40 +58,10 @@ public final class Cli implements Runnable {
     this.terminal = terminal;
   }
 
-  /**
-   * Has the journal of the first node that can be reached checked by that node.
-   *
-   * @param known ends of the journal that were kept elsewhere
-   */
-  public VerifyJournalReply verifyJournal(List<JournalHead> known) {
-    VerifyJournalRequest request = VerifyJournalRequest.newBuilder().addAllKnown(known).build();
-    // A long journal takes longer than an answer may.
-    return nodes()
-        .on(
-            stub ->
-                stub.withDeadlineAfter(VERIFY_SECONDS, TimeUnit.SECONDS).verifyJournal(request));
-  }
-
   /** Gives an order in the name of whoever runs this program, and prints what came of it. */
   public void order(Order.Builder order, String reason) {
     String user = System.getProperty("user.name", "");
     Answers.give(terminal, nodes(), order.setReason(reason).setUser(user).build(), false);
-  }
-
-  /**
-   * What the first node that can be reached measured of its changes of roles.
-   *
-   * @return empty when none can be reached, or it is too old to say
-   */
-  public Optional<MeasuredReply> measured() {
-    try {
-      return Optional.of(nodes().ask(stub -> stub.measured(MeasuredRequest.getDefaultInstance())));
-    } catch (CliFailure e) {
-      if (e.exitCode() == CliFailure.USAGE) {
-        throw e;
-      }
-      return Optional.empty();
-    }
   }
 
   /** Where to write to. */

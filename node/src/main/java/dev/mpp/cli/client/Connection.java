@@ -1,5 +1,6 @@
 package dev.mpp.cli.client;
 
+import dev.mpp.cli.client.Contexts.Context;
 import dev.mpp.tls.Identity;
 import dev.mpp.tls.Material;
 import dev.mpp.tls.PeerRule;
@@ -80,7 +81,7 @@ final class Connection {
   }
 
   private Path path() {
-    return file.orElseGet(() -> Context.usualFile(System.getenv()));
+    return file.orElseGet(() -> usualFile(System.getenv()));
   }
 
   Nodes nodes(PrintWriter err) {
@@ -212,5 +213,16 @@ final class Connection {
         throw CliFailure.usage("--tls " + directory + " cannot be read: " + e.getMessage());
       }
     }
+  }
+
+  /** {@code ~/.config/mpp/contexts.yml}, or below {@code XDG_CONFIG_HOME}. */
+  static Path usualFile(Map<String, String> environment) {
+    String configured = environment.getOrDefault("XDG_CONFIG_HOME", "");
+    Path base =
+        configured.isEmpty()
+            ? Path.of(
+                environment.getOrDefault("HOME", System.getProperty("user.home", "/")), ".config")
+            : Path.of(configured);
+    return base.resolve("mpp").resolve("contexts.yml");
   }
 }

@@ -115,4 +115,16 @@ public record Contexts(Path file, String current, List<Context> all) {
       throw CliFailure.refused(file + " cannot be written: " + e.getMessage());
     }
   }
+
+  /**
+   * A deployment that an operator works with.
+   *
+   * @param nodes as after {@code --node}
+   * @param tls as after {@code --tls}
+   */
+  public record Context(String name, List<String> nodes, Optional<Path> tls) {
+    public Context {
+      nodes = List.copyOf(nodes);
+    }
+  }
 }

@@ -1,14 +1,26 @@
 package dev.mpp.cli.client;
 
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
+import com.google.protobuf.Message;
 import dev.mpp.cli.terminal.Text;
+import dev.mpp.core.text.PlainText;
 import dev.mpp.proto.v1.OperatorGrpc;
 import dev.mpp.proto.v1.OperatorGrpc.OperatorBlockingStub;
 import dev.mpp.proto.v1.StatusReply;
 import dev.mpp.proto.v1.StatusRequest;
 import dev.mpp.tls.Refusal;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
@@ -20,7 +32,8 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import java.io.PrintWriter;
 import java.net.ConnectException;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -41,6 +54,9 @@ public final class Nodes {
   static final int DEFAULT_PORT = 7402;
   private static final int MAX_MESSAGE_BYTES = 64 << 20;
   private static final long QUICK_MILLIS = 1_000;
+
+  /** How long one that answers waits for those named before it. */
+  private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
 
   /** A replica of the ledger that is older than that has lost quorum. */
   private static final long OLD_MILLIS = 3_000;
@@ -129,11 +145,17 @@ public final class Nodes {
 
   /** The one that answered last, alone; all of them before the first answer. */
   public Nodes answered() {
-    Address one = answered;
-    return one == null
-        ? this
-        : new Nodes(
-            List.of(one), (int) TimeUnit.MILLISECONDS.toSeconds(timeoutMillis), credentials, err);
+    return answered == null ? this : alone(answered);
+  }
+
+  private Nodes alone(Address address) {
+    return new Nodes(
+        List.of(address), (int) TimeUnit.MILLISECONDS.toSeconds(timeoutMillis), credentials, err);
+  }
+
+  /** As {@link #ask}: everything that a node knows now. */
+  public StatusReply status() {
+    return ask(stub -> stub.status(StatusRequest.getDefaultInstance()));
   }
 
   /**
@@ -156,15 +178,9 @@ public final class Nodes {
    */
   public Nodes at(String site) {
     for (Address address : addresses) {
-      Nodes one =
-          new Nodes(
-              List.of(address),
-              (int) TimeUnit.MILLISECONDS.toSeconds(timeoutMillis),
-              credentials,
-              err);
+      Nodes one = alone(address);
       try {
-        StatusReply status = one.ask(stub -> stub.status(StatusRequest.getDefaultInstance()));
-        if (status.getLocal().getSite().equals(site)) {
+        if (one.status().getLocal().getSite().equals(site)) {
           return one;
         }
       } catch (CliFailure e) {
@@ -172,10 +188,6 @@ public final class Nodes {
       }
     }
     throw CliFailure.usage("no node of " + site + " answers: name its address in --node, too");
-  }
-
-  private interface Call<T> {
-    T on(OperatorBlockingStub stub);
   }
 
   /**
@@ -260,14 +272,55 @@ public final class Nodes {
             + (demo == null ? ")" : "; for the demo: " + demo + ")"));
   }
 
-  /** Those that may be asked, the best one first. */
-  private List<Address> present() {
-    long patience = Math.min(QUICK_MILLIS, timeoutMillis);
-    return RollCall.present(
-        addresses, a -> look(a, patience), TimeUnit.MILLISECONDS.toNanos(patience));
+  /** What came of the roll call for one node, the best first. */
+  private enum Presence {
+    /** It knows what the ledger says. */
+    FRESH,
+    /** It answers, and has lost quorum. */
+    STALE,
+    NO_ANSWER_YET,
+    UNREACHABLE
   }
 
-  private RollCall.State look(Address address, long patience) {
+  /**
+   * Asks all at the same time which of them answer, so that a dead one costs no second.
+   *
+   * @return those that may be asked, the best one first; of equal ones as on the command line
+   */
+  private List<Address> present() {
+    long patience = Math.min(QUICK_MILLIS, timeoutMillis);
+    BlockingQueue<Map.Entry<Address, Presence>> answers = new LinkedBlockingQueue<>();
+    Map<Address, Presence> known = new HashMap<>();
+    for (Address a : addresses) {
+      known.put(a, Presence.NO_ANSWER_YET);
+      Runnable ask = () -> answers.add(Map.entry(a, look(a, patience)));
+      Thread.ofPlatform().daemon().name("ask " + a).start(ask);
+    }
+    Function<Address, Presence> of = a -> known.getOrDefault(a, Presence.NO_ANSWER_YET);
+    List<Address> left = new ArrayList<>(addresses);
+    long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patience);
+    try {
+      // Until all have answered, or nobody before a fresh one is left to wait for.
+      while (known.containsValue(Presence.NO_ANSWER_YET)
+          && of.apply(left.getFirst()) != Presence.FRESH) {
+        var next = answers.poll(end - System.nanoTime(), TimeUnit.NANOSECONDS);
+        if (next == null) {
+          break;
+        }
+        known.put(next.getKey(), next.getValue());
+        left.removeIf(a -> of.apply(a) == Presence.UNREACHABLE);
+        if (next.getValue() == Presence.FRESH) {
+          end = Math.min(end, System.nanoTime() + GRACE_NANOS);
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    left.sort(Comparator.comparing(of));
+    return left;
+  }
+
+  private Presence look(Address address, long patience) {
     try {
       Optional<StatusReply> status =
           call(
@@ -275,16 +328,16 @@ public final class Nodes {
               patience,
               stub -> within(stub, patience).status(StatusRequest.getDefaultInstance()));
       if (status.isEmpty()) {
-        return RollCall.State.UNREACHABLE;
+        return Presence.UNREACHABLE;
       }
       if (fresh(status.get())) {
-        return RollCall.State.FRESH;
+        return Presence.FRESH;
       }
       withoutQuorum.add(address);
     } catch (CliFailure refused) {
       // It says so again when it is asked the question itself.
     }
-    return RollCall.State.STALE;
+    return Presence.STALE;
   }
 
   /** Who has lost quorum knows neither who is ACTIVE nor can it give an order. */
@@ -310,7 +363,8 @@ public final class Nodes {
   }
 
   /** Empty when this node cannot answer and another one might. */
-  private <T> Optional<T> call(Address address, long patience, Call<T> question) {
+  private <T> Optional<T> call(
+      Address address, long patience, Function<OperatorBlockingStub, T> question) {
     EventLoopGroup loop =
         new MultiThreadIoEventLoopGroup(
             1,
@@ -319,7 +373,7 @@ public final class Nodes {
     ManagedChannel channel = channel(address, loop);
     try {
       return Optional.of(
-          question.on(
+          question.apply(
               OperatorGrpc.newBlockingStub(
                   ClientInterceptors.intercept(channel, new PlainAnswers()))));
     } catch (StatusRuntimeException e) {
@@ -413,78 +467,54 @@ public final class Nodes {
   }
 
   /**
-   * Asks several nodes at the same time which of them answer, so that a dead one costs no second.
+   * Makes every text of a node's answers plain before a command sees it: a node passes on what its
+   * servers and other sites call themselves. Only a text that is meant to have several lines keeps
+   * them.
    */
-  static final class RollCall {
-    /** How long one that answers waits for those named before it. */
-    private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
+  private static final class PlainAnswers implements ClientInterceptor {
+    private static final String LINES = "mpp.v1.ConfiguredPool.yaml";
 
-    /** What came of one. */
-    enum State {
-      /** It knows what the ledger says. */
-      FRESH,
-      /** It answers, and has lost quorum. */
-      STALE,
-      UNREACHABLE
+    @Override
+    public <Q, A> ClientCall<Q, A> interceptCall(
+        MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+      return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
+        @Override
+        public void start(Listener<A> answers, Metadata headers) {
+          super.start(
+              new SimpleForwardingClientCallListener<>(answers) {
+                @Override
+                @SuppressWarnings("unchecked") // a message of the same type
+                public void onMessage(A message) {
+                  super.onMessage(message instanceof Message m ? (A) plain(m) : message);
+                }
+              },
+              headers);
+        }
+      };
     }
 
-    private record Answer(Address address, State state) {}
-
-    private RollCall() {}
-
-    /**
-     * @param look asks one node; called on a thread for each, and may block
-     * @param nanos after which nobody is waited for any more
-     * @return those that answered and know what the ledger says, then those that do not know it,
-     *     then those that did not answer yet; each in the order of the command line
-     */
-    static List<Address> present(
-        List<Address> addresses, Function<Address, State> look, long nanos) {
-      BlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
-      for (Address a : addresses) {
-        Thread.ofPlatform()
-            .daemon()
-            .name("ask " + a)
-            .start(() -> answers.add(new Answer(a, look.apply(a))));
-      }
-      Set<Address> fresh = new HashSet<>();
-      Set<Address> stale = new HashSet<>();
-      Set<Address> absent = new HashSet<>();
-      long end = System.nanoTime() + nanos;
-      try {
-        while (fresh.size() + stale.size() + absent.size() < addresses.size()) {
-          Answer next = answers.poll(end - System.nanoTime(), TimeUnit.NANOSECONDS);
-          if (next == null) {
-            break;
-          }
-          switch (next.state()) {
-            case FRESH -> {
-              fresh.add(next.address());
-              end = Math.min(end, System.nanoTime() + GRACE_NANOS);
-            }
-            case STALE -> stale.add(next.address());
-            case UNREACHABLE -> absent.add(next.address());
-          }
-          boolean first =
-              addresses.stream()
-                  .filter(a -> !absent.contains(a))
-                  .findFirst()
-                  .filter(fresh::contains)
-                  .isPresent();
-          if (first) {
-            break; // nobody before it is left to wait for
-          }
+    /** The same message with plain texts. */
+    static Message plain(Message message) {
+      Message.Builder plain = message.toBuilder();
+      for (Map.Entry<FieldDescriptor, Object> field : message.getAllFields().entrySet()) {
+        FieldDescriptor f = field.getKey();
+        if (f.getJavaType() == JavaType.STRING || f.getJavaType() == JavaType.MESSAGE) {
+          plain.setField(
+              f,
+              field.getValue() instanceof List<?> all
+                  ? all.stream().map(each -> plain(f, each)).toList()
+                  : plain(f, field.getValue()));
         }
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
       }
-      List<Address> present = new ArrayList<>();
-      addresses.stream().filter(fresh::contains).forEach(present::add);
-      addresses.stream().filter(stale::contains).forEach(present::add);
-      addresses.stream()
-          .filter(a -> !present.contains(a) && !absent.contains(a))
-          .forEach(present::add);
-      return present;
+      return plain.build();
+    }
+
+    private static Object plain(FieldDescriptor field, Object value) {
+      if (value instanceof Message message) {
+        return plain(message);
+      }
+      String text = (String) value;
+      return field.getFullName().equals(LINES) ? PlainText.lines(text) : PlainText.line(text);
     }
   }
 }

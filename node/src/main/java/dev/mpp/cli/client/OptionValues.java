@@ -1,15 +1,13 @@
 package dev.mpp.cli.client;
 
-import com.google.protobuf.ProtocolMessageEnum;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.proto.v1.Health;
 import dev.mpp.proto.v1.NodeType;
 import dev.mpp.proto.v1.State;
-import java.util.List;
 import java.util.Locale;
+import java.util.StringJoiner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** What an operator may write for a value; upper or lower case. A wrong word is a wrong usage. */
@@ -26,26 +24,20 @@ public final class OptionValues {
   /** ACTIVE pins, the others hold; the names of 2007 are accepted. */
   public static State state(String word) {
     String upper = word.toUpperCase(Locale.ROOT);
-    return switch (upper) {
-      case "FAIL_ONLINE" -> State.STATE_FAILED_ONLINE;
-      case "FAIL_OFFLINE" -> State.STATE_FAILED_OFFLINE;
-      case "UNKNOWN" ->
-          throw CliFailure.usage(
-              "--state "
-                  + Text.clean(word)
-                  + ": a server cannot be held UNKNOWN; to have it judged anew: mpp recover"
-                  + " HOST:PORT");
-      default ->
-          choice(
-              "--state",
-              word,
-              Stream.of(
-                  State.STATE_ACTIVE,
-                  State.STATE_STANDBY,
-                  State.STATE_FAILED_ONLINE,
-                  State.STATE_FAILED_OFFLINE),
-              "STATE_");
-    };
+    if (upper.equals("UNKNOWN")) {
+      throw CliFailure.usage(
+          "--state %s: a server cannot be held UNKNOWN; to have it judged anew: mpp recover HOST:PORT"
+              .formatted(word));
+    }
+    String name = upper.matches("FAIL_(ON|OFF)LINE") ? upper.replace("FAIL", "FAILED") : word;
+    return choice(
+        "--state",
+        name,
+        Stream.of(
+            State.STATE_ACTIVE,
+            State.STATE_STANDBY,
+            State.STATE_FAILED_ONLINE,
+            State.STATE_FAILED_OFFLINE));
   }
 
   public static Health status(String word) {
@@ -53,16 +45,12 @@ public final class OptionValues {
         "--status",
         word,
         Stream.of(Health.values())
-            .filter(h -> h != Health.HEALTH_UNSPECIFIED && h != Health.UNRECOGNIZED),
-        "HEALTH_");
+            .filter(h -> h != Health.HEALTH_UNSPECIFIED && h != Health.UNRECOGNIZED));
   }
 
   public static NodeType type(String word) {
     return choice(
-        "--type",
-        word,
-        Stream.of(NodeType.NODE_TYPE_PRIMARY, NodeType.NODE_TYPE_SECONDARY),
-        "NODE_TYPE_");
+        "--type", word, Stream.of(NodeType.NODE_TYPE_PRIMARY, NodeType.NODE_TYPE_SECONDARY));
   }
 
   public static int weight(String word) {
@@ -94,21 +82,14 @@ public final class OptionValues {
     return seconds;
   }
 
-  private static <E extends Enum<E> & ProtocolMessageEnum> E choice(
-      String option, String word, Stream<E> values, String prefix) {
-    List<E> allowed = values.toList();
-    return allowed.stream()
-        .filter(v -> Text.name(v, prefix).equalsIgnoreCase(word))
-        .findFirst()
-        .orElseThrow(
-            () ->
-                CliFailure.usage(
-                    option
-                        + " "
-                        + Text.clean(word)
-                        + " is not one of "
-                        + allowed.stream()
-                            .map(v -> Text.name(v, prefix))
-                            .collect(Collectors.joining(", "))));
+  private static <E extends Enum<E>> E choice(String option, String word, Stream<E> values) {
+    StringJoiner allowed = new StringJoiner(", ");
+    for (E value : values.toList()) {
+      if (Text.name(value).equalsIgnoreCase(word)) {
+        return value;
+      }
+      allowed.add(Text.name(value));
+    }
+    throw CliFailure.usage(option + " " + Text.clean(word) + " is not one of " + allowed);
   }
 }

@@ -1,8 +1,6 @@
 package dev.mpp.cli.config;
 
-import dev.mpp.cli.client.Cli;
-import dev.mpp.cli.client.OutputOptions;
-import dev.mpp.cli.terminal.Json;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.Table;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.proto.v1.CompareConfigurationsReply;
@@ -10,14 +8,11 @@ import dev.mpp.proto.v1.CompareConfigurationsRequest;
 import dev.mpp.proto.v1.ConfigDifference;
 import dev.mpp.proto.v1.OtherConfiguration;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /** {@code mpp config diff}. */
 @Command(
     name = "diff",
-    mixinStandardHelpOptions = true,
     description = {
       "Says where the other sites run another configuration than the asked node: each key with both"
           + " values, defaults filled in.",
@@ -28,23 +23,16 @@ import picocli.CommandLine.Mixin;
       "",
       "Exit status: 0 all the same, 1 one differs or did not answer, 2 wrong usage, 3 unreachable.",
     })
-public final class ConfigDiffCommand implements Callable<Integer> {
-  private final Cli cli;
-
-  @Mixin private OutputOptions output = new OutputOptions();
-
-  public ConfigDiffCommand(Cli cli) {
-    this.cli = cli;
-  }
+public final class ConfigDiffCommand extends Subcommand.Showing {
 
   @Override
   public Integer call() {
     CompareConfigurationsReply reply =
-        cli.nodes()
+        nodes()
             .ask(
                 stub ->
                     stub.compareConfigurations(CompareConfigurationsRequest.getDefaultInstance()));
-    output.print(cli.terminal(), () -> Json.of(reply), () -> screen(reply));
+    show(reply, () -> screen(reply));
     return reply.getOthersList().stream()
             .allMatch(o -> o.getConfigHash().equals(reply.getConfigHash()))
         ? 0

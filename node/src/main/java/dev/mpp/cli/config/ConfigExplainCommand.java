@@ -1,7 +1,7 @@
 package dev.mpp.cli.config;
 
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.Table;
 import dev.mpp.node.config.Schema;
 import dev.mpp.node.config.Schema.Key;
@@ -13,7 +13,6 @@ import picocli.CommandLine.Parameters;
 /** {@code mpp config explain}. */
 @Command(
     name = "explain",
-    mixinStandardHelpOptions = true,
     description = {
       "Says what a key of mpp.yml means, how it is written, what counts without it, and whether a"
           + " change waits for a restart. Without KEY it lists all of them. It needs no node.",
@@ -26,11 +25,9 @@ import picocli.CommandLine.Parameters;
       "",
       "Exit status: 0 printed, 2 there is no such key.",
     })
-public final class ConfigExplainCommand implements Runnable {
+public final class ConfigExplainCommand extends Subcommand {
   /** More keys than these are a list. */
   private static final int FEW = 6;
-
-  private final Cli cli;
 
   @Parameters(
       arity = "0..1",
@@ -38,12 +35,8 @@ public final class ConfigExplainCommand implements Runnable {
       description = "As reports name it, or the end of it; of a block all its keys.")
   private String key = "";
 
-  public ConfigExplainCommand(Cli cli) {
-    this.cli = cli;
-  }
-
   @Override
-  public void run() {
+  public Integer call() {
     List<Key> keys = key.isEmpty() ? Schema.all() : Schema.find(key);
     if (keys.isEmpty()) {
       List<String> names = Schema.all().stream().map(Key::name).distinct().toList();
@@ -55,11 +48,11 @@ public final class ConfigExplainCommand implements Runnable {
     if (keys.size() > FEW) {
       Table table = new Table("KEY", "DEFAULT", "MEANING");
       keys.forEach(k -> table.row(List.of(k.written(), k.standard(), k.meaning())));
-      cli.terminal().print(table.render());
-      return;
+      terminal().print(table.render());
+      return 0;
     }
     for (Key k : keys) {
-      cli.terminal()
+      terminal()
           .print(
               """
               %s
@@ -79,5 +72,6 @@ public final class ConfigExplainCommand implements Runnable {
                         case YES -> "takes effect with a restart of MPP";
                       }));
     }
+    return 0;
   }
 }

@@ -1,10 +1,8 @@
 package dev.mpp.cli.config;
 
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.OperatorOptions;
-import dev.mpp.cli.client.OutputOptions;
-import dev.mpp.cli.terminal.Json;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.proto.v1.ConfigChange;
 import dev.mpp.proto.v1.ConfigFinding;
@@ -18,7 +16,6 @@ import picocli.CommandLine.Option;
 /** {@code mpp reload}. */
 @Command(
     name = "reload",
-    mixinStandardHelpOptions = true,
     description = {
       "Has the asked node read its mpp.yml anew and go on with it: nothing is fenced, no poll is"
           + " lost, no role changes.",
@@ -35,33 +32,28 @@ import picocli.CommandLine.Option;
       "",
       "Exit status: 0 done, 1 the file was not used, 2 wrong usage, 3 unreachable.",
     })
-public final class ReloadCommand implements Runnable {
-  private final Cli cli;
+public final class ReloadCommand extends Subcommand.Showing {
 
   @Option(names = "--dry-run", description = "Only say what would change.")
   private boolean dryRun;
 
   @Mixin private OperatorOptions who = new OperatorOptions();
-  @Mixin private OutputOptions output = new OutputOptions();
-
-  public ReloadCommand(Cli cli) {
-    this.cli = cli;
-  }
 
   @Override
-  public void run() {
+  public Integer call() {
     ReloadRequest request =
         ReloadRequest.newBuilder()
             .setDryRun(dryRun)
             .setReason(who.reason())
             .setUser(who.user())
             .build();
-    ReloadReply reply = cli.nodes().only("mpp reload").ask(stub -> stub.reload(request));
-    output.print(cli.terminal(), () -> Json.of(reply), () -> screen(reply));
+    ReloadReply reply = nodes().only("mpp reload").ask(stub -> stub.reload(request));
+    show(reply, () -> screen(reply));
     if (reply.getProblemsCount() > 0) {
-      cli.terminal().out().flush();
+      out().flush();
       throw CliFailure.refused("the file was not used, and nothing has changed");
     }
+    return 0;
   }
 
   private String screen(ReloadReply reply) {
@@ -87,14 +79,7 @@ public final class ReloadCommand implements Runnable {
     if (!these.isEmpty()) {
       out.append(title).append('\n');
       these.forEach(
-          c ->
-              out.append("  ")
-                  .append(Text.clean(c.getKey()))
-                  .append(": ")
-                  .append(Text.clean(c.getBefore()))
-                  .append(" -> ")
-                  .append(Text.clean(c.getAfter()))
-                  .append('\n'));
+          c -> out.append("  " + c.getKey() + ": " + c.getBefore() + " -> " + c.getAfter() + "\n"));
     }
   }
 

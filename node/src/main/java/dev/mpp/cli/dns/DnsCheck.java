@@ -1,6 +1,7 @@
 package dev.mpp.cli.dns;
 
 import dev.mpp.checkpoints.dns.DnsClient;
+import dev.mpp.cli.dns.DnsCheck.Line;
 import dev.mpp.node.config.DnsConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
@@ -11,6 +12,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,9 +24,15 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.xbill.DNS.DClass;
+import org.xbill.DNS.DNSKEYRecord;
+import org.xbill.DNS.DNSSEC;
+import org.xbill.DNS.DSRecord;
 import org.xbill.DNS.Flags;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Name;
+import org.xbill.DNS.RRSIGRecord;
+import org.xbill.DNS.RRset;
 import org.xbill.DNS.Rcode;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
@@ -71,8 +79,7 @@ final class DnsCheck {
       check.agree(alive, services.getLast(), Type.AAAA);
     }
     Optional<DnsClient> client = resolver.map(a -> new DnsClient(a, TIMEOUT));
-    new DnssecCheck(check.zone, dns.dnssec().isPresent(), now, check.lines::add)
-        .run(alive, services, client);
+    check.new DnssecCheck(dns.dnssec().isPresent(), now).run(alive, services, client);
     client.ifPresentOrElse(
         check::delegation, () -> check.well("delegation not looked at (--resolver none)"));
     return check.lines;
@@ -132,7 +139,7 @@ final class DnsCheck {
 
   private void nameServers(Server server, DnsClient client) {
     try {
-      Message said = client.ask(DnsClient.question(zone, Type.NS, false)).message();
+      Message said = ask(client, zone, Type.NS, false);
       if (!data(said, zone, Type.NS).equals(names())) {
         wrong(
             "%s: says NS %s, the configuration %s; give every site the same dns.name-servers",
@@ -185,10 +192,7 @@ final class DnsCheck {
     Map<String, Set<String>> said = new LinkedHashMap<>();
     for (Server server : servers) {
       try {
-        Message m =
-            new DnsClient(server.address(), TIMEOUT)
-                .ask(DnsClient.question(service, type, false))
-                .message();
+        Message m = ask(new DnsClient(server.address(), TIMEOUT), service, type, false);
         boolean good = m.getRcode() == Rcode.NOERROR;
         said.put(server.name(), good ? data(m, service, type) : Set.of(Rcode.string(m.getRcode())));
       } catch (IOException e) {
@@ -202,7 +206,7 @@ final class DnsCheck {
 
   private void delegation(DnsClient resolver) {
     try {
-      Message m = resolver.ask(DnsClient.question(zone, Type.NS, true)).message();
+      Message m = ask(resolver, zone, Type.NS, true);
       Set<String> said = data(m, zone, Type.NS);
       if (said.isEmpty()) {
         wrong(
@@ -218,8 +222,7 @@ final class DnsCheck {
       for (DnsConfig.NameServer n : configured) {
         Name name = name(n.name());
         int type = n.address().contains(":") ? Type.AAAA : Type.A;
-        Set<String> has =
-            data(resolver.ask(DnsClient.question(name, type, true)).message(), name, type);
+        Set<String> has = data(ask(resolver, name, type, true), name, type);
         if (!holds(has, n.address())) {
           wrong(
               "name server %s has the addresses %s, not %s; correct its records, or dns.name-servers",
@@ -260,15 +263,13 @@ final class DnsCheck {
     Set<String> servers = Set.of();
     while (servers.isEmpty() && !parent.equals(Name.root)) {
       parent = new Name(parent, 1);
-      servers =
-          data(resolver.ask(DnsClient.question(parent, Type.NS, true)).message(), parent, Type.NS);
+      servers = data(ask(resolver, parent, Type.NS, true), parent, Type.NS);
     }
     boolean answered = false;
     for (String server : servers.stream().limit(MOST_OF_PARENT).toList()) {
       Name name = Name.fromString(server);
       for (int type : new int[] {Type.A, Type.AAAA}) {
-        Set<String> addresses =
-            data(resolver.ask(DnsClient.question(name, type, true)).message(), name, type);
+        Set<String> addresses = data(ask(resolver, name, type, true), name, type);
         if (!addresses.isEmpty()
             && compare(
                 server,
@@ -287,10 +288,7 @@ final class DnsCheck {
   private boolean compare(String server, InetSocketAddress at) {
     Message referral;
     try {
-      referral =
-          new DnsClient(at, Duration.ofSeconds(1))
-              .ask(DnsClient.question(zone, Type.NS, false))
-              .message();
+      referral = ask(new DnsClient(at, Duration.ofSeconds(1)), zone, Type.NS, false);
     } catch (IOException e) {
       return false;
     }
@@ -314,5 +312,177 @@ final class DnsCheck {
       wrong("the parent's %s %s; correct the records there", server, String.join("; ", wrong));
     }
     return true;
+  }
+
+  private static Message ask(DnsClient client, Name name, int type, boolean recursive)
+      throws IOException {
+    return client.ask(DnsClient.question(name, type, recursive)).message();
+  }
+
+  /** Follows the chain from the parent's DS to the answers, as validators do. */
+  private final class DnssecCheck {
+    private static final Duration LEAST_LEFT = Duration.ofHours(12);
+    private static final Set<Integer> DIGESTS =
+        Set.of(DNSSEC.Digest.SHA1, DNSSEC.Digest.SHA256, DNSSEC.Digest.SHA384);
+
+    private final boolean signed;
+    private final Instant now;
+
+    private Instant firstToExpire = Instant.MAX;
+
+    /**
+     * @param signed whether the zone is meant to be signed
+     */
+    DnssecCheck(boolean signed, Instant now) {
+      this.signed = signed;
+      this.now = now;
+    }
+
+    /**
+     * @param services names with addresses
+     * @param resolver whom to ask for the parent's DS; empty: nobody
+     */
+    void run(List<Server> servers, List<Name> services, Optional<DnsClient> resolver) {
+      Map<String, Set<Integer>> tags = new LinkedHashMap<>();
+      Set<DNSKEYRecord> all = new TreeSet<>();
+      for (Server server : servers) {
+        List<DNSKEYRecord> keys = keys(server, services);
+        all.addAll(keys);
+        tags.put(
+            server.name(),
+            keys.stream()
+                .map(DNSKEYRecord::getFootprint)
+                .collect(Collectors.toCollection(TreeSet::new)));
+      }
+      if (Set.copyOf(tags.values()).size() > 1) {
+        wrong(
+            "the servers publish different keys: %s; copy the key directory to every site, and compare their clocks",
+            tags);
+      }
+      resolver.ifPresent(client -> ds(client, all));
+    }
+
+    private static <R extends Record> List<R> records(Message message, Class<R> type) {
+      return message.getSection(Section.ANSWER).stream()
+          .filter(type::isInstance)
+          .map(type::cast)
+          .toList();
+    }
+
+    /** The keys of a server, its signatures checked with them. */
+    private List<DNSKEYRecord> keys(Server server, List<Name> services) {
+      DnsClient client = new DnsClient(server.address(), TIMEOUT);
+      try {
+        Message message = askSigned(client, zone, Type.DNSKEY, false);
+        List<DNSKEYRecord> keys = records(message, DNSKEYRecord.class);
+        if (keys.isEmpty()) {
+          if (signed) {
+            wrong(
+                "%s: says %s and no DNSKEY; was it restarted with dns.dnssec, and is its clock right?",
+                server.text(), Rcode.string(message.getRcode()));
+          }
+          return keys;
+        }
+        firstToExpire = Instant.MAX;
+        verify(
+            message,
+            Section.ANSWER,
+            keys.stream().filter(k -> (k.getFlags() & DNSKEYRecord.Flags.SEP_KEY) != 0).toList());
+        verify(askSigned(client, zone, Type.SOA, false), Section.ANSWER, keys);
+        Name none = Name.fromString("mpp-dns-check-no-such-name", zone);
+        verify(askSigned(client, none, Type.A, false), Section.AUTHORITY, keys);
+        for (Name service : services) {
+          Message answer = askSigned(client, service, Type.A, false);
+          if (answer.getRcode() == Rcode.NOERROR) {
+            boolean empty = answer.getSection(Section.ANSWER).isEmpty();
+            verify(answer, empty ? Section.AUTHORITY : Section.ANSWER, keys);
+          }
+        }
+        Duration left = Duration.between(now, firstToExpire);
+        if (left.compareTo(LEAST_LEFT) < 0) {
+          wrong(
+              "%s: a signature has %d h left; they are replaced long before: is its clock right, or its process stuck?",
+              server.text(), left.toHours());
+        } else {
+          well(
+              "%s: signatures are valid, the first to expire for %d h",
+              server.text(), left.toHours());
+        }
+        return keys;
+      } catch (IOException | DNSSEC.DNSSECException e) {
+        wrong(
+            "%s: %s; compare its clock and its key directory with the others' (mpp dns keys)",
+            server.text(), e.getMessage());
+        return List.of();
+      }
+    }
+
+    private static Message askSigned(DnsClient client, Name name, int type, boolean recursive)
+        throws IOException {
+      return client.ask(DnsClient.signedQuestion(name, type, recursive)).message();
+    }
+
+    private void verify(Message message, int section, List<DNSKEYRecord> keys)
+        throws IOException, DNSSEC.DNSSECException {
+      List<RRset> sets = message.getSectionRRsets(section);
+      if (sets.isEmpty()) {
+        throw new IOException("nothing to validate for " + message.getQuestion());
+      }
+      for (RRset set : sets) {
+        String what = set.getName() + " " + Type.string(set.getType());
+        if (set.sigs().isEmpty()) {
+          throw new IOException(what + " is not signed");
+        }
+        for (RRSIGRecord signature : set.sigs()) {
+          int tag = signature.getFootprint();
+          Optional<DNSKEYRecord> key =
+              keys.stream().filter(k -> k.getFootprint() == tag).findFirst();
+          if (key.isEmpty()) {
+            throw new IOException(
+                "%s is signed by key %d, which it does not publish".formatted(what, tag));
+          }
+          DNSSEC.verify(set, signature, key.get(), now);
+          if (signature.getExpire().isBefore(firstToExpire)) {
+            firstToExpire = signature.getExpire();
+          }
+        }
+      }
+    }
+
+    private void ds(DnsClient resolver, Set<DNSKEYRecord> keys) {
+      List<DSRecord> parent;
+      try {
+        Message answer = askSigned(resolver, zone, Type.DS, true);
+        if (answer.getRcode() != Rcode.NOERROR && answer.getRcode() != Rcode.NXDOMAIN) {
+          throw new IOException("the resolver says " + Rcode.string(answer.getRcode()));
+        }
+        parent = records(answer, DSRecord.class);
+      } catch (IOException e) {
+        wrong("DS at the parent: %s; name another with --resolver", e.getMessage());
+        return;
+      }
+      long matching =
+          parent.stream().filter(ds -> keys.stream().anyMatch(k -> pointsTo(ds, k))).count();
+      if (!parent.isEmpty() && matching == 0) {
+        wrong(
+            "the parent's DS records point to %s, and no such key is published: validating resolvers fail for the whole zone; correct them at the parent now (mpp dns ds ZONE --dir DIR), or take them out",
+            parent.stream().map(DSRecord::getFootprint).distinct().toList());
+      } else if (!parent.isEmpty()) {
+        well(
+            "DS at the parent: %d of %d point to a key that is published", matching, parent.size());
+      } else if (signed) {
+        well(
+            "no DS at the parent yet: validators take the zone as unsigned; give it: mpp dns ds ZONE --dir DIR");
+      }
+    }
+
+    private static boolean pointsTo(DSRecord ds, DNSKEYRecord key) {
+      return ds.getFootprint() == key.getFootprint()
+          && ds.getAlgorithm() == key.getAlgorithm()
+          && DIGESTS.contains(ds.getDigestID())
+          && Arrays.equals(
+              new DSRecord(ds.getName(), DClass.IN, ds.getTTL(), ds.getDigestID(), key).getDigest(),
+              ds.getDigest());
+    }
   }
 }

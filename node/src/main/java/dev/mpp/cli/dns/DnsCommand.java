@@ -1,6 +1,7 @@
 package dev.mpp.cli.dns;
 
-import dev.mpp.cli.client.Cli;
+import dev.mpp.cli.client.Subcommand;
+import dev.mpp.cli.terminal.Text;
 import dev.mpp.dns.DnsResponder;
 import dev.mpp.dns.DnsResponderConfig;
 import dev.mpp.dns.answer.ServerIdentity;
@@ -37,19 +38,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** {@code mpp dns --zone FILE}: the responder alone, without a node. */
 @Command(
     name = "dns",
-    mixinStandardHelpOptions = true,
     description = {
       "Answers DNS for the zones of master files, without a node; its subcommands ask and check the"
           + " name servers of a deployment.",
@@ -69,17 +65,13 @@ import picocli.CommandLine.Spec;
       "Exit status: 0 checked; 143 or 130 ended by a signal; 1 a zone file is wrong or an address"
           + " cannot be had; 2 wrong usage.",
     })
-public final class DnsCommand implements Callable<Integer> {
+public final class DnsCommand extends Subcommand {
   private static final int FAILED = 1;
   private static final long LOOK_EVERY_MILLIS = 1000;
   private static final long HOUR_MILLIS = 3_600_000;
 
   /** 2026: the hours since then are what a serial of a signed zone for secondaries has more. */
   private static final long SERIALS_FROM = 1_767_225_600_000L;
-
-  private final Cli cli;
-
-  @Spec private CommandSpec spec = CommandSpec.create();
 
   @Option(
       names = "--zone",
@@ -153,10 +145,6 @@ public final class DnsCommand implements Callable<Integer> {
   /** A zone keeps its signer, and with it the signatures, when its file is read again. */
   private final Map<DnsName, ZoneSigner> signers = new HashMap<>();
 
-  public DnsCommand(Cli cli) {
-    this.cli = cli;
-  }
-
   @Override
   public Integer call() throws InterruptedException {
     if (zones.isEmpty()) {
@@ -173,15 +161,10 @@ public final class DnsCommand implements Callable<Integer> {
     table = first.get();
     if (check) {
       String how = dnssec.isPresent() ? " can be served, signed" : " can be served";
-      table.zones().forEach(z -> cli.terminal().out().println(z.apex() + how));
-      cli.terminal().out().flush();
+      table.zones().forEach(z -> println(z.apex() + how));
       return 0;
     }
     return serve();
-  }
-
-  private CommandLine.ParameterException wrong(String what) {
-    return new CommandLine.ParameterException(spec.commandLine(), what);
   }
 
   private int serve() throws InterruptedException {
@@ -203,13 +186,13 @@ public final class DnsCommand implements Callable<Integer> {
                 handedOut)) {
       responder.start();
       told.publish(table);
-      PrintWriter out = cli.terminal().out();
+      PrintWriter out = out();
       responder.addresses().forEach(a -> out.println("answering at " + text(a)));
       out.flush();
       follow();
       return 0;
     } catch (DnsBindException e) {
-      cli.terminal().err().println("mpp dns: " + e.getMessage());
+      terminal().err().println("mpp dns: " + e.getMessage());
       return FAILED;
     }
   }
@@ -229,8 +212,7 @@ public final class DnsCommand implements Callable<Integer> {
   }
 
   private static String text(InetSocketAddress a) {
-    String host = a.getAddress().getHostAddress();
-    return (host.contains(":") ? "[" + host + "]" : host) + ":" + a.getPort();
+    return Text.hostPort(a.getAddress().getHostAddress(), a.getPort());
   }
 
   private Zone signed(Zone zone) throws KeyFileException {
@@ -285,7 +267,7 @@ public final class DnsCommand implements Callable<Integer> {
         problems.add("mpp dns: " + e.getMessage());
       }
     }
-    problems.forEach(cli.terminal().err()::println);
+    problems.forEach(terminal().err()::println);
     return Optional.empty();
   }
 
@@ -304,7 +286,7 @@ public final class DnsCommand implements Callable<Integer> {
         served = stamp().equals(now) ? now : ""; // changed while it was read
         if (!served.isEmpty()) {
           next.ifPresent(this::use);
-          cli.terminal()
+          terminal()
               .err()
               .println(
                   next.isPresent() ? "zone files read again" : "the zones from before are kept");

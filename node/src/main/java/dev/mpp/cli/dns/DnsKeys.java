@@ -1,6 +1,6 @@
 package dev.mpp.cli.dns;
 
-import dev.mpp.cli.client.Cli;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.dns.dnssec.Dnskey;
 import dev.mpp.dns.dnssec.DnssecAlgorithm;
 import dev.mpp.dns.dnssec.KeyDirectory;
@@ -9,7 +9,6 @@ import dev.mpp.dns.dnssec.KeyRing;
 import dev.mpp.dns.dnssec.SigningKey;
 import dev.mpp.dns.record.DnsName;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -20,24 +19,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.Callable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** The commands about the keys of a zone. Exit status: 1 when they cannot be used or written. */
-public abstract class DnsKeys implements Callable<Integer> {
+public abstract class DnsKeys extends Subcommand {
   private static final DateTimeFormatter SHOWN =
       DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm 'UTC'").withZone(ZoneOffset.UTC);
 
-  final PrintWriter out;
   final long now = System.currentTimeMillis() / 1000;
-  private final PrintWriter err;
-
-  @Spec private CommandSpec spec = CommandSpec.create();
 
   @Parameters(paramLabel = "ZONE", description = "The zone, with or without the final dot.")
   private String zone = "";
@@ -48,11 +39,6 @@ public abstract class DnsKeys implements Callable<Integer> {
       paramLabel = "DIR",
       description = "The directory of the keys, mode 700; the same files on every site.")
   private Path directory = Path.of(".");
-
-  DnsKeys(Cli cli) {
-    this.out = cli.terminal().out();
-    this.err = cli.terminal().err();
-  }
 
   /**
    * Does it.
@@ -65,15 +51,14 @@ public abstract class DnsKeys implements Callable<Integer> {
   public final Integer call() {
     try {
       run(new KeyDirectory(directory), DnsName.of(zone));
-      out.flush();
+      out().flush();
       return 0;
     } catch (KeyFileException e) {
-      e.problems().forEach(err::println);
+      e.problems().forEach(terminal().err()::println);
     } catch (IOException e) {
-      err.println(spec.qualifiedName() + ": cannot write: " + e);
+      terminal().err().println(spec().qualifiedName() + ": cannot write: " + e);
     } catch (IllegalArgumentException e) {
-      throw new CommandLine.ParameterException(
-          spec.commandLine(), String.valueOf(e.getMessage()), e);
+      throw wrong(e.getMessage());
     }
     return 1;
   }
@@ -90,7 +75,6 @@ public abstract class DnsKeys implements Callable<Integer> {
 
   @Command(
       name = "keygen",
-      mixinStandardHelpOptions = true,
       description = {
         "Makes keys for a zone. One CSK is enough: it signs everything.",
         "With a ZSK beside it, it signs the DNSKEY set alone (then it is called KSK), and ZSKs follow"
@@ -143,10 +127,6 @@ public abstract class DnsKeys implements Callable<Integer> {
         description = "Days between them, at least 7. Default: ${DEFAULT-VALUE}.")
     private int everyDays = 90;
 
-    public Make(Cli cli) {
-      super(cli);
-    }
-
     @Override
     void run(KeyDirectory keys, DnsName zone) throws KeyFileException, IOException {
       require(count >= 1 && count <= MOST, "--count takes 1 to " + MOST);
@@ -161,18 +141,20 @@ public abstract class DnsKeys implements Callable<Integer> {
         SigningKey made = keys.next(zone, !zsk, chosen.get(), now, from, everyDays);
         from = OptionalLong.empty();
         long begins = made.times().active();
-        out.printf(
-            "%s.private: %s %s, %s%n",
-            keys.path().resolve(made.fileName()),
-            zsk ? "ZSK" : "CSK",
-            made.key().tag(),
-            begins > now
-                ? "signs the zone from %s; every site needs it before %s"
-                    .formatted(shown(begins), shown(begins - KeyDirectory.COPIED_BEFORE))
-                : "signs at once");
+        out()
+            .printf(
+                "%s.private: %s %s, %s%n",
+                keys.path().resolve(made.fileName()),
+                zsk ? "ZSK" : "CSK",
+                made.key().tag(),
+                begins > now
+                    ? "signs the zone from %s; every site needs it before %s"
+                        .formatted(shown(begins), shown(begins - KeyDirectory.COPIED_BEFORE))
+                    : "signs at once");
         if (made.key().secureEntryPoint()) {
-          out.println(
-              "then: copy to every site, mpp dns check, and give the parent: mpp dns ds ZONE --dir DIR");
+          out()
+              .println(
+                  "then: copy to every site, mpp dns check, and give the parent: mpp dns ds ZONE --dir DIR");
         }
       }
     }
@@ -189,31 +171,29 @@ public abstract class DnsKeys implements Callable<Integer> {
 
   @Command(
       name = "keys",
-      mixinStandardHelpOptions = true,
       description =
           "Shows the keys of a zone, what each does now, and when the next one takes over.")
   public static final class Show extends DnsKeys {
-    public Show(Cli cli) {
-      super(cli);
-    }
 
     @Override
     void run(KeyDirectory keys, DnsName zone) throws KeyFileException {
       KeyRing ring = keys.read(zone);
       KeyRing.Stage stage = ring.at(now);
       for (SigningKey key : ring.keys()) {
-        out.printf(
-            "%-32s %-10s from %s  %s%n",
-            key.fileName(),
-            key.key().secureEntryPoint() ? "KSK or CSK" : "ZSK",
-            shown(key.times().active()),
-            does(key, stage));
+        out()
+            .printf(
+                "%-32s %-10s from %s  %s%n",
+                key.fileName(),
+                key.key().secureEntryPoint() ? "KSK or CSK" : "ZSK",
+                shown(key.times().active()),
+                does(key, stage));
       }
       OptionalLong next = ring.nextRoll(now);
-      out.println(
-          next.isPresent()
-              ? "next key takes over " + shown(next.getAsLong())
-              : "no key is there to take over");
+      out()
+          .println(
+              next.isPresent()
+                  ? "next key takes over " + shown(next.getAsLong())
+                  : "no key is there to take over");
     }
 
     private static String does(SigningKey key, KeyRing.Stage stage) {
@@ -236,7 +216,6 @@ public abstract class DnsKeys implements Callable<Integer> {
 
   @Command(
       name = "ds",
-      mixinStandardHelpOptions = true,
       description = {
         "Prints the DS records of a zone for its parent: one line a digest, SHA-256 and SHA-384.",
         "Registrars take either; SHA-256 is enough. A parent that reads CDS records (RFC 8078)"
@@ -244,16 +223,13 @@ public abstract class DnsKeys implements Callable<Integer> {
             + " mpp dns check.",
       })
   public static final class ForParent extends DnsKeys {
-    public ForParent(Cli cli) {
-      super(cli);
-    }
 
     @Override
     void run(KeyDirectory keys, DnsName zone) throws KeyFileException {
       KeyRing ring = keys.read(zone);
       for (SigningKey key : ring.at(now).entryPoints()) {
         for (Dnskey.Digest digest : Dnskey.Digest.values()) {
-          out.println(key.key().dsText(ring.zone(), digest));
+          out().println(key.key().dsText(ring.zone(), digest));
         }
       }
     }
@@ -261,7 +237,6 @@ public abstract class DnsKeys implements Callable<Integer> {
 
   @Command(
       name = "retire",
-      mixinStandardHelpOptions = true,
       description = {
         "Takes an old KSK or CSK out of use: out of CDS and mpp dns ds now, out of the DNSKEY set"
             + " after the days given.",
@@ -281,17 +256,14 @@ public abstract class DnsKeys implements Callable<Integer> {
                 + " Default: ${DEFAULT-VALUE}.")
     private int afterDays = 7;
 
-    public Retire(Cli cli) {
-      super(cli);
-    }
-
     @Override
     void run(KeyDirectory keys, DnsName zone) throws KeyFileException, IOException {
       require(afterDays >= 3 && afterDays <= 365, "--after takes 3 to 365 days");
       SigningKey key = keys.retire(zone, tag, now, afterDays * 86_400L);
-      out.printf(
-          "%s.private changed: not for DS any more, gone %s; copy it to every site%n",
-          key.fileName(), shown(key.times().delete().orElseThrow()));
+      out()
+          .printf(
+              "%s.private changed: not for DS any more, gone %s; copy it to every site%n",
+              key.fileName(), shown(key.times().delete().orElseThrow()));
     }
   }
 }

@@ -1,8 +1,8 @@
 package dev.mpp.cli.dns;
 
 import dev.mpp.checkpoints.dns.DnsClient;
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.read.ConfigReport;
 import dev.mpp.node.config.yaml.ConfigException;
@@ -10,7 +10,6 @@ import dev.mpp.node.resolve.DnsServers;
 import dev.mpp.node.resolve.DnsServers.Server;
 import dev.mpp.node.resolve.HostPort;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,30 +17,21 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.xbill.DNS.Flags;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Rcode;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** The commands that ask the name servers of a deployment. */
-public abstract class DnsQuestions implements Callable<Integer> {
-  final PrintWriter out;
-  @Spec private CommandSpec spec = CommandSpec.create();
-  @Mixin private DnsServers servers = new DnsServers();
+public abstract class DnsQuestions extends Subcommand {
 
-  DnsQuestions(Cli cli) {
-    this.out = cli.terminal().out();
-  }
+  @Mixin private DnsServers servers = new DnsServers();
 
   /**
    * Asks them.
@@ -56,20 +46,18 @@ public abstract class DnsQuestions implements Callable<Integer> {
     try {
       Optional<MppConfig> config = servers.config();
       boolean good = ask(config, servers.chosen(config));
-      out.flush();
+      out().flush();
       return good ? 0 : CliFailure.REFUSED;
     } catch (ConfigException e) {
       ConfigReport.print(System.err, e);
       return CliFailure.USAGE;
     } catch (IllegalArgumentException e) {
-      throw new CommandLine.ParameterException(
-          spec.commandLine(), String.valueOf(e.getMessage()), e);
+      throw wrong(e.getMessage());
     }
   }
 
   @Command(
       name = "check",
-      mixinStandardHelpOptions = true,
       description =
           "Checks the zone as the world sees it: every name server over UDP and TCP, whether they"
               + " agree, their keys and signatures, the delegation at the parent, its glue and DS.",
@@ -90,10 +78,6 @@ public abstract class DnsQuestions implements Callable<Integer> {
                 + " the first one of /etc/resolv.conf.")
     private Optional<String> resolver = Optional.empty();
 
-    public Check(Cli cli) {
-      super(cli);
-    }
-
     @Override
     boolean ask(Optional<MppConfig> config, List<Server> chosen) {
       String asked = resolver.orElseGet(Check::systemResolver);
@@ -103,7 +87,7 @@ public abstract class DnsQuestions implements Callable<Integer> {
           config.orElseThrow(() -> new IllegalArgumentException("--config FILE is missing"));
       List<DnsCheck.Line> lines =
           DnsCheck.run(file, chosen, address, InstantSource.system().instant());
-      lines.forEach(l -> out.println((l.good() ? "ok     " : "WRONG  ") + l.text()));
+      lines.forEach(l -> out().println((l.good() ? "ok     " : "WRONG  ") + l.text()));
       return lines.stream().allMatch(DnsCheck.Line::good);
     }
 
@@ -125,7 +109,6 @@ public abstract class DnsQuestions implements Callable<Integer> {
 
   @Command(
       name = "query",
-      mixinStandardHelpOptions = true,
       description = "Asks every name server of the deployment, side by side, as resolvers do.",
       footer = {
         "",
@@ -151,10 +134,6 @@ public abstract class DnsQuestions implements Callable<Integer> {
         description = "A if not given.")
     private String type = "A";
 
-    public Query(Cli cli) {
-      super(cli);
-    }
-
     @Override
     boolean ask(Optional<MppConfig> config, List<Server> chosen) {
       int number = Type.value(type.toUpperCase(Locale.ROOT), true);
@@ -170,25 +149,26 @@ public abstract class DnsQuestions implements Callable<Integer> {
         DnsClient.Answer answer = new DnsClient(server.address(), DnsCheck.TIMEOUT).ask(query);
         Message m = answer.message();
         String weak = m.getHeader().getFlag(Flags.AA) ? "" : ", not authoritative";
-        out.printf(
-            Locale.ROOT,
-            "%s  %s%s  %.1f ms%n",
-            server.text(),
-            Rcode.string(m.getRcode()),
-            weak,
-            answer.nanos() / 1e6);
+        out()
+            .printf(
+                Locale.ROOT,
+                "%s  %s%s  %.1f ms%n",
+                server.text(),
+                Rcode.string(m.getRcode()),
+                weak,
+                answer.nanos() / 1e6);
         List<Record> answers = m.getSection(Section.ANSWER);
         (answers.isEmpty() ? m.getSection(Section.AUTHORITY) : answers).forEach(this::print);
         return m.getRcode() == Rcode.NOERROR;
       } catch (IOException e) {
-        out.println(server.text() + "  " + e.getMessage());
+        out().println(server.text() + "  " + e.getMessage());
         return false;
       }
     }
 
     private void print(Record r) {
       String type = Type.string(r.getType());
-      out.printf("  %s  %d  %s  %s%n", r.getName(), r.getTTL(), type, r.rdataToString());
+      out().printf("  %s  %d  %s  %s%n", r.getName(), r.getTTL(), type, r.rdataToString());
     }
   }
 }

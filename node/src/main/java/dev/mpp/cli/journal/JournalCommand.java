@@ -5,7 +5,7 @@ import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.Nodes;
 import dev.mpp.cli.client.OptionValues;
-import dev.mpp.cli.client.OutputOptions;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.show.WatchLines;
 import dev.mpp.cli.terminal.Json;
 import dev.mpp.cli.terminal.Text;
@@ -23,12 +23,10 @@ import java.util.Iterator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
     name = "journal",
-    mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "[COMMAND]",
     description = {
       "Prints the journal of a node, oldest entry first: every decision with its reason.",
@@ -49,12 +47,9 @@ import picocli.CommandLine.Option;
       "",
       "Exit status: 0 printed, 1 refused, 2 wrong usage, 3 no node can be reached.",
     })
-public final class JournalCommand implements Runnable {
+public final class JournalCommand extends Subcommand.Showing {
   private static final int DEFAULT_LINES = 20;
   private static final int PAGE = 1_000;
-  private static final long RETRY_MILLIS = 1_000;
-
-  private final Cli cli;
 
   @Option(
       names = {"-n", "--lines"},
@@ -97,19 +92,13 @@ public final class JournalCommand implements Runnable {
               + " second; no entry is left out or printed twice.")
   private boolean follow;
 
-  @Mixin private OutputOptions output = new OutputOptions();
-
   /** Every entry up to this one was printed, or did not match; -1 before the first page. */
   private long through = -1;
 
   private boolean lost;
 
-  public JournalCommand(Cli cli) {
-    this.cli = cli;
-  }
-
   @Override
-  public void run() {
+  public Integer call() {
     if (lines != null) {
       Cli.positive("--lines", lines);
     }
@@ -122,6 +111,7 @@ public final class JournalCommand implements Runnable {
     } else {
       print(first);
     }
+    return 0;
   }
 
   private JournalRequest request() {
@@ -147,7 +137,7 @@ public final class JournalCommand implements Runnable {
               instant, OffsetDateTime::from, LocalDateTime::from);
       Instant begin =
           said instanceof LocalDateTime local
-              ? local.atZone(cli.terminal().zone()).toInstant()
+              ? local.atZone(terminal().zone()).toInstant()
               : Instant.from(said);
       return request.setSinceWallMillis(begin.toEpochMilli());
     } catch (DateTimeException e) {
@@ -162,7 +152,7 @@ public final class JournalCommand implements Runnable {
   private void print(JournalRequest first) {
     long left = lines != null ? lines : since != null ? Long.MAX_VALUE : DEFAULT_LINES;
     JournalRequest request = first;
-    Nodes nodes = cli.nodes();
+    Nodes nodes = nodes();
     boolean any = false;
     while (left > 0) {
       JournalRequest next = request.toBuilder().setMax((int) Math.min(left, PAGE)).build();
@@ -191,7 +181,7 @@ public final class JournalCommand implements Runnable {
             .distinct()
             .sorted()
             .collect(Collectors.joining(", "));
-    cli.terminal()
+    terminal()
         .err()
         .printf(
             "mpp: no entry of kind %s; kinds among the newest %d entries: %s%n",
@@ -200,10 +190,10 @@ public final class JournalCommand implements Runnable {
 
   private void print(JournalEntry e) {
     switch (output.format()) {
-      case TABLE -> cli.terminal().out().println(WatchLines.entry(e, cli.terminal(), true));
-      case JSON -> cli.terminal().out().println(Json.line(Json.of(e)));
+      case TABLE -> out().println(WatchLines.entry(e, terminal(), true));
+      case JSON -> out().println(Json.line(Json.of(e)));
       case YAML ->
-          cli.terminal().print(Json.yaml(JsonNodeFactory.instance.arrayNode().add(Json.of(e))));
+          terminal().print(Json.yaml(JsonNodeFactory.instance.arrayNode().add(Json.of(e))));
     }
   }
 
@@ -212,7 +202,7 @@ public final class JournalCommand implements Runnable {
   private void follow(JournalRequest first) {
     JournalRequest request =
         first.toBuilder().setMax(lines != null ? Math.min(lines, PAGE) : DEFAULT_LINES).build();
-    Nodes nodes = cli.nodes();
+    Nodes nodes = nodes();
     while (true) {
       try {
         JournalRequest next = request;
@@ -242,7 +232,7 @@ public final class JournalCommand implements Runnable {
   private void lost(String why) {
     if (!lost) {
       lost = true;
-      cli.terminal().err().println("mpp: " + why + "; trying again every second");
+      terminal().err().println("mpp: " + why + "; trying again every second");
     }
   }
 
@@ -264,26 +254,11 @@ public final class JournalCommand implements Runnable {
   private void page(JournalPage page) {
     if (page.getHead().getSequence() < through) {
       throw CliFailure.refused(
-          "the journal of "
-              + Text.clean(page.getSite())
-              + " ends with #"
-              + page.getHead().getSequence()
-              + " now, and #"
-              + through
-              + " was there: its data directory is new, or entries were cut off (mpp journal"
-              + " verify)");
+          "the journal of %s ends with #%s now, and #%s was there: its data directory is new, or entries were cut off (mpp journal verify)"
+              .formatted(page.getSite(), page.getHead().getSequence(), through));
     }
     page.getEntriesList().forEach(this::print);
-    cli.terminal().out().flush();
+    out().flush();
     through = page.getThrough();
-  }
-
-  private static void pause() {
-    try {
-      Thread.sleep(RETRY_MILLIS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw CliFailure.refused("interrupted");
-    }
   }
 }

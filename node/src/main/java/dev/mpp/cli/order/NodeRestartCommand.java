@@ -1,15 +1,14 @@
 package dev.mpp.cli.order;
 
 import dev.mpp.cli.client.Answers;
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.Nodes;
 import dev.mpp.cli.client.OperatorOptions;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.proto.v1.Order;
 import dev.mpp.proto.v1.ServiceStatus;
 import dev.mpp.proto.v1.StatusReply;
-import dev.mpp.proto.v1.StatusRequest;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +21,6 @@ import picocli.CommandLine.Option;
 
 @Command(
     name = "restart",
-    mixinStandardHelpOptions = true,
     description = {
       "Ends the asked node's process so that its supervisor starts it again.",
       "A server that is ACTIVE there takes writes all the while, and the role stays where it is, if"
@@ -36,8 +34,7 @@ import picocli.CommandLine.Option;
       "Exit status: 0 restarted, and every role is where it was; 1 refused, or a role moved;"
           + " 2 wrong usage; 3 not reachable, or it did not come back.",
     })
-public final class NodeRestartCommand implements Runnable {
-  private final Cli cli;
+public final class NodeRestartCommand extends Subcommand {
 
   @Option(
       names = "--force",
@@ -55,13 +52,9 @@ public final class NodeRestartCommand implements Runnable {
 
   @Mixin private OperatorOptions who = new OperatorOptions();
 
-  public NodeRestartCommand(Cli cli) {
-    this.cli = cli;
-  }
-
   @Override
-  public void run() {
-    Nodes nodes = cli.nodes().only("mpp node restart");
+  public Integer call() {
+    Nodes nodes = nodes().only("mpp node restart");
     Order order =
         Order.newBuilder()
             .setRestartNode(Order.Forced.newBuilder().setForce(force))
@@ -69,12 +62,12 @@ public final class NodeRestartCommand implements Runnable {
             .setUser(who.user())
             .build();
     if (dryRun) {
-      Answers.give(cli.terminal(), nodes, order, true);
-      return;
+      Answers.give(terminal(), nodes, order, true);
+      return 0;
     }
-    StatusReply before = status(nodes);
+    StatusReply before = nodes.status();
     Nodes one = nodes.answered();
-    Answers.give(cli.terminal(), one, order, false);
+    Answers.give(terminal(), one, order, false);
     long began = System.nanoTime();
     StatusReply after = await(one, before, began);
     String back =
@@ -88,11 +81,8 @@ public final class NodeRestartCommand implements Runnable {
     }
     String roles = String.join(", ", held(after));
     String holds = roles.isEmpty() ? "" : " and holds " + roles + " as before";
-    cli.terminal().out().println("OK: " + Text.clean(back + holds));
-  }
-
-  private static StatusReply status(Nodes node) {
-    return node.ask(stub -> stub.status(StatusRequest.getDefaultInstance()));
+    out().println("OK: " + Text.clean(back + holds));
+    return 0;
   }
 
   /** The next process, when it has found out what it holds. */
@@ -100,7 +90,7 @@ public final class NodeRestartCommand implements Runnable {
     @Nullable StatusReply last = null;
     while (System.nanoTime() - began < TimeUnit.SECONDS.toNanos(wait)) {
       try {
-        StatusReply now = status(node);
+        StatusReply now = node.status();
         if (!now.getLocal().getIncarnation().equals(before.getLocal().getIncarnation())) {
           last = now;
           if (held(now).containsAll(held(before)) || takenElsewhere(now, held(before))) {

@@ -1,10 +1,10 @@
 package dev.mpp.cli.order;
 
 import dev.mpp.cli.client.Answers;
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.OperatorOptions;
 import dev.mpp.cli.client.OptionValues;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.proto.v1.Order;
 import dev.mpp.proto.v1.Override;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +15,6 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "set",
-    mixinStandardHelpOptions = true,
     description = {
       "Overrides what MPP thinks of one MySQL server: its state, status, type or weight.",
       "Polling goes on beneath it, and the override is shown wherever the server is. It survives a"
@@ -37,8 +36,7 @@ import picocli.CommandLine.Parameters;
       "",
       "Exit status: 0 in force, 1 refused, 2 wrong usage, 3 no node can be reached.",
     })
-public final class ServerSetCommand implements Runnable {
-  private final Cli cli;
+public final class ServerSetCommand extends Subcommand {
 
   @Parameters(paramLabel = "HOST:PORT", description = "The MySQL server, as mpp list prints it.")
   private String node = "";
@@ -92,12 +90,8 @@ public final class ServerSetCommand implements Runnable {
 
   @Mixin private OperatorOptions who = new OperatorOptions();
 
-  public ServerSetCommand(Cli cli) {
-    this.cli = cli;
-  }
-
   @java.lang.Override
-  public void run() {
+  public Integer call() {
     Override.Builder what = Override.newBuilder();
     if (state != null) {
       what.setState(OptionValues.state(state));
@@ -122,9 +116,7 @@ public final class ServerSetCommand implements Runnable {
             .setForSeconds(lasts == null ? 0 : OptionValues.seconds("--for", lasts));
     Order.Builder order = Order.newBuilder().setSetServer(set);
     Answers.give(
-        cli.terminal(),
-        cli.nodes(),
-        who.sign(order, "mpp server set", dryRun, cli.terminal()),
-        dryRun);
+        terminal(), nodes(), who.sign(order, "mpp server set", dryRun, terminal()), dryRun);
+    return 0;
   }
 }

@@ -4,6 +4,7 @@ import dev.mpp.cli.client.Answers;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.OperatorOptions;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.client.SwitchoverCall;
 import dev.mpp.cli.terminal.Json;
 import dev.mpp.cli.terminal.Text;
@@ -19,14 +20,11 @@ import java.util.Set;
 import java.util.UUID;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
     name = "switchover",
-    mixinStandardHelpOptions = true,
     description = {
       "Moves ACTIVE to another site, or to one server, as planned: no acknowledged write is lost,"
           + " and writes pause for well under a second.",
@@ -53,14 +51,10 @@ import picocli.CommandLine.Spec;
       "Exit status: 0 done (or nothing to do, or a dry run that could begin), 1 refused, rolled"
           + " back or unknown, 2 wrong usage, 3 unreachable.",
     })
-public final class SwitchoverCommand implements Runnable {
+public final class SwitchoverCommand extends Subcommand {
   private static final int CATCH_UP_SECONDS = 30;
   private static final Set<Result> GOOD =
       Set.of(Result.DONE, Result.NOTHING_TO_DO, Result.POSSIBLE);
-
-  private final Cli cli;
-
-  @Spec private CommandSpec spec = CommandSpec.create();
 
   @Parameters(
       paramLabel = "SERVICE",
@@ -95,21 +89,17 @@ public final class SwitchoverCommand implements Runnable {
 
   @Mixin private OperatorOptions who = new OperatorOptions();
 
-  public SwitchoverCommand(Cli cli) {
-    this.cli = cli;
-  }
-
   @Override
-  public void run() {
+  public Integer call() {
     if (cancel) {
       cancel();
-      return;
+      return 0;
     }
     if (target.isEmpty()) {
       throw CliFailure.usage("mpp switchover needs --to SITE or --to HOST:PORT");
     }
     int seconds =
-        spec.commandLine().getParseResult().matchedOptionValue("--timeout", CATCH_UP_SECONDS);
+        spec().commandLine().getParseResult().matchedOptionValue("--timeout", CATCH_UP_SECONDS);
     Cli.positive("--timeout", seconds);
     SwitchoverRequest request =
         SwitchoverRequest.newBuilder()
@@ -121,30 +111,30 @@ public final class SwitchoverCommand implements Runnable {
                     .setForce(force)
                     .setTimeoutMillis(seconds * 1000L))
             .setDryRun(dryRun)
-            .setReason(dryRun ? who.reason() : who.needReason("mpp switchover", cli.terminal()))
+            .setReason(dryRun ? who.reason() : who.needReason("mpp switchover", terminal()))
             .setUser(who.user())
             .setId(UUID.randomUUID().toString())
             .build();
-    SwitchoverEnd end = new SwitchoverCall(cli, this::print).follow(request);
+    SwitchoverEnd end = new SwitchoverCall(cli(), this::print).follow(request);
     switch (end.getResult()) {
       case DONE, NOTHING_TO_DO, POSSIBLE -> {}
       case REFUSED, ROLLED_BACK, UNKNOWN, RESULT_UNSPECIFIED, UNRECOGNIZED ->
           throw CliFailure.refused(word(end.getResult()) + ": " + end.getText());
     }
+    return 0;
   }
 
   private void cancel() {
     Order.Builder what =
         Order.newBuilder().setCancelSwitchover(Order.OfService.newBuilder().setService(service));
-    Order order = who.sign(what, "mpp switchover --cancel", dryRun, cli.terminal());
-    Answers.give(cli.terminal(), cli.nodes(), order, dryRun);
+    Order order = who.sign(what, "mpp switchover --cancel", dryRun, terminal());
+    Answers.give(terminal(), nodes(), order, dryRun);
   }
 
   private void print(SwitchoverEvent e) {
     String line = json ? Json.line(Json.of(e)) : text(e);
     if (!line.isEmpty()) {
-      cli.terminal().out().println(line);
-      cli.terminal().out().flush();
+      println(line);
     }
   }
 

@@ -1,10 +1,10 @@
 package dev.mpp.cli.order;
 
 import dev.mpp.cli.client.Answers;
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.Nodes;
 import dev.mpp.cli.client.OperatorOptions;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.proto.v1.Guard;
 import dev.mpp.proto.v1.GuardKind;
@@ -12,7 +12,6 @@ import dev.mpp.proto.v1.Order;
 import dev.mpp.proto.v1.PeerStatus;
 import dev.mpp.proto.v1.ServiceStatus;
 import dev.mpp.proto.v1.StatusReply;
-import dev.mpp.proto.v1.StatusRequest;
 import java.util.List;
 import java.util.Set;
 import picocli.CommandLine.Command;
@@ -22,7 +21,6 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "takeover",
-    mixinStandardHelpOptions = true,
     description = {
       "Makes the asked site take a service over where MPP leaves that to an operator: you say that"
           + " the former server is gone for good, and that what only it has is given up.",
@@ -46,7 +44,7 @@ import picocli.CommandLine.Parameters;
       "",
       "Exit status: 0 begun (mpp watch shows the rest), 1 refused, 2 wrong usage, 3 unreachable.",
     })
-public final class TakeoverCommand implements Runnable {
+public final class TakeoverCommand extends Subcommand {
   /** What an operator who forces a takeover decides about. */
   private static final Set<GuardKind> TELLING =
       Set.of(
@@ -57,8 +55,6 @@ public final class TakeoverCommand implements Runnable {
           GuardKind.GUARD_KIND_INCOMPLETE,
           GuardKind.GUARD_KIND_PEER_NOT_PROVEN_DOWN,
           GuardKind.GUARD_KIND_FIRST_ACTIVE);
-
-  private final Cli cli;
 
   @Parameters(paramLabel = "SERVICE", description = "Name of the service.")
   private String service = "";
@@ -71,15 +67,11 @@ public final class TakeoverCommand implements Runnable {
 
   @Mixin private OperatorOptions who = new OperatorOptions();
 
-  public TakeoverCommand(Cli cli) {
-    this.cli = cli;
-  }
-
   @Override
-  public void run() {
-    String reason = dryRun ? who.reason() : who.needReason("mpp takeover", cli.terminal());
-    Nodes nodes = cli.nodes();
-    StatusReply status = nodes.ask(stub -> stub.status(StatusRequest.getDefaultInstance()));
+  public Integer call() {
+    String reason = dryRun ? who.reason() : who.needReason("mpp takeover", terminal());
+    Nodes nodes = nodes();
+    StatusReply status = nodes.status();
     Nodes shown = nodes.answered();
     ServiceStatus known =
         status.getServicesList().stream()
@@ -90,12 +82,13 @@ public final class TakeoverCommand implements Runnable {
     Order.Builder order = Order.newBuilder().setReason(reason).setUser(who.user());
     order.getTakeoverBuilder().setService(service).setSite(status.getLocal().getSite());
     if (!dryRun) {
-      if (!cli.terminal().confirms("Type the service's name to go on: ", service)) {
+      if (!terminal().confirms("Type the service's name to go on: ", service)) {
         throw CliFailure.refused("not confirmed; nothing was done");
       }
       order.getTakeoverBuilder().setConfirm(service);
     }
-    Answers.give(cli.terminal(), shown, order.build(), dryRun);
+    Answers.give(terminal(), shown, order.build(), dryRun);
+    return 0;
   }
 
   private void show(StatusReply status, ServiceStatus s) {
@@ -142,6 +135,6 @@ public final class TakeoverCommand implements Runnable {
   }
 
   private void line(String format, Object... arguments) {
-    cli.terminal().out().println(Text.clean(format.formatted(arguments)));
+    out().println(Text.clean(format.formatted(arguments)));
   }
 }

@@ -2,8 +2,8 @@ package dev.mpp.cli.plan;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.node.config.MppConfig;
@@ -25,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -47,7 +46,6 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "integrations",
-    mixinStandardHelpOptions = true,
     description = {
       "Writes configurations for what stands between applications and the servers, with the"
           + " addresses of mpp.yml: HAProxy, keepalived, ldirectord, ProxySQL, dnsmasq, unbound,"
@@ -62,7 +60,7 @@ import picocli.CommandLine.Option;
       "",
       "Exit status: 0 done, 1 nothing was written, 2 wrong usage or wrong configuration.",
     })
-public final class IntegrationsCommand implements Callable<Integer> {
+public final class IntegrationsCommand extends Subcommand {
   private static final Map<String, String> FILES = new LinkedHashMap<>();
 
   static {
@@ -89,8 +87,6 @@ public final class IntegrationsCommand implements Callable<Integer> {
           "10\\.1\\.0\\.10?(?:(?<between>\\D{1,4})(?:3306|7480|53)\\b)?"
               + "|(?<name>db\\.example\\.com)|\\b330(?<front>[67])\\b");
 
-  private final Cli cli;
-
   @Option(
       names = "--config",
       paramLabel = "FILE",
@@ -110,13 +106,9 @@ public final class IntegrationsCommand implements Callable<Integer> {
   @Option(names = "--overwrite", description = "Replaces files that are there already.")
   private boolean overwrite;
 
-  public IntegrationsCommand(Cli cli) {
-    this.cli = cli;
-  }
-
   @Override
   public Integer call() {
-    PrintWriter screen = cli.terminal().out();
+    PrintWriter screen = out();
     if (out.isEmpty()) {
       FILES.forEach((name, what) -> screen.printf("%-16s %s%n", name, what));
       screen.println("Written with the addresses of " + config + " by: mpp integrations --out DIR");

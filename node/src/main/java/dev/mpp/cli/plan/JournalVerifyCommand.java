@@ -1,9 +1,7 @@
 package dev.mpp.cli.plan;
 
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
-import dev.mpp.cli.client.OutputOptions;
-import dev.mpp.cli.terminal.Json;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalReport;
 import dev.mpp.core.journal.Testimony;
@@ -14,19 +12,18 @@ import dev.mpp.node.store.StoreException;
 import dev.mpp.node.wire.ViewCodec;
 import dev.mpp.proto.v1.JournalFault;
 import dev.mpp.proto.v1.VerifyJournalReply;
+import dev.mpp.proto.v1.VerifyJournalRequest;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code mpp journal verify}: by the node that keeps it, or a file by this process. */
 @Command(
     name = "verify",
-    mixinStandardHelpOptions = true,
     description = {
       "Checks that no journal entry was changed, taken out or cut off, and names the first one that"
           + " was.",
@@ -50,8 +47,7 @@ import picocli.CommandLine.Option;
       "",
       "Exit status: 0 whole, 1 not whole, or refused, 2 wrong usage, 3 no node can be reached.",
     })
-public final class JournalVerifyCommand implements Callable<Integer> {
-  private final Cli cli;
+public final class JournalVerifyCommand extends Subcommand.Showing {
 
   @Option(names = "--file", paramLabel = "FILE", description = "Check this file instead.")
   private @Nullable Path file;
@@ -62,20 +58,11 @@ public final class JournalVerifyCommand implements Callable<Integer> {
       description = "A head that was kept; may be given several times.")
   private List<String> heads = new ArrayList<>();
 
-  @Mixin private OutputOptions output = new OutputOptions();
-
-  public JournalVerifyCommand(Cli cli) {
-    this.cli = cli;
-  }
-
   @Override
   public Integer call() {
     List<JournalHead> known = heads.stream().map(JournalVerifyCommand::head).toList();
-    VerifyJournalReply reply =
-        file == null
-            ? cli.verifyJournal(known.stream().map(ViewCodec::encode).toList())
-            : read(file, known);
-    output.print(cli.terminal(), () -> Json.of(reply), () -> text(reply, known));
+    VerifyJournalReply reply = file == null ? ask(known) : read(file, known);
+    show(reply, () -> text(reply, known));
     return whole(reply) ? 0 : CliFailure.REFUSED;
   }
 
@@ -85,6 +72,14 @@ public final class JournalVerifyCommand implements Callable<Integer> {
     } catch (IllegalArgumentException e) {
       throw CliFailure.usage("--head " + e.getMessage());
     }
+  }
+
+  /** A long journal takes longer than an answer may. */
+  private VerifyJournalReply ask(List<JournalHead> known) {
+    VerifyJournalRequest.Builder request = VerifyJournalRequest.newBuilder();
+    known.forEach(head -> request.addKnown(ViewCodec.encode(head)));
+    return nodes()
+        .on(stub -> stub.withDeadlineAfter(10, TimeUnit.MINUTES).verifyJournal(request.build()));
   }
 
   /** As a node would answer. */

@@ -2,30 +2,27 @@ package dev.mpp.cli.plan;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
-import dev.mpp.cli.client.OutputOptions;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.Json;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.config.read.ConfigReport;
 import dev.mpp.node.config.yaml.ConfigException;
 import dev.mpp.proto.v1.MeasuredReply;
+import dev.mpp.proto.v1.MeasuredRequest;
 import dev.mpp.proto.v1.MeasuredTime;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code mpp plan timing}. */
 @Command(
     name = "timing",
-    mixinStandardHelpOptions = true,
     description = {
       "Prints how long an outage may last by a configuration, term by term, for each kind of"
           + " failure.",
@@ -46,8 +43,7 @@ import picocli.CommandLine.Option;
       "",
       "Exit status: 0 printed, 2 wrong usage or wrong configuration.",
     })
-public final class PlanTimingCommand implements Callable<Integer> {
-  private final Cli cli;
+public final class PlanTimingCommand extends Subcommand.Showing {
 
   @Option(names = "--config", paramLabel = "FILE", required = true, description = "mpp.yml")
   private Path file = Path.of("mpp.yml");
@@ -57,12 +53,6 @@ public final class PlanTimingCommand implements Callable<Integer> {
       paramLabel = "NAME",
       description = "For the pools of this site, in place of the file's site:.")
   private Optional<String> site = Optional.empty();
-
-  @Mixin private OutputOptions output = new OutputOptions();
-
-  public PlanTimingCommand(Cli cli) {
-    this.cli = cli;
-  }
 
   @Override
   public Integer call() {
@@ -74,11 +64,22 @@ public final class PlanTimingCommand implements Callable<Integer> {
       return CliFailure.USAGE;
     }
     List<TimingPlan> plans = TimingPlan.of(config);
-    Optional<MeasuredReply> measured = cli.measured();
+    Optional<MeasuredReply> measured = measured();
     String name = config.site().name();
-    output.print(
-        cli.terminal(), () -> json(name, plans, measured), () -> text(name, plans, measured));
+    output.print(terminal(), () -> json(name, plans, measured), () -> text(name, plans, measured));
     return 0;
+  }
+
+  /** Empty when no node can be reached. */
+  private Optional<MeasuredReply> measured() {
+    try {
+      return Optional.of(nodes().ask(stub -> stub.measured(MeasuredRequest.getDefaultInstance())));
+    } catch (CliFailure e) {
+      if (e.exitCode() == CliFailure.USAGE) {
+        throw e;
+      }
+      return Optional.empty();
+    }
   }
 
   private static String text(

@@ -1,6 +1,6 @@
 package dev.mpp.cli.plan;
 
-import dev.mpp.cli.client.Cli;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.core.pool.Scenario;
 import dev.mpp.core.text.PlainText;
 import java.io.BufferedReader;
@@ -15,21 +15,19 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** {@code mpp simulate pool}: the production pool logic, played on paper. */
 @Command(
     name = "pool",
-    mixinStandardHelpOptions = true,
     description = {
       "Plays a scenario against the logic that decides in a pool, step by step, and prints every"
           + " server after each step. No network, no clock, no node of MPP: what it prints depends"
           + " on the script only.",
     },
     footer = SimulatePoolCommand.HELP)
-public final class SimulatePoolCommand implements Callable<Integer> {
+public final class SimulatePoolCommand extends Subcommand {
   /** What a stranger needs to write a scenario. */
   static final String HELP =
       """
@@ -125,8 +123,6 @@ public final class SimulatePoolCommand implements Callable<Integer> {
 
   private static final int WRONG = 2;
 
-  private final Cli cli;
-
   @Parameters(
       paramLabel = "FILE",
       arity = "0..1",
@@ -136,16 +132,12 @@ public final class SimulatePoolCommand implements Callable<Integer> {
               + " answered before the next is read.")
   private String file = "-";
 
-  public SimulatePoolCommand(Cli cli) {
-    this.cli = cli;
-  }
-
   @Override
   public Integer call() {
     String name = file.equals("-") ? "stdin" : file;
     String wrong;
     try (BufferedReader script = open()) {
-      PrintWriter out = cli.terminal().out();
+      PrintWriter out = out();
       Scenario.run(
           script.lines().iterator(), // one by one: the next is read when the one before is answered
           line -> {
@@ -163,7 +155,7 @@ public final class SimulatePoolCommand implements Callable<Integer> {
       String message = String.valueOf(e.getMessage());
       wrong = name + (": " + message).replaceFirst("^: line ([0-9]+): ", ":$1: ");
     }
-    cli.terminal().err().println(PlainText.line(wrong, 2_000));
+    terminal().err().println(PlainText.line(wrong, 2_000));
     return WRONG;
   }
 

@@ -1,22 +1,17 @@
 package dev.mpp.cli.show;
 
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
-import dev.mpp.cli.client.OutputOptions;
-import dev.mpp.cli.terminal.Json;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.proto.v1.TestCheckpointReply;
 import dev.mpp.proto.v1.TestCheckpointRequest;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 @Command(
     name = "checkpoint",
-    mixinStandardHelpOptions = true,
     description = {
       "Probes a checkpoint once, now, from the asked site; the result counts nowhere.",
       "It prints OK or FAIL, the time it took and what answered.",
@@ -30,34 +25,26 @@ import picocli.CommandLine.Parameters;
       "",
       "Exit status: 0 OK, 1 FAIL or refused, 2 wrong usage, 3 no node can be reached.",
     })
-public final class CheckpointCommand implements Callable<Integer> {
+public final class CheckpointCommand extends Subcommand.Showing {
   /** The longest time-out a profile may have, the probe's own second, and the way back. */
   private static final long LONGEST_PROBE_SECONDS = 63;
-
-  private final Cli cli;
 
   @Parameters(
       paramLabel = "CHECKPOINT",
       description = "class:method:target:profile, as mpp list checkpoint prints it, or any other.")
   private String checkpoint = "";
 
-  @Mixin private OutputOptions output = new OutputOptions();
-
-  public CheckpointCommand(Cli cli) {
-    this.cli = cli;
-  }
-
   @Override
   public Integer call() {
     TestCheckpointRequest request =
         TestCheckpointRequest.newBuilder().setCheckpoint(checkpoint).build();
     TestCheckpointReply reply =
-        cli.nodes()
+        nodes()
             .on(
                 stub ->
                     stub.withDeadlineAfter(LONGEST_PROBE_SECONDS, TimeUnit.SECONDS)
                         .testCheckpoint(request));
-    output.print(cli.terminal(), () -> Json.of(reply), () -> line(reply));
+    show(reply, () -> line(reply));
     return reply.getOk() ? 0 : CliFailure.REFUSED;
   }
 

@@ -1,20 +1,16 @@
 package dev.mpp.cli.show;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
-import dev.mpp.cli.client.Cli;
-import dev.mpp.cli.client.Context;
 import dev.mpp.cli.client.Contexts;
-import dev.mpp.cli.client.OutputOptions;
+import dev.mpp.cli.client.Contexts.Context;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.Json;
-import dev.mpp.cli.terminal.Table;
 import java.util.Optional;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 @Command(
     name = "context",
-    mixinStandardHelpOptions = true,
     description = {
       "Lists the contexts: names for the nodes and the certificate of a deployment.",
       "With a NAME every later command asks the nodes of that one, unless it says otherwise.",
@@ -27,26 +23,17 @@ import picocli.CommandLine.Parameters;
       "    shop: {nodes: [10.1.0.10, 10.2.0.10], tls: /home/ann/mpp/shop}",
       "    test: {nodes: [127.0.0.1]}",
     })
-public final class ContextCommand implements Runnable {
-  private final Cli cli;
+public final class ContextCommand extends Subcommand.Showing {
 
   @Parameters(paramLabel = "NAME", arity = "0..1", description = "The one that shall be current.")
   private Optional<String> name = Optional.empty();
 
-  @Mixin private OutputOptions output = new OutputOptions();
-
-  public ContextCommand(Cli cli) {
-    this.cli = cli;
-  }
-
   @Override
-  public void run() {
-    name.ifPresent(cli.contexts()::use);
-    Contexts contexts = cli.contexts();
+  public Integer call() {
+    name.ifPresent(cli().contexts()::use);
+    Contexts contexts = cli().contexts();
     if (contexts.all().isEmpty()) {
-      cli.terminal()
-          .err()
-          .println("mpp: no contexts in " + contexts.file() + " (mpp context --help)");
+      terminal().err().println("mpp: no contexts in " + contexts.file() + " (mpp context --help)");
     }
     ArrayNode rows = Json.object().putArray("contexts");
     for (Context c : contexts.all()) {
@@ -56,6 +43,7 @@ public final class ContextCommand implements Runnable {
           .put("nodes", String.join(",", c.nodes()))
           .put("tls", c.tls().map(Object::toString).orElse(""));
     }
-    output.print(cli.terminal(), () -> rows, () -> Table.of(rows));
+    show(rows);
+    return 0;
   }
 }

@@ -1,8 +1,8 @@
 package dev.mpp.cli.show;
 
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.Nodes;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.proto.v1.NodeView;
 import dev.mpp.proto.v1.PoolView;
@@ -11,14 +11,12 @@ import dev.mpp.proto.v1.State;
 import dev.mpp.proto.v1.StatusReply;
 import dev.mpp.proto.v1.StatusRequest;
 import io.grpc.Status;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
     name = "is-active",
-    mixinStandardHelpOptions = true,
     description = {
       "Says whether a MySQL server is ACTIVE now: yes only from its own site's MPP, while that"
           + " holds the lease.",
@@ -33,8 +31,7 @@ import picocli.CommandLine.Parameters;
       "",
       "Exit status: 0 yes, 1 no, 2 wrong usage, 3 no node can be reached.",
     })
-public final class IsActiveCommand implements Callable<Integer> {
-  private final Cli cli;
+public final class IsActiveCommand extends Subcommand {
 
   @Parameters(paramLabel = "HOST:PORT", description = "The server; the port 3306 may be left out.")
   private String node = "";
@@ -44,18 +41,12 @@ public final class IsActiveCommand implements Callable<Integer> {
       description = "Print nothing; only the exit status.")
   private boolean quiet;
 
-  public IsActiveCommand(Cli cli) {
-    this.cli = cli;
-  }
-
   @Override
   public Integer call() {
     String wanted = Nodes.Address.parse(node, 3306).toString();
-    String no =
-        cli.nodes().ask(stub -> why(stub.status(StatusRequest.getDefaultInstance()), wanted));
+    String no = nodes().ask(stub -> why(stub.status(StatusRequest.getDefaultInstance()), wanted));
     if (!quiet) {
-      cli.terminal()
-          .out()
+      out()
           .println(
               Text.clean(no.isEmpty() ? wanted + " is ACTIVE" : wanted + " is not ACTIVE: " + no));
     }
@@ -71,12 +62,9 @@ public final class IsActiveCommand implements Callable<Integer> {
         }
       }
     }
+    String why = "%s is not a server of %s: ask a node of its own site (--node)";
     throw Status.NOT_FOUND
-        .withDescription(
-            wanted
-                + " is not a server of "
-                + reply.getLocal().getSite()
-                + ": ask a node of its own site (--node)")
+        .withDescription(why.formatted(wanted, reply.getLocal().getSite()))
         .asRuntimeException();
   }
 
@@ -85,9 +73,9 @@ public final class IsActiveCommand implements Callable<Integer> {
       return "the asked node decided nothing for " + Text.duration(reply.getAgeMillis());
     }
     if (n.getState() != State.STATE_ACTIVE) {
-      return "it is " + Names.of(n.getState());
+      return "it is " + Text.name(n.getState());
     }
-    if (Names.classic(pool.getStatus()).equals("FAIL")) {
+    if (Verdicts.fails(pool)) {
       return "its pool is FAIL";
     }
     boolean holds =

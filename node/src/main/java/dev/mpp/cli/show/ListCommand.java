@@ -2,10 +2,9 @@ package dev.mpp.cli.show;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.Nodes;
-import dev.mpp.cli.client.OutputOptions;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.Json;
 import dev.mpp.cli.terminal.LiveScreen;
 import dev.mpp.cli.terminal.Paint;
@@ -14,17 +13,14 @@ import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.proto.v1.PoolsReply;
 import dev.mpp.proto.v1.PoolsRequest;
 import dev.mpp.proto.v1.StatusReply;
-import dev.mpp.proto.v1.StatusRequest;
 import java.util.List;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
     name = "list",
-    mixinStandardHelpOptions = true,
     description = {
       "Lists sites, pools, MySQL servers and checkpoints, one a line.",
       "With words only the rows that have all of them: a site, a service, a pool, a server, a state,"
@@ -42,15 +38,13 @@ import picocli.CommandLine.Parameters;
       "  mpp list 10.1.0.2:3306 --all     # everything about one server",
       "  mpp list primary ACTIVE -o json",
     })
-public final class ListCommand implements Runnable {
+public final class ListCommand extends Subcommand.Showing {
   private static final List<String> NARROW =
       List.of("site", "kind", "name", "state", "status", "message");
   private static final List<String> WIDE =
       List.of(
           "site", "service", "pool", "kind", "name", "state", "status", "req", "last", "lag",
           "message");
-
-  private final Cli cli;
 
   @Parameters(paramLabel = "NAME", arity = "0..*", description = "What the rows have to have.")
   private List<String> wanted = List.of();
@@ -65,19 +59,13 @@ public final class ListCommand implements Runnable {
       description = "All that is known of each, a fact a line.")
   private boolean all;
 
-  @Mixin private OutputOptions output = new OutputOptions();
-
-  public ListCommand(Cli cli) {
-    this.cli = cli;
-  }
-
   @Override
-  public void run() {
-    Terminal terminal = cli.terminal();
+  public Integer call() {
+    Terminal terminal = terminal();
     ArrayNode rows = Json.object().putArray("rows");
-    Nodes nodes = cli.nodes();
-    StatusReply reply = nodes.ask(stub -> stub.status(StatusRequest.getDefaultInstance()));
-    cli.warnInsecure(reply);
+    Nodes nodes = nodes();
+    StatusReply reply = nodes.status();
+    cli().warnInsecure(reply);
     PoolsReply pools = nodes.answered().ask(stub -> stub.pools(PoolsRequest.getDefaultInstance()));
     new Listing(reply, pools, terminal)
         .rows()
@@ -88,6 +76,7 @@ public final class ListCommand implements Runnable {
     }
     output.print(
         terminal, () -> rows, () -> all ? Json.yaml(rows) : table(rows, wide ? WIDE : NARROW));
+    return 0;
   }
 
   private static boolean has(JsonNode row, String word) {
@@ -98,7 +87,7 @@ public final class ListCommand implements Runnable {
 
   /** For programs nothing is broken. */
   private String table(ArrayNode rows, List<String> columns) {
-    Terminal terminal = cli.terminal();
+    Terminal terminal = terminal();
     int width = wide || !terminal.live() ? Integer.MAX_VALUE : LiveScreen.size().columns();
     return Table.of(rows, columns, width, new Paint(terminal.colour()));
   }

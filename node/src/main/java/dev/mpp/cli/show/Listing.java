@@ -51,7 +51,7 @@ public record Listing(StatusReply reply, PoolsReply configured, Terminal termina
     SiteView own = v.toBuilder().clearPools().clearCheckpoints().build();
     String kind = v.getWitness() ? "witness" : "site";
     ObjectNode row =
-        row(site, kind, v.getSite(), state, Names.of(v.getReach()), hears, own)
+        row(site, kind, v.getSite(), state, Text.name(v.getReach()), hears, own)
             .put("heard", asked ? "" : Text.duration(site.ageMillis()) + " ago")
             .put("version", v.getVersion());
     return Stream.concat(
@@ -74,18 +74,11 @@ public record Listing(StatusReply reply, PoolsReply configured, Terminal termina
     boolean serves =
         reply.getServicesList().stream()
             .filter(s -> s.getService().equals(p.getService()))
-            .anyMatch(s -> Roles.serves(s, site.view(), p));
+            .anyMatch(s -> Verdicts.serves(s, site.view(), p));
     String state = serves ? "SERVES" : p.getEligible() ? "ELIGIBLE" : "NOT_ELIGIBLE";
     PoolView own = p.toBuilder().clearNodes().build();
-    ObjectNode row =
-        row(
-            site,
-            "pool",
-            p.getName(),
-            site.mark(state),
-            Names.of(p.getStatus()),
-            p.getReason(),
-            own);
+    String status = Text.name(p.getStatus());
+    ObjectNode row = row(site, "pool", p.getName(), site.mark(state), status, p.getReason(), own);
     configured.getPoolsList().stream()
         .filter(c -> c.getSite().equals(site.view().getSite()))
         .filter(c -> c.getService().equals(p.getService()))
@@ -106,8 +99,12 @@ public record Listing(StatusReply reply, PoolsReply configured, Terminal termina
     StringBuilder message = new StringBuilder();
     if (n.hasOverride()) {
       String measured =
-          n.getMeasured() == n.getStatus() ? "" : "; measured " + Names.of(n.getMeasured());
-      message.append("[override ").append(OverrideText.of(n)).append(measured).append("] ");
+          n.getMeasured() == n.getStatus() ? "" : "; measured " + Text.name(n.getMeasured());
+      message
+          .append("[override ")
+          .append(OverrideText.of(n.getOverride()))
+          .append(measured)
+          .append("] ");
     }
     if (n.getSkipped() > 0) {
       message.append("[skipped ").append(n.getSkipped()).append(" polls] ");
@@ -118,17 +115,11 @@ public record Listing(StatusReply reply, PoolsReply configured, Terminal termina
     if (astray(service, n, replication.getSource())) {
       message.append("[follows ").append(replication.getSource()).append("] ");
     }
-    String kind = Names.of(n.getType()).toLowerCase(Locale.ROOT).replace('_', '-');
+    String kind = Text.name(n.getType()).toLowerCase(Locale.ROOT).replace('_', '-');
     String name = Text.hostPort(n.getHost(), n.getPort());
-    ObjectNode row =
-        row(
-            site,
-            kind,
-            name,
-            site.state(n.getState()),
-            Names.of(n.getStatus()),
-            message + n.getMessage(),
-            n);
+    String state = site.state(n.getState());
+    String status = Text.name(n.getStatus());
+    ObjectNode row = row(site, kind, name, state, status, message + n.getMessage(), n);
     // That of the last good poll says nothing once the server has failed.
     if (replication.hasLagSeconds() && n.getReq() >= 0 && !FAILED.contains(n.getState())) {
       row.put("lag", replication.getLagSeconds() + "s");
@@ -140,9 +131,7 @@ public record Listing(StatusReply reply, PoolsReply configured, Terminal termina
   private boolean astray(String service, NodeView n, String source) {
     List<String> active =
         SiteSection.of(reply).stream()
-            .flatMap(site -> site.view().getPoolsList().stream())
-            .filter(pool -> pool.getService().equals(service))
-            .flatMap(pool -> pool.getNodesList().stream())
+            .flatMap(site -> site.servers(service).stream())
             .filter(each -> each.getState() == State.STATE_ACTIVE)
             .map(each -> Text.hostPort(each.getHost(), each.getPort()))
             .toList();
@@ -154,7 +143,7 @@ public record Listing(StatusReply reply, PoolsReply configured, Terminal termina
   }
 
   private ObjectNode checkpoint(SiteSection site, CheckpointView c) {
-    String status = Names.of(c.getStatus());
+    String status = Text.name(c.getStatus());
     ObjectNode row = row(site, "checkpoint", c.getSpec(), "", status, c.getMessage(), c);
     return polled(row, c.getReq(), c.getLastWallMillis());
   }
@@ -177,14 +166,9 @@ public record Listing(StatusReply reply, PoolsReply configured, Terminal termina
 
   private ObjectNode former(StoredNode s) {
     String message = "not in mpp.yml any more: mpp forget " + s.getPool();
-    return row(
-            SiteSection.local(reply),
-            "former",
-            s.getNode(),
-            Names.of(s.getState()),
-            Names.of(s.getStatus()),
-            message,
-            s)
+    String state = Text.name(s.getState());
+    String status = Text.name(s.getStatus());
+    return row(SiteSection.local(reply), "former", s.getNode(), state, status, message, s)
         .put("service", s.getService())
         .put("pool", s.getPool());
   }

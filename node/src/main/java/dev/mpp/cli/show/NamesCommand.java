@@ -5,7 +5,6 @@ import dev.mpp.cli.terminal.Text;
 import dev.mpp.proto.v1.ServiceStatus;
 import dev.mpp.proto.v1.SiteView;
 import dev.mpp.proto.v1.StatusReply;
-import dev.mpp.proto.v1.StatusRequest;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -38,7 +37,7 @@ public final class NamesCommand implements Callable<Integer> {
    * @return the exit status
    */
   public int print(String wanted) {
-    StatusReply reply = cli.nodes().ask(stub -> stub.status(StatusRequest.getDefaultInstance()));
+    StatusReply reply = cli.nodes().status();
     Stream<SiteView> sites = SiteSection.of(reply).stream().map(SiteSection::view);
     Stream<String> names =
         switch (wanted) {
@@ -47,9 +46,8 @@ public final class NamesCommand implements Callable<Integer> {
           case "POOL" -> sites.flatMap(s -> s.getPoolsList().stream()).map(p -> p.getName());
           // Shells end a word at a colon; the usual port may be left out.
           default ->
-              sites
-                  .flatMap(s -> s.getPoolsList().stream())
-                  .flatMap(p -> p.getNodesList().stream())
+              SiteSection.of(reply).stream()
+                  .flatMap(SiteSection::servers)
                   .map(n -> Text.hostPort(n.getHost(), n.getPort()).replaceFirst(":3306$", ""));
         };
     names.distinct().forEach(cli.terminal().out()::println);

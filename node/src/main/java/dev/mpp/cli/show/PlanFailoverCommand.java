@@ -1,10 +1,7 @@
 package dev.mpp.cli.show;
 
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
-import dev.mpp.cli.client.OptionValues;
-import dev.mpp.cli.client.OutputOptions;
-import dev.mpp.cli.terminal.Json;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.Page;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.proto.v1.PlanFailoverReply;
@@ -15,16 +12,13 @@ import dev.mpp.proto.v1.SitePart;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.function.UnaryOperator;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
     name = "failover",
-    mixinStandardHelpOptions = true,
     description = {
       "Says what would happen to a service if sites were lost at this instant: who would take over,"
           + " after how long, what could be missing, and who could not, and why.",
@@ -43,8 +37,7 @@ import picocli.CommandLine.Parameters;
       "Exit status: 0 the service would have an ACTIVE site, 1 it would have none, or refused, 2 wrong"
           + " usage, 3 no node can be reached.",
     })
-public final class PlanFailoverCommand implements Callable<Integer> {
-  private final Cli cli;
+public final class PlanFailoverCommand extends Subcommand.Showing {
 
   @Parameters(
       paramLabel = "SERVICE",
@@ -59,26 +52,17 @@ public final class PlanFailoverCommand implements Callable<Integer> {
       description = "A site or witness that is lost; may be given several times.")
   private List<String> lost = new ArrayList<>();
 
-  @Mixin private OutputOptions output = new OutputOptions();
-
-  public PlanFailoverCommand(Cli cli) {
-    this.cli = cli;
-  }
-
   @Override
   public Integer call() {
     PlanFailoverRequest request =
         PlanFailoverRequest.newBuilder().setService(service).addAllLost(lost).build();
-    PlanFailoverReply reply = cli.nodes().ask(stub -> stub.planFailover(request));
-    output.print(cli.terminal(), () -> Json.of(reply), () -> text(reply));
+    PlanFailoverReply reply = nodes().ask(stub -> stub.planFailover(request));
+    show(reply, () -> text(reply));
     return reply.getNext().isEmpty() ? CliFailure.REFUSED : 0;
   }
 
   private String text(PlanFailoverReply r) {
-    Page page = new Page(cli.terminal());
-    if (r.getInsecure()) {
-      page.text(0, "! " + OptionValues.INSECURE, page.paint::warning);
-    }
+    Page page = page(r.getInsecure());
     page.text(0, "If " + String.join(", ", lost) + " were lost now, " + r.getService() + ":");
     page.text(2, r.getSentence(), r.getNext().isEmpty() ? page.paint::bad : page.paint::good);
     if (r.getStepsCount() > 0) {
@@ -120,7 +104,7 @@ public final class PlanFailoverCommand implements Callable<Integer> {
         s.hasAgeMillis() && s.getPart() != SitePart.SITE_PART_LOST
             ? "  (said " + Text.duration(s.getAgeMillis()) + " ago)"
             : "";
-    page.item(2, "%-12s %-8s".formatted(s.getSite(), Names.of(s.getPart())), colour, behind + age);
+    page.item(2, "%-12s %-8s".formatted(s.getSite(), Text.name(s.getPart())), colour, behind + age);
     WhyNotCommand.guards(page, s.getGuardsList(), 6);
   }
 }

@@ -1,10 +1,7 @@
 package dev.mpp.cli.show;
 
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
-import dev.mpp.cli.client.OptionValues;
-import dev.mpp.cli.client.OutputOptions;
-import dev.mpp.cli.terminal.Json;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.Page;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.proto.v1.Difference;
@@ -16,15 +13,12 @@ import dev.mpp.proto.v1.SitePart;
 import dev.mpp.proto.v1.SiteReadiness;
 import dev.mpp.proto.v1.State;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.function.UnaryOperator;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 @Command(
     name = "ready",
-    mixinStandardHelpOptions = true,
     description = {
       "Says whether a failover would work now, and whether the application would work after it: a"
           + " verdict for each site, then what its servers have otherwise than the ACTIVE one.",
@@ -41,10 +35,8 @@ import picocli.CommandLine.Parameters;
           + " site could not take over; 1 a failover would not work, or refused; 2 wrong usage; 3 no"
           + " node can be reached.",
     })
-public final class ReadyCommand implements Callable<Integer> {
+public final class ReadyCommand extends Subcommand.Showing {
   private static final int DIFFERS = 4;
-
-  private final Cli cli;
 
   @Parameters(
       paramLabel = "SERVICE",
@@ -52,17 +44,11 @@ public final class ReadyCommand implements Callable<Integer> {
       description = "Name of the service; none: every one.")
   private String service = "";
 
-  @Mixin private OutputOptions output = new OutputOptions();
-
-  public ReadyCommand(Cli cli) {
-    this.cli = cli;
-  }
-
   @Override
   public Integer call() {
     ReadyRequest request = ReadyRequest.newBuilder().setService(service).build();
-    ReadyReply reply = cli.nodes().ask(stub -> stub.ready(request));
-    output.print(cli.terminal(), () -> Json.of(reply), () -> text(reply));
+    ReadyReply reply = nodes().ask(stub -> stub.ready(request));
+    show(reply, () -> text(reply));
     if (reply.getServicesList().stream().anyMatch(s -> !s.getWorks())) {
       return CliFailure.REFUSED;
     }
@@ -70,10 +56,7 @@ public final class ReadyCommand implements Callable<Integer> {
   }
 
   private String text(ReadyReply reply) {
-    Page page = new Page(cli.terminal());
-    if (reply.getInsecure()) {
-      page.text(0, "! " + OptionValues.INSECURE, page.paint::warning);
-    }
+    Page page = page(reply.getInsecure());
     for (ServiceReadiness s : reply.getServicesList()) {
       page.title(
           s.getService()
@@ -128,7 +111,7 @@ public final class ReadyCommand implements Callable<Integer> {
             ? ": not compared with the ACTIVE server yet"
             : (well ? "" : ", when it last answered")
                 + (all.stream().anyMatch(ReadyCommand::counts) ? ":" : ": like the ACTIVE server");
-    page.text(6, s.getServer() + " " + Names.of(s.getState()) + why + compared);
+    page.text(6, s.getServer() + " " + Text.name(s.getState()) + why + compared);
     for (int i = 0; i < all.size(); i++) {
       Difference d = all.get(i);
       UnaryOperator<String> colour =

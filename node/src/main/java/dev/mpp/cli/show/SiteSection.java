@@ -1,12 +1,16 @@
 package dev.mpp.cli.show;
 
 import dev.mpp.cli.terminal.Text;
+import dev.mpp.proto.v1.NodeView;
 import dev.mpp.proto.v1.PeerStatus;
+import dev.mpp.proto.v1.PoolView;
 import dev.mpp.proto.v1.SiteView;
 import dev.mpp.proto.v1.State;
 import dev.mpp.proto.v1.StatusReply;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * What a site said of itself.
@@ -34,9 +38,23 @@ public record SiteSection(SiteView view, boolean stale, long ageMillis) {
     return new SiteSection(p.getView(), p.getStale(), age);
   }
 
+  /** Its pool of a service, if it has one. */
+  public Optional<PoolView> pool(String service) {
+    return view.getPoolsList().stream().filter(p -> p.getService().equals(service)).findFirst();
+  }
+
+  public List<NodeView> servers(String service) {
+    return pool(service).map(PoolView::getNodesList).orElse(List.of());
+  }
+
+  /** Of all services. */
+  public Stream<NodeView> servers() {
+    return view.getPoolsList().stream().flatMap(p -> p.getNodesList().stream());
+  }
+
   /** {@code ACTIVE}, or {@code ACTIVE?} when that is old. */
   public String state(State state) {
-    return mark(Names.of(state));
+    return mark(Text.name(state));
   }
 
   /** The same for people: another site may be ACTIVE by now, and two of them would alarm. */

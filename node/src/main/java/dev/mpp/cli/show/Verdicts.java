@@ -1,14 +1,21 @@
 package dev.mpp.cli.show;
 
+import dev.mpp.cli.client.OptionValues;
 import dev.mpp.cli.terminal.Paint;
 import dev.mpp.cli.terminal.Text;
+import dev.mpp.proto.v1.PeerStatus;
+import dev.mpp.proto.v1.PoolView;
 import dev.mpp.proto.v1.ServiceStatus;
+import dev.mpp.proto.v1.SiteView;
 import dev.mpp.proto.v1.StatusReply;
 import dev.mpp.proto.v1.Verdict;
 import dev.mpp.proto.v1.Verdict.Level;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.stream.Collectors;
+import java.util.Map;
+import java.util.StringJoiner;
 
 /** Whether the services are all right, as the asked node says: a line for each, the worst first. */
 public final class Verdicts {
@@ -17,29 +24,17 @@ public final class Verdicts {
 
   private Verdicts() {}
 
-  public static Verdict of(ServiceStatus s) {
-    return s.hasVerdict()
-        ? s.getVerdict()
-        : Verdict.newBuilder().setLevel(old(s)).setSentence(Roles.sentence(s)).build();
-  }
-
-  /** By a node of the version before. */
-  private static Level old(ServiceStatus s) {
-    boolean down = !s.getObserved() && (Roles.nobody(s) || !s.getServing());
-    return down ? Level.DOWN : s.getNobodyElse().isEmpty() ? Level.OK : Level.DEGRADED;
-  }
-
   /** The exit status: 0 all right, 1 degraded, 2 down. */
   public static int exit(StatusReply reply) {
     return reply.getServicesList().stream()
-        .mapToInt(s -> of(s).getLevel().getNumber() - Level.OK_VALUE)
+        .mapToInt(s -> s.getVerdict().getLevel().getNumber() - Level.OK_VALUE)
         .max()
         .orElse(0);
   }
 
   public static List<ServiceStatus> worstFirst(StatusReply reply) {
     return reply.getServicesList().stream()
-        .sorted(Comparator.comparing((ServiceStatus s) -> of(s).getLevel()).reversed())
+        .sorted(Comparator.comparing((ServiceStatus s) -> s.getVerdict().getLevel()).reversed())
         .toList();
   }
 
@@ -50,7 +45,7 @@ public final class Verdicts {
   }
 
   private static String line(ServiceStatus s) {
-    Verdict v = of(s);
+    Verdict v = s.getVerdict();
     String level = Text.left(v.getLevel().name(), 3);
     return Text.clean(level + " " + s.getService() + " " + v.getSentence());
   }
@@ -62,15 +57,11 @@ public final class Verdicts {
     if (reply.getServicesCount() <= REPEATED) {
       return lines(reply).stream().map(line -> Text.cut(line, width)).toList();
     }
-    return List.of(
-        worstFirst(reply).stream()
-            .collect(Collectors.groupingBy(s -> of(s).getLevel(), Collectors.counting()))
-            .entrySet()
-            .stream()
-            .sorted(java.util.Map.Entry.<Level, Long>comparingByKey().reversed())
-            .map(e -> e.getKey() + " " + e.getValue())
-            .collect(
-                Collectors.joining(", ", "", " of " + reply.getServicesCount() + " services")));
+    Map<Level, Integer> counts = new LinkedHashMap<>();
+    worstFirst(reply).forEach(s -> counts.merge(s.getVerdict().getLevel(), 1, Integer::sum));
+    StringJoiner line = new StringJoiner(", ", "", " of " + reply.getServicesCount() + " services");
+    counts.forEach((level, count) -> line.add(level + " " + count));
+    return List.of(line.toString());
   }
 
   /** The level alone is coloured. */
@@ -83,5 +74,74 @@ public final class Verdicts {
       case "DOWN" -> paint.bad(level) + rest;
       default -> line;
     };
+  }
+
+  /** Somebody was given the role, but no lease stands behind it any more: nobody is ACTIVE. */
+  public static boolean lapsed(ServiceStatus s) {
+    return !s.getHolder().isEmpty() && s.getActive().isEmpty();
+  }
+
+  public static boolean nobody(ServiceStatus s) {
+    return s.getActive().isEmpty();
+  }
+
+  /** {@code NOBODY ACTIVE (last: site1)} or {@code ACTIVE at site1, serving}. */
+  public static String role(ServiceStatus s) {
+    if (s.getObserved()) {
+      return "OBSERVING: MPP changes nothing";
+    }
+    if (nobody(s)) {
+      String last = s.getHolder().isEmpty() ? s.getServedBy() : s.getHolder();
+      return "NOBODY ACTIVE" + (last.isEmpty() ? "" : " (last: " + last + ")");
+    }
+    return "ACTIVE at " + s.getHolder() + (s.getServing() ? ", serving" : ", not serving yet");
+  }
+
+  /** This pool's site has the role and uses it: whether it could take it is no question. */
+  public static boolean serves(ServiceStatus s, SiteView site, PoolView pool) {
+    return !nobody(s) && s.getServing() && s.getHolder().equals(site.getSite()) && !fails(pool);
+  }
+
+  /** What is not known of a pool is not well either. */
+  static boolean fails(PoolView pool) {
+    return !Text.name(pool.getStatus()).startsWith("OK");
+  }
+
+  /** What needs attention and is not of one service, a sentence each. */
+  public static List<String> troubles(StatusReply reply) {
+    List<String> all = new ArrayList<>();
+    SiteView local = reply.getLocal();
+    if (reply.hasTwin() && !reply.getTwin().getUp()) {
+      all.add("the other instance is not there: nobody of this site takes over.");
+    }
+    if (reply.getInsecure()) {
+      all.add(OptionValues.INSECURE);
+    }
+    all.addAll(reply.getAlarmsList());
+    if (reply.getAgeMillis() > SiteSection.SILENT_MILLIS) {
+      all.add(
+          "%s has decided nothing for %s: its loop is stuck."
+              .formatted(local.getSite(), Text.duration(reply.getAgeMillis())));
+    }
+    for (PeerStatus peer : reply.getPeersList()) {
+      if (!peer.getConnected()) {
+        all.add(silent(peer));
+      } else if (peer.hasView() && !peer.getView().getConfigHash().equals(local.getConfigHash())) {
+        all.add(peer.getSite() + " runs another configuration of the deployment.");
+      }
+    }
+    for (var o : reply.getSiteOrdersList()) {
+      all.add(
+          "%s takes no role: %s by %s: %s (until mpp site return %1$s)"
+              .formatted(o.getSite(), o.getMode(), o.getBy(), o.getReason()));
+    }
+    return all;
+  }
+
+  private static String silent(PeerStatus peer) {
+    return peer.hasHeardAgeMillis()
+        ? "%s is silent: last heard %s ago; what is shown of it is that old."
+            .formatted(peer.getSite(), Text.duration(peer.getHeardAgeMillis()))
+        : peer.getSite() + " was never heard since this node started.";
   }
 }

@@ -35,17 +35,12 @@ public final class WatchLines {
    */
   public static String entry(JournalEntry e, Terminal terminal, boolean dated) {
     String time = dated ? terminal.time(e.getWallMillis()) : terminal.clock(e.getWallMillis());
+    String about =
+        (e.getSubject().isEmpty() ? "" : " " + e.getSubject())
+            + (e.getEpoch() == 0 ? "" : " epoch " + e.getEpoch());
+    String by = e.getUser().isEmpty() ? "" : " (by " + e.getUser() + ")";
     return Text.clean(
-        time
-            + "  #"
-            + e.getSequence()
-            + " "
-            + e.getKind()
-            + (e.getSubject().isEmpty() ? "" : " " + e.getSubject())
-            + (e.getEpoch() == 0 ? "" : " epoch " + e.getEpoch())
-            + ": "
-            + e.getText()
-            + (e.getUser().isEmpty() ? "" : " (by " + e.getUser() + ")"));
+        time + "  #" + e.getSequence() + " " + e.getKind() + about + ": " + e.getText() + by);
   }
 
   private static String role(RoleChange r, Paint paint) {
@@ -70,12 +65,12 @@ public final class WatchLines {
   private static String node(NodeChange n, Paint paint) {
     String change =
         n.getFrom() == n.getTo()
-            ? Names.of(n.getTo())
-            : Names.of(n.getFrom()) + " -> " + Names.of(n.getTo());
+            ? Text.name(n.getTo())
+            : Text.name(n.getFrom()) + " -> " + Text.name(n.getTo());
     return Text.clean(n.getSite() + " " + n.getNode() + " ")
         + paint.state(n.getTo(), change)
         + " "
-        + paint.health(n.getStatus(), Names.of(n.getStatus()))
+        + paint.health(n.getStatus(), Text.name(n.getStatus()))
         + override(n)
         + (n.getMessage().isEmpty() ? "" : "  " + Text.clean(n.getMessage()));
   }

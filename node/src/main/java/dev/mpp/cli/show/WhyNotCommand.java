@@ -1,24 +1,19 @@
 package dev.mpp.cli.show;
 
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
-import dev.mpp.cli.client.OptionValues;
-import dev.mpp.cli.client.OutputOptions;
-import dev.mpp.cli.terminal.Json;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.Page;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.proto.v1.Guard;
+import dev.mpp.proto.v1.GuardKind;
 import dev.mpp.proto.v1.WhyNotReply;
 import dev.mpp.proto.v1.WhyNotRequest;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 @Command(
     name = "why-not",
-    mixinStandardHelpOptions = true,
     description = {
       "Says why a site is not ACTIVE for a service: every guard that keeps it from being so now,"
           + " each with its remedy.",
@@ -37,8 +32,7 @@ import picocli.CommandLine.Parameters;
       "Exit status: 0 it is ACTIVE, or nothing keeps it from being so; 1 there are guards, or"
           + " refused; 2 wrong usage; 3 no node can be reached.",
     })
-public final class WhyNotCommand implements Callable<Integer> {
-  private final Cli cli;
+public final class WhyNotCommand extends Subcommand.Showing {
 
   @Parameters(
       index = "0",
@@ -54,25 +48,16 @@ public final class WhyNotCommand implements Callable<Integer> {
       description = "Name of the site; none: that of the node that answers.")
   private String site = "";
 
-  @Mixin private OutputOptions output = new OutputOptions();
-
-  public WhyNotCommand(Cli cli) {
-    this.cli = cli;
-  }
-
   @Override
   public Integer call() {
     WhyNotRequest request = WhyNotRequest.newBuilder().setService(service).setSite(site).build();
-    WhyNotReply reply = cli.nodes().ask(stub -> stub.whyNot(request));
-    output.print(cli.terminal(), () -> Json.of(reply), () -> text(reply));
+    WhyNotReply reply = nodes().ask(stub -> stub.whyNot(request));
+    show(reply, () -> text(reply));
     return reply.getGuardsCount() == 0 ? 0 : CliFailure.REFUSED;
   }
 
   private String text(WhyNotReply r) {
-    Page page = new Page(cli.terminal());
-    if (r.getInsecure()) {
-      page.text(0, "! " + OptionValues.INSECURE, page.paint::warning);
-    }
+    Page page = page(r.getInsecure());
     boolean free = r.getGuardsCount() == 0;
     String age = r.hasAgeMillis() ? " (said " + Text.duration(r.getAgeMillis()) + " ago)" : "";
     page.text(
@@ -101,7 +86,8 @@ public final class WhyNotCommand implements Callable<Integer> {
   /** What, and below it the remedy. */
   static void guards(Page page, List<Guard> guards, int indent) {
     for (Guard g : guards) {
-      page.item(indent, Names.of(g.getKind()), page.paint::bad, g.getWhat());
+      String kind = g.getKind() == GuardKind.UNRECOGNIZED ? "OTHER" : Text.name(g.getKind());
+      page.item(indent, kind, page.paint::bad, g.getWhat());
       page.text(indent + 4, "-> " + g.getRemedy());
     }
   }

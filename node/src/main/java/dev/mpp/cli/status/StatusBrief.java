@@ -1,7 +1,6 @@
 package dev.mpp.cli.status;
 
 import dev.mpp.cli.show.OverrideText;
-import dev.mpp.cli.show.Roles;
 import dev.mpp.cli.show.SiteSection;
 import dev.mpp.cli.show.Verdicts;
 import dev.mpp.cli.terminal.Paint;
@@ -13,7 +12,6 @@ import dev.mpp.proto.v1.Health;
 import dev.mpp.proto.v1.NodeType;
 import dev.mpp.proto.v1.NodeView;
 import dev.mpp.proto.v1.PeerStatus;
-import dev.mpp.proto.v1.PoolView;
 import dev.mpp.proto.v1.ServiceStatus;
 import dev.mpp.proto.v1.State;
 import dev.mpp.proto.v1.StatusReply;
@@ -25,7 +23,7 @@ import java.util.List;
  * The verdict, what needs attention and who serves, on a terminal of 80 columns and 24 lines. What
  * is well takes one line; what finds no room is counted ({@code mpp status --all} has it).
  */
-final class StatusBrief {
+public final class StatusBrief {
   static final int COLUMNS = 80;
 
   /** The prompt takes the last one. */
@@ -45,6 +43,12 @@ final class StatusBrief {
     this.reply = reply;
     this.terminal = terminal;
     this.paint = new Paint(terminal.colour());
+  }
+
+  /** Prints it, and returns the exit status. */
+  public static int print(StatusReply reply, Terminal terminal) {
+    terminal.print(render(reply, terminal));
+    return Verdicts.exit(reply);
   }
 
   static String render(StatusReply reply, Terminal terminal) {
@@ -91,10 +95,10 @@ final class StatusBrief {
   // ---- what needs attention -----------------------------------------------------------------
 
   private List<String> troubles(int room) {
-    List<String> all = new ArrayList<>(Troubles.of(reply));
+    List<String> all = new ArrayList<>(Verdicts.troubles(reply));
     for (ServiceStatus s : Verdicts.worstFirst(reply)) {
       orders(s, all);
-      if (Verdicts.of(s).getLevel() == Verdict.Level.DOWN) {
+      if (s.getVerdict().getLevel() == Verdict.Level.DOWN) {
         all.add(s.getSentence());
       }
       if (!s.getDiffers().isEmpty()) {
@@ -146,7 +150,7 @@ final class StatusBrief {
     for (ServiceStatus s : Verdicts.worstFirst(reply)) {
       List<String> rows = servers(s);
       every.addAll(rows);
-      if (Verdicts.of(s).getLevel() != Verdict.Level.OK) {
+      if (s.getVerdict().getLevel() != Verdict.Level.OK) {
         unwell.addAll(rows);
       }
     }
@@ -161,13 +165,9 @@ final class StatusBrief {
     }
     for (SiteSection site : SiteSection.of(reply)) {
       String name = site.view().getSite();
-      for (PoolView pool : site.view().getPoolsList()) {
-        if (pool.getService().equals(s.getService())) {
-          for (NodeView node : pool.getNodesList()) {
-            rows.add(row(name, site, node));
-            name = "";
-          }
-        }
+      for (NodeView node : site.servers(s.getService())) {
+        rows.add(row(name, site, node));
+        name = "";
       }
     }
     if (s.getInSyncCount() > 0) {
@@ -181,15 +181,10 @@ final class StatusBrief {
     List<String> facts = new ArrayList<>();
     facts.add("in sync: " + String.join(", ", s.getInSyncList()));
     for (SiteSection site : SiteSection.of(reply)) {
-      for (PoolView pool : site.view().getPoolsList()) {
-        if (pool.getService().equals(s.getService())
-            && pool.getEligible()
-            && !site.stale()
-            && !Roles.serves(s, site.view(), pool)
-            && pool.getReason().startsWith("ready to take over with ")) {
-          facts.add(site.view().getSite() + " " + pool.getReason());
-        }
-      }
+      site.pool(s.getService())
+          .filter(p -> p.getEligible() && !site.stale() && !Verdicts.serves(s, site.view(), p))
+          .filter(p -> p.getReason().startsWith("ready to take over with "))
+          .ifPresent(p -> facts.add(site.view().getSite() + " " + p.getReason()));
     }
     return String.join("; ", facts);
   }
@@ -213,7 +208,7 @@ final class StatusBrief {
       notes.add("never ACTIVE");
     }
     if (node.hasOverride()) {
-      notes.add("override " + OverrideText.of(node));
+      notes.add("override " + OverrideText.of(node.getOverride()));
     }
     if (node.getSinceWallMillis() > 0 && !site.stale()) {
       notes.add("for " + Elapsed.whole(reply.getWallMillis() - node.getSinceWallMillis()));

@@ -2,7 +2,6 @@ package dev.mpp.cli.status;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mpp.cli.show.Listing;
-import dev.mpp.cli.show.Roles;
 import dev.mpp.cli.show.SiteSection;
 import dev.mpp.cli.show.Verdicts;
 import dev.mpp.cli.terminal.Paint;
@@ -12,7 +11,6 @@ import dev.mpp.cli.terminal.Text;
 import dev.mpp.proto.v1.Health;
 import dev.mpp.proto.v1.LedgerStatus;
 import dev.mpp.proto.v1.NodeView;
-import dev.mpp.proto.v1.PoolView;
 import dev.mpp.proto.v1.PoolsReply;
 import dev.mpp.proto.v1.ServiceStatus;
 import dev.mpp.proto.v1.SiteView;
@@ -50,20 +48,9 @@ final class StatusScreen {
     reply.getServicesList().forEach(screen::service);
     screen.table(
         row -> row.path("kind").asText().matches("site|witness"),
-        "site",
-        "kind",
-        "state",
-        "heard",
-        "status",
-        "version",
-        "message");
+        "site kind state heard status version message");
     screen.table(
-        row -> row.path("kind").asText().equals("checkpoint"),
-        "site",
-        "name",
-        "status",
-        "req",
-        "message");
+        row -> row.path("kind").asText().equals("checkpoint"), "site name status req message");
     screen.ledger(reply.getLedger());
     screen.out.append('\n');
     screen.verdicts(Verdicts.closing(reply, screen.columns));
@@ -79,20 +66,14 @@ final class StatusScreen {
 
   private void head() {
     SiteView local = reply.getLocal();
-    line(
-        "MPP "
-            + local.getVersion()
-            + " at "
-            + local.getSite()
-            + (local.getInstance().isEmpty() ? "" : " instance " + local.getInstance())
-            + (local.getWitness() ? " (witness)" : "")
-            + ", "
-            + terminal.timeAndZone(reply.getWallMillis())
-            + observing());
+    String instance = local.getInstance().isEmpty() ? "" : " instance " + local.getInstance();
+    String who = local.getSite() + instance + (local.getWitness() ? " (witness)" : "");
+    String when = terminal.timeAndZone(reply.getWallMillis());
+    line("MPP %s at %s, %s%s".formatted(local.getVersion(), who, when, observing()));
     if (reply.hasTwin()) {
       twin(reply.getTwin());
     }
-    Troubles.of(reply).forEach(this::warn);
+    Verdicts.troubles(reply).forEach(this::warn);
     reply.getOutboundDnsList().forEach(text -> line(Text.clean(text)));
   }
 
@@ -115,56 +96,39 @@ final class StatusScreen {
     line("TWIN " + Text.clean(twin.getSentence()));
     if (twin.hasView()) {
       SiteView other = twin.getView();
+      String acts = other.getPassive() ? "passive" : "acts";
+      String age = Text.duration(twin.getHeardAgeMillis());
       line(
           "     %s: %s, version %s, heard %s ago"
-              .formatted(
-                  other.getInstance(),
-                  other.getPassive() ? "passive" : "acts",
-                  other.getVersion(),
-                  Text.duration(twin.getHeardAgeMillis())));
+              .formatted(other.getInstance(), acts, other.getVersion(), age));
     }
   }
 
   private void service(ServiceStatus s) {
-    String role = Roles.sentence(s);
+    String role = Verdicts.role(s);
     String painted =
         s.getObserved()
             ? paint.warning(role)
-            : Roles.nobody(s)
+            : Verdicts.nobody(s)
                 ? paint.bad(role)
                 : s.getServing() ? paint.good(role) : paint.warning(role);
-    out.append('\n')
-        .append(paint.bold("SERVICE " + s.getService()))
-        .append("   ")
-        .append(painted)
-        .append("   epoch ")
-        .append(s.getEpoch())
-        .append(lease(s))
-        .append('\n');
-    if (Roles.lapsed(s) && cutOff()) {
+    String name = paint.bold("SERVICE " + s.getService());
+    out.append("\n" + name + "   " + painted + "   epoch " + s.getEpoch() + lease(s) + "\n");
+    if (Verdicts.lapsed(s) && cutOff()) {
       warn("this node has lost quorum: another site may be ACTIVE; ask one there.");
     }
     if (s.hasPaused()) {
       warn(
-          "PAUSED by "
-              + s.getPaused().getBy()
-              + ": "
-              + s.getPaused().getReason()
-              + " — the roles stay where they are, whatever fails, until mpp resume "
-              + s.getService());
+          "PAUSED by %s: %s — the roles stay where they are, whatever fails, until mpp resume %s"
+              .formatted(s.getPaused().getBy(), s.getPaused().getReason(), s.getService()));
     }
     if (!s.getReleasing().isEmpty()) {
       warn("BEING RELEASED: " + s.getReleasing() + " disarms its server; nobody fails over.");
     }
     if (s.hasMoving()) {
-      warn(
-          "SWITCHOVER to "
-              + s.getMoving().getTarget()
-              + (s.getMoving().getHandedOver() ? " (handed over)" : "")
-              + ", by "
-              + s.getMoving().getBy()
-              + ": "
-              + s.getMoving().getReason());
+      var move = s.getMoving();
+      String to = move.getTarget() + (move.getHandedOver() ? " (handed over)" : "");
+      warn("SWITCHOVER to %s, by %s: %s".formatted(to, move.getBy(), move.getReason()));
     }
     failing(s);
     text(2, s.getSentence());
@@ -186,44 +150,30 @@ final class StatusScreen {
     }
     table(
         row -> row.path("service").asText().equals(s.getService()),
-        "site",
-        "kind",
-        "name",
-        "state",
-        "status",
-        "req",
-        "lag",
-        "message");
+        "site kind name state status req lag message");
   }
 
-  private void table(Predicate<ObjectNode> wanted, String... columns) {
+  /**
+   * @param columns with spaces between them
+   */
+  private void table(Predicate<ObjectNode> wanted, String columns) {
     List<ObjectNode> some = rows.stream().filter(wanted).toList();
     if (!some.isEmpty()) {
-      out.append('\n').append(Table.of(some, List.of(columns), this.columns, paint));
+      out.append('\n').append(Table.of(some, List.of(columns.split(" ")), this.columns, paint));
     }
   }
 
   /** A pause or an override keeps a node ACTIVE whatever its polls say. */
   private void failing(ServiceStatus s) {
     for (SiteSection site : SiteSection.of(reply)) {
-      for (PoolView pool : site.view().getPoolsList()) {
-        for (NodeView n : pool.getNodesList()) {
-          boolean critical =
-              n.getMeasured() == Health.HEALTH_OK_CRITICAL || n.getMeasured() == Health.HEALTH_FAIL;
-          if (pool.getService().equals(s.getService())
-              && n.getState() == State.STATE_ACTIVE
-              && critical) {
-            warn(
-                "ACTIVE "
-                    + Text.hostPort(n.getHost(), n.getPort())
-                    + " failed its last "
-                    + n.getReq()
-                    + " polls"
-                    + (s.hasPaused() || n.hasOverride()
-                        ? ", and nobody takes over: "
-                            + (s.hasPaused() ? "the service is paused" : "an override pins it")
-                        : ""));
-          }
+      for (NodeView n : site.servers(s.getService())) {
+        boolean critical =
+            n.getMeasured() == Health.HEALTH_OK_CRITICAL || n.getMeasured() == Health.HEALTH_FAIL;
+        if (n.getState() == State.STATE_ACTIVE && critical) {
+          String why = s.hasPaused() ? "the service is paused" : "an override pins it";
+          String stays = s.hasPaused() || n.hasOverride() ? ", and nobody takes over: " + why : "";
+          String server = Text.hostPort(n.getHost(), n.getPort());
+          warn("ACTIVE %s failed its last %s polls%s".formatted(server, n.getReq(), stays));
         }
       }
     }
@@ -249,27 +199,18 @@ final class StatusScreen {
 
   private void ledger(LedgerStatus ledger) {
     out.append('\n').append(paint.bold("LEDGER")).append('\n');
-    if (ledger.getRole().startsWith("pair") || ledger.getRole().equals("solo")) {
-      line(
-          "  "
-              + ledger.getRole()
-              + (ledger.hasFreshAgeMillis()
-                  ? ", agreed " + Text.duration(ledger.getFreshAgeMillis()) + " ago"
-                  : ", nothing agreed since the start"));
+    boolean fresh = ledger.hasFreshAgeMillis();
+    String ago = Text.duration(ledger.getFreshAgeMillis()) + " ago";
+    String role = ledger.getRole();
+    if (role.startsWith("pair") || role.equals("solo")) {
+      line("  " + role + (fresh ? ", agreed " + ago : ", nothing agreed since the start"));
       return;
     }
+    String leader = ledger.getLeader().isEmpty() ? "unknown" : ledger.getLeader();
+    String age = fresh ? "fresh " + ago : "nothing applied since the start";
     line(
-        "  leader "
-            + (ledger.getLeader().isEmpty() ? "unknown" : ledger.getLeader())
-            + ", this node "
-            + ledger.getRole()
-            + ", term "
-            + ledger.getTerm()
-            + ", applied "
-            + ledger.getAppliedIndex()
-            + (ledger.hasFreshAgeMillis()
-                ? ", fresh " + Text.duration(ledger.getFreshAgeMillis()) + " ago"
-                : ", nothing applied since the start"));
+        "  leader %s, this node %s, term %s, applied %s, %s"
+            .formatted(leader, role, ledger.getTerm(), ledger.getAppliedIndex(), age));
   }
 
   private void warn(String text) {

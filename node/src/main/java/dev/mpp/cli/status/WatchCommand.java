@@ -3,13 +3,13 @@ package dev.mpp.cli.status;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.Nodes;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.show.WatchLines;
 import dev.mpp.cli.terminal.LiveScreen;
 import dev.mpp.proto.v1.JournalEntry;
 import dev.mpp.proto.v1.JournalPage;
 import dev.mpp.proto.v1.JournalRequest;
 import dev.mpp.proto.v1.StatusReply;
-import dev.mpp.proto.v1.StatusRequest;
 import dev.mpp.proto.v1.WatchEvent;
 import dev.mpp.proto.v1.WatchRequest;
 import io.grpc.StatusRuntimeException;
@@ -26,7 +26,6 @@ import sun.misc.Signal;
 
 @Command(
     name = "watch",
-    mixinStandardHelpOptions = true,
     description = {
       "Shows live whether everything is all right, who serves, and what happened.",
       "Without a terminal, or with --lines: a line for each change of a role or a server and each"
@@ -38,10 +37,7 @@ import sun.misc.Signal;
       "A node that does not answer, at the beginning or later, is tried again every second, and the"
           + " others in turn."
     })
-public final class WatchCommand implements Runnable {
-  private static final long RETRY_MILLIS = 1_000;
-
-  private final Cli cli;
+public final class WatchCommand extends Subcommand {
 
   @Option(
       names = "--after",
@@ -65,15 +61,11 @@ public final class WatchCommand implements Runnable {
   private boolean connected;
   private String told = "";
 
-  public WatchCommand(Cli cli) {
-    this.cli = cli;
-  }
-
   @Override
-  public void run() {
-    if (count == null && after < 0 && cli.terminal().live()) {
+  public Integer call() {
+    if (count == null && after < 0 && terminal().live()) {
       live();
-      return;
+      return 0;
     }
     lines = count == null ? 0 : count;
     if (lines != 0) {
@@ -82,8 +74,7 @@ public final class WatchCommand implements Runnable {
     while (!enough()) {
       try {
         if (!connected) {
-          cli.warnInsecure(
-              cli.nodes().ask(stub -> stub.status(StatusRequest.getDefaultInstance())));
+          cli().warnInsecure(nodes().status());
         }
         follow();
       } catch (CliFailure e) {
@@ -94,11 +85,12 @@ public final class WatchCommand implements Runnable {
         pause();
       }
     }
+    return 0;
   }
 
   private void live() {
     try {
-      new LiveWatch(cli).run();
+      new LiveWatch(cli()).run();
     } catch (IOException e) {
       throw CliFailure.refused("no live screen here (" + e.getMessage() + "): mpp watch --lines");
     }
@@ -108,8 +100,8 @@ public final class WatchCommand implements Runnable {
   private void tell(String trouble) {
     if (!trouble.equals(told)) {
       told = trouble;
-      cli.terminal().err().println(trouble);
-      cli.terminal().err().flush();
+      terminal().err().println(trouble);
+      terminal().err().flush();
     }
   }
 
@@ -122,46 +114,34 @@ public final class WatchCommand implements Runnable {
     if (after >= 0) {
       request.setAfter(after);
     }
-    long ended =
-        cli.nodes()
-            .on(
-                stub -> {
-                  Iterator<WatchEvent> events = stub.watch(request.build());
-                  try {
-                    while (!enough() && events.hasNext()) {
-                      connected = true;
-                      told = "";
-                      print(events.next());
-                    }
-                  } catch (StatusRuntimeException e) {
-                    if (e.getStatus().getCode() == io.grpc.Status.Code.CANCELLED) {
-                      return printed;
-                    }
-                    throw e;
-                  }
-                  return printed;
-                });
+    long ended = nodes().on(stub -> events(stub.watch(request.build())));
     if (ended < lines || lines == 0) {
       pause();
     }
+  }
+
+  /** Prints them, and returns how many lines there are by now. */
+  private long events(Iterator<WatchEvent> events) {
+    try {
+      while (!enough() && events.hasNext()) {
+        connected = true;
+        told = "";
+        print(events.next());
+      }
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() != io.grpc.Status.Code.CANCELLED) {
+        throw e;
+      }
+    }
+    return printed;
   }
 
   private void print(WatchEvent event) {
     if (event.hasEntry()) {
       after = Math.max(after, event.getEntry().getSequence());
     }
-    cli.terminal().out().println(WatchLines.line(event, cli.terminal()));
-    cli.terminal().out().flush();
+    println(WatchLines.line(event, terminal()));
     printed++;
-  }
-
-  private static void pause() {
-    try {
-      Thread.sleep(RETRY_MILLIS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw CliFailure.refused("interrupted");
-    }
   }
 
   /**
@@ -275,7 +255,7 @@ public final class WatchCommand implements Runnable {
       long through = 0;
       while (!Thread.currentThread().isInterrupted()) {
         try {
-          StatusReply status = nodes.ask(stub -> stub.status(StatusRequest.getDefaultInstance()));
+          StatusReply status = nodes.status();
           nodes = nodes.answered();
           boolean another = !status.getLocal().getSite().equals(asked);
           asked = status.getLocal().getSite();

@@ -8,15 +8,14 @@ import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.json.News;
 import dev.mpp.proto.v1.JournalEntry;
-import dev.mpp.proto.v1.NodeView;
 import dev.mpp.proto.v1.PeerStatus;
-import dev.mpp.proto.v1.PoolView;
 import dev.mpp.proto.v1.ServiceStatus;
 import dev.mpp.proto.v1.StatusReply;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -155,13 +154,9 @@ final class WatchScreen {
   }
 
   private static String servers(SiteSection site) {
-    List<String> all = new ArrayList<>();
-    for (PoolView pool : site.view().getPoolsList()) {
-      for (NodeView n : pool.getNodesList()) {
-        all.add(Text.clean(n.getHost()) + " " + site.told(n.getState()));
-      }
-    }
-    return String.join(", ", all);
+    return site.servers()
+        .map(n -> Text.clean(n.getHost()) + " " + site.told(n.getState()))
+        .collect(Collectors.joining(", "));
   }
 
   /** In whole seconds, so that it is not sent more often than it says something. */

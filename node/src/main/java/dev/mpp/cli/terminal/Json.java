@@ -3,7 +3,6 @@ package dev.mpp.cli.terminal;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.util.TokenBuffer;
 import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
@@ -16,8 +15,6 @@ import java.io.UncheckedIOException;
 /** What {@code -o json} and {@code -o yaml} print. */
 public final class Json {
   private static final ObjectMapper MAPPER = new ObjectMapper();
-  private static final ObjectMapper PRETTY =
-      new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT);
 
   private Json() {}
 
@@ -27,11 +24,7 @@ public final class Json {
 
   /** On several lines, with a final newline. */
   public static String pretty(JsonNode node) {
-    try {
-      return PRETTY.writeValueAsString(node) + "\n";
-    } catch (JsonProcessingException e) {
-      throw new UncheckedIOException(e);
-    }
+    return node.toPrettyString() + "\n";
   }
 
   /** The same as YAML. */
@@ -51,11 +44,7 @@ public final class Json {
   }
 
   public static String line(JsonNode node) {
-    try {
-      return MAPPER.writeValueAsString(node);
-    } catch (JsonProcessingException e) {
-      throw new UncheckedIOException(e);
-    }
+    return node.toString();
   }
 
   /** A message, as the HTTP API shows it too. */

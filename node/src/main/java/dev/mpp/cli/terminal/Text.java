@@ -19,10 +19,6 @@ public final class Text {
     return text.length() >= width ? text : text + " ".repeat(width - text.length());
   }
 
-  public static String right(String text, int width) {
-    return text.length() >= width ? text : " ".repeat(width - text.length()) + text;
-  }
-
   /** Broken between words so that no line is wider; a longer word is broken itself. */
   public static List<String> wrap(String text, int width) {
     List<String> lines = new ArrayList<>();
@@ -66,9 +62,10 @@ public final class Text {
     return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
   }
 
-  /** The name of an enum constant on the wire without its type's prefix. */
-  public static String name(Enum<?> constant, String prefix) {
-    String name = constant.name();
-    return name.startsWith(prefix) ? name.substring(prefix.length()) : "?";
+  /** A constant of the wire without its type's prefix; one of a newer node is {@code ?}. */
+  public static String name(Enum<?> constant) {
+    String type = constant.getDeclaringClass().getSimpleName().replaceAll("(?<=.)([A-Z])", "_$1");
+    String prefix = type.toUpperCase(Locale.ROOT) + "_";
+    return constant.name().startsWith(prefix) ? constant.name().substring(prefix.length()) : "?";
   }
 }

@@ -7,6 +7,7 @@ import dev.mpp.access.TokenFile;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.OutputOptions;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.Json;
 import dev.mpp.cli.terminal.Table;
 import dev.mpp.node.config.read.ConfigFile;
@@ -27,8 +28,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The commands about the file of tokens that a site's {@code mpp.yml} names. */
-public abstract class TokenCommands implements Runnable {
-  final Cli cli;
+public abstract class TokenCommands extends Subcommand {
 
   @Option(
       names = "--config",
@@ -40,15 +40,11 @@ public abstract class TokenCommands implements Runnable {
   @Option(names = "--site", paramLabel = "NAME", description = "In place of the file's site:.")
   private Optional<String> site = Optional.empty();
 
-  TokenCommands(Cli cli) {
-    this.cli = cli;
-  }
-
   /** What it does with the file. */
   abstract void run(TokenFile file, Path config) throws IOException;
 
   @Override
-  public final void run() {
+  public final Integer call() {
     try {
       run(new TokenFile(ConfigFile.load(config, site).config().tokens()), config);
     } catch (FileSystemException e) {
@@ -56,11 +52,11 @@ public abstract class TokenCommands implements Runnable {
     } catch (ConfigException | IOException e) {
       throw CliFailure.refused(String.valueOf(e.getMessage()));
     }
+    return 0;
   }
 
   @Command(
       name = "add",
-      mixinStandardHelpOptions = true,
       description = {
         "Makes a token with which somebody logs in to the dashboard and the HTTP API of this site.",
         "It is shown once, on a line of its own: only its SHA-256 is kept. The running node takes it"
@@ -95,10 +91,6 @@ public abstract class TokenCommands implements Runnable {
         description = "How long it is valid (default: until it is removed).")
     private Optional<Integer> days = Optional.empty();
 
-    public Add(Cli cli) {
-      super(cli);
-    }
-
     @Override
     void run(TokenFile file, Path config) throws IOException {
       days.ifPresent(n -> Cli.positive("--days", n));
@@ -115,9 +107,9 @@ public abstract class TokenCommands implements Runnable {
             }
             return Stream.concat(before.stream(), Stream.of(token)).toList();
           });
-      cli.terminal().out().println(secret);
+      out().println(secret);
       String until = ends.map(e -> " until " + e).orElse("");
-      cli.terminal()
+      terminal()
           .err()
           .println(
               "OK: %s is %s%s; the token above is not shown again"
@@ -133,16 +125,9 @@ public abstract class TokenCommands implements Runnable {
     }
   }
 
-  @Command(
-      name = "list",
-      mixinStandardHelpOptions = true,
-      description = "Shows who has a token of this site, and until when.")
+  @Command(name = "list", description = "Shows who has a token of this site, and until when.")
   public static final class Show extends TokenCommands {
     @Mixin private OutputOptions output = new OutputOptions();
-
-    public Show(Cli cli) {
-      super(cli);
-    }
 
     @Override
     void run(TokenFile file, Path config) throws IOException {
@@ -155,22 +140,17 @@ public abstract class TokenCommands implements Runnable {
             .put("role", t.role().toString())
             .put("ends", t.valid(now) ? ends : ends + " (over)");
       }
-      output.print(cli.terminal(), () -> rows, () -> Table.of(rows));
+      output.print(terminal(), () -> rows, () -> Table.of(rows));
     }
   }
 
   @Command(
       name = "remove",
-      mixinStandardHelpOptions = true,
       description = "Ends somebody's token and logins at this site at once.",
       footer = {"", "Where the file was copied to other sites, remove it there too."})
   public static final class Remove extends TokenCommands {
     @Parameters(paramLabel = "NAME", description = "As mpp token list shows it.")
     private String name = "";
-
-    public Remove(Cli cli) {
-      super(cli);
-    }
 
     @Override
     void run(TokenFile file, Path config) throws IOException {
@@ -183,7 +163,7 @@ public abstract class TokenCommands implements Runnable {
             }
             return left;
           });
-      cli.terminal().out().println("OK: the token of " + name + " is not valid any more");
+      out().println("OK: the token of " + name + " is not valid any more");
     }
   }
 }

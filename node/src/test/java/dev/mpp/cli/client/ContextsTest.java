@@ -72,7 +72,7 @@ final class ContextsTest {
   @Test
   void whereTheFileIs() {
     assertEquals(
-        Path.of("/x/mpp/contexts.yml"), Context.usualFile(Map.of("XDG_CONFIG_HOME", "/x")));
-    assertTrue(Context.usualFile(Map.of()).endsWith(Path.of(".config", "mpp", "contexts.yml")));
+        Path.of("/x/mpp/contexts.yml"), Connection.usualFile(Map.of("XDG_CONFIG_HOME", "/x")));
+    assertTrue(Connection.usualFile(Map.of()).endsWith(Path.of(".config", "mpp", "contexts.yml")));
   }
 }

@@ -1,5 +1,6 @@
 package dev.mpp.cli;
 
+import dev.mpp.access.OrderKind;
 import dev.mpp.cli.certs.CertsCommands;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
@@ -159,8 +160,7 @@ public final class Commands {
               new MySqlTrustCommand(cli),
               new MySqlRotatePasswordCommand(cli),
               new MySqlCheckCommand(cli));
-      case "node" ->
-          with(daemon.get(), new NodeRestartCommand()).addSubcommand("stop", order("node stop"));
+      case "node" -> orders(name, with(daemon.get(), new NodeRestartCommand()));
       case "list" -> new ListCommand();
       case "plan" ->
           group(
@@ -169,18 +169,15 @@ public final class Commands {
               new PlanFailoverCommand());
       case "is-active" -> new IsActiveCommand();
       case "checkpoint" -> new CheckpointCommand();
-      case "site" ->
-          orders(
-              "Keeps a site from taking roles, and lets it again.",
-              "site drain",
-              "site maintenance",
-              "site return");
+      case "site" -> orders(name, "Keeps a site from taking roles, and lets it again.");
       case "drill" -> new DrillCommand(cli);
       case "rejoin" -> new RejoinCommand(cli);
       case "errant" -> new ErrantCommand(cli);
       case "server" ->
-          orders("Overrides what MPP thinks of one MySQL server, and ends that.", "server unset")
-              .addSubcommand(new ServerSetCommand());
+          orders(
+              name,
+              "Overrides what MPP thinks of one MySQL server, and ends that.",
+              new ServerSetCommand());
       case "certs" ->
           group(
               "Makes and checks certificates, for those without a PKI; needs no node.",
@@ -193,17 +190,12 @@ public final class Commands {
               "Explains the keys of mpp.yml, and compares what the sites run with.",
               new ConfigExplainCommand(),
               new ConfigDiffCommand());
-      case "observe" -> orders("Orders about services that MPP only watches.", "observe end");
+      case "observe" -> orders(name, "Orders about services that MPP only watches.");
       case "release" -> new ReleaseCommand(cli);
       case "member" ->
-          orders(
-                  "Lists and changes the voters of the ledger.",
-                  "member add",
-                  "member remove",
-                  "member replace")
-              .addSubcommand(new MembersCommand());
-      case "twin" -> orders("Orders about the two instances of a site.", "twin handover");
-      case "notify" -> orders("Tests who is told of events (notify: in mpp.yml).", "notify test");
+          orders(name, "Lists and changes the voters of the ledger.", new MembersCommand());
+      case "twin" -> orders(name, "Orders about the two instances of a site.");
+      case "notify" -> orders(name, "Tests who is told of events (notify: in mpp.yml).");
       case "token" ->
           group(
               "Says who may log in to the dashboard and the HTTP API of a site.",
@@ -228,20 +220,22 @@ public final class Commands {
                   "Plays what-if scenarios on this machine; needs no node.",
                   new SimulatePoolCommand())
               .setUsageHelpWidth(SIMULATION_COLUMNS);
-      default -> order(name);
+      default -> OrderCommand.named(name, cli);
     };
   }
 
-  private CommandLine order(String name) {
-    return OrderCommand.named(name, cli);
+  /** A command whose subcommands are the orders that begin with its name, and these. */
+  private CommandLine orders(String name, String description, Object... subcommands) {
+    return with(orders(name, group(description)), subcommands);
   }
 
-  private CommandLine orders(String description, String... names) {
-    CommandLine group = group(description);
-    for (String name : names) {
-      group.addSubcommand(name.substring(name.indexOf(' ') + 1), order(name));
+  private CommandLine orders(String name, CommandLine parent) {
+    for (OrderKind kind : OrderKind.values()) {
+      if (kind.command().size() == 2 && kind.command().getFirst().equals(name)) {
+        parent.addSubcommand(OrderCommand.named(String.join(" ", kind.command()), cli));
+      }
     }
-    return group;
+    return parent;
   }
 
   private static CommandLine with(Object command, Object... subcommands) {

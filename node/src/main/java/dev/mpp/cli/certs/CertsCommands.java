@@ -68,7 +68,6 @@ public abstract class CertsCommands extends Subcommand {
     @Option(
         names = "--days",
         paramLabel = "N",
-        defaultValue = "3650",
         description = "How long it is valid (default: ${DEFAULT-VALUE}).")
     private int days = 3650;
 
@@ -129,7 +128,6 @@ public abstract class CertsCommands extends Subcommand {
     @Option(
         names = "--days",
         paramLabel = "N",
-        defaultValue = "365",
         description = "How long it is valid (default: ${DEFAULT-VALUE}).")
     private int days = 365;
 

@@ -6,6 +6,7 @@ import dev.mpp.cli.terminal.Json;
 import dev.mpp.cli.terminal.Page;
 import dev.mpp.cli.terminal.Table;
 import dev.mpp.cli.terminal.Terminal;
+import dev.mpp.proto.v1.Order;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.Objects;
@@ -82,6 +83,16 @@ public abstract class Subcommand implements Callable<Integer> {
     protected final Page page(boolean insecure) {
       Page page = new Page(terminal());
       return insecure ? page.text(0, "! " + OptionValues.INSECURE, page.paint::warning) : page;
+    }
+  }
+
+  /** One that gives an order. */
+  public abstract static class Ordering extends Subcommand {
+    @Mixin protected OperatorOptions who = new OperatorOptions();
+
+    /** Gives it with who orders it and why, and prints what came of it. */
+    protected final void give(Nodes nodes, Order.Builder order, String command, boolean dryRun) {
+      Answers.give(terminal(), nodes, who.sign(order, command, dryRun, terminal()), dryRun);
     }
   }
 }

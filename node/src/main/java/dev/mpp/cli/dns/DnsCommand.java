@@ -96,11 +96,10 @@ public final class DnsCommand extends Subcommand {
   @Option(
       names = "--rate-limit",
       paramLabel = "N",
-      defaultValue = "200",
       description =
           "UDP answers a second to one /24 or /56 for one name; 0: no limit. Default:"
               + " ${DEFAULT-VALUE}. This host is never limited.")
-  private int rateLimit;
+  private int rateLimit = 200;
 
   @Option(
       names = "--identity",
@@ -125,7 +124,6 @@ public final class DnsCommand extends Subcommand {
   @Option(
       names = "--validity",
       paramLabel = "DAYS",
-      defaultValue = "7",
       description = "How long a signature is valid, 1 to 30 days. Default: ${DEFAULT-VALUE}.")
   private int validityDays = 7;
 

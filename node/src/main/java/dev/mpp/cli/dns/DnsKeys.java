@@ -94,7 +94,6 @@ public abstract class DnsKeys extends Subcommand {
     @Option(
         names = "--algorithm",
         paramLabel = "NAME",
-        defaultValue = "ecdsap256sha256",
         description = "ecdsap256sha256 (13) or ed25519 (15). Default: ${DEFAULT-VALUE}.")
     private String algorithm = "ecdsap256sha256";
 
@@ -116,14 +115,12 @@ public abstract class DnsKeys extends Subcommand {
     @Option(
         names = "--count",
         paramLabel = "N",
-        defaultValue = "1",
         description = "How many ZSKs, each to follow the one before.")
     private int count = 1;
 
     @Option(
         names = "--every",
         paramLabel = "DAYS",
-        defaultValue = "90",
         description = "Days between them, at least 7. Default: ${DEFAULT-VALUE}.")
     private int everyDays = 90;
 
@@ -250,7 +247,6 @@ public abstract class DnsKeys extends Subcommand {
     @Option(
         names = "--after",
         paramLabel = "DAYS",
-        defaultValue = "7",
         description =
             "Days until it is gone, 3 to 365: the parent must have dropped its DS record by then."
                 + " Default: ${DEFAULT-VALUE}.")

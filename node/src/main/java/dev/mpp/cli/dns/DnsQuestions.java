@@ -126,12 +126,7 @@ public abstract class DnsQuestions extends Subcommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The name; absolute, dot or not.")
     private String name = "";
 
-    @Parameters(
-        index = "1",
-        arity = "0..1",
-        paramLabel = "TYPE",
-        defaultValue = "A",
-        description = "A if not given.")
+    @Parameters(index = "1", arity = "0..1", paramLabel = "TYPE", description = "A if not given.")
     private String type = "A";
 
     @Override

@@ -58,11 +58,7 @@ public final class JournalCommand extends Subcommand.Showing {
           "How many at most (default: 20; with --since all). With --follow: before the new ones.")
   private @Nullable Integer lines;
 
-  @Option(
-      names = "--after",
-      paramLabel = "SEQUENCE",
-      defaultValue = "-1",
-      description = "Start behind this entry.")
+  @Option(names = "--after", paramLabel = "SEQUENCE", description = "Start behind this entry.")
   private long after = -1;
 
   @Option(

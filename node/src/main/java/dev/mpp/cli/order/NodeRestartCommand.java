@@ -1,9 +1,7 @@
 package dev.mpp.cli.order;
 
-import dev.mpp.cli.client.Answers;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.Nodes;
-import dev.mpp.cli.client.OperatorOptions;
 import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.proto.v1.Order;
@@ -16,7 +14,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -34,7 +31,7 @@ import picocli.CommandLine.Option;
       "Exit status: 0 restarted, and every role is where it was; 1 refused, or a role moved;"
           + " 2 wrong usage; 3 not reachable, or it did not come back.",
     })
-public final class NodeRestartCommand extends Subcommand {
+public final class NodeRestartCommand extends Subcommand.Ordering {
 
   @Option(
       names = "--force",
@@ -50,24 +47,18 @@ public final class NodeRestartCommand extends Subcommand {
   @Option(names = "--dry-run", description = "Only say what would happen, or what is in the way.")
   private boolean dryRun;
 
-  @Mixin private OperatorOptions who = new OperatorOptions();
-
   @Override
   public Integer call() {
     Nodes nodes = nodes().only("mpp node restart");
-    Order order =
-        Order.newBuilder()
-            .setRestartNode(Order.Forced.newBuilder().setForce(force))
-            .setReason(who.reason())
-            .setUser(who.user())
-            .build();
+    Order.Builder order =
+        Order.newBuilder().setRestartNode(Order.Forced.newBuilder().setForce(force));
     if (dryRun) {
-      Answers.give(terminal(), nodes, order, true);
+      give(nodes, order, "mpp node restart", true);
       return 0;
     }
     StatusReply before = nodes.status();
     Nodes one = nodes.answered();
-    Answers.give(terminal(), one, order, false);
+    give(one, order, "mpp node restart", false);
     long began = System.nanoTime();
     StatusReply after = await(one, before, began);
     String back =

@@ -1,15 +1,12 @@
 package dev.mpp.cli.order;
 
-import dev.mpp.cli.client.Answers;
 import dev.mpp.cli.client.CliFailure;
-import dev.mpp.cli.client.OperatorOptions;
 import dev.mpp.cli.client.OptionValues;
 import dev.mpp.cli.client.Subcommand;
 import dev.mpp.proto.v1.Order;
 import dev.mpp.proto.v1.Override;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -36,7 +33,7 @@ import picocli.CommandLine.Parameters;
       "",
       "Exit status: 0 in force, 1 refused, 2 wrong usage, 3 no node can be reached.",
     })
-public final class ServerSetCommand extends Subcommand {
+public final class ServerSetCommand extends Subcommand.Ordering {
 
   @Parameters(paramLabel = "HOST:PORT", description = "The MySQL server, as mpp list prints it.")
   private String node = "";
@@ -88,8 +85,6 @@ public final class ServerSetCommand extends Subcommand {
   @Option(names = "--dry-run", description = "Only say what would happen, or what is in the way.")
   private boolean dryRun;
 
-  @Mixin private OperatorOptions who = new OperatorOptions();
-
   @java.lang.Override
   public Integer call() {
     Override.Builder what = Override.newBuilder();
@@ -114,9 +109,7 @@ public final class ServerSetCommand extends Subcommand {
             .setPool(pool)
             .setWhat(what)
             .setForSeconds(lasts == null ? 0 : OptionValues.seconds("--for", lasts));
-    Order.Builder order = Order.newBuilder().setSetServer(set);
-    Answers.give(
-        terminal(), nodes(), who.sign(order, "mpp server set", dryRun, terminal()), dryRun);
+    give(nodes(), Order.newBuilder().setSetServer(set), "mpp server set", dryRun);
     return 0;
   }
 }

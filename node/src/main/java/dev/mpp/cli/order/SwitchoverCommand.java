@@ -1,9 +1,7 @@
 package dev.mpp.cli.order;
 
-import dev.mpp.cli.client.Answers;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
-import dev.mpp.cli.client.OperatorOptions;
 import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.client.SwitchoverCall;
 import dev.mpp.cli.terminal.Json;
@@ -19,7 +17,6 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.UUID;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -51,7 +48,7 @@ import picocli.CommandLine.Parameters;
       "Exit status: 0 done (or nothing to do, or a dry run that could begin), 1 refused, rolled"
           + " back or unknown, 2 wrong usage, 3 unreachable.",
     })
-public final class SwitchoverCommand extends Subcommand {
+public final class SwitchoverCommand extends Subcommand.Ordering {
   private static final int CATCH_UP_SECONDS = 30;
   private static final Set<Result> GOOD =
       Set.of(Result.DONE, Result.NOTHING_TO_DO, Result.POSSIBLE);
@@ -86,8 +83,6 @@ public final class SwitchoverCommand extends Subcommand {
 
   @Option(names = "--json", description = "One JSON object for each gate, phase and the end.")
   private boolean json;
-
-  @Mixin private OperatorOptions who = new OperatorOptions();
 
   @Override
   public Integer call() {
@@ -127,8 +122,7 @@ public final class SwitchoverCommand extends Subcommand {
   private void cancel() {
     Order.Builder what =
         Order.newBuilder().setCancelSwitchover(Order.OfService.newBuilder().setService(service));
-    Order order = who.sign(what, "mpp switchover --cancel", dryRun, terminal());
-    Answers.give(terminal(), nodes(), order, dryRun);
+    give(nodes(), what, "mpp switchover --cancel", dryRun);
   }
 
   private void print(SwitchoverEvent e) {

@@ -3,7 +3,6 @@ package dev.mpp.cli.order;
 import dev.mpp.cli.client.Answers;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.Nodes;
-import dev.mpp.cli.client.OperatorOptions;
 import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.proto.v1.Guard;
@@ -15,7 +14,6 @@ import dev.mpp.proto.v1.StatusReply;
 import java.util.List;
 import java.util.Set;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -44,7 +42,7 @@ import picocli.CommandLine.Parameters;
       "",
       "Exit status: 0 begun (mpp watch shows the rest), 1 refused, 2 wrong usage, 3 unreachable.",
     })
-public final class TakeoverCommand extends Subcommand {
+public final class TakeoverCommand extends Subcommand.Ordering {
   /** What an operator who forces a takeover decides about. */
   private static final Set<GuardKind> TELLING =
       Set.of(
@@ -64,8 +62,6 @@ public final class TakeoverCommand extends Subcommand {
 
   @Option(names = "--dry-run", description = "Show what is known, judge it, and take nothing over.")
   private boolean dryRun;
-
-  @Mixin private OperatorOptions who = new OperatorOptions();
 
   @Override
   public Integer call() {

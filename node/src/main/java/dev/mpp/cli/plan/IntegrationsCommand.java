@@ -87,12 +87,8 @@ public final class IntegrationsCommand extends Subcommand {
           "10\\.1\\.0\\.10?(?:(?<between>\\D{1,4})(?:3306|7480|53)\\b)?"
               + "|(?<name>db\\.example\\.com)|\\b330(?<front>[67])\\b");
 
-  @Option(
-      names = "--config",
-      paramLabel = "FILE",
-      description = "Default: ${DEFAULT-VALUE}",
-      defaultValue = "/etc/mpp/mpp.yml")
-  private Path config = Path.of("mpp.yml");
+  @Option(names = "--config", paramLabel = "FILE", description = "Default: ${DEFAULT-VALUE}")
+  private Path config = Path.of("/etc/mpp/mpp.yml");
 
   @Option(
       names = "--service",

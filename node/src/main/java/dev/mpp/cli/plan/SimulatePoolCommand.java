@@ -126,7 +126,6 @@ public final class SimulatePoolCommand extends Subcommand {
   @Parameters(
       paramLabel = "FILE",
       arity = "0..1",
-      defaultValue = "-",
       description =
           "The scenario; - (the default) reads it from standard input, line by line: each step is"
               + " answered before the next is read.")

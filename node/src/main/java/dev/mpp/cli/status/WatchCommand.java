@@ -6,7 +6,6 @@ import dev.mpp.cli.client.Nodes;
 import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.show.WatchLines;
 import dev.mpp.cli.terminal.LiveScreen;
-import dev.mpp.proto.v1.JournalEntry;
 import dev.mpp.proto.v1.JournalPage;
 import dev.mpp.proto.v1.JournalRequest;
 import dev.mpp.proto.v1.StatusReply;
@@ -16,9 +15,9 @@ import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Iterator;
-import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -42,7 +41,6 @@ public final class WatchCommand extends Subcommand {
   @Option(
       names = "--after",
       paramLabel = "SEQUENCE",
-      defaultValue = "-1",
       description = "First print the journal behind this entry.")
   private long after = -1;
 
@@ -153,47 +151,32 @@ public final class WatchCommand extends Subcommand {
     private static final int OLDER = 300;
     private static final int ESCAPE = 27;
 
-    /** What the thread that draws is told. */
-    private sealed interface News {
-      record Heard(StatusReply status, List<JournalEntry> entries) implements News {}
-
-      record Lost(String why) implements News {}
-
-      record Key(char key) implements News {}
-
-      record Resized() implements News {}
-    }
-
     private final Cli cli;
-    private final BlockingQueue<News> news = new ArrayBlockingQueue<>(16);
+    private final WatchScreen screen;
+
+    /** What the thread that draws is to do; only it touches the screens and the two below. */
+    private final BlockingQueue<Consumer<LiveScreen>> news = new ArrayBlockingQueue<>(16);
+
+    private LiveScreen.Size size = LiveScreen.size();
+    private boolean goesOn = true;
 
     LiveWatch(Cli cli) {
       this.cli = cli;
+      this.screen = new WatchScreen(cli.terminal());
     }
 
     /** Until somebody ends it. */
     void run() throws IOException {
-      WatchScreen screen = new WatchScreen(cli.terminal());
       Thread last = Thread.ofPlatform().unstarted(() -> {});
       try (LiveScreen live = LiveScreen.open(cli.terminal().colour())) {
         last = Thread.ofPlatform().name("restore").unstarted(live::close);
         Runtime.getRuntime().addShutdownHook(last); // Ctrl-C
-        Signal.handle(new Signal("WINCH"), signal -> tell(new News.Resized()));
+        Signal.handle(new Signal("WINCH"), signal -> tell(this::resize));
         Thread.ofPlatform().daemon().name("ask").start(this::ask);
         Thread.ofPlatform().daemon().name("keys").start(() -> keys(System.in));
-        LiveScreen.Size size = LiveScreen.size();
-        boolean goesOn = true;
         while (goesOn) {
           live.draw(screen.render(size));
-          switch (news.take()) {
-            case News.Heard h -> screen.heard(h.status(), h.entries());
-            case News.Lost l -> screen.lost(l.why());
-            case News.Key k -> goesOn = key(k.key(), screen, live);
-            case News.Resized r -> {
-              size = LiveScreen.size();
-              live.forget();
-            }
-          }
+          news.take().accept(live);
         }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
@@ -205,22 +188,27 @@ public final class WatchCommand extends Subcommand {
       }
     }
 
-    /** Whether to go on. */
-    private static boolean key(char key, WatchScreen screen, LiveScreen live) {
+    private void resize(LiveScreen live) {
+      size = LiveScreen.size();
+      live.forget();
+    }
+
+    private void pressed(char key) {
+      tell(live -> key(key, live));
+    }
+
+    private void key(char key, LiveScreen live) {
       switch (key) {
-        case 'q', 'Q' -> {
-          return false;
-        }
+        case 'q', 'Q' -> goesOn = false;
         case 'k' -> screen.choose(-1);
         case 'j' -> screen.choose(1);
         case '\n', '\r', ' ' -> screen.unfold();
         case 'r', '\f' -> live.forget();
         default -> {}
       }
-      return true;
     }
 
-    private void tell(News what) {
+    private void tell(Consumer<LiveScreen> what) {
       try {
         news.put(what);
       } catch (InterruptedException e) {
@@ -235,16 +223,16 @@ public final class WatchCommand extends Subcommand {
       try {
         for (int c = in.read(); c >= 0; c = in.read()) {
           if (c != ESCAPE) {
-            tell(new News.Key((char) c));
+            pressed((char) c);
           } else if (in.read() == '[') {
             int arrow = in.read();
-            tell(new News.Key(arrow == 'A' ? 'k' : arrow == 'B' ? 'j' : '?'));
+            pressed(arrow == 'A' ? 'k' : arrow == 'B' ? 'j' : '?');
           }
         }
       } catch (IOException e) {
         // The terminal is gone.
       }
-      tell(new News.Key('q'));
+      pressed('q');
     }
 
     // ---- the node -----------------------------------------------------------------------------
@@ -264,9 +252,9 @@ public final class WatchCommand extends Subcommand {
               another ? entries.setNewest(true).build() : entries.setAfter(through).build();
           JournalPage page = nodes.ask(stub -> stub.journal(request));
           through = Math.max(another ? 0 : through, page.getThrough());
-          tell(new News.Heard(status, page.getEntriesList()));
+          tell(live -> screen.heard(status, page.getEntriesList()));
         } catch (RuntimeException e) {
-          tell(new News.Lost(String.valueOf(e.getMessage())));
+          tell(live -> screen.lost(String.valueOf(e.getMessage())));
           nodes = cli.quietNodes(); // another one may answer
         }
         try {

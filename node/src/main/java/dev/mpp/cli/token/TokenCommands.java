@@ -33,7 +33,6 @@ public abstract class TokenCommands extends Subcommand {
   @Option(
       names = "--config",
       paramLabel = "FILE",
-      defaultValue = "/etc/mpp/mpp.yml",
       description = "The site's configuration (default: ${DEFAULT-VALUE}).")
   private Path config = Path.of("/etc/mpp/mpp.yml");
 

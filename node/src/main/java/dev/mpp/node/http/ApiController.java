@@ -5,24 +5,17 @@ import com.google.protobuf.Message;
 import dev.mpp.json.JsonText;
 import dev.mpp.json.News;
 import dev.mpp.node.http.login.Refusal;
-import dev.mpp.proto.v1.CheckpointsReply;
-import dev.mpp.proto.v1.CheckpointsRequest;
 import dev.mpp.proto.v1.Dashboard;
 import dev.mpp.proto.v1.Dashboards;
 import dev.mpp.proto.v1.History;
 import dev.mpp.proto.v1.JournalPage;
 import dev.mpp.proto.v1.JournalRequest;
 import dev.mpp.proto.v1.NameServers;
+import dev.mpp.proto.v1.OperatorGrpc;
 import dev.mpp.proto.v1.OperatorGrpc.OperatorImplBase;
-import dev.mpp.proto.v1.PlanFailoverReply;
-import dev.mpp.proto.v1.PlanFailoverRequest;
-import dev.mpp.proto.v1.ReadyReply;
-import dev.mpp.proto.v1.ReadyRequest;
-import dev.mpp.proto.v1.StatusReply;
 import dev.mpp.proto.v1.StatusRequest;
 import dev.mpp.proto.v1.Timeline;
-import dev.mpp.proto.v1.WhyNotReply;
-import dev.mpp.proto.v1.WhyNotRequest;
+import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.micronaut.context.annotation.Requires;
 import io.micronaut.http.HttpRequest;
@@ -34,6 +27,7 @@ import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Header;
 import io.micronaut.scheduling.TaskExecutors;
 import io.micronaut.scheduling.annotation.ExecuteOn;
+import java.io.InputStream;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -110,38 +104,32 @@ final class ApiController {
     call(
         "status",
         "Everything that the node knows now",
-        StatusRequest.getDefaultInstance(),
-        StatusReply.getDefaultInstance(),
+        OperatorGrpc.getStatusMethod(),
         OperatorImplBase::status);
     call(
         "why-not",
         "Everything that keeps a site from being ACTIVE",
-        WhyNotRequest.getDefaultInstance(),
-        WhyNotReply.getDefaultInstance(),
+        OperatorGrpc.getWhyNotMethod(),
         OperatorImplBase::whyNot);
     call(
         "plan",
         "What would happen if sites were lost now",
-        PlanFailoverRequest.getDefaultInstance(),
-        PlanFailoverReply.getDefaultInstance(),
+        OperatorGrpc.getPlanFailoverMethod(),
         OperatorImplBase::planFailover);
     call(
         "ready",
         "Whether a failover would work now",
-        ReadyRequest.getDefaultInstance(),
-        ReadyReply.getDefaultInstance(),
+        OperatorGrpc.getReadyMethod(),
         OperatorImplBase::ready);
     call(
         "checkpoints",
         "What this site can reach",
-        CheckpointsRequest.getDefaultInstance(),
-        CheckpointsReply.getDefaultInstance(),
+        OperatorGrpc.getCheckpointsMethod(),
         OperatorImplBase::checkpoints);
     call(
         "journal",
         "What happened, as this node wrote it down",
-        JournalRequest.getDefaultInstance(),
-        JournalPage.getDefaultInstance(),
+        OperatorGrpc.getJournalMethod(),
         OperatorImplBase::journal);
     questions.put(
         "timeline",
@@ -168,7 +156,10 @@ final class ApiController {
   }
 
   private <Q extends Message, R extends Message> void call(
-      String path, String summary, Q asked, R answer, Operators.Question<Q, R> call) {
+      String path, String summary, MethodDescriptor<Q, R> method, Operators.Question<Q, R> call) {
+    // No bytes are a message without anything in it.
+    Q asked = method.parseRequest(InputStream.nullInputStream());
+    R answer = method.parseResponse(InputStream.nullInputStream());
     questions.put(
         path, new Question<>(summary, asked, answer, (q, http) -> operators.ask(q, call)));
   }

@@ -62,9 +62,11 @@ public final class IsActiveCommand extends Subcommand {
         }
       }
     }
-    String why = "%s is not a server of %s: ask a node of its own site (--node)";
+
     throw Status.NOT_FOUND
-        .withDescription(why.formatted(wanted, reply.getLocal().getSite()))
+        .withDescription(
+            "%s is not a server of %s: ask a node of its own site (--node)"
+                .formatted(wanted, reply.getLocal().getSite()))
         .asRuntimeException();
   }
 

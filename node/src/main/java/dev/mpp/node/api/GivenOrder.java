@@ -267,9 +267,10 @@ final class GivenOrder {
       return answers; // without one it is refused, or in force already
     } catch (TimeoutException e) {
       String why =
-          "the ledger did not confirm it within %.1f s: no majority? It may still come into force";
+          String.format(Locale.ROOT, "the ledger did not confirm it within %.1f s", within / 1e9);
       return List.of(
-          Answer.refused(String.format(Locale.ROOT, why, within / 1e9), "look at mpp status"));
+          Answer.refused(
+              why + ": no majority? It may still come into force", "look at mpp status"));
     } catch (ExecutionException e) {
       throw new IllegalStateException(e);
     } catch (InterruptedException e) {

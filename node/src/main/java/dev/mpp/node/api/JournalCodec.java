@@ -48,6 +48,8 @@ public final class JournalCodec {
   }
 
   /**
+   * What came of checking a journal.
+   *
    * @param whose the site, or the file
    */
   public static VerifyJournalReply encode(String whose, NodeControl.Verified verified) {

@@ -195,10 +195,15 @@ final class SwitchoverFollower implements NodeControl.Watcher {
 
   /** Another site opens the server that is first there. */
   private Optional<SwitchoverEnd> notFirst(NodeSnapshot snapshot) {
-    String why = "%s would open %s first: switch over to %2$s, and then to %s";
+
     return first(snapshot, n -> n.state() == State.STANDBY && n.facts().isPresent())
         .filter(first -> !server.equals(Optional.of(first)))
-        .flatMap(first -> end(Result.REFUSED, why.formatted(target, first, server.orElseThrow())));
+        .flatMap(
+            first ->
+                end(
+                    Result.REFUSED,
+                    "%s would open %s first: switch over to %2$s, and then to %s"
+                        .formatted(target, first, server.orElseThrow())));
   }
 
   /** Its site shows who is ACTIVE. */

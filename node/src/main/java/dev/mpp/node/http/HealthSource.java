@@ -83,10 +83,14 @@ public record HealthSource(Supplier<NodeSnapshot> snapshot, LongSupplier nanos, 
       } else if (v.active(now).isEmpty()) {
         problems.add(v.name().name() + ": nobody is ACTIVE" + last(v));
       }
-      String paused = "%s: paused by %s (%s): nobody takes over, whatever fails";
+
       v.entry()
           .paused()
-          .ifPresent(p -> warnings.add(paused.formatted(v.name(), p.by(), p.reason())));
+          .ifPresent(
+              p ->
+                  warnings.add(
+                      "%s: paused by %s (%s): nobody takes over, whatever fails"
+                          .formatted(v.name(), p.by(), p.reason())));
       s.local().pool(v.name()).stream()
           .flatMap(p -> p.nodes().stream())
           .filter(SiteView.NodeView::unguarded)

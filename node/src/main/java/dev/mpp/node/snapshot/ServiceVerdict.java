@@ -381,9 +381,12 @@ public record ServiceVerdict(
       var orders = service.entry().settings();
       if (orders.paused().isPresent()) {
         var p = orders.paused().get();
-        String text = "paused by %s (%s): nobody takes over, whatever fails";
+
         return Optional.of(
-            new Order(text.formatted(p.by(), p.reason()), "mpp resume " + service.name()));
+            new Order(
+                "paused by %s (%s): nobody takes over, whatever fails"
+                    .formatted(p.by(), p.reason()),
+                "mpp resume " + service.name()));
       }
       if (orders.is(Management.Mode.RELEASING)) {
         return Optional.of(new Order("being released: nobody takes over", ""));

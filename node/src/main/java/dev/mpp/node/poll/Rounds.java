@@ -2,11 +2,17 @@ package dev.mpp.node.poll;
 
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Work that is done in rounds on a thread of its own, with a rest after each, until it is closed.
+ * Work that is done in rounds on a thread of its own, with a rest after each, until it is closed. A
+ * round that throws is logged, and does not end the work.
  */
 public abstract class Rounds implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Rounds.class);
+  private static final Duration AFTER_A_FAILURE = Duration.ofSeconds(3);
+
   private final Thread.Builder builder;
   private volatile @Nullable Thread thread;
   private volatile boolean closed;
@@ -25,7 +31,13 @@ public abstract class Rounds implements AutoCloseable {
   private void run() {
     try {
       while (!closed) {
-        Thread.sleep(round());
+        Duration rest = AFTER_A_FAILURE;
+        try {
+          rest = round();
+        } catch (RuntimeException e) {
+          LOG.error("{} failed, and is tried again", Thread.currentThread().getName(), e);
+        }
+        Thread.sleep(rest);
       }
     } catch (InterruptedException e) {
       // Closed.

@@ -129,7 +129,7 @@ public final class Schema {
       services[].mysql.insecure-server-key | flag | false | yes | asks a server without TLS for its RSA key: whoever sits on the line can read the password
       services[].sites | list | required | yes | the sites with a pool of this service
       services[].sites[].site | site | once | yes | a site that is no witness
-      services[].sites[].addresses | list of IP or servers | required | pair | what DNS answers while the site is ACTIVE: addresses that lead to the writable server, or `servers` for that of the ACTIVE one itself (docs/topologies.md)
+      services[].sites[].addresses | list of IP or servers | required | pair | what DNS answers while the site is ACTIVE: addresses that lead to the writable server, or `servers` for that of the ACTIVE one itself (docs/applications.md)
       services[].sites[].pool | pool | required | pair | the MySQL servers of the site, as `name:N;primary:HOST[:PORT];secondary:HOST[:PORT]` or with these keys
       services[].sites[].pool.name | text | required | pair | name of the pool
       services[].sites[].pool.primary | text | required | pair | the server that is preferred, HOST[:PORT]
@@ -156,13 +156,13 @@ public final class Schema {
       profiles.<name>.timeout | 50ms..1m | 4s | pair | of one probe, from name resolution to the last byte
       profiles.<name>.interval | 100ms..10m | (that of the checkpoints) | pair | between two probes
       profiles.<name>.ladder | ladder | 1,2,3,4 | pair | failed probes in a row that begin OK_INFO, OK_WARN, OK_CRITICAL and FAIL
-      dns | block | none | yes | what MPP answers as a name server (docs/topologies.md)
+      dns | block | none | yes | what MPP answers as a name server (docs/applications.md)
       dns.zone | domain | required | yes | contains the name of every service; without final dot
       dns.ttl | whole seconds 0s..24h | 1s | no | upper bound of an answer's TTL, at most `lease.duration`
       dns.name-servers | list | required | no | the NS records of the zone
       dns.name-servers[].name | domain | once | no | name of the server, without final dot
       dns.name-servers[].address | IP | required | no | its address
-      dns.stale | one of servfail, last-known | servfail | no | what is answered when the ledger is older than the lease (docs/topologies.md)
+      dns.stale | one of servfail, last-known | servfail | no | what is answered when the ledger is older than the lease (docs/applications.md)
       dns.contact | domain | (hostmaster.ZONE) | no | mailbox in the SOA: `dba.example.com` is dba@example.com
       dns.read-only.label | name | ro | no | the name for reads is this, a dot, and the service's name
       dns.read-only.max-lag | 1s..24h | 10s | no | a site whose servers are all further behind is left out of it
@@ -178,10 +178,10 @@ public final class Schema {
       dns.rate-limit-exempt | list of network | none | no | who is never limited, beside loopback
       dns.identify | flag | false | yes | tells the site's name to who asks for NSID or `id.server`
       dns.version | version | none | yes | told to who asks for `version.bind`
-      dns.dnssec | block | none | yes | signs the zone (docs/topologies.md)
+      dns.dnssec | block | none | yes | signs the zone (docs/guarantees.md)
       dns.dnssec.keys | path | required | yes | directory of the zone's keys, the same at every site, mode 700
       dns.dnssec.validity | 1d..30d | 7d | yes | how long a signature is valid
-      dns.secondaries | block | none | yes | name servers of others that fetch the zone (docs/topologies.md)
+      dns.secondaries | block | none | yes | name servers of others that fetch the zone (docs/applications.md)
       dns.secondaries.expire | whole seconds 5s..7d | 30s | yes | how long a secondary answers without hearing from any site; with `dnssec` at most a day and a quarter of its `validity`
       dns.secondaries.serial-offset | 0..999999999 | 0 | no | added to the serial: raise it at all sites when you changed addresses or `records`
       dns.secondaries.transfers | 1..1000 | 8 | yes | transfers at a time
@@ -189,7 +189,7 @@ public final class Schema {
       dns.secondaries.servers[].networks | list of network | none | yes | where it may fetch from; with a key from anywhere
       dns.secondaries.servers[].notify | list of IP:PORT | none | yes | where it is told of every new serial; port 53 if not given
       dns.secondaries.servers[].key | TSIG key | none | yes | what it must sign with, and NOTIFY is signed with
-      dns.push | list | none | yes | names at other servers that MPP keeps by dynamic updates (docs/topologies.md)
+      dns.push | list | none | yes | names at other servers that MPP keeps by dynamic updates (docs/applications.md)
       dns.push[].server | IP:PORT | required | yes | the zone's primary; port 53 if not given
       dns.push[].zone | domain | required | yes | the zone as that server has it, without final dot
       dns.push[].service | service | required | yes | whose addresses

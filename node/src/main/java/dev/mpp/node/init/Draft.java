@@ -238,7 +238,7 @@ final class Draft {
   private void dns() {
     line("");
     say(
-        "Later, when applications are to find the ACTIVE site by name (docs/topologies.md); a load"
+        "Later, when applications are to find the ACTIVE site by name (docs/applications.md); a load"
             + " balancer can ask MPP over HTTP instead.");
     line("# dns:");
     line("#   zone: db.example.com");

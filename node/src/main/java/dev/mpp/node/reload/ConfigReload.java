@@ -93,7 +93,12 @@ public final class ConfigReload implements ConfigControl {
 
   private static OtherConfiguration other(PeerConfiguration peer, Map<String, String> own) {
     var other = OtherConfiguration.newBuilder().setSite(peer.peer()).setProblem(peer.problem());
-    peer.configuration().ifPresent(c -> other.setConfigHash(c.hash()).addAllDifferences(ConfigChanges.between(own, c.keys().get())));
+    peer.configuration()
+        .ifPresent(
+            c ->
+                other
+                    .setConfigHash(c.hash())
+                    .addAllDifferences(ConfigChanges.between(own, c.keys().get())));
     return other.build();
   }
 
@@ -178,8 +183,10 @@ public final class ConfigReload implements ConfigControl {
   }
 
   private static void log(ReloadReply done) {
-    done.getProblemsList().forEach(p -> LOG.error("{}{} ({})", place(p), p.getWhat(), p.getRemedy()));
-    done.getWarningsList().forEach(w -> LOG.warn("{}{} ({})", place(w), w.getWhat(), w.getRemedy()));
+    done.getProblemsList()
+        .forEach(p -> LOG.error("{}{} ({})", place(p), p.getWhat(), p.getRemedy()));
+    done.getWarningsList()
+        .forEach(w -> LOG.warn("{}{} ({})", place(w), w.getWhat(), w.getRemedy()));
     for (ConfigChange c : done.getChangesList()) {
       String when = atOnce(c) ? "" : ", with the next restart";
       LOG.info("{}: {} -> {}{}", c.getKey(), c.getBefore(), c.getAfter(), when);

@@ -1,11 +1,11 @@
 package dev.mpp.node.wiring;
 
-import dev.mpp.proto.v1.TestCheckpointReply;
-import dev.mpp.proto.v1.ListedCheckpoint;
 import dev.mpp.checkpoints.CheckpointRunner;
 import dev.mpp.checkpoints.Pacer;
 import dev.mpp.core.reach.Verdict;
 import dev.mpp.node.api.control.Checkpoints;
+import dev.mpp.proto.v1.ListedCheckpoint;
+import dev.mpp.proto.v1.TestCheckpointReply;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
@@ -77,7 +77,12 @@ public final class RunningCheckpoints implements Checkpoints, AutoCloseable {
     String text = spec.strip();
     try {
       Verdict verdict = wiring.desk().test(text);
-      return TestCheckpointReply.newBuilder().setCheckpoint(text).setOk(verdict.ok()).setMicros(verdict.micros()).setMessage(verdict.message()).build();
+      return TestCheckpointReply.newBuilder()
+          .setCheckpoint(text)
+          .setOk(verdict.ok())
+          .setMicros(verdict.micros())
+          .setMessage(verdict.message())
+          .build();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted", e);

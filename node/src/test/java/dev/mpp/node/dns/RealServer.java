@@ -106,7 +106,7 @@ final class RealServer implements AutoCloseable {
         .formatted(zone);
   }
 
-  /** A primary where the key may do what docs/topologies.md lets it do. */
+  /** A primary where the key may do what docs/applications.md lets it do. */
   static RealServer knotPrimary(Path dir, String zone) throws Exception {
     String program = program("knotd");
     int port = freePort();
@@ -185,7 +185,7 @@ final class RealServer implements AutoCloseable {
     return start(dir, port, List.of(program, "-c", config.toString())).ready(zone);
   }
 
-  /** A primary where the key may do what docs/topologies.md lets it do. */
+  /** A primary where the key may do what docs/applications.md lets it do. */
   static RealServer bindPrimary(Path dir, String zone) throws Exception {
     String program = program("named");
     int port = freePort();

@@ -52,7 +52,7 @@ public final class ServerSession implements AutoCloseable {
       Session session =
           new Connector(ServerOptions.of(address, "mpp", account, timeout), family, SHARE)
               .connect(READ_MILLIS, dialect -> "");
-      
+
       return new ServerSession(address, session, family.get());
     } catch (LinkException e) {
       throw new IOException(address + ": " + e.getMessage(), e);

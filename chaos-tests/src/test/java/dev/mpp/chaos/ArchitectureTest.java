@@ -49,10 +49,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_780,
+          "core", 18_620,
           "checkpoints", 2_770,
           "dns-responder", 8_300,
-          "node", 59_600,
+          "node", 56_200,
           "deploy", 3_130,
           "chaos-tests", 20_070,
           "lab", 1_050,

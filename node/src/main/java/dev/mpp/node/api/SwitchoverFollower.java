@@ -292,7 +292,7 @@ final class SwitchoverFollower implements NodeControl.Watcher {
         return end;
       }
       long now = nanos.getAsLong();
-      if (gone.getAsBoolean() || now - until >= 0) {
+      if (gone.getAsBoolean() || Thread.currentThread().isInterrupted() || now - until >= 0) {
         return end(
             Result.UNKNOWN,
             "no end within %d s; the switchover continues: mpp status shows it"

@@ -130,6 +130,7 @@ final class RandomViews {
   }
 
   private ServerFacts facts() {
+    boolean enabled = random.nextBoolean(); // such a replica counts as one that acknowledges
     return new ServerFacts(
         text(),
         random.nextBoolean(),
@@ -151,10 +152,10 @@ final class RandomViews {
             random.nextInt(),
             random.nextInt(),
             random.nextBoolean(),
-            random.nextBoolean(),
+            enabled,
             random.nextInt(),
             "",
-            random.nextBoolean()),
+            enabled || random.nextBoolean()),
         random.nextBoolean(),
         text(),
         random.nextBoolean() ? ServerFacts.Vitals.NONE : vitals(),

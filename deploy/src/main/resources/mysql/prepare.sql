@@ -388,7 +388,7 @@ BEGIN
     LEFT JOIN information_schema.INNODB_TRX AS t ON t.trx_mysql_thread_id = p.ID
     WHERE p.ID <= up_to AND p.ID <> CONNECTION_ID() AND p.HOST LIKE '%:%'
       AND p.USER NOT IN ('system user', 'event_scheduler', 'mysql.session', 'mppfence', '${manager.user}')
-            AND p.COMMAND NOT IN ('Binlog Dump', 'Binlog Dump GTID', 'Daemon', 'Killed')
+      AND p.COMMAND NOT IN ('Binlog Dump', 'Binlog Dump GTID', 'Daemon', 'Killed')
       AND NOT IS_USED_LOCK(CONCAT('mpp_command_', p.ID)) <=> p.ID
       AND EXISTS (SELECT 1 FROM writer WHERE /*M! name IN (p.USER, 'PUBLIC')*/
         /*!80000 name <> '' AND (name = CONVERT(p.USER USING utf8mb3) COLLATE utf8mb3_bin
@@ -417,25 +417,29 @@ GRANT EXECUTE ON PROCEDURE mpp.send_away TO '${manager.user}'@'${manager.host}';
 
 -- A parallel applier that is told to stop waits a minute for the rest of a transaction of which it has only
 -- a part, and keeps its rows locked (MySQL bug 96400). One that is killed rolls it back at once, and leaves
--- the same error 1756. Nobody was told that such a transaction is here. A source that still sends gets 0.1 s.
+-- the same error 1756. Nobody was told that such a transaction is here. A receiver that is
+-- connected gets 2 s for the rest.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.give_up_half*/;;
 /*!80000 CREATE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.give_up_half()
 SQL SECURITY DEFINER
 COMMENT 'MPP: starts and stops receiving and applying'
 BEGIN
   DECLARE applier BIGINT UNSIGNED DEFAULT 0;
+  DECLARE half, earlier, receiver VARCHAR(100);
   DECLARE looks INT DEFAULT 0;
-  DECLARE CONTINUE HANDLER FOR 1094 BEGIN END; -- it has ended by itself
-  WHILE applier IS NOT NULL AND looks < 60 DO
+  WHILE applier IS NOT NULL AND looks < 150 DO
     DO SLEEP(IF(looks = 0, 0, 0.02));
-    SET looks = looks + 1;
-    SET applier = (SELECT MAX(t.PROCESSLIST_ID)
+    SET looks = looks + 1, earlier = half;
+    SELECT MAX(t.PROCESSLIST_ID), MAX(a.PROCESSING_TRANSACTION), MAX(r.SERVICE_STATE)
+      INTO applier, half, receiver
       FROM performance_schema.replication_applier_status_by_coordinator AS a
       JOIN performance_schema.threads AS t ON t.THREAD_ID = a.THREAD_ID
       JOIN performance_schema.replication_connection_status AS r ON r.CHANNEL_NAME = a.CHANNEL_NAME
       WHERE a.CHANNEL_NAME = '' AND a.PROCESSING_TRANSACTION LIKE '%:%'
-        AND NOT GTID_SUBSET(a.PROCESSING_TRANSACTION, r.RECEIVED_TRANSACTION_SET));
-    IF applier IS NOT NULL AND looks > 5 THEN
+        AND NOT GTID_SUBSET(a.PROCESSING_TRANSACTION, r.RECEIVED_TRANSACTION_SET);
+    IF half <> earlier THEN
+      SET applier = NULL; -- the rest has come: its source sends
+    ELSEIF applier IS NOT NULL AND (receiver <> 'ON' OR looks > 100) THEN
       KILL applier;
     END IF;
   END WHILE;
@@ -447,7 +451,10 @@ SQL SECURITY DEFINER
 COMMENT 'MPP: starts and stops receiving and applying'
 BEGIN
   /*!80000 IF what IN ('stop', 'stop all') THEN
-    CALL mpp.give_up_half();
+    BEGIN
+      DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN END; -- it has ended, or the stop takes its minute
+      CALL mpp.give_up_half();
+    END;
   END IF; */
   CASE what
     /*M! WHEN 'start' THEN START SLAVE;
@@ -1363,7 +1370,7 @@ DO BEGIN
 END;;
 DELIMITER ;
 
-REPLACE INTO mpp.version (id, version) VALUES (1, 2);
+REPLACE INTO mpp.version (id, version) VALUES (1, 3);
 
 /*!80000 SET GLOBAL super_read_only =
   IF(IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(), @mpp_before, @@GLOBAL.super_read_only)*/;

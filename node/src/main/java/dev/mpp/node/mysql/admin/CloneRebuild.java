@@ -120,7 +120,8 @@ public record CloneRebuild(
   /** A fence ends the administrator's session: each attempt has its own. */
   private void grant() throws SQLException, IOException {
     try (ServerSession known = ServerSession.open(server.address(), manager, timeout);
-        ServerSession administrator = ServerSession.open(server.address(), account, timeout)) {
+        ServerSession administrator =
+            ServerSession.open(server.address(), account, timeout).staying()) {
       String grantee = Privileges.account(known.connection());
       Connection c = administrator.connection();
       Rows.query(c, "SET SESSION sql_log_bin = 0");
@@ -158,7 +159,8 @@ public record CloneRebuild(
   /** The accounts are the server's own still, so that MPP's loses what it was given. */
   private void close(SQLException failed) {
     try (ServerSession known = ServerSession.open(server.address(), manager, timeout);
-        ServerSession administrator = ServerSession.open(server.address(), account, timeout)) {
+        ServerSession administrator =
+            ServerSession.open(server.address(), account, timeout).staying()) {
       Connection c = administrator.connection();
       Rows.query(c, "SET SESSION sql_log_bin = 0");
       Rows.query(

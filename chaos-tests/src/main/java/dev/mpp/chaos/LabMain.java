@@ -62,7 +62,7 @@ public final class LabMain implements Callable<Integer> {
   @Option(
       names = "--data-sites",
       defaultValue = "2",
-      description = "sites with servers, 2 to 7, in the same cases (default: ${DEFAULT-VALUE})")
+      description = "sites with servers, 2 to 7; any case with --servers 1 (default: ${DEFAULT-VALUE})")
   private int dataSites;
 
   @Option(
@@ -112,12 +112,12 @@ public final class LabMain implements Callable<Integer> {
           Cases.BY_HAND, play -> options.within(usual.with("hold-down", "2s"), node, play::play));
     }
     List<Case> chosen = Cases.named(names);
-    if (chosen.stream().anyMatch(Cases.SERVERS::contains)) {
+    if (dataSites != 2 || chosen.stream().anyMatch(Cases.SERVERS::contains)) {
       boolean fits = dataSites >= 2 && dataSites <= 7 && servers <= 9 && servers * dataSites >= 3;
-      if (!Cases.SERVERS.containsAll(chosen) || !fits) {
+      if (!(Cases.SERVERS.containsAll(chosen) || servers == 1) || !fits) {
         throw new Trouble(
-            "cases with several servers are played by themselves, with 2 to 7 --data-sites and 3"
-                + " servers or more",
+            "2 to 7 --data-sites need 3 servers or more; with several at a site only the cases of"
+                + " servers are played",
             "the first ones: ./mpp chaos servers");
       }
       // Hundreds of runs: nodes start with their archive of classes, and servers return sooner.

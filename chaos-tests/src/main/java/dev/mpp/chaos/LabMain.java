@@ -62,7 +62,8 @@ public final class LabMain implements Callable<Integer> {
   @Option(
       names = "--data-sites",
       defaultValue = "2",
-      description = "sites with servers, 2 to 7; any case with --servers 1 (default: ${DEFAULT-VALUE})")
+      description =
+          "sites with servers, 2 to 7; any case with --servers 1 (default: ${DEFAULT-VALUE})")
   private int dataSites;
 
   @Option(

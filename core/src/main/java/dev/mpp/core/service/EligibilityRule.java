@@ -11,6 +11,8 @@ import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.pool.PoolState;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -123,10 +125,17 @@ public final class EligibilityRule {
     } else if (v.problems().isEmpty()
         && candidate != null
         && !v.openable().contains(candidate.address)) {
+      List<PoolState.Node> whole =
+          v.openable().stream().flatMap(n -> state.pool().node(n).stream()).toList();
+      boolean never =
+          !whole.isEmpty() && whole.stream().allMatch(n -> n.type() == NodeType.READ_ONLY);
       found.fails(
           Guard.Kind.FIRST_ACTIVE,
           () -> candidate.address + " lacks transactions that another server has",
-          "wait: a server that has all of them becomes the first ACTIVE");
+          never
+              ? "%s has them, and is read-only in mpp.yml: have the others fetch them there, or list it as secondary at every site, then mpp reload"
+                  .formatted(whole.getFirst().address())
+              : "wait: a server that has all of them becomes the first ACTIVE");
     }
   }
 

@@ -134,10 +134,12 @@ public abstract class FollowerContract {
     assertFalse(prepared.out().contains("read_only"), prepared.out());
     assertEquals("0", w.ask("SELECT COUNT(*) FROM information_schema.EVENTS"));
     assertEquals(
-        "acknowledge,follow,look,replicate",
+        w.ask("SELECT VERSION()").contains("MariaDB")
+            ? "acknowledge,follow,look,replicate"
+            : "acknowledge,follow,give_up_half,look,replicate",
         w.ask(
             "SELECT GROUP_CONCAT(ROUTINE_NAME ORDER BY ROUTINE_NAME) FROM"
-                + " information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'mpp' AND ROUTINE_NAME <> 'give_up_half'"));
+                + " information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'mpp'"));
     assertTrue(mpp.asRoot("mysql", "prepare", at).out().contains("nothing to do"));
     for (Mpp.Result checked :
         List.of(mpp.run("mysql", "check", at), mpp.asRoot("mysql", "check", at))) {

@@ -53,9 +53,12 @@ import org.jspecify.annotations.Nullable;
  * confirmed write, may lack one, is an older copy, or has a doubt; {@code mpp takeover --force}
  * overrules that. Another site takes over only with the server that the ledger lists, whose relay
  * log goes on. A poll shows a skipped transaction or a filter within seconds (docs/safety.md, A13).
- * That server is then listed no more, and it and those that followed it have a doubt until they
- * were repaired ({@code mpp rejoin}, {@code mpp recover}). A backup that lacks no more than a crash
- * may take is not told from a crash.
+ * If the ACTIVE is lost before that, those rows may be lost. Otherwise that server is listed no
+ * more, and it and those that followed it have a doubt until they got a new copy ({@code mpp rejoin
+ * --copy}) or an operator has compared the data ({@code mpp recover}). An older copy has its doubt
+ * until it has caught up, or another server was ACTIVE. A backup that lacks no more than a crash
+ * may take (a transaction for each session, of the last {@link #ON_DISK}) is not told from a crash:
+ * if it is there before another server took over, it is opened.
  *
  * <p>A server is <i>closed</i> when its fence was read back or nothing listens there; it starts
  * read-only. Of a server that is fenced and receives nothing the last sighting is all it ever had.
@@ -75,7 +78,10 @@ public final class Evidence {
 
   private static final int FEW = 10;
 
-  /** After that the role goes to another site. */
+  /**
+   * From when a promotion here is due, to hear what is missing and to fetch it. After that the role
+   * goes to another site.
+   */
   public static final long ASKED_FOR = 1_500_000_000L;
 
   /**
@@ -105,6 +111,9 @@ public final class Evidence {
 
   /** A server that shows less than what it had as ACTIVE. */
   private @Nullable OlderCopy older;
+
+  /** The servers of a site as they were last looked at, if one of them took writes. */
+  private @Nullable List<Sighting> writing;
 
   /** Whether the server that was ACTIVE last is seen now. */
   private boolean heard;
@@ -167,11 +176,17 @@ public final class Evidence {
         memory.overtaken(Optional.empty(), turn);
       }
     }
-    List<Sighting> looks = new ArrayList<>(state.servers(site, turn));
+    List<Sighting> servers = state.servers(site, turn);
+    if (servers == writing) {
+      stopped = LeaseClock.NEVER;
+      return; // most events are no polls, and the same sightings prove the same
+    }
+    List<Sighting> looks = new ArrayList<>(servers);
     looks.removeIf(s -> own ? !s.answers() : s.facts().isEmpty());
     older = null;
+    writing = null;
     for (Sighting s : looks) {
-      look(s, own, turn);
+      writing = look(s, own, turn) ? servers : writing;
     }
     ActivePosition last = seen.peekLast();
     if (older == null && (last == null || !last.site().equals(site))) {
@@ -180,7 +195,8 @@ public final class Evidence {
     heard = last != null && looks.removeIf(s -> s.node().equals(last.node()));
   }
 
-  private void look(Sighting s, boolean own, StepContext turn) {
+  /** Whether it takes writes as the ACTIVE. */
+  private boolean look(Sighting s, boolean own, StepContext turn) {
     boolean readOnly = s.known().readOnly();
     if (s.state() == State.ACTIVE && (own || s.req() <= 0) && !readOnly) {
       watchNumbers(s, turn);
@@ -193,7 +209,7 @@ public final class Evidence {
         ActivePosition settled = settled();
         memory.active(settled == null ? seen.getLast() : settled, settled != null, turn);
       }
-      return;
+      return true;
     }
     ActivePosition last = seen.peekLast();
     boolean same = last != null && last.node().equals(s.node());
@@ -211,6 +227,7 @@ public final class Evidence {
     } else if (same && readOnly && !(last.fenced() && s.follows())) {
       add(s, true);
     }
+    return false;
   }
 
   /**
@@ -553,7 +570,7 @@ public final class Evidence {
   }
 
   /** What it executed or received. */
-  static GtidSet all(ServerFacts f) {
+  public static GtidSet all(ServerFacts f) {
     return f.replication().map(r -> f.executed().and(r.received())).orElse(f.executed());
   }
 

@@ -62,7 +62,6 @@ public final class Reconciler {
       return; // whoever paused may be working on it; a cluster replicates by itself
     }
     boolean pair = !state.managed() && !state.several();
-
     for (NodeTrack t : state.tracks()) {
       if (state.isActive(t.address)) {
         alone(t, turn);

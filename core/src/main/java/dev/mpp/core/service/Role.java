@@ -59,8 +59,8 @@ public sealed interface Role {
       SteppingDown   Choosing       the lease was renewed after all
       SteppingDown   SwitchingOver  the same, and a planned switchover goes on
       SteppingDown   Promoting      the fence is verified, or its dead-man had the time; a server can
-      SteppingDown   Claiming       the fence is verified, and the role is free
-      SteppingDown   Standby        the fence is verified, and the role another one's or nobody's
+      SteppingDown   Claiming       the fence is verified or had its time, and the role is free
+      SteppingDown   Standby        the same, and the role is another one's or nobody's
       """
           .lines()
           .map(Transition::of)

@@ -87,6 +87,7 @@ public final class ServiceController {
   private final Map<NodeAddress, NodeTrack> tracks = new LinkedHashMap<>();
 
   private PoolState pool;
+  private boolean several;
 
   /** The servers of a site, made once for as long as {@code by} is the same object. */
   private record Seen(Object by, List<Sighting> servers) {}
@@ -185,7 +186,9 @@ public final class ServiceController {
       SiteGuards siteGuards) {
     this.config = config;
     this.service = service;
+    this.several = service.several();
     this.ids = ids;
+
     this.siteOrders = siteOrders;
     this.pool = restored;
     this.cluster = service.pool().roles() instanceof RoleRule.Cluster;
@@ -204,6 +207,7 @@ public final class ServiceController {
     Map<NodeAddress, NodeTrack> before = new HashMap<>(tracks);
     long asking = alone() && !cluster && pool.nodes().size() > 1 ? LeftOpen.ASKING : 0;
     tracks.clear();
+
     for (PoolState.Node n : pool.nodes()) {
       NodeTrack t = before.get(n.address());
       if (t == null) {
@@ -234,6 +238,8 @@ public final class ServiceController {
     config = next;
     seen.clear();
     service = next.service(service.name());
+    several = service.several();
+
     pool = pool.with(service.pool());
     if (!members.equals(service.pool().nodes())) {
       track();
@@ -453,7 +459,7 @@ public final class ServiceController {
 
   /** Whether there are more than two servers, over all sites. */
   boolean several() {
-    return service.several();
+    return several;
   }
 
   /** Whether that server receives from the other one itself, or would. */
@@ -681,12 +687,23 @@ public final class ServiceController {
     }
     if (lease.mayAct(now)) {
       long end = lease.validUntil() - config.timing().fenceBudget();
-      return Math.min(end, now + (sync != null && sync.busy ? SYNCING : IDLE));
+      long calm = rests(now) ? service.pollInterval() : IDLE;
+      return Math.min(end, now + (sync != null && sync.busy ? SYNCING : calm));
     }
     if (lease.holds(now) || lease.claimable(now)) {
       return now + BUSY;
     }
     return lease.learnt() ? Math.min(lease.claimableSince(), now + IDLE) : now + IDLE;
+  }
+
+  /** It serves, and every server here is well: polls and renewals make it think often enough. */
+  private boolean rests(long now) {
+    for (NodeTrack t : tracks.values()) {
+      if (t.healthySince == LeaseClock.NEVER) {
+        return false;
+      }
+    }
+    return settled(now);
   }
 
   // ---- snapshots -----------------------------------------------------------------------------

@@ -20,10 +20,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>No server may take writes while {@link #closed} has a reason. The ACTIVE one receives from
  * nobody, and its commits wait without a time-out for the one server that acknowledges: that is
- * <i>called</i> by the ACTIVE site ({@link Calls}), and then <i>listed</i> in the ledger. While the
- * ACTIVE does not answer its fence, the listed one is called to stop receiving. A former ACTIVE is
- * a replica like the others; one with transactions that the ACTIVE lacks follows nobody until an
- * operator takes them back ({@code mpp rejoin}). Each replica, while an ACTIVE server is seen:
+ * <i>called</i> by the ACTIVE site ({@link Calls}), and then <i>listed</i> in the ledger. One of
+ * another site is preferred. When none is left that could, the ledger says that the ACTIVE is
+ * alone, and only then commits stop waiting. While the ACTIVE does not answer its fence, the listed
+ * one is called to stop receiving: if it was frozen, it wakes without anybody who acknowledges. A
+ * former ACTIVE is a replica like the others; one with transactions that the ACTIVE lacks follows
+ * nobody until an operator takes them back ({@code mpp rejoin}). Each replica, while an ACTIVE
+ * server is seen:
  *
  * <pre>
  * the ACTIVE is  the server                              follows

@@ -49,10 +49,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 18_650,
+          "core", 18_680,
           "checkpoints", 2_770,
           "dns-responder", 8_300,
-          "node", 56_200,
+          "node", 56_210,
           "deploy", 3_130,
           "chaos-tests", 20_070,
           "lab", 1_050,

@@ -1,6 +1,7 @@
 package dev.mpp.core.explain;
 
 import dev.mpp.core.lease.SiteOrder;
+import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.Guard.Kind;
 import dev.mpp.core.model.NodeAddress;
@@ -20,8 +21,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * One thing that is broken, in the words of this one place: the verdict, {@code mpp why-not},
@@ -72,11 +71,6 @@ public record Fault(
       this.was = was;
     }
   }
-
-  /** An applier met a row that is there already, or is not there. */
-  private static final Pattern ROW =
-      Pattern.compile(
-          "on table ([^ ;]+);? .*(Duplicate entry|Can't find record|HA_ERR_(KEY_NOT_FOUND|FOUND_DUPP))");
 
   /** Guards that follow from the present holder, from an order, or from a server's own fault. */
   private static final Set<Kind> NO_FAULT =
@@ -153,6 +147,11 @@ public record Fault(
     return all;
   }
 
+  /** What to do about one server; empty when nothing is the matter, or it passes by itself. */
+  public static String remedy(SiteId site, NodeView server) {
+    return new Server(site, server, "").fault().map(Fault::remedy).orElse("");
+  }
+
   private static Fault unable(SiteId site, PoolView pool, Guard g) {
     return switch (g.kind()) {
       case NOT_IN_SYNC -> ofSite(site, What.CATCHING_UP, lag(pool), "");
@@ -204,7 +203,7 @@ public record Fault(
         return found(What.DOWN, brief(n.message()), start());
       }
       if (n.state() == State.FAILED_ONLINE) {
-        return replication(n.message());
+        return replication(n.cause());
       }
       if (n.state() == State.ACTIVE && silent) {
         return found(What.SILENT, brief(n.message()), "restart the server at {}");
@@ -264,26 +263,27 @@ public record Fault(
       };
     }
 
-    private Optional<Fault> replication(String message) {
-      if (message.contains("errant transactions")) {
-        return found(
-            What.OWN_WRITES,
-            brief(message.replaceFirst(".*does not have: ", "")),
-            "look at them: mpp errant {}; give them up: mpp rejoin {}");
-      }
-      if (message.contains("behind its source, the limit is")) {
-        return found(
-            What.CATCHING_UP,
-            brief(message),
-            "wait; if it falls further behind, look at the load and the disk of {}");
-      }
-      Matcher row = ROW.matcher(message);
-      return found(
-          What.NOT_REPLICATING,
-          row.find() ? "a row differs in table " + row.group(1) : brief(message),
-          message.contains("SSL is required")
-              ? "mpp rejoin {}"
-              : "repair what it names, then mpp recover {}; or copy it anew: mpp rejoin {}");
+    /** {@code mpp recover} alone brings few of these back. */
+    private Optional<Fault> replication(Cause cause) {
+      String detail = brief(cause.detail().isEmpty() ? n.message() : cause.detail());
+      return switch (cause.kind()) {
+        case OWN_WRITES ->
+            found(
+                What.OWN_WRITES,
+                detail,
+                "look at them: mpp errant {}; give them up: mpp rejoin {}");
+        case LAGS ->
+            found(
+                What.CATCHING_UP,
+                detail,
+                "wait; if it falls further behind, look at the load and the disk of {}");
+        case REJOIN -> found(What.NOT_REPLICATING, detail, "mpp rejoin {}");
+        case OTHER, SERVES ->
+            found(
+                What.NOT_REPLICATING,
+                detail,
+                "repair what it names, then mpp recover {}; or copy it anew: mpp rejoin {}");
+      };
     }
 
     private Optional<Fault> active(ServerFacts f) {

@@ -167,6 +167,7 @@ public record SiteView(
    * @param facts of the last poll that was answered
    * @param override in force, empty when none
    * @param trouble why its last poll was not answered; empty when it was, and before the first
+   * @param cause what its last poll counted as
    * @param after the newest view of the site with the role that was heard before the poll of {@code
    *     facts} began: what that site knew when it made that view is older than the facts
    */
@@ -183,16 +184,12 @@ public record SiteView(
       Optional<ServerFacts> facts,
       Optional<OverrideView> override,
       Optional<PollTrouble> trouble,
+      Cause cause,
       Name after) {
-
-    /**
-     * In the message of an ACTIVE server that its site cannot poll, before what shows it serves.
-     */
-    public static final String KEPT = "; kept ACTIVE: ";
 
     /** Whether it serves, though its site cannot poll it. */
     public boolean vouched() {
-      return state == State.ACTIVE && message.contains(KEPT);
+      return state == State.ACTIVE && cause.kind() == Cause.Kind.SERVES;
     }
 
     /** An ACTIVE server that would stay writable if the MPP of its site died. */

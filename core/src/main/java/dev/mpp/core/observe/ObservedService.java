@@ -14,7 +14,6 @@ import dev.mpp.core.event.Watch;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.lease.Management;
-import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeOverride;
@@ -31,6 +30,7 @@ import dev.mpp.core.pool.PollResult;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.pool.PoolState.LastPoll;
 import dev.mpp.core.pool.RoleRule;
+import dev.mpp.core.service.Evidence;
 import dev.mpp.core.service.FirstEpoch;
 import dev.mpp.core.service.FollowJudge;
 import dev.mpp.core.service.GuardList;
@@ -294,6 +294,7 @@ public final class ObservedService {
 
   private void judge(NodeTrack t, PollResult result, Watch watch) {
     PoolState.Node n = pool.node(t.address).orElseThrow();
+    t.cause = result.cause();
     int req = Math.max(n.req(), 0) + 1;
     boolean failed = req >= service.pool().limit();
     String why = "it answers";
@@ -510,7 +511,7 @@ public final class ObservedService {
   }
 
   private static Transactions missing(Sighting last, Sighting next) {
-    return last.known().executed().beyond(received(next.known()));
+    return last.known().executed().beyond(Evidence.all(next.known()));
   }
 
   private String risk(Sighting last, Sighting next) {
@@ -524,13 +525,8 @@ public final class ObservedService {
                 : "");
   }
 
-  /** What a replica has received it executes before it is opened. */
-  private static GtidSet received(ServerFacts f) {
-    return f.replication().map(r -> f.executed().and(r.received())).orElse(f.executed());
-  }
-
   private static long advance(ServerFacts f) {
-    return received(f).advance();
+    return Evidence.all(f).advance();
   }
 
   // ---- snapshots -------------------------------------------------------------------------------

@@ -1,5 +1,7 @@
 package dev.mpp.core.pool;
 
+import dev.mpp.core.model.Cause;
+
 /** Verdict of one poll of one node. */
 public sealed interface PollResult {
   /**
@@ -29,7 +31,17 @@ public sealed interface PollResult {
   record Unanswered(String error) implements PollResult {}
 
   /** It answers, but replication is not configured, stopped, broken or too far behind. */
-  record ReplicationFailure(String error) implements PollResult {}
+  record ReplicationFailure(String error, Cause cause) implements PollResult {
+    public ReplicationFailure(String error) {
+      this(error, Cause.NONE);
+    }
+  }
+
+  default Cause cause() {
+    return this instanceof ConnectFailure f && !f.vouched().isEmpty()
+        ? Cause.Kind.SERVES.of("")
+        : Cause.NONE;
+  }
 
   PollResult HEALTHY = new Healthy("");
 }

@@ -4,7 +4,6 @@ import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeOverride;
 import dev.mpp.core.model.NodeType;
-import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.core.pool.PoolState.LastPoll;
@@ -254,7 +253,7 @@ final class PoolRules {
     boolean active = node.state == State.ACTIVE && node.pending == Pending.NONE;
     boolean serves = cluster == null && active && !vouched.isEmpty();
     if (serves && node.req >= config.limit()) {
-      node.message = error + NodeView.KEPT + vouched;
+      node.message = error + "; kept ACTIVE: " + vouched;
     }
     boolean holder = node.state == State.ACTIVE || node.pending == Pending.PROMOTING;
     if (serves

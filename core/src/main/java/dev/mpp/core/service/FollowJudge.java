@@ -1,11 +1,14 @@
 package dev.mpp.core.service;
 
 import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.Gap;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.pool.PollResult;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Judges whether an answering node that is not ACTIVE follows the ACTIVE one.
@@ -22,6 +25,11 @@ import java.util.Optional;
 public record FollowJudge(long lagLimit, boolean managed) {
   /** A receiver may be down that long (a reconnect, a role change) before it counts. */
   private static final long GRACE = 3_000_000_000L;
+
+  /** An applier met a row that is there already, or is not there. */
+  private static final Pattern ROW =
+      Pattern.compile(
+          "on table ([^ ;]+);? .*(Duplicate entry|Can't find record|HA_ERR_(KEY_NOT_FOUND|FOUND_DUPP))");
 
   /** For replication that an administrator configured. */
   public FollowJudge(long lagLimit) {
@@ -44,17 +52,20 @@ public record FollowJudge(long lagLimit, boolean managed) {
     node.lacking = gap instanceof Gap.Exactly e ? e.missing().set() : "";
     if (node.errant) {
       String reset = facts.copying().by(Doubt.NUMBERS_USED_TWICE);
+      if (!reset.isEmpty()) {
+        return rejoin(
+            "it needs a new copy of the data (mpp rejoin %s --discard-errant --out discarded.sql --admin root), as %s"
+                .formatted(node.address, reset));
+      }
       return new PollResult.ReplicationFailure(
-          !reset.isEmpty()
-              ? "it needs a new copy of the data (mpp rejoin %s --discard-errant --out discarded.sql --admin root), as %s"
-                  .formatted(node.address, reset)
-              : "errant transactions that ACTIVE %s does not have: %s"
-                  .formatted(active.get().node(), node.lacking));
+          "errant transactions that ACTIVE %s does not have: %s"
+              .formatted(active.get().node(), node.lacking),
+          Cause.Kind.OWN_WRITES.of(node.lacking));
     }
     if (facts.replication().isEmpty()) {
       return managed && inGrace(node, now)
           ? PollResult.HEALTHY
-          : failure(node, "no replication source is configured");
+          : failure(node, "no replication source is configured", Cause.NONE);
     }
     ServerFacts.Replication r = facts.replication().get();
     return facts.replicates() ? follows(node, facts, r) : stopped(node, r, active.get(), now);
@@ -71,7 +82,8 @@ public record FollowJudge(long lagLimit, boolean managed) {
               .formatted(
                   r.lagSeconds().getAsLong(),
                   lagLimit,
-                  late.isEmpty() ? "" : "; it applies " + late + " s late on purpose"));
+                  late.isEmpty() ? "" : "; it applies " + late + " s late on purpose"),
+          Cause.Kind.LAGS.of(""));
     }
     return node.channel.note().isEmpty()
         ? PollResult.HEALTHY
@@ -91,11 +103,11 @@ public record FollowJudge(long lagLimit, boolean managed) {
     }
     if (!node.diverged.isEmpty()) {
       node.errant = true;
-      return new PollResult.ReplicationFailure(
+      return rejoin(
           "its data are not those of ACTIVE %s: %s".formatted(active.node(), node.diverged));
     }
     if (!node.purged.isEmpty()) {
-      return new PollResult.ReplicationFailure(
+      return rejoin(
           "it needs a new copy of the data (mpp rejoin %s --copy), as %s"
               .formatted(node.address, node.purged));
     }
@@ -104,7 +116,19 @@ public record FollowJudge(long lagLimit, boolean managed) {
         node,
         r.error().isEmpty()
             ? "replication " + part + " is not running"
-            : "replication " + part + " stopped: " + r.error());
+            : "replication " + part + " stopped: " + r.error(),
+        cause(r.error()));
+  }
+
+  /** By the server's own words. */
+  private static Cause cause(String error) {
+    Matcher row = ROW.matcher(error);
+    return (error.contains("SSL is required") ? Cause.Kind.REJOIN : Cause.Kind.OTHER)
+        .of(row.find() ? "a row differs in table " + row.group(1) : "");
+  }
+
+  private static PollResult rejoin(String why) {
+    return new PollResult.ReplicationFailure(why, Cause.Kind.REJOIN.of(""));
   }
 
   private static boolean inGrace(NodeTrack node, long now) {
@@ -113,8 +137,9 @@ public record FollowJudge(long lagLimit, boolean managed) {
   }
 
   /** With what keeps MPP from repairing it. */
-  private static PollResult failure(NodeTrack node, String what) {
+  private static PollResult failure(NodeTrack node, String what, Cause cause) {
     String note = node.channel.note();
-    return new PollResult.ReplicationFailure(note.isEmpty() ? what : what + " (" + note + ")");
+    return new PollResult.ReplicationFailure(
+        note.isEmpty() ? what : what + " (" + note + ")", cause);
   }
 }

@@ -1,10 +1,13 @@
 package dev.mpp.core.service;
 
+import dev.mpp.core.explain.Fault;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeType;
+import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.State;
 import dev.mpp.core.pool.PoolState;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
@@ -18,7 +21,7 @@ public final class NodeGuards {
   public static List<Guard> of(ServiceController state) {
     boolean onlyPinned = !state.cluster() && state.pool().pinned();
     return state.pool().byPriority().stream()
-        .map(n -> node(n, state.track(n), onlyPinned))
+        .map(n -> node(state.self(), n, state.track(n), onlyPinned))
         .toList();
   }
 
@@ -27,7 +30,7 @@ public final class NodeGuards {
   }
 
   /** The first of {@link Candidates#next}'s conditions that it fails. */
-  private static Guard node(PoolState.Node n, NodeTrack s, boolean onlyPinned) {
+  private static Guard node(SiteId site, PoolState.Node n, NodeTrack s, boolean onlyPinned) {
     String is = n.address() + " is " + n.state() + ", " + n.status();
     String said = n.message().isEmpty() ? "" : ": " + n.message();
     if (s.fence.isPending()) {
@@ -44,34 +47,15 @@ public final class NodeGuards {
           "an override keeps " + n.address() + " in " + n.state() + said,
           "mpp server unset " + n.address());
     }
-    if (n.state() == State.FAILED_OFFLINE) {
-      String repair =
-          n.message().contains("ccess denied")
-              ? "give MPP's account its rights back: mpp mysql prepare " + n.address()
-              : "repair the server or its network path";
-      String rejoins = "; it rejoins after the hold-down, or immediately with: mpp recover ";
-      return guard(is + said, repair + rejoins + n.address());
+    if (n.state().failed()) {
+      return guard(is + said, Fault.remedy(site, s.view(n, 0, Optional.empty())));
     }
     if (n.missing()) {
       return guard(
           n.address() + " has not answered since this process began" + said,
           "start the server, or repair the way to it; it is used as soon as it answers");
     }
-    if (n.state() == State.FAILED_ONLINE) {
-      return guard(is + said, remedy(n));
-    }
     return busy(n, s, onlyPinned, is, said);
-  }
-
-  /** Of one that answers and has failed: {@code mpp recover} alone brings few of these back. */
-  static String remedy(PoolState.Node n) {
-    if (n.message().contains("errant transactions")) {
-      return "look at them: mpp errant %s --out errant.sql --admin root; then give them up, or not: docs/repair.md, A former ACTIVE came back FAILED_ONLINE"
-          .formatted(n.address());
-    }
-    return n.message().contains("SSL is required")
-        ? "mpp rejoin " + n.address() + ": it replicates without TLS then"
-        : "fix the reported error, then run: mpp recover " + n.address();
   }
 
   /** Of one that has not failed. */

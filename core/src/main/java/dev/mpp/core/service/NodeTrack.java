@@ -1,6 +1,7 @@
 package dev.mpp.core.service;
 
 import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
@@ -119,6 +120,9 @@ public final class NodeTrack {
 
   /** Why its last poll was not answered; null when it was, or before the first. */
   @Nullable public PollTrouble trouble;
+
+  /** What its last poll counted as. */
+  public Cause cause = Cause.NONE;
 
   /** By its last poll: it had what this site's ACTIVE node had at the poll before its last. */
   public boolean caughtUp;
@@ -314,6 +318,7 @@ public final class NodeTrack {
             facts(),
             override,
             Optional.ofNullable(trouble),
+            cause,
             after);
     NodeView last = view;
     if (last != null && last.equals(next)) {

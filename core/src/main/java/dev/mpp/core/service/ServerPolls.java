@@ -211,6 +211,7 @@ final class ServerPolls {
   }
 
   private void polled(NodeAddress node, PollResult result, StepContext turn) {
+    state.track(node).cause = result.cause();
     state.step(new PoolEvent.Polled(Map.of(node, result)), turn);
     boolean healthy =
         state.pool().node(node).map(n -> n.req() <= 0 || n.lastHealthy()).orElse(true);

@@ -6,6 +6,7 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServerFacts;
@@ -233,6 +234,7 @@ public final class PassivePool {
         p == null ? Optional.empty() : Optional.ofNullable(p.facts()),
         theirs.flatMap(NodeView::override),
         Optional.empty(),
+        theirs.map(NodeView::cause).orElse(Cause.NONE),
         SiteView.Name.NONE);
   }
 }

@@ -10,6 +10,7 @@ import dev.mpp.core.explain.FailoverPlan.Outcome;
 import dev.mpp.core.explain.FailoverPlan.Part;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseTiming;
+import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
@@ -135,6 +136,7 @@ final class FailoverPlanTest {
                     "", !serves, gtids, Optional.empty(), ServerFacts.SemiSync.OFF, true)),
             Optional.empty(),
             Optional.empty(),
+            Cause.NONE,
             SiteView.Name.NONE);
     boolean eligible = !serves && !guards.containsKey(site);
     return new SiteView.PoolView(

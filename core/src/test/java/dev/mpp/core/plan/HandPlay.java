@@ -11,6 +11,7 @@ import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerState;
+import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
@@ -317,6 +318,7 @@ public abstract class HandPlay {
             Optional.of(f),
             Optional.empty(),
             Optional.empty(),
+            Cause.NONE,
             after);
     event(new SiteEvent.PeerLink(B, true, 1000));
     event(

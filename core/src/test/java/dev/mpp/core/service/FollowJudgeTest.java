@@ -5,14 +5,20 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.explain.Fault;
+import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.GtidGap;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.State;
+import dev.mpp.core.model.Status;
 import dev.mpp.core.pool.PollResult;
+import dev.mpp.core.pool.PoolState;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -93,6 +99,33 @@ final class FollowJudgeTest {
         assertInstanceOf(PollResult.ReplicationFailure.class, at(24, false, ""));
     assertEquals("replication receiver is not running", failure.error());
     assertFalse(node.errant);
+  }
+
+  /** {@code mpp recover} alone changes nothing for the first three. */
+  @Test
+  void theRemedyIsThatOfTheCause() {
+    assertEquals("mpp rejoin " + NODE, remedy(REFUSED));
+    assertEquals("mpp rejoin " + NODE, remedy("SSL is required, but the server has none"));
+    assertTrue(remedy("the disk is full").startsWith("repair what it names, then mpp recover"));
+    Optional<Sighting> other = active("0-1-1000107", GtidGap.parse("0-1000101>1-99"));
+    assertEquals("", replicating(100, "0-1-105", other));
+    PollResult errant = judge.judge(node, facts("0-1-105", true, ""), other, 110 * SECOND);
+    assertEquals(Cause.Kind.OWN_WRITES.of("0-1-100..105"), errant.cause());
+    assertTrue(remedy(errant).startsWith("look at them: mpp errant " + NODE));
+  }
+
+  private String remedy(String error) {
+    assertEquals(PollResult.HEALTHY, at(10, true, ""));
+    assertEquals(PollResult.HEALTHY, at(11, false, error));
+    return remedy(at(15, false, error));
+  }
+
+  private String remedy(PollResult failure) {
+    node.cause = failure.cause();
+    PoolState.Node failed =
+        PoolState.Node.at(
+            NODE, NodeType.PRIMARY, 4, Status.FAIL, Status.FAIL, State.FAILED_ONLINE, "any words");
+    return Fault.remedy(new SiteId("site2"), node.view(failed, 0, Optional.empty()));
   }
 
   @Test

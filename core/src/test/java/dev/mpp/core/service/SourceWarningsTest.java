@@ -2,6 +2,7 @@ package dev.mpp.core.service;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
@@ -47,6 +48,7 @@ final class SourceWarningsTest {
                 true)),
         Optional.empty(),
         Optional.empty(),
+        Cause.NONE,
         SiteView.Name.NONE);
   }
 

@@ -183,7 +183,7 @@ public final class StatusBrief {
     for (SiteSection site : SiteSection.of(reply)) {
       site.pool(s.getService())
           .filter(p -> p.getEligible() && !site.stale() && !Verdicts.serves(s, site.view(), p))
-          .filter(p -> p.getReason().startsWith("ready to take over with "))
+          .filter(p -> p.getNodesList().stream().noneMatch(n -> n.getState() == State.STATE_ACTIVE))
           .ifPresent(p -> facts.add(site.view().getSite() + " " + p.getReason()));
     }
     return String.join("; ", facts);

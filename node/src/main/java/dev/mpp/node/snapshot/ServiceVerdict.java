@@ -13,6 +13,7 @@ import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.core.ready.Standby;
 import dev.mpp.core.text.Elapsed;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -207,7 +208,7 @@ public record ServiceVerdict(
             "ask another site");
       }
       List<Fault> faults =
-          faults().stream()
+          writerFirst(faults()).stream()
               .filter(f -> service.addresses().stream().anyMatch(a -> a.site().equals(f.site())))
               .toList();
       Map<SiteId, String> worst = new LinkedHashMap<>();
@@ -228,15 +229,30 @@ public record ServiceVerdict(
      */
     private ServiceVerdict waits(String what, List<Fault> faults) {
       Optional<SiteId> last = last();
-      return down(
-          what,
-          last.map(s -> s + " has all the data").orElse(""),
+      Optional<NodeAddress> writer =
+          service.entry().writer().filter(w -> last.stream().flatMap(this::servers).count() > 1);
+      Optional<Fault> its =
           faults.stream()
               .filter(f -> last.isEmpty() || last.get().equals(f.site()))
+              .filter(f -> writer.isEmpty() || f.server().isEmpty() || f.server().equals(writer))
               .filter(f -> !f.remedy().isEmpty())
-              .findFirst()
-              .map(Fault::remedy)
-              .orElse("mpp why-not " + service.name()));
+              .findFirst();
+      if (its.filter(f -> f.what() == Fault.What.LACKS_ROWS).isPresent()) {
+        return down(what, "mpp why-not " + service.name());
+      }
+      String who = writer.map(w -> w + " at ").orElse("");
+      return down(
+          what,
+          last.map(s -> who + s + " has all the data").orElse(""),
+          its.map(Fault::remedy).orElse("mpp why-not " + service.name()));
+    }
+
+    /** That of the server which took the last writes matters most while nobody takes any. */
+    private List<Fault> writerFirst(List<Fault> faults) {
+      Optional<NodeAddress> writer = service.entry().writer();
+      return faults.stream()
+          .sorted(Comparator.comparing(f -> writer.isEmpty() || !f.server().equals(writer)))
+          .toList();
     }
 
     /** The site that has the role is not heard: it may be gone, or only the way to it. */
@@ -279,7 +295,8 @@ public record ServiceVerdict(
 
     /** The site has the role, and no server there takes writes. */
     private ServiceVerdict broken(SiteId active) {
-      Optional<Fault> fault = Chronicle.faults(snapshot, service, active, now).stream().findFirst();
+      Optional<Fault> fault =
+          writerFirst(Chronicle.faults(snapshot, service, active, now)).stream().findFirst();
       String broken = fault.map(this::text).orElse(active + " opens another of its servers");
       Optional<NodeView> sibling =
           servers(active).filter(n -> n.state() == State.STANDBY).findFirst();

@@ -1,6 +1,7 @@
 package dev.mpp.node.wire;
 
 import dev.mpp.core.journal.JournalHead;
+import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Guard;
@@ -40,6 +41,9 @@ public final class ViewCodec {
           CheckpointClass.INTERNAL, dev.mpp.proto.v1.CheckpointClass.CHECKPOINT_CLASS_UNSPECIFIED);
   private static final WireEnum<Guard.Kind, GuardKind> GUARD =
       new WireEnum<>(Guard.Kind.OTHER, GuardKind.GUARD_KIND_UNSPECIFIED);
+
+  private static final WireEnum<Cause.Kind, dev.mpp.proto.v1.Cause> CAUSE =
+      new WireEnum<>(Cause.Kind.OTHER, dev.mpp.proto.v1.Cause.CAUSE_UNSPECIFIED);
 
   private ViewCodec() {}
 
@@ -220,6 +224,7 @@ public final class ViewCodec {
     n.override().ifPresent(o -> b.setOverride(OverrideCodec.encode(o)));
     n.facts().ifPresent(f -> b.setFacts(FactsCodec.encode(f)));
     n.trouble().ifPresent(t -> b.setTrouble(t.code()));
+    b.setCause(CAUSE.encode(n.cause().kind())).setCauseDetail(n.cause().detail());
     b.setAfterIncarnation(n.after().incarnation()).setAfterSequence(n.after().sequence());
     return b.build();
   }
@@ -238,6 +243,7 @@ public final class ViewCodec {
         n.hasFacts() ? Optional.of(FactsCodec.decode(n.getFacts())) : Optional.empty(),
         n.hasOverride() ? Optional.of(OverrideCodec.decode(n.getOverride())) : Optional.empty(),
         PollTrouble.of(n.getTrouble()),
+        CAUSE.decode(n.getCause()).of(n.getCauseDetail()),
         new SiteView.Name(n.getAfterIncarnation(), n.getAfterSequence()));
   }
 

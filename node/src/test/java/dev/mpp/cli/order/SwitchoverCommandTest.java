@@ -154,7 +154,9 @@ final class SwitchoverCommandTest {
     assertEquals(1, refused.exit());
     assertTrue(refused.out().contains("ok   role      site1 is ACTIVE in epoch 7"), refused.out());
     assertTrue(refused.out().contains("NO   answers   [site3] is not heard"), refused.out());
-    assertTrue(refused.out().contains("ok   ready     site2: Ready to take over."), refused.out());
+    assertTrue(
+        refused.out().contains("ok   ready     site2: ready to take over with 10.2.0.1:3306"),
+        refused.out());
     assertTrue(refused.err().contains("--ignore-silent leaves it out"), refused.err());
     OperatorBench.Result possible =
         mpp("switchover", "--to", "site2", "--dry-run", "--ignore-silent");

@@ -55,7 +55,7 @@ final class StatusScreensTest {
                 Snapshots.node(Snapshots.P2, NodeType.PRIMARY, 0, Status.OK, State.STANDBY, "")),
             Status.OK,
             true,
-            "Ready to take over.");
+            "ready to take over with 10.2.0.1:3306");
     SiteView witness =
         new SiteView(
             new SiteId("site3"),

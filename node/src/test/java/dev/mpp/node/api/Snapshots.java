@@ -5,6 +5,7 @@ import dev.mpp.core.explain.FailoverPlan;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.lease.OperatorSettings;
+import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
@@ -44,6 +45,17 @@ public final class Snapshots {
 
   public static SiteView.NodeView node(
       NodeAddress address, NodeType type, int req, Status status, State state, String message) {
+    return node(address, type, req, status, state, message, Cause.NONE);
+  }
+
+  public static SiteView.NodeView node(
+      NodeAddress address,
+      NodeType type,
+      int req,
+      Status status,
+      State state,
+      String message,
+      Cause cause) {
     return new SiteView.NodeView(
         address,
         type,
@@ -57,6 +69,7 @@ public final class Snapshots {
         Optional.of(facts(state)),
         Optional.empty(),
         Optional.empty(),
+        cause,
         SiteView.Name.NONE);
   }
 
@@ -155,7 +168,7 @@ public final class Snapshots {
                     "(recovering) \u001b[31mLost connection")),
             Status.OK,
             true,
-            "Ready to take over.");
+            "ready to take over with 10.2.0.1:3306");
     return new NodeSnapshot(
         takenAt,
         local,
@@ -311,6 +324,7 @@ public final class Snapshots {
                 new SiteView.OverrideView(
                     NodeOverride.parse("weight", "0"), 0, "ann", "slow disk")),
             Optional.empty(),
+            Cause.NONE,
             SiteView.Name.NONE);
     return new NodeSnapshot(
         s.takenAt(),

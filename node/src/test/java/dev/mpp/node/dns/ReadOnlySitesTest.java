@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.SiteOrder;
+import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
@@ -72,6 +73,7 @@ final class ReadOnlySitesTest {
                 "11.4", true, GtidSet.parse("0-1-1"), replication, ServerFacts.SemiSync.OFF, true)),
         Optional.empty(),
         Optional.empty(),
+        Cause.NONE,
         SiteView.Name.NONE);
   }
 

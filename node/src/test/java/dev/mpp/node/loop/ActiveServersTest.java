@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
+import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.ServiceName;
@@ -60,6 +61,7 @@ class ActiveServersTest {
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
+        Cause.NONE,
         SiteView.Name.NONE);
   }
 

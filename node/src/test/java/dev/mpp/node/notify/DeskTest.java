@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.OperatorSettings;
+import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.Reach;
@@ -181,6 +182,7 @@ class DeskTest {
             Optional.empty(),
             Optional.empty(),
             Optional.empty(),
+            Cause.NONE,
             SiteView.Name.NONE);
     return new SiteView(
         site,

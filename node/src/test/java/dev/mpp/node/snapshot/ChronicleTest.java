@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.Gap;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.PollTrouble;
@@ -62,6 +63,7 @@ class ChronicleTest {
         n.facts(),
         Optional.empty(),
         broken ? Optional.of(PollTrouble.REFUSED) : Optional.empty(),
+        Cause.NONE,
         SiteView.Name.NONE);
   }
 

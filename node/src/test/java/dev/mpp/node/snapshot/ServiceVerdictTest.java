@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.Management;
 import dev.mpp.core.lease.OperatorSettings;
+import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.ServerFacts;
@@ -20,6 +21,7 @@ import dev.mpp.node.snapshot.NodeSnapshot.Service;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ServiceVerdictTest {
@@ -120,6 +122,7 @@ class ServiceVerdictTest {
             ACTIVE.facts(),
             Optional.empty(),
             Optional.empty(),
+            Cause.NONE,
             SiteView.Name.NONE);
     verdict(
         "DEGRADED mysql.eraser.com 10.1.0.1:3306 takes the writes; nobody would take over until MPP"
@@ -249,6 +252,29 @@ class ServiceVerdictTest {
         with(s, s.takenAt(), s.peers(), s.services(), Snapshots.NOW - 20 * S));
   }
 
+  /** Not the first one in the order of the pool: that one lacks what the other one confirmed. */
+  @Test
+  void afterOneLossTooManyTheServerThatWroteLastIsToBeStarted() {
+    NodeView[] dead =
+        Stream.of(Snapshots.P1, Snapshots.S1)
+            .map(
+                a ->
+                    Snapshots.node(
+                        a, NodeType.SECONDARY, 4, Status.FAIL, State.FAILED_OFFLINE, "refused"))
+            .toArray(NodeView[]::new);
+    verdict(
+        "DOWN mysql.eraser.com not writable: 10.1.0.2:3306 at site1 is down (refused); nobody can"
+            + " take over; 10.1.0.2:3306 at site1 has all the data -> start the database at"
+            + " 10.1.0.2:3306 (systemctl start mariadb)",
+        service(
+            site2(well(dead), false, "it may lack confirmed writes"),
+            v -> {
+              LeaseEntry e = v.entry().change().writer(Optional.of(Snapshots.S1)).build();
+              return new Service(
+                  v.name(), e, v.leaseEnd(), true, v.validUntil(), "", v.addresses());
+            }));
+  }
+
   @Test
   void aSiteTakesOver() {
     verdict(
@@ -283,6 +309,7 @@ class ServiceVerdictTest {
             ACTIVE.facts().map(ServiceVerdictTest::withoutDeadMan),
             ACTIVE.override(),
             Optional.empty(),
+            Cause.NONE,
             SiteView.Name.NONE);
     verdict(
         "DEGRADED mysql.eraser.com 10.1.0.1:3306 at site1 would stay writable if MPP died there (no"
@@ -330,7 +357,8 @@ class ServiceVerdictTest {
                 9,
                 Status.OK_CRITICAL,
                 State.ACTIVE,
-                "no right; kept ACTIVE: it takes writes, by its own word"),
+                "no right; kept ACTIVE: it takes writes, by its own word",
+                Cause.Kind.SERVES.of("")),
             STANDBY));
   }
 
@@ -350,6 +378,7 @@ class ServiceVerdictTest {
         n.facts().map(f -> f.with(f.vitals().with(new Commits(outcome, 900, message)))),
         n.override(),
         Optional.empty(),
+        Cause.NONE,
         SiteView.Name.NONE);
   }
 

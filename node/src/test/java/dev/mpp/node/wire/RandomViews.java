@@ -1,6 +1,7 @@
 package dev.mpp.node.wire;
 
 import dev.mpp.core.journal.JournalHead;
+import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.GtidGap;
 import dev.mpp.core.model.GtidSet;
@@ -114,6 +115,7 @@ final class RandomViews {
         perhaps(this::facts),
         perhaps(this::override),
         Optional.empty(),
+        any(Cause.Kind.values()).of(text()),
         new SiteView.Name(text(), random.nextLong()));
   }
 

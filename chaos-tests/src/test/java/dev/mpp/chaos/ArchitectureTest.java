@@ -54,7 +54,7 @@ class ArchitectureTest {
           "dns-responder", 8_300,
           "node", 56_210,
           "deploy", 3_130,
-          "chaos-tests", 20_070,
+          "chaos-tests", 20_120,
           "lab", 1_050,
           "testkit", 600);
 

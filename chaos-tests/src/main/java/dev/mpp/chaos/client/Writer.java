@@ -26,7 +26,7 @@ public final class Writer implements AutoCloseable {
   private final boolean stays;
   private final Login login;
   private final Random random;
-  private final long pause;
+  private volatile long pause;
   private final ConcurrentLinkedQueue<Failed> failed = new ConcurrentLinkedQueue<>();
   private final ConcurrentLinkedQueue<Ack> acks = new ConcurrentLinkedQueue<>();
   private final Repeated loop;
@@ -68,6 +68,11 @@ public final class Writer implements AutoCloseable {
     this.random = random;
     this.pause = pauseMillis * 1_000_000L;
     this.loop = new Repeated("writer-" + number, Duration.ZERO, this::once, this::giveUp);
+  }
+
+  /** Between two writes from now on, and up to 20 more. */
+  public void pause(int millis) {
+    pause = millis * 1_000_000L;
   }
 
   /** Acknowledged rows so far, in order. */

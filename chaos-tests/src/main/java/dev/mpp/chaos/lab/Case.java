@@ -66,6 +66,7 @@ public final class Case {
   boolean waits;
   boolean orderly;
   boolean standby;
+  boolean tooMany;
 
   /**
    * @param label of the command line
@@ -137,6 +138,12 @@ public final class Case {
   /** Operators are told of the server, at its site, in these words. */
   Case told(String words) {
     told = Optional.of(Pattern.compile(words));
+    return this;
+  }
+
+  /** It may be one loss too many: then every site has to say which server is to be started. */
+  Case tooMany() {
+    tooMany = true;
     return this;
   }
 
@@ -219,6 +226,9 @@ public final class Case {
     }
     if (pauseMillis > 0) {
       all.append("; writes pause for %d ms at most".formatted(pauseMillis));
+    }
+    if (tooMany) {
+      all.append("; until then the status says which server to start");
     }
     told.ifPresent(words -> all.append("; operators are told: ").append(words));
     targets.forEach(target -> all.append("; ").append(target.text()));

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
 /** Breaks something, watches, mends, and times the catching-up. */
@@ -107,6 +108,9 @@ final class CaseTrial extends Trial {
     } else if (then == Then.STAYS && !one.flaps) {
       awaitWriters(Duration.ofSeconds(5), ANYBODY, at);
     }
+    if (one.tooMany) {
+      awaitAdvice(scene.own());
+    }
     AutoCloseable busy = one.busyMillis > 0 ? Repeated.busyMachine() : () -> {};
     try {
       mend();
@@ -126,6 +130,19 @@ final class CaseTrial extends Trial {
       String where = at.equals(ANYBODY) ? "" : ", " + then;
       trouble("the writers did not all get on" + where + ": " + load.complaint());
     }
+  }
+
+  private void awaitAdvice(Lab own) {
+    String start = "start the database at " + before.address() + ":";
+    Supplier<List<String>> said = () -> own.data().stream().map(own::verdict).toList();
+    if (!Deadline.await(
+        TAKEOVER_LIMIT,
+        LOOK,
+        () ->
+            load.writable().isPresent() || said.get().stream().allMatch(s -> s.contains(start)))) {
+      trouble("nobody takes writes, and the status does not say what to start: " + said.get());
+    }
+    timeline.add("status: " + said.get().getFirst());
   }
 
   private void flap(long at) {

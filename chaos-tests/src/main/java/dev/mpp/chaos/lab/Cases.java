@@ -244,7 +244,8 @@ public final class Cases {
                   "acknowledger-first",
                   "SIGKILL to the server that acknowledges, and up to 4 s later to the ACTIVE one",
                   Cases::acknowledgerFirst)
-              .lasts(8),
+              .lasts(5)
+              .tooMany(),
           new Case(
                   "slow-line",
                   "the way to the other site is slower than the writes, for 15 s; then SIGKILL to"
@@ -255,7 +256,8 @@ public final class Cases {
                   "all-servers",
                   "SIGKILL to every server of every site at once",
                   s -> new Injury("kill every server", s.own()::killServers))
-              .lasts(3));
+              .lasts(3)
+              .tooMany());
 
   private static Injury acknowledgerFirst(Scene s) {
     long pause = new Random(s.seed()).nextLong(4_000);

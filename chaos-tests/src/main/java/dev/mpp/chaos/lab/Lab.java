@@ -1,5 +1,7 @@
 package dev.mpp.chaos.lab;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.mpp.chaos.lab.Part.Order;
 import dev.mpp.chaos.process.Child;
 import dev.mpp.chaos.process.Children;
@@ -149,7 +151,8 @@ public final class Lab implements Deployment, AutoCloseable {
       production.sites().forEach(site -> Folder.wipe(folder.root().resolve(site.label())));
       // Certificates of an earlier lab's MySQL servers would have MPP demand TLS of MariaDB.
       List.of("bootstrapped", "known-servers").forEach(f -> Folder.wipe(folder.root().resolve(f)));
-      Lab lab = new Lab(folder, console, production, Optional.of(network), installed, programs);
+      Function<Site, Program> nodes = programs.andThen(Program::favoured);
+      Lab lab = new Lab(folder, console, production, Optional.of(network), installed, nodes);
       // Ctrl-C and SIGTERM arrive as a shutdown of this JVM.
       Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(lab::close));
       try (lab) {
@@ -611,6 +614,16 @@ public final class Lab implements Deployment, AutoCloseable {
   /** What its node answers on its own host; empty when nothing. */
   Optional<String> page(Site site, String path) {
     return place(site).entrance().inside(() -> Gauges.page(site.address(), ports().http(), path));
+  }
+
+  /** What {@code mpp status} has there; empty while its node does not answer. */
+  JsonNode status(Site site) {
+    return Io.get(() -> new ObjectMapper().readTree(page(site, "/api/v1/status").orElse("{}")));
+  }
+
+  /** The first line of that. */
+  String verdict(Site site) {
+    return status(site).findPath("verdict").path("sentence").asText();
   }
 
   @Override

@@ -47,6 +47,7 @@ public final class Load implements AutoCloseable {
   private static final int FIRST_LOCAL = 1_000;
 
   private static final int PAUSE_MILLIS = 10;
+  private static final int EASY_MILLIS = 200;
 
   private final Stage stage;
 
@@ -232,6 +233,12 @@ public final class Load implements AutoCloseable {
             .flatMap(writer -> writer.trouble().lines())
             .findFirst()
             .orElse("");
+  }
+
+  /** Writers take it easy, or go at full speed again. */
+  void ease(boolean easy) {
+    Stream.concat(writers.stream(), locals.stream())
+        .forEach(writer -> writer.pause(easy ? EASY_MILLIS : PAUSE_MILLIS));
   }
 
   public void stopWriters() {

@@ -1,10 +1,8 @@
 package dev.mpp.chaos.lab;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.mpp.chaos.process.DatabaseServer;
 import dev.mpp.chaos.process.Mpp;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -47,7 +45,7 @@ final class Rejoins {
   void look() {
     boolean again = System.nanoTime() - last > SHOWN;
     for (Site site : lab.data()) {
-      List<JsonNode> shown = status(site);
+      List<JsonNode> shown = lab.status(site).path("local").findParents("host");
       for (DatabaseServer server : lab.servers(site)) {
         shown.stream()
             .filter(one -> one.path("host").asText().equals(server.address()))
@@ -57,16 +55,6 @@ final class Rejoins {
             .findFirst()
             .ifPresent(message -> rejoin(site, server, message));
       }
-    }
-  }
-
-  /** Of its servers; none while its node does not answer. */
-  private List<JsonNode> status(Site site) {
-    try {
-      String json = lab.page(site, "/api/v1/status").orElse("{}");
-      return new ObjectMapper().readTree(json).path("local").findParents("host");
-    } catch (IOException e) {
-      return List.of();
     }
   }
 

@@ -7,6 +7,7 @@ import dev.mpp.chaos.process.Trouble;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -23,6 +24,7 @@ public record Scene(Deployment lab, Load load, Site active, Site leader, int tur
   /** Of a start on a machine that has much else to do. */
   private static final Duration LIMIT = Duration.ofMinutes(5);
 
+  private static final Duration SOON = Duration.ofSeconds(3);
   private static final Duration LOOK = Duration.ofMillis(250);
   private static final Duration ELECTED_WITHIN = Duration.ofSeconds(3);
   private static final double RENEWED_SECONDS = 0.6;
@@ -35,9 +37,15 @@ public record Scene(Deployment lab, Load load, Site active, Site leader, int tur
    */
   static Scene begin(Deployment lab, Load load, int turn, long seed) {
     long start = System.nanoTime();
-    boolean whole =
-        Deadline.await(LIMIT, LOOK, () -> content(lab, load, start) && lab.missing().isEmpty());
-    Optional<Place> active = load.active().filter(place -> whole);
+    BooleanSupplier ready = () -> content(lab, load, start) && lab.missing().isEmpty();
+    boolean whole = Deadline.await(SOON, LOOK, ready);
+    if (!whole) {
+      load.ease(true); // on a small machine replicas that are behind would stay so
+      whole = Deadline.await(LIMIT, LOOK, ready);
+      load.ease(false);
+    }
+
+    Optional<Place> active = whole ? load.active() : Optional.empty();
     if (active.isEmpty()) {
       throw new Trouble(
           "the deployment did not become whole within %d s: %s; %s"

@@ -45,6 +45,12 @@ public final class Mpp extends Daemon {
           java(options, main), Map.of("CLASSPATH", classPath(), "MALLOC_ARENA_MAX", "2"));
     }
 
+    /** With the priority that the package's unit gives it; that takes root. */
+    public Program favoured() {
+      return new Program(
+          Stream.concat(Stream.of("nice", "-n", "-10"), words.stream()).toList(), environment);
+    }
+
     /** With few resources, for a machine that has them all. */
     public static Program small() {
       return of(MAIN, SMALL);

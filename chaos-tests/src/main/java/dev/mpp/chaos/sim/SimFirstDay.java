@@ -53,7 +53,13 @@ final class SimFirstDay {
     for (SimServer s : pools) {
       most = s.executed().advance() > most.executed().advance() ? s : most;
     }
-    if (service.servers.stream().noneMatch(SimServer::writable)) {
+    if (service.servers.stream().anyMatch(SimServer::writable)) {
+      return;
+    }
+    if (world.isForReports(most.address)) { // it is never opened: the others fetch what it has
+      SimServer source = most;
+      pools.stream().filter(s -> !source.equals(s)).forEach(s -> s.copyFrom(source));
+    } else {
       most.takeOver();
     }
   }

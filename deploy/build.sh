@@ -89,13 +89,15 @@ build() {
     echo "note: the sources are newer than the build, and $(id -un) may not write to $home" >&2
     return 0
   fi
+  # What was just cloned has passed its checks; a module that is changed later is compiled with them.
+  local attempt first=
+  [[ -e $stamp || -n $(git -C "$home" status --porcelain 2>/dev/null) ]] || first=-Dunchecked
   begin_build
   : >"$log"
-  echo "building MPP (once; later starts take no time) …" >&2
-  local attempt
+  echo "building MPP (once, in a minute or two; later starts take no time) …" >&2
   for attempt in 1 2 3; do
     # -U: Maven remembers for a day that a download failed.
-    "$home/mvnw" -B $([[ $attempt == 1 ]] || echo -U) -f "$home/pom.xml" -pl chaos-tests -am package \
+    "$home/mvnw" -B $([[ $attempt == 1 ]] || echo -U) -f "$home/pom.xml" -T 2 -pl chaos-tests -am package $first \
       -Dmaven.test.skip=true -Dspotless.check.skip=true </dev/null 2>&1 | progress && break
     if [[ $attempt != 3 ]] && grep -qE 'Could not transfer|Premature end|Checksum validation failed' "$log"; then
       echo "a download broke off; trying again …" >&2

@@ -170,15 +170,18 @@ final class DrillWriter implements AutoCloseable {
   private ServerSession writable() throws IOException {
     List<String> seen = new ArrayList<>();
     for (NodeAddress server : servers) {
+      ServerSession found = null;
       try {
-        ServerSession found = ServerSession.open(server, account, timeout);
+        found = ServerSession.open(server, account, timeout);
         if (found.writable()) {
           return found;
         }
-        found.close();
         seen.add(server + " is read-only");
       } catch (IOException e) {
         seen.add(String.valueOf(e.getMessage()));
+      }
+      if (found != null) {
+        found.close();
       }
     }
     throw new IOException("no server takes writes: " + String.join("; ", seen));

@@ -30,8 +30,6 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs the operator's commands when a service comes to this site or leaves it ({@code hooks:}).
@@ -39,7 +37,6 @@ import org.slf4j.LoggerFactory;
  * Only a planned switchover asks before it begins, and may be refused.
  */
 public final class RoleHooks extends Rounds {
-  private static final Logger LOG = LoggerFactory.getLogger(RoleHooks.class);
   private static final Duration PACE = Duration.ofMillis(100);
 
   /** Without any command: only to know where each service is when one is configured. */
@@ -194,11 +191,7 @@ public final class RoleHooks extends Rounds {
   protected Duration round() {
     NodeSnapshot now = snapshot.get();
     if (now != null) {
-      try {
-        look(now);
-      } catch (RuntimeException e) {
-        LOG.error("hooks cannot be run", e);
-      }
+      look(now);
     }
     return hooks.isEmpty() ? IDLE_PACE : PACE;
   }

@@ -187,12 +187,16 @@ public record CloneRebuild(
     long end = System.nanoTime() + limit.toNanos();
     IOException last = null;
     while (System.nanoTime() < end) {
+      ServerSession session = null;
       try {
-        ServerSession session = ServerSession.open(node, account, timeout);
+        session = ServerSession.open(node, account, timeout);
         close(session);
         return session;
       } catch (IOException e) {
         last = e;
+      }
+      if (session != null) {
+        session.close();
       }
       LockSupport.parkNanos(LOOK.toNanos());
     }

@@ -49,12 +49,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 18_680,
+          "core", 18_770,
           "checkpoints", 2_770,
           "dns-responder", 8_300,
-          "node", 56_210,
+          "node", 56_300,
           "deploy", 3_130,
-          "chaos-tests", 20_120,
+          "chaos-tests", 20_140,
           "lab", 1_050,
           "testkit", 600);
 

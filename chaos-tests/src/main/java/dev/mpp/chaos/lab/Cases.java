@@ -279,7 +279,10 @@ public final class Cases {
           links.narrow(s.standby().label(), 256_000);
           Deadline.pause(Duration.ofSeconds(15));
         },
-        () -> s.own().killSite(s.active()),
+        () -> {
+          s.own().killSite(s.active());
+          s.lab().isolate(s.active()); // its kernel would go on sending for a minute
+        },
         () -> links.widen(s.standby().label()));
   }
 

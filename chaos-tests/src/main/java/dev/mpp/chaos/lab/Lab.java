@@ -621,6 +621,21 @@ public final class Lab implements Deployment, AutoCloseable {
     return Io.get(() -> new ObjectMapper().readTree(page(site, "/api/v1/status").orElse("{}")));
   }
 
+  /** Of more than two servers each one stands by, too, and the status says that all is well. */
+  @Override
+  public Optional<String> missing() {
+    Optional<String> missing = Deployment.super.missing();
+    if (missing.isPresent() || !several()) {
+      return missing;
+    }
+    JsonNode status = status(data().getFirst());
+    boolean well =
+        status.findPath("verdict").path("level").asText().equals("OK")
+            && status.findParents("host").stream()
+                .allMatch(server -> server.path("state").asText().matches(".*(ACTIVE|STANDBY)"));
+    return well ? Optional.empty() : Optional.of(verdict(data().getFirst()));
+  }
+
   /** The first line of that. */
   String verdict(Site site) {
     return status(site).findPath("verdict").path("sentence").asText();

@@ -8,11 +8,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.chaos.sim.base.Broken;
 import dev.mpp.chaos.sim.base.Chance;
 import dev.mpp.chaos.sim.base.Shape;
+import dev.mpp.core.event.RpoBound;
+import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.lease.SiteOrder;
+import dev.mpp.core.model.NodeOverride;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -150,6 +157,131 @@ final class SeveralServersTest {
     at(active.site).forEach(world.faults::crash);
     pass(30_000);
     assertEquals(Optional.empty(), writer(), this::told);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"maintenance,1", "maintenance,2", "override,3", "no MPP,4"})
+  void whoCouldTakeOverIsCalledInPlaceOfWhoCouldNot(String why, long seed) {
+    serves(3, 1, seed);
+    SimSite site = world.sites[first.site];
+    switch (why) {
+      case "maintenance" ->
+          site.event(
+              new SiteEvent.OperatorSite(
+                  site.id, Optional.of(SiteOrder.Mode.MAINTENANCE), "ann", ""));
+      case "override" -> bar(first);
+      default -> site.kill(false);
+    }
+    replacedWhileCommitsWait(12_000);
+    SimServer next = listed().orElseThrow();
+    pass(20_000);
+    assertEquals(1, story.stream().filter(l -> l.contains("DROPPED")).count(), this::told);
+    world.faults.crash(active);
+    within(3_000, () -> writer().isPresent());
+    assertEquals(Optional.of(next), writer(), this::told);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void soIsItsNeighbour(long seed) {
+    serves(2, 2, seed);
+    bar(first);
+    replacedWhileCommitsWait(8_000);
+    assertEquals(first.site, listed().orElseThrow().site, this::told);
+  }
+
+  @Test
+  void nothingIsGivenUpThatAnotherSiteHas() {
+    serves(3, 1, 1);
+    SimSite third = world.sites[3 - active.site - first.site];
+    world.sites[active.site].kill(true);
+    world.faults.crash(active);
+    bar(first);
+    pass(15_000);
+    assertEquals(Optional.empty(), writer(), this::told);
+    third.event(new SiteEvent.OperatorTakeover(service.name, "ann", "site1 burnt down"));
+    assertFalse(third.accepted, this::told);
+    world.faults.crash(first);
+    pass(3_000);
+    third.event(new SiteEvent.OperatorTakeover(service.name, "ann", "site1 burnt down"));
+    assertTrue(third.accepted, this::told);
+  }
+
+  @Test
+  void noServerIsTakenOutWhileTheLedgerMayComeToNameIt() {
+    serves(2, 2, 1);
+    SimSite site = world.sites[active.site];
+    Stream.of(world.sites).filter(s -> s != site).forEach(s -> s.kill(true));
+    pass(10_000);
+    site.reload(service.name, site.id, () -> List.of(active.address), () -> {});
+    assertFalse(site.accepted, this::told);
+    assertTrue(told().contains("the ledger is not up to date here"), this::told);
+  }
+
+  private void bar(SimServer s) {
+    NodeOverride never = NodeOverride.parse("weight", "0");
+    world.sites[s.site].event(
+        new SiteEvent.OperatorOverride(service.name, s.address, never, 0, 0, "ann", ""));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1,1", "1,2", "2,3"})
+  void aSwitchoverCallsTheSiteThatOnlyFollowed(int servers, long seed) {
+    serves(3, servers, seed);
+    SimSite third = world.sites[3 - active.site - first.site];
+    world.sites[active.site].event(
+        new SiteEvent.OperatorSwitchover(
+            service.name, "move", third.id, 30_000 * MS, false, "ann", ""));
+    within(10_000, () -> writer().filter(s -> s.site == third.index).isPresent());
+    within(10_000, () -> listed().isPresent());
+  }
+
+  /** The first server of its site, and the other site, lack the last transactions. */
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void underABoundTheServerWithEveryRowIsOpenedAfterAPowerCut(long seed) {
+    Shape p = Shape.plain(2, 2);
+    Optional<RpoBound> bound =
+        Optional.of(new RpoBound(OptionalLong.of(10_000 * MS), OptionalLong.empty()));
+    Shape bounded =
+        new Shape(
+            2,
+            1,
+            1,
+            2,
+            true,
+            false,
+            true,
+            bound,
+            p.timing(),
+            p.drift(),
+            p.pollInterval(),
+            p.holdDown(),
+            p.writeEvery(),
+            0,
+            0,
+            false,
+            false,
+            1,
+            p.probeEvery(),
+            p.probeTimeout());
+    world = new SimWorld(bounded, new Chance(seed), Broken.NOTHING, story);
+    service = world.services.getFirst();
+    within(30_000, () -> writer().isPresent());
+    pass(10_000);
+    first = writer().orElseThrow();
+    world.faults.crash(first);
+    within(5_000, () -> writer().isPresent());
+    active = writer().orElseThrow();
+    assertEquals(first.site, active.site, this::told);
+    service.servers.stream().filter(s -> s != active).forEach(world.faults::crash);
+    pass(2_000);
+    world.faults.crash(active);
+    Stream.of(world.sites).forEach(site -> site.kill(true));
+    pass(5_000);
+    world.faults.heal();
+    within(40_000, () -> writer().isPresent());
+    assertEquals(Optional.of(active), writer(), this::told);
   }
 
   /** No write is confirmed in between that the ACTIVE server alone has. */

@@ -199,7 +199,14 @@ public record SiteSettings(
 
     /** What stays as it is while the process runs. */
     private List<Object> frame() {
-      return List.of(name, pool.name(), pool.roles().getClass(), pools.keySet(), semiSync, managed);
+      return List.of(
+          name,
+          pool.name(),
+          pool.roles().getClass(),
+          pools.keySet(),
+          semiSync,
+          managed,
+          acknowledged());
     }
 
     /** What is not set is as {@code mpp.yml} has it by default. */

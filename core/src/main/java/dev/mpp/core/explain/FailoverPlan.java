@@ -192,6 +192,9 @@ public record FailoverPlan(
     private static final Set<Guard.Kind> PASSES =
         Set.of(Guard.Kind.LEASE_HELD, Guard.Kind.RANK, Guard.Kind.VIEWS, Guard.Kind.OBSERVED);
 
+    private static final Set<Guard.Kind> UNLISTED =
+        Set.of(Guard.Kind.NOT_IN_SYNC, Guard.Kind.NOT_CALLED);
+
     private final Setting setting;
     private final Known known;
     private final Set<SiteId> lost;
@@ -308,6 +311,9 @@ public record FailoverPlan(
       boolean data = setting.data().contains(site);
       boolean chosen = next.equals(Optional.of(site));
       List<Guard> guards = heard && (!data || chosen) ? List.of() : guards(site);
+      // By whoever is ACTIVE then.
+      boolean called =
+          next.isPresent() && guards.stream().allMatch(g -> g.kind() == Guard.Kind.NOT_CALLED);
       Part part =
           !heard
               ? Part.SILENT
@@ -315,7 +321,7 @@ public record FailoverPlan(
                   ? Part.WITNESS
                   : chosen
                       ? outcome == Outcome.STAYS ? Part.ACTIVE : Part.NEXT
-                      : guards.isEmpty() ? Part.STANDBY : Part.UNABLE;
+                      : guards.isEmpty() || called ? Part.STANDBY : Part.UNABLE;
       return new Outlook(site, part, behind(site), guards);
     }
 
@@ -342,7 +348,7 @@ public record FailoverPlan(
       if (setting.rpoZero()
           && !inSync.isEmpty()
           && !inSync.contains(site)
-          && left.stream().noneMatch(g -> g.kind() == Guard.Kind.NOT_IN_SYNC)) {
+          && left.stream().noneMatch(g -> UNLISTED.contains(g.kind()))) {
         left.add(
             new Guard(
                 Guard.Kind.NOT_IN_SYNC,

@@ -77,6 +77,7 @@ public record Fault(
       Set.of(
           Kind.LEASE_HELD,
           Kind.RANK,
+          Kind.NOT_CALLED,
           Kind.VIEWS,
           Kind.NO_CANDIDATE,
           Kind.OBSERVED,
@@ -271,18 +272,18 @@ public record Fault(
             found(
                 What.OWN_WRITES,
                 detail,
-                "look at them: mpp errant {}; give them up: mpp rejoin {}");
+                "look at them: mpp errant {}; give them up: mpp rejoin {} --discard-errant --out discarded.sql --admin root");
         case LAGS ->
             found(
                 What.CATCHING_UP,
                 detail,
                 "wait; if it falls further behind, look at the load and the disk of {}");
-        case REJOIN -> found(What.NOT_REPLICATING, detail, "mpp rejoin {}");
+        case REJOIN -> found(What.NOT_REPLICATING, detail, "mpp rejoin {} --admin root");
         case OTHER, SERVES ->
             found(
                 What.NOT_REPLICATING,
                 detail,
-                "repair what it names, then mpp recover {}; or copy it anew: mpp rejoin {}");
+                "repair what it names, then mpp recover {}; or copy it anew: mpp rejoin {} --copy --admin root");
       };
     }
 
@@ -314,7 +315,7 @@ public record Fault(
         return found(
             What.LACKS_ROWS,
             brief(f.copying().lacksRows()),
-            "take that away, copy it anew (mpp rejoin {})");
+            "take that away, copy it anew (mpp rejoin {} --copy --admin root)");
       }
       return n.state() == State.UNKNOWN && n.req() >= 0
           ? found(What.RETURNS, brief(n.message()), "")

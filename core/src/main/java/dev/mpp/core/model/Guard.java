@@ -55,6 +55,8 @@ public record Guard(Kind kind, String what, String remedy) {
     NO_DEAD_MAN,
     /** It may lack acknowledged writes. */
     NOT_IN_SYNC,
+    /** It follows, and a third site acknowledges: nothing is broken. */
+    NOT_CALLED,
     /** It may have lost acknowledged writes that it had received. */
     RECEIVER,
     /** Its server leaves out, changes or delays what it acknowledges. */

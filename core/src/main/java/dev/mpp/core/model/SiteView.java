@@ -154,6 +154,19 @@ public record SiteView(
       nodes = List.copyOf(nodes);
       guards = List.copyOf(guards);
     }
+
+    /** Whether the site is ready, or will be as soon as it was called to acknowledge. */
+    public boolean readyIfCalled() {
+      List<Guard.Kind> kinds =
+          guards.stream().map(Guard::kind).filter(k -> k != Guard.Kind.LEASE_HELD).toList();
+      return eligible || kinds.equals(List.of(Guard.Kind.NOT_CALLED));
+    }
+
+    /** Whether neither the pool's STATUS nor {@code mpp.yml} nor an override bars that server. */
+    public boolean opens(NodeAddress server) {
+      return status == Status.OK
+          && nodes.stream().anyMatch(n -> n.address().equals(server) && n.promotable());
+    }
   }
 
   /**
@@ -186,6 +199,12 @@ public record SiteView(
       Optional<PollTrouble> trouble,
       Cause cause,
       Name after) {
+
+    /** Whether {@code mpp.yml} and operators let it become ACTIVE. */
+    public boolean promotable() {
+      return type != NodeType.READ_ONLY
+          && override.filter(o -> !o.what().allowsPromotion()).isEmpty();
+    }
 
     /** Whether it serves, though its site cannot poll it. */
     public boolean vouched() {

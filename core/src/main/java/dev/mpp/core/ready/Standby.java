@@ -87,7 +87,7 @@ public record Standby(SiteId site, NodeView node, boolean compared, List<Differe
     SortedMap<SiteId, String> all = new TreeMap<>();
     for (Standby s : standbys) {
       s.differences().stream()
-          .filter(Difference::strands)
+          .filter(d -> d.strands() && s.node().promotable())
           .map(d -> d.what() + "; " + d.remedy())
           .forEach(why -> all.merge(s.site(), why, (a, b) -> a + "; " + b));
     }

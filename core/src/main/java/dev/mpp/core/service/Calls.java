@@ -26,15 +26,15 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * called is, the first that fits   if
  * -------------------------------  ----------------------------------------------------------------
- * a server of another site         it has nearly everything, and its site was heard just now; one
+ * a server of the best {@link Use}  it has nearly everything, and its site was heard just now; one
  *                                  that follows the ACTIVE itself before others; then by priority
- * nobody yet                       another site may have such a one in a moment
- * a server beside the ACTIVE       it has nearly everything
+ * nobody yet                       there may be such a one in a moment
+ * a server of the next best use    likewise
  * </pre>
  *
- * <p>A call names the newest view of the called site, which obeys it once, and no later than {@link
- * #valid} after it made that view. One that got no answer may be obeyed until then: nobody else is
- * listed before.
+ * <p>It stays it until one of another site would be of better use. A call names the newest view of
+ * the called site, which obeys it once, and no later than {@link #valid} after it made that view.
+ * One that got no answer may be obeyed until then: nobody else is listed before.
  */
 final class Calls {
   /** Between sites that are near each other. */
@@ -60,12 +60,30 @@ final class Calls {
   /** Another site follows for that long before it acknowledges in place of a server here. */
   private static final long STEADY = 2_000_000_000L;
 
+  /** Each try leaves nobody listed for some seconds. */
+  private static final long MUTE = 300_000_000_000L;
+
   private static final Backoff NEVER_FAILED = new Backoff();
+
+  /** What it is good for that a server has every confirmed write; the best first. */
+  private enum Use {
+    /** A planned switchover waits for its site. */
+    TARGET,
+    /** It could take over when this site is lost. */
+    SUCCESSOR,
+    /** They outlive this site, but something keeps that server from being opened. */
+    COPY,
+    /** They outlive the ACTIVE server; or it has failed. */
+    NEIGHBOUR
+  }
 
   private final ServiceController state;
 
   /** By server; and by site, of its server that failed last without a reason. */
   private final Map<Object, Backoff> failures = new HashMap<>();
+
+  /** Until when a server that left a call unanswered displaces none of another site. */
+  private final Map<NodeAddress, Long> mute = new HashMap<>();
 
   private @Nullable Call call;
   private long calledAt = LeaseClock.NEVER;
@@ -163,8 +181,11 @@ final class Calls {
       return false;
     }
     answered = acknowledges.filter(s -> s.asked() >= calledAt).isPresent();
+    mute.remove(call.server());
+
     long far = 2 * (call.budget() - Reconciler.FOLLOW);
     if (!answered && turn.now() - calledAt >= (hurried ? HURRIED : PATIENT) + far) {
+      mute.put(call.server(), turn.now() + MUTE);
       lost(true, turn);
     }
     return answered;
@@ -208,18 +229,39 @@ final class Calls {
 
   /** Those that could acknowledge, now or when they have caught up; the best first. */
   List<Sighting> possible(NodeAddress active, StepContext turn) {
-    SiteId self = state.self();
     return state.everywhere(turn).stream()
         .filter(s -> s.usable() && s.answers() && !s.node().equals(active))
         .filter(s -> s.known().readOnly() && s.known().copying().doubts().isEmpty())
         .filter(s -> failed(s.node()).due(turn.now()) && failed(s.site()).due(turn.now()))
         .filter(s -> !state.paused() || Wanted.resumes(s.known(), active))
         .sorted(
-            Comparator.comparing((Sighting s) -> s.site().equals(self))
+            Comparator.comparing((Sighting s) -> use(s, turn))
                 .thenComparingInt(s -> failed(s.node()).inARow(turn.now()))
                 .thenComparing(s -> !s.known().hasSource(active))
                 .thenComparingInt(s -> -state.config.priority(s.site())))
         .toList();
+  }
+
+  /** An operator may have repaired what kept a server from answering. */
+  void forgive() {
+    mute.clear();
+  }
+
+  private Use use(Sighting s, StepContext turn) {
+    if (s.site().equals(state.self()) || s.state().failed()) {
+      return Use.NEIGHBOUR;
+    }
+    boolean opens =
+        state.siteOrders.of(s.site()).isEmpty()
+            && s.facts().filter(Calls::able).isPresent()
+            && state.shown(s.site(), turn).filter(p -> p.opens(s.node())).isPresent();
+    boolean target =
+        state.entry().switchover().filter(m -> m.target().equals(s.site())).isPresent();
+    return !opens ? Use.COPY : target ? Use.TARGET : Use.SUCCESSOR;
+  }
+
+  private static boolean able(ServerFacts f) {
+    return f.deadMan() && f.vitals().unable().isEmpty() && !f.vitals().login().refused();
   }
 
   private Backoff failed(Object which) {
@@ -231,20 +273,18 @@ final class Calls {
    */
   Optional<Sighting> next(NodeAddress active, ServerFacts its, long since, StepContext turn) {
     long patience = its.semiSync().sourceEnabled() ? HEARD_WITHIN : PATIENT;
-    boolean hope = false;
-    for (Sighting s : possible(active, turn)) {
+    List<Sighting> possible = possible(active, turn);
+    for (Sighting s : possible) {
       boolean here = s.site().equals(state.self());
-      if (here && hope && turn.now() - since < patience) {
+      if (use(s, turn) != use(possible.getFirst(), turn) && turn.now() - since < patience) {
         break;
       }
-
       if ((here || s.at() >= since)
           && s.asked() >= failed(s.node()).last()
           && (state.managed() || state.sendsTo(active, s))
           && near(s, its)) {
         return Optional.of(s);
       }
-      hope |= !here;
     }
     return Optional.empty();
   }
@@ -254,16 +294,19 @@ final class Calls {
     return active.executed().beyond(Evidence.all(s.known())).count() <= SyncKeeper.CLOSE_ENOUGH;
   }
 
-  /**
-   * Whether one of another site could acknowledge in place of a server beside the ACTIVE, or of one
-   * that has failed and could not take over.
-   */
+  /** Whether another one could acknowledge in place of who was called, and be of better use. */
   boolean better(Optional<Sighting> called, NodeAddress active, ServerFacts its, StepContext turn) {
+    Use now = called.map(s -> use(s, turn)).orElse(Use.TARGET);
     boolean could =
-        called.filter(s -> s.site().equals(state.self()) || s.state().failed()).isPresent()
+        now.compareTo(state.entry().switchover().isPresent() ? Use.TARGET : Use.SUCCESSOR) > 0
             && !state.paused()
             && possible(active, turn).stream()
-                .filter(s -> !s.site().equals(state.self()) && state.sendsTo(active, s))
+                .filter(s -> use(s, turn).compareTo(now) < 0)
+                .filter(s -> state.sendsTo(active, s) || (state.managed() && now != Use.NEIGHBOUR))
+                .filter(
+                    s ->
+                        now == Use.NEIGHBOUR
+                            || turn.now() >= mute.getOrDefault(s.node(), LeaseClock.NEVER))
                 .anyMatch(s -> s.known().replicates() && near(s, its));
     betterSince = LeaseClock.since(could, betterSince, turn.now());
     return could && turn.now() - betterSince >= STEADY;

@@ -74,8 +74,8 @@ public final class Candidates {
 
   /**
    * All but the best, by what weighs most first: what all of them have in common decides nothing.
-   * Who may lack confirmed writes; whose rows may not be what its position says; who lacks what
-   * another one has; who could not take writes.
+   * Who may lack confirmed writes, or more than the bound; whose rows may not be what its position
+   * says; who lacks what another one has; who could not take writes.
    */
   private Set<NodeAddress> afterTheBest(long now) {
     List<NodeTrack> best = all();
@@ -87,6 +87,10 @@ public final class Candidates {
       if (state.service.rpoZero() && !asks) {
         best = without(best, t -> !proven(t));
       }
+      best =
+          without(
+              best,
+              t -> t.facts().isPresent() && state.eligibility.beyondBound(t, now).isPresent());
       best = without(best, t -> !state.evidence.doubts(t).isEmpty());
       Set<NodeAddress> behind = state.managed() ? behind(now) : Set.of();
       best = without(best, t -> behind.contains(t.address));

@@ -1,7 +1,6 @@
 package dev.mpp.core.service;
 
 import dev.mpp.core.event.Eligibility;
-import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.event.SiteOrders;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.SiteOrder;
@@ -189,8 +188,10 @@ public final class EligibilityRule {
 
   private void data(@Nullable NodeTrack candidate, long now, GuardList found) {
     LeaseEntry g = state.entry();
-    if (candidate != null) {
-      beyondBound(candidate, now, found);
+    if (candidate != null && bounded(candidate)) {
+      whole(candidate, found);
+      String remedy = "bring the server of the former ACTIVE site back" + gone();
+      beyondBound(candidate, now).ifPresent(why -> found.add(Guard.Kind.RPO_BOUND, why, remedy));
     }
     // A site that stated it may have opened its server and taken writes, and then died before it
     // said so: that nobody was ACTIVE yet proves nothing.
@@ -212,7 +213,13 @@ public final class EligibilityRule {
                 + gone());
       }
     }
-    if (!listed) {
+    boolean follows = candidate != null && candidate.known().replicates();
+    if (!listed && follows && g.inSync().size() > 1 && g.serving() && !state.lease.claimable(now)) {
+      found.fails(
+          Guard.Kind.NOT_CALLED,
+          () -> "it follows without acknowledging; " + g.inSync() + " have every confirmed write",
+          "nothing: it is called when the other standby could not take over, and by mpp switchover");
+    } else if (!listed) {
       // It acknowledges nothing: waiting will not help.
       boolean deaf =
           candidate != null
@@ -273,18 +280,18 @@ public final class EligibilityRule {
     }
   }
 
-  /** {@code rpo: bounded}: more may be lost than a failover may lose by itself. */
-  private void beyondBound(NodeTrack candidate, long now, GuardList found) {
-    RpoBound bound = state.service.bound().orElse(null);
-    boolean handedOver =
-        state.entry().switchover().filter(m -> m.position().isPresent()).isPresent();
-    if (bound == null || handedOver || state.evidence.everything(candidate)) {
-      return;
-    }
-    whole(candidate, found);
-    Optional<String> beyond = state.risk(candidate, now).beyond(bound, state.evidence.stale());
-    String remedy = "bring the server of the former ACTIVE site back";
-    beyond.ifPresent(why -> found.add(Guard.Kind.RPO_BOUND, why, remedy + gone()));
+  /** {@code rpo: bounded}: whether what a failover may lose by itself matters for that server. */
+  private boolean bounded(NodeTrack t) {
+    return state.service.bound().isPresent()
+        && state.entry().switchover().filter(m -> m.position().isPresent()).isEmpty()
+        && !state.evidence.everything(t);
+  }
+
+  /** Why more than that may be lost by opening it; empty when not. */
+  Optional<String> beyondBound(NodeTrack t, long now) {
+    return bounded(t)
+        ? state.risk(t, now).beyond(state.service.bound().orElseThrow(), state.evidence.stale())
+        : Optional.empty();
   }
 
   /** What is left when nothing comes back: an order at the very site that is kept from the role. */

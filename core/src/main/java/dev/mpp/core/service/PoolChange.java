@@ -75,10 +75,10 @@ public final class PoolChange {
                     Answer.refused(
                         "%s has acknowledged writes that another server of %s may lack (rpo: zero)"
                             .formatted(n, self),
-                        ("while another site is ACTIVE: mpp pause %s, stop replication on it, and"
-                                + " reload again once %s is not in sync any more (mpp status); to"
+                        ("while another server is ACTIVE: mpp pause %s, stop replication on %s, and"
+                                + " reload again once it acknowledges no more (mpp journal); to"
                                 + " lose them, reload with rpo: availability first")
-                            .formatted(service.name(), self)))
+                            .formatted(service.name(), n)))
             .toList()
         : List.of();
   }

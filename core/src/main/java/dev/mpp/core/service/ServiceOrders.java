@@ -11,6 +11,7 @@ import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeOverride;
+import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.OverrideView;
 import dev.mpp.core.model.State;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -415,7 +417,7 @@ public final class ServiceOrders {
           holder + " holds the lease",
           holder.equals(self) || silent(holder, turn)
               ? "order this again when its lease is over, in seconds (mpp watch)"
-              : "to move the role: mpp switchover " + state.name());
+              : "to move the role: mpp switchover " + state.name() + " --to " + self);
     }
     if (!state.hadActive()) {
       return null;
@@ -424,6 +426,21 @@ public final class ServiceOrders {
       return Answer.refused(
           state.self() + " takes over by itself: there is nothing to force",
           "how far it is: mpp watch");
+    }
+    RelayLog listed = state.entry().relayLog();
+    Predicate<Sighting> has =
+        s ->
+            !s.site().equals(state.self())
+                && s.answers()
+                && s.usable()
+                && s.known().copying().relayLog().continues(listed)
+                && s.known().copying().doubts().isEmpty();
+    Sighting whole = state.service.rpoZero() ? state.first(has, turn).orElse(null) : null;
+    if (whole != null) {
+      return Answer.refused(
+          whole + " answers, and has every confirmed write: none has to be given up",
+          "mpp why-not %s %s; if that cannot be repaired, stop that server and order this again"
+              .formatted(state.name(), whole.site()));
     }
     return state.service.rpoZero() || state.service.bound().isPresent()
         ? null

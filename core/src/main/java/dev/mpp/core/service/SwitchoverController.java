@@ -51,6 +51,7 @@ public final class SwitchoverController {
   /** Between two orders by policy: one that failed would interrupt the service again. */
   private static final long ORDER_RETRY = 60_000_000_000L;
 
+  private static final String POLICY = "mpp";
   private static final long BUDGET = 30_000_000_000L;
   private static final long QUICK_POLL = 20_000_000L;
 
@@ -195,6 +196,9 @@ public final class SwitchoverController {
     since = turn.now();
     nextProposal = LeaseClock.NEVER;
     ended = "";
+    if (state.sync != null && !m.by().equals(POLICY)) {
+      state.sync.calls.forgive();
+    }
     enter(SwitchoverPhase.CATCH_UP, m, "ordered by %s: %s".formatted(m.by(), m.reason()), turn);
   }
 
@@ -403,7 +407,7 @@ public final class SwitchoverController {
 
   private boolean ready(SiteId site, StepContext turn) {
     return state.siteOrders.of(site).isEmpty()
-        && state.shown(site, turn).filter(PoolView::eligible).isPresent();
+        && state.shown(site, turn).filter(PoolView::readyIfCalled).isPresent();
   }
 
   private Optional<SiteId> bestOther(StepContext turn) {
@@ -412,6 +416,7 @@ public final class SwitchoverController {
         .filter(s -> ready(s, turn))
         .max(
             Comparator.<SiteId, Boolean>comparing(s -> !state.strands.containsKey(s))
+                .thenComparing(s -> state.shown(s, turn).orElseThrow().eligible())
                 .thenComparingLong(s -> state.shown(s, turn).orElseThrow().advance())
                 .thenComparingInt(state.config::priority)
                 .thenComparing(Comparator.reverseOrder()));
@@ -423,7 +428,7 @@ public final class SwitchoverController {
     }
     nextOrder = turn.now() + ORDER_RETRY;
     String name = "%s-%s-%d".formatted(state.self(), state.config.incarnation(), ++ordered);
-    SwitchoverEntry move = new SwitchoverEntry(name, target, BUDGET, "mpp", why, Optional.empty());
+    SwitchoverEntry move = new SwitchoverEntry(name, target, BUDGET, POLICY, why, Optional.empty());
     long epoch = state.entry().epoch();
     state.journal(turn, "switchover", target.name(), "ORDERED", why);
     turn.propose(o -> new LedgerCommand.StartSwitchover(o, state.name(), epoch, move));

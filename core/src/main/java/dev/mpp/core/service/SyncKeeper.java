@@ -156,9 +156,9 @@ public final class SyncKeeper {
     calls.unanswered(null, now);
   }
 
-  /** Whether a command to the server may still take effect. */
+  /** Whether a command to the server may still take effect, or its commits wait for a call. */
   public boolean unsettled(long now) {
-    return commandId != 0 || now < notBefore;
+    return commandId != 0 || now < notBefore || (on && vacantSince != LeaseClock.NEVER);
   }
 
   /** An own statement was accepted: every earlier one is refused from here on. */

@@ -224,7 +224,7 @@ public final class SiteController {
   private void use(SiteEvent.SettingsChanged e, StepContext turn) {
     List<Answer> obstacles =
         services.config.canBecome(e.settings())
-            ? services.obstacles(e.settings(), turn)
+            ? services.obstacles(e.settings(), cutOff(turn.now()), turn)
             : List.of(Answer.refused("a running site cannot take these settings", "restart MPP"));
     if (!obstacles.isEmpty()) {
       turn.add(new SiteCommand.Answered(obstacles));

@@ -243,8 +243,12 @@ final class SiteServices {
 
   // ---- other settings --------------------------------------------------------------------------
 
-  /** Why the services cannot go on with other settings now; empty when they can. */
-  List<Answer> obstacles(SiteSettings next, StepContext turn) {
+  /**
+   * Why the services cannot go on with other settings now; empty when they can.
+   *
+   * @param cut this site has no majority: the ledger may come to name any server here
+   */
+  List<Answer> obstacles(SiteSettings next, boolean cut, StepContext turn) {
     List<Answer> all = elsewhere(next, turn);
     for (SiteSettings.Service s : config.services()) {
       Optional<PoolConfig> pool = next.find(s.name()).map(SiteSettings.Service::pool);
@@ -261,6 +265,11 @@ final class SiteServices {
         // Of a site with two instances: not those that the one that acts has taken out already.
         out.removeIf(n -> decides == null && !passive(s.name()).shows(n));
         all.addAll(PoolChange.irreplaceable(s, config.self(), lease(s.name()).entry(), out));
+        if (all.isEmpty() && s.rpoZero() && !out.isEmpty() && (cut || !lease(s.name()).learnt())) {
+          String unknown = out + " may have the last writes: the ledger is not up to date here";
+          all.add(
+              Answer.refused(unknown, "reload again when most sites are heard (mpp list site)"));
+        }
       }
     }
     return all;

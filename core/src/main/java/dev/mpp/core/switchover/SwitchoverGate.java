@@ -22,7 +22,7 @@ import java.util.TreeSet;
  *   target    another site with a pool of the service, without an order that keeps it from roles
  *   answers   every member is heard (unless the operator goes on without the silent ones)
  *   ready     the target could take over by its own word: pool OK, a node that follows, dead-man,
- *             every acknowledged write under rpo: zero
+ *             every acknowledged write under rpo: zero, once it was called to acknowledge
  * </pre>
  *
  * @param name short name of the condition
@@ -118,6 +118,9 @@ public record SwitchoverGate(String name, boolean ok, String text) {
     PoolView pool = s.pools().get(target);
     return pool == null
         ? new SwitchoverGate("ready", false, target + " shows no pool of " + s.entry().service())
-        : new SwitchoverGate("ready", pool.eligible(), target + ": " + pool.reason());
+        : pool.readyIfCalled() && !pool.eligible()
+            ? new SwitchoverGate(
+                "ready", true, target + " follows, and is called to acknowledge first")
+            : new SwitchoverGate("ready", pool.eligible(), target + ": " + pool.reason());
   }
 }

@@ -228,6 +228,18 @@ final class FailoverPlanTest {
   }
 
   @Test
+  void aThirdSiteThatOnlyFollowsStandsByWhileSomebodyCanCallIt() {
+    rpoZero = true;
+    inSync = Set.of(A, B);
+    guards.put(C, List.of(new Guard(Guard.Kind.NOT_CALLED, "it follows", "")));
+    assertEquals(Optional.of(B), plan(A).next());
+    assertEquals(Part.STANDBY, part(plan(A), C));
+    assertEquals(List.of(), plan(B).notes());
+    assertEquals(Outcome.NOBODY, plan(A, B).outcome());
+    assertEquals(Part.UNABLE, part(plan(A, B), C));
+  }
+
+  @Test
   void rpoZeroIsVouchedForByTheLedger() {
     rpoZero = true;
     inSync = Set.of(A, B);

@@ -104,8 +104,9 @@ final class FollowJudgeTest {
   /** {@code mpp recover} alone changes nothing for the first three. */
   @Test
   void theRemedyIsThatOfTheCause() {
-    assertEquals("mpp rejoin " + NODE, remedy(REFUSED));
-    assertEquals("mpp rejoin " + NODE, remedy("SSL is required, but the server has none"));
+    assertEquals("mpp rejoin " + NODE + " --admin root", remedy(REFUSED));
+    assertEquals(
+        "mpp rejoin " + NODE + " --admin root", remedy("SSL is required, but the server has none"));
     assertTrue(remedy("the disk is full").startsWith("repair what it names, then mpp recover"));
     Optional<Sighting> other = active("0-1-1000107", GtidGap.parse("0-1000101>1-99"));
     assertEquals("", replicating(100, "0-1-105", other));

@@ -15,6 +15,7 @@ import dev.mpp.proto.v1.ServiceReadiness;
 import dev.mpp.proto.v1.ServiceStatus;
 import dev.mpp.proto.v1.SitePart;
 import dev.mpp.proto.v1.SiteReadiness;
+import dev.mpp.proto.v1.State;
 import dev.mpp.proto.v1.StatusRequest;
 import dev.mpp.proto.v1.SwitchoverEnd;
 import dev.mpp.proto.v1.SwitchoverEnd.Result;
@@ -51,7 +52,7 @@ final class Drill {
         "%s → %s, %d s there, and back: writes pause twice, each time for well under a second"),
     MANAGER("the process of MPP at %s is restarted: the role and the writes stay"),
     STANDBY(
-        "the server of %2$s is stopped by --stop-standby for %3$d s: writes at %1$s may wait for some seconds until it is given up, and nobody could take over meanwhile");
+        "the server of %2$s is stopped by --stop-standby for %3$d s: writes at %1$s may wait for some seconds until it is given up, and without a third server nobody could take over meanwhile");
 
     /** One line for the operator, before anything happens. */
     final String plan;
@@ -205,6 +206,15 @@ final class Drill {
         .findFirst();
   }
 
+  /** With several servers there, another one would take over. */
+  private boolean missesOne(ServiceReadiness r) {
+    return !next(r).equals(Optional.of(other))
+        || r.getSitesList().stream()
+            .filter(site -> site.getSite().equals(other))
+            .flatMap(site -> site.getServersList().stream())
+            .anyMatch(server -> server.getState() == State.STATE_FAILED_OFFLINE);
+  }
+
   private ServiceReadiness readiness() {
     return patiently(() -> readiness(cli, service));
   }
@@ -316,8 +326,8 @@ final class Drill {
           mark(marks, "the server of " + other + " is being stopped");
           standby.stop();
           mark(marks, "it is stopped");
-          ServiceReadiness missed = await(r -> !next(r).equals(Optional.of(other)));
-          if (next(missed).equals(Optional.of(other))) {
+          ServiceReadiness missed = await(this::missesOne);
+          if (!missesOne(missed)) {
             throw CliFailure.refused(
                 other + " would still take over: does --stop-standby stop its server?");
           }

@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -97,6 +98,11 @@ public final class ReleaseCommand extends ServersCommand {
       Order order =
           Order.newBuilder().setRelease(release).setReason(reason).setUser(who.user()).build();
       Answers.give(cli.terminal(), cli.nodes(), order, dry);
+      if (keep && chosen.stream().filter(s -> !s.follower()).count() > 2) {
+        out.println(
+            "If the primary waits for acknowledgements, switch them on at its replicas: MPP had them off.");
+        out.flush();
+      }
       return keep ? 0 : clean(chosen, sessions);
     } finally {
       sessions.values().forEach(ServerSession::close);
@@ -125,12 +131,20 @@ public final class ReleaseCommand extends ServersCommand {
     for (ServerSession s : sessions.values()) {
       positions.put(s.address().toString(), Removal.position(s));
     }
+    List<Server> pools = chosen.stream().filter(s -> !s.follower()).toList();
+    Optional<Primary> primary = Optional.empty();
+    for (Server server : pools) {
+      ServerSession s = Objects.requireNonNull(sessions.get(server.address()));
+      if (pools.size() > 2 && server.service().replication().isPresent() && s.writable()) {
+        primary = Optional.of(new Primary(Removal.position(s), Removal.waits(s)));
+      }
+    }
 
     List<String> left = new ArrayList<>();
     for (Server server : chosen) {
       ServerSession session = Objects.requireNonNull(sessions.get(server.address()));
       out.println(server.address() + " (" + session.version() + ")");
-      String problem = clean(server, session, positions);
+      String problem = clean(server, session, positions, primary);
       if (!problem.isEmpty()) {
         left.add(server.address() + ": " + problem);
       }
@@ -144,8 +158,15 @@ public final class ReleaseCommand extends ServersCommand {
     return left.isEmpty() ? 0 : refused(String.join("; ", left) + ". Run it again");
   }
 
+  /** Of more than two servers that MPP had follow each other. */
+  private record Primary(String position, boolean waits) {}
+
   /** Why something of MPP is left there; empty when nothing is. */
-  private String clean(Server server, ServerSession session, Map<String, String> positions)
+  private String clean(
+      Server server,
+      ServerSession session,
+      Map<String, String> positions,
+      Optional<Primary> primary)
       throws IOException {
 
     Removal removal = Removal.plan(session, server.service().mysql().user());
@@ -160,10 +181,20 @@ public final class ReleaseCommand extends ServersCommand {
     if (removal.armed()) {
       return "its dead-man is still armed, so nothing was removed";
     }
-    String behind = Removal.source(session).map(s -> positions.getOrDefault(s, "")).orElse("");
+    String behind =
+        Removal.source(session)
+            .map(s -> primary.map(Primary::position).orElse(positions.getOrDefault(s, "")))
+            .orElse("");
     if (!removal.applied(behind, CAUGHT_UP)) {
       return "it has not applied everything of its source yet, and would stop at MPP's last"
           + " entries";
+    }
+    boolean waits = primary.filter(Primary::waits).isPresent();
+    boolean called = primary.isPresent() && !server.follower() && server.service().semiSync();
+    if (called && removal.acknowledge(waits) && waits) {
+      out.println(
+          "  done: it acknowledges, as the primary waits for that; in its configuration set rpl_semi_sync_%s_enabled=1"
+              .formatted(session.mariaDb() ? "slave" : "replica"));
     }
     removal.apply();
     removal.statements().forEach(sql -> out.println("  done: " + sql));

@@ -174,7 +174,7 @@ record FailoverCodec(NodeControl control, NodeSnapshot snapshot, long now) {
     }
     if (setting.data().size() == 1) {
       return standbys.stream()
-          .filter(s -> s.node().state() == State.STANDBY)
+          .filter(s -> s.node().state() == State.STANDBY && s.node().promotable())
           .findFirst()
           .map(s -> Verdict.of(true, s.node().address() + " would take over inside " + s.site()))
           .orElse(Verdict.of(false, "no other server of " + active.get() + " stands by"));

@@ -33,7 +33,7 @@ public record FailoverTargets(NodeSnapshot snapshot) {
   List<SiteId> ready(ServiceName service, SiteId from) {
     return snapshot.views().stream()
         .filter(v -> !v.site().equals(from) && !snapshot.siteOrders().containsKey(v.site()))
-        .filter(v -> v.pool(service).filter(PoolView::eligible).isPresent())
+        .filter(v -> v.pool(service).filter(PoolView::readyIfCalled).isPresent())
         .map(SiteView::site)
         .toList();
   }

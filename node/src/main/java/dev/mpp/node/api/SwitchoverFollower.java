@@ -193,10 +193,14 @@ final class SwitchoverFollower implements NodeControl.Watcher {
     return request.getDryRun() ? possible(server.orElseThrow(), 0) : order(activation());
   }
 
-  /** Another site opens the server that is first there. */
+  /** Another site opens the server that the ledger lists, or else the first one there. */
   private Optional<SwitchoverEnd> notFirst(NodeSnapshot snapshot) {
-
-    return first(snapshot, n -> n.state() == State.STANDBY && n.facts().isPresent())
+    return first(snapshot, n -> n.promotable() && entry(snapshot).relayLog().isOf(n.address()))
+        .or(
+            () ->
+                first(
+                    snapshot,
+                    n -> n.state() == State.STANDBY && n.promotable() && n.facts().isPresent()))
         .filter(first -> !server.equals(Optional.of(first)))
         .flatMap(
             first ->

@@ -108,7 +108,10 @@ final class RunningConfig {
     boolean same = frame(old).equals(frame(now)) && !(pair && others);
     // What the servers that stay may lack, another server has acknowledged until a moment ago.
     boolean stricter = others && now.rpo().compareTo(old.rpo()) < 0;
-    ServiceConfig rpo = same && !stricter ? now : old;
+    // Among more than two sites somebody acknowledges under rpo: zero alone, from the start on.
+    boolean zero = old.rpo() == ServiceConfig.Rpo.ZERO;
+    boolean calls = old.sites().size() > 2 && zero != (now.rpo() == ServiceConfig.Rpo.ZERO);
+    ServiceConfig rpo = same && !stricter && !calls ? now : old;
     boolean beats = old.heartbeat().interval().isZero() == now.heartbeat().interval().isZero();
     ServiceConfig fitting =
         ConfigKeys.with(

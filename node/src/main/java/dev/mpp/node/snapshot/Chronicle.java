@@ -5,6 +5,7 @@ import dev.mpp.core.explain.Fault;
 import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.Gap;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts.Commits;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -175,6 +176,8 @@ public final class Chronicle {
 
     /** Sites that had every confirmed write when clients could write last. */
     private Set<SiteId> inSync = Set.of();
+
+    private RelayLog listed = RelayLog.UNKNOWN;
 
     /** What the server that was opened last lacks; only its site has weighed that. */
     private Optional<Gap> lost = Optional.empty();
@@ -500,6 +503,7 @@ public final class Chronicle {
       t.down = false;
       t.cause = "";
       t.inSync = service.entry().inSync();
+      t.listed = service.entry().relayLog();
       if (server.get().lastWallMillis() != t.poll || t.writableAt == Long.MIN_VALUE) {
         t.poll = server.get().lastWallMillis();
         t.writableAt =
@@ -549,10 +553,15 @@ public final class Chronicle {
                 .isPresent();
     t.ended = ended(service);
     SwitchoverEntry move = t.move;
+    // Of any other server only its own site knows what it had.
+    boolean whole =
+        planned
+            || before.server().equals(here.server())
+            || here.server().filter(t.listed::isOf).isPresent()
+            || (t.listed.server().isEmpty() && !before.site().equals(here.site()));
     Optional<Gap> lost =
-        t.lost.isPresent()
-            ? t.lost
-            : t.inSync.contains(here.site()) ? Optional.of(Gap.NOTHING) : Optional.empty();
+        t.lost.or(
+            () -> Optional.of(Gap.NOTHING).filter(g -> whole && t.inSync.contains(here.site())));
     return new Outage(
         service.name(),
         before,

@@ -171,21 +171,24 @@ public record NodeSnapshot(
     if (active.isEmpty() || service.addresses().size() < 2 || observes(service)) {
       return Optional.empty();
     }
-    if (service.alone()) {
+    // Where nobody has to acknowledge, a site takes over without being listed.
+    boolean ready =
+        service.addresses().stream()
+            .filter(at -> !at.site().equals(active.get()))
+            .anyMatch(
+                at -> pool(at.site(), service.name(), now).filter(PoolView::eligible).isPresent());
+    if (service.alone() && !ready) {
       return Optional.of(
           "only " + service.entry().inSync().iterator().next() + " has every acknowledged write");
     }
     Optional<String> outvoted = outvotedWithout(active.get(), now);
-    if (outvoted.isPresent()) {
+    if (outvoted.isPresent() || ready) {
       return outvoted;
     }
     List<String> reasons = new ArrayList<>();
     for (SiteAddress site : service.addresses()) {
       if (!site.site().equals(active.get())) {
         Optional<PoolView> pool = pool(site.site(), service.name(), now);
-        if (pool.filter(PoolView::eligible).isPresent()) {
-          return Optional.empty();
-        }
         reasons.add(site.site() + ": " + pool.map(PoolView::reason).orElse("it is not heard"));
       }
     }

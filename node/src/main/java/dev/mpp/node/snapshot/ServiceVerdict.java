@@ -228,7 +228,7 @@ public record ServiceVerdict(
      * lost what it had received.
      */
     private ServiceVerdict waits(String what, List<Fault> faults) {
-      Optional<SiteId> last = last();
+      Optional<SiteId> last = service.entry().written().or(this::last);
       Optional<NodeAddress> writer =
           service.entry().writer().filter(w -> last.stream().flatMap(this::servers).count() > 1);
       Optional<Fault> its =
@@ -237,7 +237,12 @@ public record ServiceVerdict(
               .filter(f -> writer.isEmpty() || f.server().isEmpty() || f.server().equals(writer))
               .filter(f -> !f.remedy().isEmpty())
               .findFirst();
-      if (its.filter(f -> f.what() == Fault.What.LACKS_ROWS).isPresent()) {
+      boolean doubted =
+          last.stream()
+              .flatMap(this::servers)
+              .filter(n -> writer.isEmpty() || writer.get().equals(n.address()))
+              .anyMatch(n -> n.facts().filter(f -> !f.copying().doubts().isEmpty()).isPresent());
+      if (doubted) {
         return down(what, "mpp why-not " + service.name());
       }
       String who = writer.map(w -> w + " at ").orElse("");
@@ -298,8 +303,7 @@ public record ServiceVerdict(
       Optional<Fault> fault =
           writerFirst(Chronicle.faults(snapshot, service, active, now)).stream().findFirst();
       String broken = fault.map(this::text).orElse(active + " opens another of its servers");
-      Optional<NodeView> sibling =
-          servers(active).filter(n -> n.state() == State.STANDBY).findFirst();
+      Optional<NodeView> sibling = standbys(active).findFirst();
       if (fault.isPresent() && sibling.isPresent() && failing(active).isEmpty()) {
         return down(stopped() + broken + "; " + active + " opens " + sibling.get().address(), "");
       }
@@ -417,6 +421,10 @@ public record ServiceVerdict(
       return snapshot.servers(site, service.name(), now);
     }
 
+    private Stream<NodeView> standbys(SiteId site) {
+      return servers(site).filter(n -> n.state() == State.STANDBY && n.promotable());
+    }
+
     /** The site that has the role, or served last. */
     private Optional<SiteId> last() {
       return service.entry().holder().or(service.entry()::servedBy);
@@ -434,8 +442,7 @@ public record ServiceVerdict(
     /** Sites that would take over; with one site, its servers that would. */
     private String ready(Optional<SiteId> active) {
       if (oneSite() && active.isPresent()) {
-        return servers(active.get())
-            .filter(n -> n.state() == State.STANDBY)
+        return standbys(active.get())
             .map(n -> n.address().host())
             .collect(Collectors.joining(", "));
       }

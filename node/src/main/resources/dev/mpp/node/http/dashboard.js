@@ -73,7 +73,9 @@ const sites = () => [{...status.local, self: true, stale: status.stale}, ...stat
   .map(s => ({...s, aside: status.site_orders.find(o => o.site === s.site)?.mode}))
   .sort((a, b) => a.witness - b.witness || (a.site < b.site ? -1 : 1));
 
-const able = (site, service) => !site.stale && !site.aside && site.pools.some(p => p.service === service && p.eligible);
+// A third site is ready once it was called to acknowledge.
+const ifCalled = guards => guards.some(g => /NOT_CALLED/.test(g.kind)) && guards.every(g => /NOT_CALLED|LEASE_HELD/.test(g.kind));
+const able = (site, service) => !site.stale && !site.aside && site.pools.some(p => p.service === service && (p.eligible || ifCalled(p.guards ?? [])));
 
 // Of every pool of a site.
 const serversOf = site => site.pools.flatMap(p => p.nodes.map(n => {

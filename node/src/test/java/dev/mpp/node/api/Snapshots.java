@@ -20,6 +20,7 @@ import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.node.ledger.Agreement;
 import dev.mpp.node.snapshot.NodeSnapshot;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -265,6 +266,18 @@ public final class Snapshots {
 
   /** Only site1 has every acknowledged write. */
   public static NodeSnapshot alone(NodeSnapshot s) {
+    List<NodeSnapshot.Peer> peers = new ArrayList<>(s.peers());
+    NodeSnapshot.Peer p = peers.getFirst();
+    List<SiteView.NodeView> nodes = p.view().orElseThrow().pools().getFirst().nodes();
+    SiteView behind = site("site2", nodes, Status.OK, false, "it may lack confirmed writes");
+    peers.set(0, new NodeSnapshot.Peer(p.site(), false, true, p.heardAt(), 9, Optional.of(behind)));
+    return unlisted(
+        new NodeSnapshot(
+            s.takenAt(), s.local(), peers, s.services(), s.ledger(), s.ledgerFreshAt(), false, 1));
+  }
+
+  /** The same where nobody has to acknowledge: site2 would take over. */
+  public static NodeSnapshot unlisted(NodeSnapshot s) {
     return service(
         s,
         v ->

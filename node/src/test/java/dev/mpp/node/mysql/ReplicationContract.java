@@ -17,6 +17,9 @@ import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.pool.PollResult;
 import dev.mpp.core.service.NodeWarnings;
 import dev.mpp.node.mysql.MySqlServer.Done;
+import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.admin.Removal;
+import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -349,6 +352,33 @@ public abstract class ReplicationContract {
     Eventually.within(BUDGET, "it waits", () -> facts(one).semiSync().waitingSessions() == 1);
     ok(one.perform(new ServerCommand.Acknowledged(false), BUDGET));
     commit.get(BUDGET.toSeconds(), TimeUnit.SECONDS);
+  }
+
+  /** {@code mpp release}: nobody calls it again when its one connection is lost. */
+  @Test
+  void whoWasCalledGoesOnAcknowledgingWithoutMpp() throws Exception {
+    ok(two.perform(new ServerCommand.StartReplication(ONCE), BUDGET));
+    promote(one, 1);
+    ok(one.perform(new ServerCommand.Acknowledged(true), BUDGET));
+    try (ServerSession source = administrator(first);
+        ServerSession replica = administrator(second)) {
+      assertTrue(Removal.waits(source));
+      Removal removal = Removal.plan(replica, ServerProcess.MANAGER.user());
+      assertTrue(removal.acknowledge(true));
+      assertFalse(removal.acknowledge(true), "it may be run again");
+    }
+    Eventually.within(
+        BUDGET,
+        "it acknowledges",
+        () -> facts(two).connected() && facts(one).semiSync().clients() > 0);
+    ok(one.perform(new ServerCommand.Acknowledged(Waiting.FOR_NOBODY), BUDGET));
+    insert(75).get(2 * BUDGET.toSeconds(), TimeUnit.SECONDS);
+    assertTrue(facts(one).semiSync().operational());
+  }
+
+  private static ServerSession administrator(ServerProcess s) throws Exception {
+    return ServerSession.open(
+        s.address(), new Credentials("root", () -> ""), Duration.ofSeconds(10));
   }
 
   private CompletableFuture<Void> insert(int id) {

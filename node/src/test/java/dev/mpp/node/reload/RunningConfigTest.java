@@ -2,11 +2,13 @@ package dev.mpp.node.reload;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.node.config.ConfigKeys;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.Schema;
+import dev.mpp.node.config.ServiceConfig.Rpo;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.config.yaml.ConfigException;
 import dev.mpp.proto.v1.ConfigChange;
@@ -95,6 +97,37 @@ final class RunningConfigTest {
                     + " > "
                     + c.getAfter())
         .toList();
+  }
+
+  private static final String MANAGED =
+      FILE.replace(
+          "replication: circular", "replication-account: {user: r, password-file: secrets/mpp}");
+
+  @Test
+  void amongThreeSitesRpoZeroBeginsAndEndsWithARestart() throws Exception {
+    String three =
+        MANAGED
+                .replace("/bin/power", "/bin/true")
+                .replace(", witness: true", "")
+                .replace("site: w\n", "site: a\n")
+            + "      - {site: w, addresses: [127.0.3.1], pool: \"name:w;primary:127.0.3.1\"}\n";
+    Files.createDirectories(dir.resolve("secrets"));
+    Files.writeString(dir.resolve("secrets/mpp"), "secret");
+    MppConfig some = read(three);
+    MppConfig zero = read(three.replace("availability", "zero"));
+    assertEquals(Rpo.AVAILABILITY, RunningConfig.after(some, zero).services().getFirst().rpo());
+    assertEquals(Rpo.ZERO, RunningConfig.after(zero, some).services().getFirst().rpo());
+  }
+
+  @Test
+  void oneSiteCannotPromiseThatNothingIsLost() throws Exception {
+    String one = MANAGED.replaceFirst(" *- \\{site: b.*\n", "");
+    assertEquals(
+        Rpo.AVAILABILITY, read(one.replace("rpo: availability", "")).services().getFirst().rpo());
+    String refused =
+        assertThrows(ConfigException.class, () -> read(one.replace("availability", "zero")))
+            .getMessage();
+    assertTrue(refused.contains("with one site no server would take over"), refused);
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.Gap;
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.SiteId;
@@ -35,6 +36,7 @@ class ChronicleTest {
   private long renewed = Snapshots.NOW;
   private SiteId active = SITE2;
   private long epoch = 7;
+  private NodeAddress second = Snapshots.P2;
   private boolean dead;
   private boolean heard = true;
   private boolean renews = true;
@@ -44,7 +46,7 @@ class ChronicleTest {
     boolean broken = !first && dead;
     NodeView n =
         Snapshots.node(
-            first ? Snapshots.P1 : Snapshots.P2,
+            first ? Snapshots.P1 : second,
             NodeType.PRIMARY,
             broken ? 9 : 0,
             broken ? Status.FAIL : Status.OK,
@@ -136,6 +138,18 @@ class ChronicleTest {
                 "site2's database has been down for 5 s (connection refused); writable at site1"
                     + " (10.1.0.1) without a standby; taken over 4 s ago after 1."),
         verdict());
+  }
+
+  /** That its site is on the list says nothing of the server beside the lost one. */
+  @Test
+  void whatAFailoverInsideAnotherSiteLostIsNotKnownHere() {
+    pass(2_000);
+    dead = true;
+    pass(1_000);
+    second = new NodeAddress("10.2.0.2", 3306);
+    dead = false;
+    pass(4_000);
+    assertEquals(Optional.empty(), chronicle.last(Snapshots.SERVICE).orElseThrow().lost());
   }
 
   @Test

@@ -137,6 +137,14 @@ class ServiceVerdictTest {
   }
 
   @Test
+  void whereNobodyHasToAcknowledgeASiteIsReadyWithoutBeingListed() {
+    verdict(
+        "OK  mysql.eraser.com writable at site1 (10.1.0.1); site2 ready to take over; only site1 has"
+            + " every confirmed write, and losing that site may lose some",
+        Snapshots.unlisted(well()));
+  }
+
+  @Test
   void nobodyCouldTakeOver() {
     verdict(
         "DEGRADED mysql.eraser.com writable at site1 (10.1.0.1); no site to fail over to: site2:"

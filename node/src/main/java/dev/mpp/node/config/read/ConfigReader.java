@@ -206,6 +206,9 @@ final class ConfigReader {
         service.entries("sites").stream().flatMap(at -> site(at, service, rule).stream()).toList();
     service.used = sites.stream().anyMatch(at -> isHere(at.site().name()));
 
+    if (!cluster && sites.size() == 1 && sites.getFirst().pool().nodes().size() > 1) {
+      service.standard("rpo", ServiceConfig.Rpo.AVAILABILITY); // nobody acknowledges
+    }
     // Two servers that follow each other need nobody to configure them, and no account here.
     boolean few = sites.stream().mapToInt(at -> at.pool().nodes().size()).sum() <= 2;
     boolean byHand = cluster || (few && !service.has("replication-account"));

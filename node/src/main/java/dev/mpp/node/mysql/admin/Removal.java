@@ -2,10 +2,12 @@ package dev.mpp.node.mysql.admin;
 
 import dev.mpp.node.mysql.check.Preparation;
 import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.SqlText;
 import dev.mpp.node.mysql.statements.Channel;
+import dev.mpp.node.mysql.statements.SemiSyncNames;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -92,6 +94,37 @@ public record Removal(ServerSession server, List<String> statements) {
   public boolean applied(String position, Duration within) throws IOException {
     return position.isEmpty()
         || server.ask(c -> server.dialect().applied(c, position, (double) within.toSeconds()));
+  }
+
+  /** Whether its commits wait for a replica. */
+  public static boolean waits(ServerSession server) throws IOException {
+    return server.ask(
+        c -> {
+          String source = SemiSyncNames.read(c).source();
+          return !source.isEmpty() && Rows.isSet(c, source + "_enabled");
+        });
+  }
+
+  /**
+   * Of more than two servers MPP had one replica acknowledge, on one connection: nobody would after
+   * that. So each does on every connection from now on, or none. Before {@link #apply}.
+   *
+   * @return whether its receiver was started anew for that
+   */
+  public boolean acknowledge(boolean wanted) throws IOException {
+    return server.ask(
+        c -> {
+          Optional<Boolean> set = SemiSyncNames.acknowledges(c);
+          if (set.isEmpty()
+              || server.channel().filter(Channel::receives).isEmpty()
+              || (set.get() == wanted && SemiSyncNames.read(c).acknowledging(c) == wanted)) {
+            return false;
+          }
+          SemiSyncNames.acknowledge(c, wanted);
+          Deeds.replicate(c, "stop receiver");
+          Deeds.replicate(c, "start");
+          return true;
+        });
   }
 
   /**

@@ -280,7 +280,8 @@ public final class PairLedger {
    * lived.
    */
   public long dueAt(long now) {
-    if (!heard(now) || !acknowledged(now) || lastSend == LeaseClock.NEVER) {
+        boolean unwritten = dirty && writing == null;
+    if (!heard(now) || !acknowledged(now) || lastSend == LeaseClock.NEVER || unwritten) {
       return now;
     }
     long due = Math.min(staleAt, Math.min(heardAt, provenAt) + timing.alone());

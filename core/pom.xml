@@ -8,4 +8,16 @@
   </parent>
   <artifactId>mpp-core</artifactId>
   <name>MPP core: decisions: no I/O, no clock, no threads</name>
+
+  <build>
+    <plugins>
+      <plugin>
+        <!-- Its tests compute, and every other module waits for them. -->
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <forkCount>2</forkCount>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -13,9 +13,9 @@ public final class KnownSeeds {
   /** Those that show every way from one role to another soonest. */
   static LongStream ofRoles(int sites) {
     return switch (sites) {
-      case 1 -> LongStream.of(20_003, 20_006, 20_021);
-      case 2 -> LongStream.of(20_006, 20_012, 20_014);
-      case 3 -> LongStream.of(20_008);
+      case 1 -> LongStream.of(12, 43);
+      case 2 -> LongStream.of(1, 4);
+      case 3 -> LongStream.of(36, 44);
       default -> LongStream.empty();
     };
   }

@@ -89,7 +89,7 @@ build() {
     echo "note: the sources are newer than the build, and $(id -un) may not write to $home" >&2
     return 0
   fi
-  # What was just cloned has passed its checks; a module that is changed later is compiled with them.
+  # What was just cloned has passed its checks.
   local attempt first=
   [[ -e $stamp || -n $(git -C "$home" status --porcelain 2>/dev/null) ]] || first=-Dunchecked
   begin_build
@@ -112,6 +112,8 @@ build() {
     return 1
   done
   end_build
+  # Maven would take these for checked.
+  [[ -z $first ]] || rm -rf "$home"/*/target/{classes,maven-status}
 }
 
 # Two first uses at the same time: the second waits for the first and then finds it done.

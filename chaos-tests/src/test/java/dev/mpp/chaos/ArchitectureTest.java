@@ -49,10 +49,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 18_770,
+          "core", 18_780,
           "checkpoints", 2_770,
           "dns-responder", 8_300,
-          "node", 56_300,
+          "node", 56_320,
           "deploy", 3_130,
           "chaos-tests", 20_140,
           "lab", 1_050,

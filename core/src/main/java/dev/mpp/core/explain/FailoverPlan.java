@@ -322,7 +322,13 @@ public record FailoverPlan(
                   : chosen
                       ? outcome == Outcome.STAYS ? Part.ACTIVE : Part.NEXT
                       : guards.isEmpty() || called ? Part.STANDBY : Part.UNABLE;
-      return new Outlook(site, part, behind(site), guards);
+      return new Outlook(
+          site,
+          part,
+          behind(site),
+          guards.stream()
+              .map(g -> g.kind() == Guard.Kind.NOT_CALLED && !called ? unlisted() : g)
+              .toList());
     }
 
     /** Why it could not take the role, without what passes with the present holder. */
@@ -349,12 +355,7 @@ public record FailoverPlan(
           && !inSync.isEmpty()
           && !inSync.contains(site)
           && left.stream().noneMatch(g -> UNLISTED.contains(g.kind()))) {
-        left.add(
-            new Guard(
-                Guard.Kind.NOT_IN_SYNC,
-                "acknowledged writes of epoch %d may be missing there; only %s has them all"
-                    .formatted(entry.epoch(), inSync),
-                "let it catch up (mpp status)"));
+        left.add(unlisted());
       }
       // A site that vanishes was seen up to a lease's time before it could write no more.
       OptionalLong bound = setting.bound().map(RpoBound::nanos).orElse(OptionalLong.empty());
@@ -374,6 +375,14 @@ public record FailoverPlan(
             new Guard(Guard.Kind.CUT_OFF, "it does not reach the majority that is left", remedy));
       }
       return left;
+    }
+
+    private Guard unlisted() {
+      return new Guard(
+          Guard.Kind.NOT_IN_SYNC,
+          "acknowledged writes of epoch %d may be missing there; only %s has them all"
+              .formatted(entry.epoch(), entry.inSync()),
+          "let it catch up (mpp status)");
     }
 
     // ---- how long -----------------------------------------------------------------------------

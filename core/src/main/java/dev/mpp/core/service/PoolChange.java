@@ -77,7 +77,7 @@ public final class PoolChange {
                             .formatted(n, self),
                         ("while another server is ACTIVE: mpp pause %s, stop replication on %s, and"
                                 + " reload again once it acknowledges no more (mpp journal); to"
-                                + " lose them, reload with rpo: availability first")
+                                + " lose them, go to rpo: availability first")
                             .formatted(service.name(), n)))
             .toList()
         : List.of();

@@ -158,7 +158,9 @@ public final class SyncKeeper {
 
   /** Whether a command to the server may still take effect, or its commits wait for a call. */
   public boolean unsettled(long now) {
-    return commandId != 0 || now < notBefore || (on && vacantSince != LeaseClock.NEVER);
+    return commandId != 0
+        || now < notBefore
+        || (on && vacantSince != LeaseClock.NEVER && state.active() != null);
   }
 
   /** An own statement was accepted: every earlier one is refused from here on. */

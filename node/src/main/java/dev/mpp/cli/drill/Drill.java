@@ -206,13 +206,13 @@ final class Drill {
         .findFirst();
   }
 
-  /** With several servers there, another one would take over. */
-  private boolean missesOne(ServiceReadiness r) {
-    return !next(r).equals(Optional.of(other))
-        || r.getSitesList().stream()
-            .filter(site -> site.getSite().equals(other))
-            .flatMap(site -> site.getServersList().stream())
-            .anyMatch(server -> server.getState() == State.STATE_FAILED_OFFLINE);
+  /** Servers of the other site that stand by. */
+  private long standbys(ServiceReadiness r) {
+    return r.getSitesList().stream()
+        .filter(site -> site.getSite().equals(other))
+        .flatMap(site -> site.getServersList().stream())
+        .filter(server -> server.getState() == State.STATE_STANDBY)
+        .count();
   }
 
   private ServiceReadiness readiness() {
@@ -323,11 +323,14 @@ final class Drill {
         "loss of the standby",
         home,
         marks -> {
+          long before = standbys(readiness());
+          Function<ServiceReadiness, Boolean> missesOne =
+              r -> !next(r).equals(Optional.of(other)) || standbys(r) < before;
           mark(marks, "the server of " + other + " is being stopped");
           standby.stop();
           mark(marks, "it is stopped");
-          ServiceReadiness missed = await(this::missesOne);
-          if (!missesOne(missed)) {
+          ServiceReadiness missed = await(missesOne);
+          if (!missesOne.apply(missed)) {
             throw CliFailure.refused(
                 other + " would still take over: does --stop-standby stop its server?");
           }
@@ -336,6 +339,7 @@ final class Drill {
           mark(marks, "it is being started");
           standby.start();
           mark(marks, "it is started");
+          await(r -> before == 1 || standbys(r) >= before);
           return 0;
         });
   }

@@ -174,7 +174,22 @@ public final class ReleaseCommand extends ServersCommand {
       out.println("  nothing of MPP is there");
       return "";
     }
+    boolean waits = primary.filter(Primary::waits).isPresent();
+    boolean called =
+        primary.isPresent()
+            && !server.follower()
+            && server.service().semiSync()
+            && !session.writable();
+    String setting =
+        "rpl_semi_sync_%s_enabled=%d"
+            .formatted(session.mariaDb() ? "slave" : "replica", waits ? 1 : 0);
+    if (called && Removal.source(session).isEmpty()) {
+      out.println("  it receives nothing: set " + setting + ", and start its replication");
+    } else if (called && dry) {
+      out.println("  " + setting + ", as the primary has it; its receiver connects anew for that");
+    }
     if (dry) {
+
       removal.statements().forEach(sql -> out.println("  " + sql + ";"));
       return "";
     }
@@ -189,12 +204,8 @@ public final class ReleaseCommand extends ServersCommand {
       return "it has not applied everything of its source yet, and would stop at MPP's last"
           + " entries";
     }
-    boolean waits = primary.filter(Primary::waits).isPresent();
-    boolean called = primary.isPresent() && !server.follower() && server.service().semiSync();
-    if (called && removal.acknowledge(waits) && waits) {
-      out.println(
-          "  done: it acknowledges, as the primary waits for that; in its configuration set rpl_semi_sync_%s_enabled=1"
-              .formatted(session.mariaDb() ? "slave" : "replica"));
+    if (called && removal.acknowledge(waits)) {
+      out.println("  done: " + setting + ", as the primary has it; set that in its configuration");
     }
     removal.apply();
     removal.statements().forEach(sql -> out.println("  done: " + sql));

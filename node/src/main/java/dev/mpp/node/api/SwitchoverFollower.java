@@ -193,9 +193,14 @@ final class SwitchoverFollower implements NodeControl.Watcher {
     return request.getDryRun() ? possible(server.orElseThrow(), 0) : order(activation());
   }
 
-  /** Another site opens the server that the ledger lists, or else the first one there. */
+  /**
+   * Another site opens the server that the ledger lists under rpo: zero, or else the first one
+   * there.
+   */
   private Optional<SwitchoverEnd> notFirst(NodeSnapshot snapshot) {
-    return first(snapshot, n -> n.promotable() && entry(snapshot).relayLog().isOf(n.address()))
+    boolean zero = control.failover(service).rpoZero();
+    return first(
+            snapshot, n -> zero && n.promotable() && entry(snapshot).relayLog().isOf(n.address()))
         .or(
             () ->
                 first(
@@ -399,6 +404,10 @@ final class SwitchoverFollower implements NodeControl.Watcher {
       }
     }
     String active = "%s is ACTIVE in epoch %d".formatted(target, g.epoch());
+    Optional<NodeAddress> opened = first(snapshot, n -> n.state() == State.ACTIVE);
+    if (server.isPresent() && opened.isPresent() && !opened.equals(server)) {
+      active += ", with %s: switch over to %s once more".formatted(opened.get(), server.get());
+    }
     if (missing.isEmpty()) {
       long pause =
           fencedAt == Long.MIN_VALUE ? 0 : TimeUnit.NANOSECONDS.toMillis(doneAt - fencedAt);

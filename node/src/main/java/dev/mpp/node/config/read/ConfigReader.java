@@ -206,7 +206,7 @@ final class ConfigReader {
         service.entries("sites").stream().flatMap(at -> site(at, service, rule).stream()).toList();
     service.used = sites.stream().anyMatch(at -> isHere(at.site().name()));
 
-    if (!cluster && sites.size() == 1 && sites.getFirst().pool().nodes().size() > 1) {
+    if (sites.size() == 1 && sites.getFirst().pool().nodes().size() > 1) {
       service.standard("rpo", ServiceConfig.Rpo.AVAILABILITY); // nobody acknowledges
     }
     // Two servers that follow each other need nobody to configure them, and no account here.

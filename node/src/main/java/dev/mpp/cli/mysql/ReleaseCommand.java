@@ -186,7 +186,7 @@ public final class ReleaseCommand extends ServersCommand {
     if (called && Removal.source(session).isEmpty()) {
       out.println("  it receives nothing: set " + setting + ", and start its replication");
     } else if (called && dry) {
-      out.println("  " + setting + ", as the primary has it; its receiver connects anew for that");
+      out.println("  it acknowledges if the primary still waits for that, and may connect anew");
     }
     if (dry) {
 

@@ -139,6 +139,10 @@
         <file>
           <exists>/usr/bin/chromium</exists>
         </file>
+        <!-- Maven fetches what tests need also when they are skipped, as ./mpp has them. -->
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
       </activation>
       <dependencies>
         <dependency>

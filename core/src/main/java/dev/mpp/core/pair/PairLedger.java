@@ -280,7 +280,7 @@ public final class PairLedger {
    * lived.
    */
   public long dueAt(long now) {
-        boolean unwritten = dirty && writing == null;
+    boolean unwritten = dirty && writing == null;
     if (!heard(now) || !acknowledged(now) || lastSend == LeaseClock.NEVER || unwritten) {
       return now;
     }

@@ -366,7 +366,7 @@
   </build>
   <profiles>
     <profile>
-      <!-- Error Prone and NullAway. They double the time of compiling: the first ./mpp of a clone does without. -->
+      <!-- Error Prone and NullAway. They make compiling slow: the first ./mpp of a clone does without. -->
       <id>checked</id>
       <activation>
         <property>

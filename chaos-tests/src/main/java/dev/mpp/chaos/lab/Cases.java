@@ -244,7 +244,7 @@ public final class Cases {
                   "acknowledger-first",
                   "SIGKILL to the server that acknowledges, and up to 4 s later to the ACTIVE one",
                   Cases::acknowledgerFirst)
-              .lasts(5)
+              .lasts(8)
               .tooMany(),
           new Case(
                   "slow-line",

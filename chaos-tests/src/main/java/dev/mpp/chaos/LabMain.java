@@ -10,6 +10,7 @@ import dev.mpp.chaos.lab.Cases;
 import dev.mpp.chaos.lab.LabOptions;
 import dev.mpp.chaos.lab.Production;
 import dev.mpp.chaos.lab.Resolvers;
+import dev.mpp.chaos.lab.Soak;
 import dev.mpp.chaos.process.Mpp;
 import dev.mpp.chaos.process.Mpp.Program;
 import dev.mpp.chaos.process.Trouble;
@@ -43,7 +44,8 @@ public final class LabMain implements Callable<Integer> {
       paramLabel = "CASE",
       description =
           "of those of mpp chaos list, one after the other on one lab; failures, servers and"
-              + " switchover-faults are all of a kind; by-hand plays random combinations")
+              + " switchover-faults are all of a kind; by-hand plays random combinations;"
+              + " soak a fault every three minutes")
   private List<String> names = List.of();
 
   @Option(
@@ -112,6 +114,12 @@ public final class LabMain implements Callable<Integer> {
       return options.playOnNewOnes(
           Cases.BY_HAND, play -> options.within(usual.with("hold-down", "2s"), node, play::play));
     }
+    if (names.equals(List.of("soak"))) {
+      return options.within(
+          usual.withServers(2),
+          Program.installed(Mpp.SMALL),
+          lab -> options.play(lab, List.of(new Soak(writers))));
+    }
     List<Case> chosen = Cases.named(names);
     if (dataSites != 2 || chosen.stream().anyMatch(Cases.SERVERS::contains)) {
       boolean fits = dataSites >= 2 && dataSites <= 7 && servers <= 9 && servers * dataSites >= 3;
@@ -167,7 +175,7 @@ public final class LabMain implements Callable<Integer> {
                 LabOptions.ANSWER.printf(
                     "%-20s %s%n%21s%s%n", one.label(), one.text(), "", one.expects()));
     LabOptions.ANSWER.println(
-        "\nand by-hand, applications, first-day, cost, strangers: --help has more;"
+        "\nand by-hand, soak, applications, first-day, cost, strangers: --help has more;"
             + " bad lines between sites, and containers: lab/run --help");
     return 0;
   }

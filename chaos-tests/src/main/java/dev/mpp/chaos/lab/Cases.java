@@ -403,6 +403,32 @@ public final class Cases {
     return Trouble.unlessNamed("script", among.toArray(Case[]::new), Case::label, label);
   }
 
+  /** In turn, on two sites of two servers; none of them ends an MPP. */
+  static List<Case> forHours() {
+    List<String> servers =
+        List.of(
+            "neighbour",
+            "acknowledger-killed",
+            "neighbour-frozen",
+            "all-servers",
+            "acknowledger-first");
+    Stream<Case> sites =
+        Stream.of(
+            new Case(
+                    "cut-off",
+                    "the ACTIVE site cut off",
+                    s ->
+                        new Injury(
+                            "isolate " + s.active().label(), () -> s.lab().isolate(s.active())))
+                .takeover(0),
+            new Case(
+                    "moved",
+                    "a planned switchover",
+                    s -> new Injury("switchover", () -> s.own().switchover(s.standby())))
+                .takeover(0));
+    return Stream.concat(named(servers).stream(), sites).toList();
+  }
+
   /** Random combinations of what people do to replication, and of deaths. */
   public static final Script BY_HAND = HandTrial.SCRIPT;
 

@@ -1,0 +1,94 @@
+package dev.mpp.chaos.lab;
+
+import dev.mpp.chaos.check.History;
+import dev.mpp.chaos.process.Deadline;
+import dev.mpp.chaos.process.Folder;
+import dev.mpp.chaos.process.Trouble;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Hours on one deployment, with a fault every three minutes. No MPP is killed, so that what one of
+ * them keeps adds up: after half an hour neither its heap nor its ledger may grow any more.
+ */
+public final class Soak implements Script, Observer {
+  private static final Duration EVERY = Duration.ofMinutes(3);
+  private static final Duration SETTLED = Duration.ofMinutes(30);
+
+  /** Compiled code, and a ledger between two snapshots, differ by so much. */
+  private static final double NOISE = 1.1;
+
+  private static final Pattern LIVE_BYTES = Pattern.compile("Total\\s+\\d+\\s+(\\d+)");
+
+  private final List<Case> faults = Cases.forHours();
+  private final Load.Clients clients;
+  private final long begun = System.nanoTime();
+  private final Map<String, Long> settled = new HashMap<>();
+  private int played;
+
+  /**
+   * @param writers that follow DNS
+   */
+  public Soak(int writers) {
+    clients = new Load.Clients(writers, 1, true);
+  }
+
+  @Override
+  public String label() {
+    return "soak";
+  }
+
+  @Override
+  public Load.Clients clients() {
+    return clients;
+  }
+
+  @Override
+  public Trial trial(Scene scene) {
+    Deadline.pause(EVERY.multipliedBy(++played).minusNanos(System.nanoTime() - begun));
+    Scene now = Scene.begin(scene.lab(), scene.load(), scene.turn(), scene.seed());
+    return new CaseTrial(now, faults.get(scene.turn() % faults.size()), List.of(this));
+  }
+
+  @Override
+  public void judge(Trial trial, History history) {
+    Lab lab = trial.scene.own();
+    for (Site site : lab.sites()) {
+      Path ledger = lab.place(site).folder().resolve("data/ledger");
+      long bytes = Folder.files(ledger).stream().mapToLong(file -> file.toFile().length()).sum();
+      weigh(trial, site.label() + "LedgerKb", bytes);
+      weigh(trial, site.label() + "HeapKb", liveBytes(lab, site));
+    }
+  }
+
+  private void weigh(Trial trial, String figure, long bytes) {
+    long kb = bytes / 1_024;
+    trial.figures.put(figure, OptionalLong.of(kb));
+    if (EVERY.multipliedBy(played).compareTo(SETTLED) <= 0) {
+      settled.merge(figure, kb, Math::max);
+    } else if (kb > NOISE * settled.getOrDefault(figure, 0L)) {
+      trial.trouble("%s: %d, in the first half hour %d".formatted(figure, kb, settled.get(figure)));
+    }
+  }
+
+  /** What is left of a node's heap after a full collection, by the word of its JVM. */
+  private static long liveBytes(Lab lab, Site site) {
+    String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+    long pid = lab.running(Part.NODE, site).orElseThrow().pid();
+    Matcher total =
+        LIVE_BYTES.matcher(Tool.ask(jcmd, Long.toString(pid), "GC.class_histogram").orElse(""));
+    if (!total.find()) {
+      throw new Trouble("jcmd does not say how large the heap of " + site.label() + " is", "");
+    }
+    return Long.parseLong(total.group(1));
+  }
+
+  @Override
+  public void close() {}
+}

@@ -81,7 +81,7 @@ public final class LeaseSimulation {
    * @param decided told of every event that a site handled
    */
   static Result run(Plan plan, long seed, boolean telling, boolean skipping, Decided decided) {
-    if (plan.sites() == 1) {
+    if (plan.sites() == 1 && !plan.siblings()) {
       return SimAlone.run(plan, seed, telling, decided);
     }
     Chance chance = new Chance(seed);
@@ -109,18 +109,12 @@ public final class LeaseSimulation {
     storms(world, plan.minutes() * MINUTE, reloads);
     List<String> unhealed =
         world.checker.violations().isEmpty() ? settle(world) : List.<String>of();
-    if (unhealed.isEmpty()
-        && safe(world)
-        && seed % 8 == 3
-        && shape.rpoZero()
-        && world.pair == null) {
-      unhealed = burnt(world);
-    } else if (unhealed.isEmpty()
-        && safe(world)
-        && world.injuries != null
-        && shape.rpoZero()
-        && world.pair == null) {
-      relied(world, world.injuries);
+    if (unhealed.isEmpty() && safe(world) && shape.rpoZero() && shape.members() > 2) {
+      if (seed % 8 == 3) {
+        unhealed = burnt(world);
+      } else if (world.injuries != null) {
+        relied(world, world.injuries);
+      }
     }
     return new Result(
         seed,
@@ -219,7 +213,7 @@ public final class LeaseSimulation {
       pass(world, 10_000 * MS);
       bad = unlisted(world);
     }
-    if (bad.isEmpty() && world.pair == null) {
+    if (bad.isEmpty() && world.shape.members() > 2) {
       bad = restarted(world);
     }
     for (String line : bad) {
@@ -267,6 +261,7 @@ public final class LeaseSimulation {
   private static List<String> unlisted(SimWorld world) {
     return world.services.stream()
         .filter(s -> world.shape.rpoZero() && world.ledger.entry(s.name).inSync().size() < 2)
+        .filter(s -> world.shape.data() > 1 || !world.ledger.entry(s.name).relayLog().known())
         .filter(
             s ->
                 s.servers.stream()

@@ -44,7 +44,7 @@ final class SimFaults {
     if (world.pair != null) {
       kinds.addAll(new SimPairFaults(world, this, world.pair).kinds());
     }
-    if (world.shape.rpoZero() && world.shape.data() * world.shape.nodes() > 2) {
+    if (world.shape.rpoZero() && world.shape.nodes() * Math.max(2, world.shape.data()) > 2) {
       List<Runnable> several =
           List.of(this::acknowledgerFirst, this::acknowledgerReturns, this::activeSleeps);
       kinds.addAll(several);
@@ -255,7 +255,9 @@ final class SimFaults {
         return false;
       }
     }
-    return world.pair == null || world.pair.complete(world.sites[1 - s.index]);
+    return world.pair == null
+        ? world.sites.length > 1
+        : world.pair.complete(world.sites[1 - s.index]);
   }
 
   /** Often of a site that is ACTIVE: nothing else has anything to keep. */

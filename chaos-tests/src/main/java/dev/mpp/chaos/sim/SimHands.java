@@ -105,7 +105,7 @@ final class SimHands {
                   s.stopReceiver();
                 }
               });
-      case SiteCommand.LeaveOpen r -> {} // no site is alone here: see SimAlone
+      case SiteCommand.LeaveOpen l -> leaveOpen(l);
       case SiteCommand.FollowSource r ->
           change(
               r.service(),
@@ -291,6 +291,22 @@ final class SimHands {
           site.event(
               new SiteEvent.WritableDone(
                   w.service(), w.node(), w.commandId(), ok, ok ? "" : "no lock"));
+        });
+  }
+
+  /** On the process's disk first, beside what the server was told until then. */
+  private void leaveOpen(SiteCommand.LeaveOpen l) {
+    var entry = new SiteEvent.LeftOpenBefore(l.service(), l.node(), l.followers());
+    site.leftOpen.add(entry);
+    statement(
+        l.node(),
+        CHANGE,
+        s ->
+            lock(l.node()).held()
+                && s.leaveOpen(l.followers().stream().map(world::server).toList()),
+        ok -> {
+          site.leftOpen.removeIf(e -> ok && e.service().equals(l.service()) && !e.equals(entry));
+          site.event(new SiteEvent.ChangeDone(l.service(), l.node(), l.commandId(), ok, ""));
         });
   }
 

@@ -14,6 +14,7 @@ import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.Copying;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -105,16 +106,21 @@ final class SimServer {
   /** A SET read_only that the server has not carried out yet: nothing is opened meanwhile. */
   boolean fencePending;
 
-  /** When the lock's session is gone unless it is refreshed; MIN_VALUE: there is none. */
   /** By how much a server's clock is set back: its event scheduler waits for as long. */
   private static final long SET_BACK = 60_000_000_000L;
 
+  /** When the lock's session is gone unless it is refreshed; MIN_VALUE: there is none. */
   private long lockUntil = Long.MIN_VALUE;
 
   private long lockSession;
 
   /** Until then the event minds no missing lock; MIN_VALUE: it always does. */
   private long toleratedUntil = Long.MIN_VALUE;
+
+  /** Of a site that is alone: while one of them receives, the event minds no missing lock. */
+  private @Nullable List<SimServer> followers;
+
+  private long answeredUntil = Long.MIN_VALUE;
 
   private boolean eventArmed;
   private long nextWrite;
@@ -487,14 +493,34 @@ final class SimServer {
     }
     if (locked()) {
       armEvent(lockUntil);
-    } else if (world.time.now() < toleratedUntil) {
+    } else if (world.time.now() < toleratedUntil || followed()) {
       armEvent(world.time.now()); // it may end before that: the event looks every second
     } else if (!world.broken.is(Break.DEAD_MAN_LIES)) {
       long boot = boots;
       long kills = world.chance.oneIn(4) ? world.chance.ms(0, 950) : world.chance.ms(0, 100);
       long asleep = world.broken.is(Break.CLOCK_SET_BACK) ? SET_BACK : 0;
-      world.time.after(kills + asleep, () -> deadMan(boot));
+      long asking = followers == null ? 0 : 2_000 * MS;
+      world.time.after(kills + asleep + asking, () -> deadMan(boot));
     }
+  }
+
+  boolean leaveOpen(List<SimServer> asked) {
+    followers = readOnly ? null : asked;
+    return !readOnly;
+  }
+
+  /** Every 5 s it ends their sessions, and looks who comes back. */
+  private boolean followed() {
+    List<SimServer> asked = followers;
+    if (asked == null || asked.isEmpty() || world.time.now() < answeredUntil) {
+      return asked != null;
+    }
+    service.settle();
+    asked.stream().filter(s -> s.session == this).forEach(s -> s.session = null);
+    if (asked.stream().anyMatch(s -> s.source == this && s.connected())) {
+      answeredUntil = world.time.now() + 5_000 * MS;
+    }
+    return world.time.now() < answeredUntil;
   }
 
   private void deadMan(long boot) {
@@ -542,6 +568,7 @@ final class SimServer {
     latest = null;
     armed = true;
     toleratedUntil = Long.MIN_VALUE;
+    followers = null;
     readOnly = false;
     numbersTwice = false; // from here on the others have to have what it has
     receiverStarted = false;

@@ -26,6 +26,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -56,6 +57,10 @@ final class SimSite {
   final boolean inert;
 
   final List<SimPoller> pollers = new ArrayList<>();
+
+  /** Of a site that is alone: what its servers were told, by its disk. */
+  final Set<SiteEvent.LeftOpenBefore> leftOpen = new LinkedHashSet<>();
+
   boolean running;
 
   /** Whether the last order was. */
@@ -229,6 +234,7 @@ final class SimSite {
       none.forEach(hands::perform);
     }
     event(new SiteEvent.LedgerRestored(world.ledger.view(this)));
+    List.copyOf(leftOpen).forEach(this::event);
     world.ledger.booted(this);
     if (world.pair != null) {
       event(new SiteEvent.Tick()); // tells the ledger how far it reaches

@@ -61,7 +61,7 @@ public final class SimulateLease implements Callable<Integer> {
       names = "--sites",
       paramLabel = "1|2|3|5",
       description = {
-        "1: a site that is alone, with one to three servers;",
+        "1: a site that is alone, with one to three servers; two to four with --siblings;",
         "2: a pair without a witness, most of them under rpo: zero;",
         "3: two data sites and a witness, most of them under rpo: zero (the default);",
         "5: four data sites and a witness, or three and two, under rpo: availability;",

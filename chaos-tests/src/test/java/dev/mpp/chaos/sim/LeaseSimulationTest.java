@@ -33,7 +33,7 @@ final class LeaseSimulationTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {2, 3, 5})
+  @ValueSource(ints = {1, 2, 3, 5})
   void norWithSeveralServersASite(int sites) throws InterruptedException {
     areSafe(new LeaseSimulation.Plan(sites, 1, Broken.NOTHING, true), FROM, 12);
   }

@@ -42,7 +42,7 @@ final class SeveralServersTest {
     pass(10_000);
     active = writer().orElseThrow();
     first = listed().orElseThrow();
-    assertNotEquals(active.site, first.site, this::told);
+    assertEquals(sites == 1, active.site == first.site, this::told);
     assertEquals(List.of(first), acknowledging());
   }
 
@@ -216,6 +216,55 @@ final class SeveralServersTest {
     site.reload(service.name, site.id, () -> List.of(active.address), () -> {});
     assertFalse(site.accepted, this::told);
     assertTrue(told().contains("the ledger is not up to date here"), this::told);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2,1", "3,2", "4,3"})
+  void atOneSiteANeighbourAcknowledgesAndNothingIsLostTwice(int servers, long seed) {
+    serves(1, servers, seed);
+    for (int i = 0; i < 2; i++) {
+      SimServer lost = writer().orElseThrow();
+      world.faults.crash(lost);
+      within(2_000, () -> writer().isPresent());
+      world.faults.boot(lost);
+      within(20_000, () -> listed().isPresent());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void atOneSiteCommitsGoOnWithoutMpp(long seed) {
+    serves(1, 3, seed);
+    world.faults.crash(first);
+    replacedWhileCommitsWait(3_000);
+    world.faults.boot(first);
+    pass(20_000);
+    long openings = world.checker.openings();
+    world.sites[0].kill(false);
+    pass(30_000);
+    assertEquals(List.of(listed().orElseThrow()), acknowledging(), this::told);
+    world.faults.heal();
+    pass(20_000);
+    assertEquals(Optional.of(active), writer(), this::told);
+    assertEquals(openings, world.checker.openings(), this::told);
+    assertEquals(1, story.stream().filter(l -> l.contains("DROPPED")).count(), this::told);
+  }
+
+  /** At every instant of the change: either another server has everything, or it is waited for. */
+  @ParameterizedTest
+  @CsvSource({"1,3", "2,2", "3,1"})
+  void theActiveServerDiesWhileAnotherOneIsCalled(int sites, int servers) {
+    for (long after = 0; after <= 2_400; after += 200) {
+      story.clear();
+      serves(sites, servers, after);
+      world.faults.crash(first);
+      pass(after);
+      world.faults.crash(active);
+      pass(10_000);
+      world.faults.boot(active);
+      within(20_000, () -> writer().isPresent());
+      nothingWasLost();
+    }
   }
 
   private void bar(SimServer s) {

@@ -179,13 +179,14 @@ public record SiteSettings(
     }
 
     /**
-     * Whether a server of another site can be relied on to have what is confirmed here: of the only
-     * one, or of that which MPP has acknowledge.
+     * Whether another server can be relied on to have what is confirmed here: the only other one,
+     * or that which MPP has acknowledge.
      */
     public boolean acknowledged() {
       return semiSync
           && !(pool.roles() instanceof RoleRule.Cluster)
-          && (pools.size() == 2 || (pools.size() > 2 && rpoZero && managed));
+          && (pools.size() == 2
+              || (rpoZero && (pools.size() == 1 ? pool.nodes().size() > 1 : managed)));
     }
 
     /** Whether it has more than two servers, over all sites. */
@@ -199,14 +200,7 @@ public record SiteSettings(
 
     /** What stays as it is while the process runs. */
     private List<Object> frame() {
-      return List.of(
-          name,
-          pool.name(),
-          pool.roles().getClass(),
-          pools.keySet(),
-          semiSync,
-          managed,
-          acknowledged());
+      return List.of(name, pool.name(), pool.roles().getClass(), pools.keySet(), semiSync, managed);
     }
 
     /** What is not set is as {@code mpp.yml} has it by default. */

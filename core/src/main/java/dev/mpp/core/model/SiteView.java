@@ -132,7 +132,8 @@ public record SiteView(
    *     there is none
    * @param phase of a switchover in which this site takes part, empty without one
    * @param guards everything that keeps this site from being ACTIVE, the weightiest first, at most
-   *     {@link #GUARDS}; empty when nothing does, or it is
+   *     {@link #GUARDS}; empty when nothing does, or it is; of the only site then, what keeps its
+   *     other servers from it
    * @param call what the site with the role asks of a server
    */
   public record PoolView(

@@ -8,6 +8,7 @@ import dev.mpp.core.model.Gap;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.SiteView;
 import dev.mpp.core.pool.PoolState;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -72,6 +73,10 @@ public final class LeftOpen {
   private long strangerSince = LeaseClock.NEVER;
 
   private boolean told;
+
+  /** Whom the last command named. */
+  private List<NodeAddress> asked = List.of();
+
   private String shown = "";
   private long nextTry = LeaseClock.NEVER;
 
@@ -124,7 +129,7 @@ public final class LeftOpen {
     told =
         before.size() == 1
             && before.getFirst().node().equals(t.address)
-            && Set.copyOf(couldReplace(t)).equals(Set.copyOf(before.getFirst().followers()));
+            && Set.copyOf(toAsk(t)).equals(Set.copyOf(before.getFirst().followers()));
   }
 
   public void before(SiteEvent.LeftOpenBefore e) {
@@ -140,16 +145,29 @@ public final class LeftOpen {
   public void tell(StepContext turn) {
     // The other nodes of a cluster are open, too, and each would have to be told.
     NodeTrack t = state.alone() && !state.cluster() ? state.active() : null;
-    if (t == null || t.fence.isPending() || t.pollsSincePromoted < 1 || turn.now() < nextTry) {
+    if (t == null || t.fence.isPending() || t.pollsSincePromoted < 1) {
       return;
     }
+    List<NodeAddress> servers = toAsk(t);
+    if (turn.now() < nextTry && (command != 0 || !told || servers.equals(asked))) {
+      return;
+    }
+    asked = servers;
     nextTry = turn.now() + RETRY;
     command = state.ids.next();
-    turn.add(new SiteCommand.LeaveOpen(state.name(), t.address, command, couldReplace(t)));
+    turn.add(new SiteCommand.LeaveOpen(state.name(), t.address, command, asked));
   }
 
-  private List<NodeAddress> couldReplace(NodeTrack active) {
-    return state.tracks().stream().filter(t -> t != active).map(t -> t.address).toList();
+  /** The server ends their sessions, which one that acknowledges on one connection must keep. */
+  private List<NodeAddress> toAsk(NodeTrack active) {
+    Optional<NodeAddress> called = state.ownCall().map(SiteView.Call::server);
+    return state.tracks().stream()
+        .filter(t -> t != active)
+        .map(t -> t.address)
+        .filter(
+            n ->
+                !state.several() || !called.map(n::equals).orElse(state.entry().relayLog().isOf(n)))
+        .toList();
   }
 
   public void changeDone(SiteEvent.ChangeDone done, StepContext turn) {
@@ -157,7 +175,7 @@ public final class LeftOpen {
       return;
     }
     command = 0;
-    told |= done.ok(); // one that fails leaves in force what it was told before, which was the same
+    told |= done.ok(); // one that fails leaves in force what it was told before
     if (done.ok()) {
       before.clear();
       nextTry = turn.now() + AGAIN;
@@ -423,6 +441,9 @@ public final class LeftOpen {
     Optional<PoolState.Node> node = state.pool().node(writer.address);
     if (node.filter(PoolState.Node::allowsPromotion).isEmpty()) {
       return writer.address + " takes writes, and an operator's override forbids it";
+    }
+    if (state.service.acknowledged() && !state.evidence.wrote(writer.address)) {
+      return writer.address + " takes writes, and the ledger names another server for that";
     }
     if (writer.receives) {
       return writer.address + " takes writes and follows another server";

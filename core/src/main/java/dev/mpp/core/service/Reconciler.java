@@ -7,12 +7,14 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.Acknowledge;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.Call;
 import dev.mpp.core.model.State;
 import dev.mpp.core.pool.PoolState;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +50,9 @@ public final class Reconciler {
 
   /** The last call that was obeyed: none is obeyed twice. */
   private @Nullable Call obeyed;
+
+  /** Commits may wait for a server that nobody would replace: {@code rpo} was zero before. */
+  boolean leftWaiting;
 
   Reconciler(ServiceController state) {
     this.state = state;
@@ -86,6 +91,22 @@ public final class Reconciler {
   private void alone(NodeTrack t, StepContext turn) {
     if ((state.managed() ? t.receives : t.connected()) && t.pollsSincePromoted >= 2) {
       stop(t, "it is ACTIVE and follows nobody", turn);
+    }
+    if (state.sync == null && later(t.semiSyncCommandAt, turn)) {
+      windDown(t, turn);
+    }
+  }
+
+  /** In the usual order: the ledger lists nobody, then commits stop waiting. */
+  private void windDown(NodeTrack active, StepContext turn) {
+    if (state.entry().relayLog().known()) {
+      leftWaiting = true;
+      active.semiSyncCommandAt = turn.now();
+      long unused = SyncKeeper.list(state, Set.of(state.self()), RelayLog.UNKNOWN, turn);
+    } else if (leftWaiting && active.waits) {
+      stopWaiting(active, turn);
+    } else if (active.askedAt >= active.semiSyncCommandAt + RETRY) {
+      leftWaiting = false;
     }
   }
 

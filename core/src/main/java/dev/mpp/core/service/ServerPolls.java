@@ -65,8 +65,10 @@ final class ServerPolls {
     ServerFacts facts =
         state.memory.complete(
             e.node(),
-            // Of a pair there is nobody else whose it could be.
-            state.several() ? answer.with(answer.copying().of(e.node())) : answer);
+            // Of two sites with a server each there is nobody else whose it could be.
+            state.several() || state.tracks().size() > 1
+                ? answer.with(answer.copying().of(e.node()))
+                : answer);
     t.answered(facts, e.askedAt(), heard(e.askedAt(), turn), turn.now(), e.wallMillis());
     if (t.closedAt == LeaseClock.NEVER && facts.readOnly() && !mayWrite && !t.fence.isPending()) {
       t.closedAt = turn.now(); // whoever closed it

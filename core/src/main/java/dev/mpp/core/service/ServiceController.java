@@ -247,6 +247,13 @@ public final class ServiceController {
     if (!before.equals(List.copyOf(tracks.keySet()))) {
       leftOpen.poolChanged(before, now);
     }
+    if (sync == null && service.acknowledged()) {
+      sync = new SyncKeeper(this, new Calls(this));
+      sync.inherit(true, now);
+    } else if (sync != null && !service.acknowledged()) {
+      sync = null;
+      replication.leftWaiting = true;
+    }
     snapshot.changed();
   }
 

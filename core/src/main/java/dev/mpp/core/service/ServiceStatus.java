@@ -107,11 +107,18 @@ final class ServiceStatus {
    * @param decided what the service is doing here
    * @param site what the site as a whole has against it; not empty when it is the reason for {@code
    *     the verdict}
-   * @return empty when it is ACTIVE, or nothing keeps it from becoming so
+   * @return empty when nothing keeps it from becoming so, or it is; of the only site then, what
+   *     keeps its other servers from it
    */
   private List<Guard> guards(Decision decided, List<Guard> site, long now) {
     if (decided.role() instanceof Role.Active) {
-      return List.of();
+      boolean unlisted =
+          state.sync != null
+              && state.others().findAny().isEmpty()
+              && !state.entry().relayLog().known();
+      String what = "no other server is known to have every confirmed write";
+      String remedy = "if this stays: mpp mysql check --all";
+      return unlisted ? List.of(new Guard(Guard.Kind.NOT_IN_SYNC, what, remedy)) : List.of();
     }
     GuardList found = new GuardList();
     site.forEach(found::add);

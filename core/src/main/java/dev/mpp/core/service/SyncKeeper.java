@@ -249,7 +249,7 @@ public final class SyncKeeper {
       calls.listed(entry().relayLog());
     }
     Optional<Sighting> called = several ? called(turn) : Optional.empty();
-    Optional<Sighting> shown = several ? called.filter(Sighting::usable) : other(turn);
+    Optional<Sighting> shown = several ? called.filter(Sighting::usable) : other(active, turn);
     Optional<Sighting> replica = shown.filter(r -> state.sendsTo(active.address, r));
     if (calls.watch(replica.filter(r -> follows(r, facts)), waiting, turn)) {
       trustFrom = Math.max(trustFrom, polls + 2); // the ACTIVE counts it from the next poll on
@@ -297,7 +297,7 @@ public final class SyncKeeper {
    * nobody   wait     they waited when the call was obeyed   {@link #release}
    * any      wait     a replica too many may acknowledge     nobody is listed, or stays so
    * nobody   go on    the replica follows closely            they wait
-   * any      wait     by this site's word                    {@link #list}, unless it is listed
+   * any      wait     by this site's word                    {@link #enlist}, unless it is listed
    * nobody   wait     by somebody else's doing               the server is told, as if they did not
    * </pre>
    */
@@ -342,7 +342,7 @@ public final class SyncKeeper {
     } else if (settled && (on || maybeListed)) {
       if (!listed() || (relayLog.known() && !relayLog.equals(entry().relayLog()))) {
         // Proposed already or not: a proposal that met a change of leader may never be committed.
-        list(active, facts, look.replica(), turn);
+        enlist(active, facts, look.replica(), turn);
       }
     } else if (settled) {
       command(node, Waiting.ON, turn);
@@ -372,8 +372,9 @@ public final class SyncKeeper {
   }
 
   /** Of two servers. Its site may show it by another address than the one that is configured. */
-  private Optional<Sighting> other(StepContext turn) {
-    return state.first(s -> !s.site().equals(self) && s.usable(), turn);
+  private Optional<Sighting> other(NodeTrack active, StepContext turn) {
+    return state.first(
+        s -> s.usable() && !(s.site().equals(self) && s.node().equals(active.address)), turn);
   }
 
   // ---- from one server to the next ------------------------------------------------------------
@@ -560,7 +561,7 @@ public final class SyncKeeper {
   // ---- the ledger, and the ACTIVE server --------------------------------------------------------
 
   /** Once it has a position that was read while nobody else acknowledged. */
-  private void list(
+  private void enlist(
       NodeTrack active, ServerFacts facts, Optional<Sighting> seen, StepContext turn) {
     state.pollWithin(active.address, QUICK_POLL, turn);
     GtidSet before = waitingFor;
@@ -573,7 +574,7 @@ public final class SyncKeeper {
         && (relayLog.known() || !state.several()) // nothing else names it
         && turn.now() >= listedAt + (entry().inSync().size() > 1 ? RESTATE : RETRY)) {
       listedAt = turn.now();
-      Object who = state.several() ? replica.node() : replica.site();
+      Object who = relayLog.server().isEmpty() ? replica.site() : replica.node();
       Set<SiteId> sites = new TreeSet<>(List.of(self, replica.site()));
       listing = propose(sites, relayLog, who + " acknowledges every commit", turn);
     }
@@ -591,7 +592,12 @@ public final class SyncKeeper {
       said = why;
       state.journal(turn, "in-sync", self, entry().inSync(), sites, why);
     }
-    long epoch = entry().epoch();
+    return list(state, sites, by, turn);
+  }
+
+  /** Returns the sequence of the proposal. */
+  static long list(ServiceController state, Set<SiteId> sites, RelayLog by, StepContext turn) {
+    long epoch = state.entry().epoch();
     return turn.propose(
         origin -> new LedgerCommand.SetInSyncSites(origin, state.name(), epoch, sites, by));
   }

@@ -188,7 +188,11 @@ final class Draft {
   private void policy(Tree tree) {
     boolean zero = Policy.zero(tree, sites);
     if (!zero) {
-      say("    ", "A failover may lose what had not arrived: rpo: zero needs a second site.");
+      say(
+          "    ",
+          "A failover may lose what had not arrived: rpo: zero is for a second site, or a third server.");
+    } else if (sites.names().size() == 1) {
+      say("    ", "A failover loses no confirmed write: each commit waits for a replica.");
     } else if (Policy.waits(tree)) {
       say(
           "    ",

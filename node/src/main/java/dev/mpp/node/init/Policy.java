@@ -30,7 +30,8 @@ final class Policy {
 
   /** Whether no acknowledged write may be lost: wherever another site could have them all. */
   static boolean zero(Tree tree, Sites sites) {
-    return sites.names().stream().filter(s -> !sites.at(s, tree).isEmpty()).count() >= 2;
+    return sites.names().stream().filter(s -> !sites.at(s, tree).isEmpty()).count() >= 2
+        || tree.replicas().size() >= 2;
   }
 
   static boolean semiSync(Tree tree, Sites sites) {

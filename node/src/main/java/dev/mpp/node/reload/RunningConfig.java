@@ -108,10 +108,7 @@ final class RunningConfig {
     boolean same = frame(old).equals(frame(now)) && !(pair && others);
     // What the servers that stay may lack, another server has acknowledged until a moment ago.
     boolean stricter = others && now.rpo().compareTo(old.rpo()) < 0;
-    // Among more than two sites somebody acknowledges under rpo: zero alone, from the start on.
-    boolean zero = old.rpo() == ServiceConfig.Rpo.ZERO;
-    boolean calls = old.sites().size() > 2 && zero != (now.rpo() == ServiceConfig.Rpo.ZERO);
-    ServiceConfig rpo = same && !stricter && !calls ? now : old;
+    ServiceConfig rpo = same && !stricter ? now : old;
     boolean beats = old.heartbeat().interval().isZero() == now.heartbeat().interval().isZero();
     ServiceConfig fitting =
         ConfigKeys.with(

@@ -2,7 +2,6 @@ package dev.mpp.node.reload;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.node.config.ConfigKeys;
@@ -104,7 +103,7 @@ final class RunningConfigTest {
           "replication: circular", "replication-account: {user: r, password-file: secrets/mpp}");
 
   @Test
-  void amongThreeSitesRpoZeroBeginsAndEndsWithARestart() throws Exception {
+  void amongThreeSitesRpoZeroBeginsAndEndsAtOnce() throws Exception {
     String three =
         MANAGED
                 .replace("/bin/power", "/bin/true")
@@ -115,19 +114,22 @@ final class RunningConfigTest {
     Files.writeString(dir.resolve("secrets/mpp"), "secret");
     MppConfig some = read(three);
     MppConfig zero = read(three.replace("availability", "zero"));
-    assertEquals(Rpo.AVAILABILITY, RunningConfig.after(some, zero).services().getFirst().rpo());
-    assertEquals(Rpo.ZERO, RunningConfig.after(zero, some).services().getFirst().rpo());
+    assertEquals(Rpo.ZERO, RunningConfig.after(some, zero).services().getFirst().rpo());
+    assertEquals(Rpo.AVAILABILITY, RunningConfig.after(zero, some).services().getFirst().rpo());
   }
 
   @Test
-  void oneSiteCannotPromiseThatNothingIsLost() throws Exception {
+  void oneSiteLosesNothingFromItsThirdServerOnOrWhenItIsAskedTo() throws Exception {
     String one = MANAGED.replaceFirst(" *- \\{site: b.*\n", "");
-    assertEquals(
-        Rpo.AVAILABILITY, read(one.replace("rpo: availability", "")).services().getFirst().rpo());
-    String refused =
-        assertThrows(ConfigException.class, () -> read(one.replace("availability", "zero")))
-            .getMessage();
-    assertTrue(refused.contains("with one site no server would take over"), refused);
+    String two = one.replace("rpo: availability", "");
+    MppConfig pair = read(two);
+    MppConfig three = read(two.replace("secondary:", "secondary:192.0.2.77;secondary:"));
+    assertEquals(Rpo.AVAILABILITY, pair.services().getFirst().rpo());
+    assertEquals(Rpo.ZERO, three.services().getFirst().rpo());
+    assertEquals(Rpo.AVAILABILITY, RunningConfig.after(pair, three).services().getFirst().rpo());
+
+    MppConfig asked = read(one.replace("availability", "zero"));
+    assertEquals(Rpo.ZERO, asked.services().getFirst().rpo());
   }
 
   @Test

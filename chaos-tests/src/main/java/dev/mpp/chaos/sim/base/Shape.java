@@ -70,10 +70,11 @@ public record Shape(
             && own.oneIn(4)
             && !broken.is(Break.SERVER_FREEZES); // sites with servers: the others are witnesses
     boolean rpoZero = (three && !broken.is(Break.SERVER_FREEZES) && chance.below(4) > 0) || two;
-    int data = three ? 2 : chance.oneIn(2) ? 4 : 3;
+    rpoZero |= sites == 1;
+    int data = three ? Math.min(2, sites) : chance.oneIn(2) ? 4 : 3;
     boolean managed = siblings || own.oneIn(3);
     rpoZero |= !three && managed && !broken.is(Break.SERVER_FREEZES) && own.oneIn(2);
-    int servers = 1 + own.below(3);
+    int servers = (sites == 1 ? 2 : 1) + own.below(3);
     int services = chance.oneIn(4) ? 2 : 1;
     int nodes = !rpoZero && chance.oneIn(4) ? 2 : 1;
     Optional<RpoBound> bound =
@@ -121,12 +122,12 @@ public record Shape(
   public static Shape plain(int data, int nodes) {
     return new Shape(
         data,
-        1 + data % 2,
+        data == 1 ? 0 : 1 + data % 2,
         1,
         nodes,
         true,
         true,
-        data * nodes > 2,
+        data * nodes > 2 || data == 1,
         Optional.empty(),
         lease(6000, 500, 1500, 300, 4000),
         DRIFT,

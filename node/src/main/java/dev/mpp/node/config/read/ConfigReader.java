@@ -206,8 +206,9 @@ final class ConfigReader {
         service.entries("sites").stream().flatMap(at -> site(at, service, rule).stream()).toList();
     service.used = sites.stream().anyMatch(at -> isHere(at.site().name()));
 
-    if (sites.size() == 1 && sites.getFirst().pool().nodes().size() > 1) {
-      service.standard("rpo", ServiceConfig.Rpo.AVAILABILITY); // nobody acknowledges
+    if (sites.size() == 1 && sites.getFirst().pool().nodes().size() == 2) {
+      // Without MPP the dead-man ends the only replica's session, and commits would wait.
+      service.standard("rpo", ServiceConfig.Rpo.AVAILABILITY);
     }
     // Two servers that follow each other need nobody to configure them, and no account here.
     boolean few = sites.stream().mapToInt(at -> at.pool().nodes().size()).sum() <= 2;

@@ -72,7 +72,6 @@ final class Rules {
       unbounded | rpo | @ is "bounded" without a bound | write rpo: {bounded: {seconds: 10, transactions: 1000}}, one of the two or both
       bounded-cluster | rpo | @ bounds what a cluster may lose, whose servers keep themselves in step | set "rpo: availability"
       zero-servers | sites | @ has more than two servers under "rpo: zero", and with circular replication MPP cannot say which of them acknowledges writes | set "replication: managed", with a replication-account
-      zero-alone | rpo | @ is zero, which takes a server of another site that acknowledges writes: with one site no server would take over after a crash | add a second site, or set "rpo: availability"
       active | active | @ belongs to "logic: cluster" | a failover pool has one ACTIVE server
       node-failback | node-failback | @ belongs to "logic: failover" | leave it out: the servers of a cluster are equals
       cluster-semi-sync | semi-sync | @ is on for a cluster | the servers of a cluster replicate among themselves: leave it out or set it to false
@@ -112,7 +111,7 @@ final class Rules {
       no-pool | | site %s has no pool of any service | give it one, or "witness: true"
       no-external | checkpoints | site %s has no external checkpoint: cut off from its peers, it cannot tell whether they are gone or it is, and never shows reach GLOBAL | add an external probe of something outside your own networks
       no-edge | | site %s has no edge checkpoint: when it is silent, the other site of the pair can look at its service addresses only | add an edge probe of its router, at an address that the other site reaches too
-      one-site | sites | @ lists one site: nothing can take over when it is lost, and a failover between its servers may lose the last writes | add a second site
+      one-site | sites | @ lists one site: nothing can take over when it is lost | add a second site
       no-semi-sync | semi-sync | @ is off, so "rpo: zero" cannot be kept when a site is lost at once | set "semi-sync: true" or "rpo: availability"
       bounded-servers | rpo | @ bounds the loss of a service with a pool of several servers, of which the first by priority counts, whatever data the others have | set "replication: managed", and the one that has most counts; or list one server for each site
       bounded-short | rpo | @ bounds the loss to %s, less than lease.duration + poll.interval + 1s = %s | write %3$s seconds or more: otherwise a site that vanishes is never taken over by itself, because its last word is older than that
@@ -353,9 +352,8 @@ final class Rules {
     boolean managed = at.get(String.class, "replication").equals("managed");
     when(bounded && s.bound().isEmpty(), at, "unbounded");
     when(bounded && cluster, at, "bounded-cluster");
-    boolean alone = s.sites().size() == 1 && isSeveral(s);
-    when(zero && alone, at, "zero-alone");
-    when(zero && !alone && !managed && (isSeveral(s) || s.sites().size() > 2), at, "zero-servers");
+    boolean many = s.sites().stream().mapToInt(site -> site.pool().nodes().size()).sum() > 2;
+    when(zero && !managed && many, at, "zero-servers");
     when(!cluster && at.has("active"), at, "active");
     when(cluster && at.has("node-failback"), at, "node-failback");
     when(cluster && s.semiSync(), at, "cluster-semi-sync");
@@ -559,7 +557,7 @@ final class Rules {
     boolean cluster = s.roles() instanceof RoleRule.Cluster;
     boolean one = s.sites().size() == 1;
     when(one, at, "one-site");
-    when(s.rpo() == Rpo.ZERO && !s.semiSync() && !one, at, "no-semi-sync");
+    when(s.rpo() == Rpo.ZERO && !s.semiSync() && (!one || isSeveral(s)), at, "no-semi-sync");
     boolean circular = !cluster && s.replication().isEmpty();
     when(s.rpo() == Rpo.BOUNDED && circular && isSeveral(s), at, "bounded-servers");
     // What a site that vanishes was seen to have is as old as its lease when it ends.

@@ -2,12 +2,13 @@ package dev.mpp.node.mysql.connection;
 
 import dev.mpp.checkpoints.mysql.Bounds;
 import dev.mpp.checkpoints.mysql.GuardedLogin;
+import dev.mpp.checkpoints.mysql.ServerIdentity;
 import dev.mpp.core.model.HostText;
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.account.Encryption;
 import dev.mpp.node.mysql.account.LoginPasswords;
 import dev.mpp.node.mysql.account.ServerOptions;
-import dev.mpp.node.mysql.sql.ErrorClassifier;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.statements.Dialect;
 import dev.mpp.node.mysql.statements.Family;
@@ -50,7 +51,7 @@ public final class Connector {
   /** Characters: it is printed, and sent to every site. */
   private static final int LONGEST_VERSION = 200;
 
-  private final ServerOptions options;
+  final ServerOptions options;
   private final Family family;
   private final boolean literal;
   private final int share;
@@ -80,19 +81,11 @@ public final class Connector {
    */
   public Session connect(int readTimeoutMillis, Function<Dialect, String> setup)
       throws LinkException {
-    return connect(readTimeoutMillis, setup, new LoginProgress());
+    return connect(new Attempt(readTimeoutMillis, setup, new LoginProgress()));
   }
 
-  /**
-   * As above; longer with patience, and when a password is refused and there is another one.
-   *
-   * @param readTimeoutMillis of the session once it is made; the belt to the callers' deadlines
-   * @param setup further assignments for SET SESSION, empty or starting with a comma
-   * @param progress is told how far it has come
-   */
-  Session connect(int readTimeoutMillis, Function<Dialect, String> setup, LoginProgress progress)
-      throws LinkException {
-    Attempt attempt = new Attempt(readTimeoutMillis, setup, progress);
+  /** As above; longer with patience, and when a password is refused and there is another one. */
+  Session connect(Attempt attempt) throws LinkException {
     try {
       return inTurn(attempt).session();
     } catch (LinkException e) {
@@ -124,8 +117,12 @@ public final class Connector {
         made.session(), made.password().equals(options.credentials().password().get()));
   }
 
-  private record Attempt(
-      int readTimeoutMillis, Function<Dialect, String> setup, LoginProgress progress) {}
+  /**
+   * @param readTimeoutMillis of the session once it is made; the belt to the callers' deadlines
+   * @param setup further assignments for SET SESSION, empty or starting with a comma
+   * @param progress is told how far it has come
+   */
+  record Attempt(int readTimeoutMillis, Function<Dialect, String> setup, LoginProgress progress) {}
 
   private record Made(Session session, String password) {}
 
@@ -153,7 +150,7 @@ public final class Connector {
         passwords.accepted(password);
         return new Made(made, password);
       } catch (LinkException e) {
-        if (!ErrorClassifier.passwordRefused(e.errorCode())) {
+        if (!e.passwordRefused()) {
           throw e;
         }
         refusal = e;
@@ -181,7 +178,7 @@ public final class Connector {
     try {
       connect(GuardedLogin.NOBODY, "", new Attempt(1000, dialect -> "", progress)).abort();
     } catch (LinkException e) {
-      if (!ErrorClassifier.passwordRefused(e.errorCode())) {
+      if (!e.passwordRefused()) {
         return e;
       }
     }
@@ -192,21 +189,18 @@ public final class Connector {
     LoginProgress progress = attempt.progress();
     Socket socket;
     try {
-      socket =
-          GreetedSocket.open(options.address(), (int) options.pollTimeout().toMillis(), progress);
+      socket = progress.dial(options.address(), (int) options.pollTimeout().toMillis());
+      progress.permit.enter();
     } catch (IOException e) {
       throw LinkException.of(e);
-    }
-    try {
-      progress.permit.enter();
     } catch (InterruptedException e) {
-      GreetedSocket.discard(socket);
+      progress.hangUp();
       throw LinkException.interrupted();
     }
     try {
-      return login(socket, properties(user, password), attempt);
+      return setUp(login(socket, properties(user, password)), attempt);
     } catch (LinkException e) {
-      GreetedSocket.discard(socket);
+      progress.hangUp();
       throw e;
     } finally {
       progress.permit.leave();
@@ -218,32 +212,27 @@ public final class Connector {
     return passwords;
   }
 
-  /** The time-out of each step of a login. */
-  long stepNanos() {
-    return options.pollTimeout().toNanos();
-  }
-
   /**
    * A platform thread where a host name is resolved, which may block the thread that carries a
    * virtual one; a thousand of them would be dear.
    */
-  public Thread.Builder thread() {
-    return literal ? Thread.ofVirtual() : Thread.ofPlatform().daemon();
+  public Thread.Builder thread(String role) {
+    Thread.Builder builder = literal ? Thread.ofVirtual() : Thread.ofPlatform().daemon();
+    return builder.name(options.threadName(role));
   }
 
-  private Session login(Socket socket, Properties login, Attempt attempt) throws LinkException {
-    Connection connection;
+  private Connection login(Socket socket, Properties login) throws LinkException {
+    NodeAddress address = options.address();
     try {
-      connection =
-          new GuardedLogin(
-                  options.address().host(),
-                  options.address().port(),
-                  options.credentials().encryption().identity(options.address()),
-                  new Bounds(options.pollTimeout().multipliedBy(STEPS), PACKET, ANSWER, share))
-              .open(socket, login);
+      ServerIdentity identity = options.credentials().encryption().identity(address);
+      Bounds bounds = new Bounds(options.pollTimeout().multipliedBy(STEPS), PACKET, ANSWER, share);
+      return new GuardedLogin(address.host(), address.port(), identity, bounds).open(socket, login);
     } catch (SQLException | IOException | RuntimeException e) {
       throw LinkException.of(e);
     }
+  }
+
+  private Session setUp(Connection connection, Attempt attempt) throws LinkException {
     try (Statement s = connection.createStatement()) {
       Dialect dialect = family.seen(connection.getMetaData().getDatabaseProductVersion());
       s.execute(
@@ -283,9 +272,7 @@ public final class Connector {
     p.setProperty("allowMultiQueries", "true");
     Encryption encryption = options.credentials().encryption();
     p.setProperty("allowPublicKeyRetrieval", Boolean.toString(encryption.asksForKey()));
-    encryption
-        .serverKey()
-        .ifPresent(file -> p.setProperty("serverRSAPublicKeyFile", file.toString()));
+    encryption.serverKey().ifPresent(f -> p.setProperty("serverRSAPublicKeyFile", f.toString()));
     p.setProperty("connectionCollation", "utf8mb4_general_ci");
     return p;
   }

@@ -1,9 +1,15 @@
 package dev.mpp.node.mysql.connection;
 
-import dev.mpp.core.model.PollTrouble;
+import dev.mpp.node.mysql.account.ServerOptions;
+import dev.mpp.node.mysql.connection.LoginLimiter.Permit;
+import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.LinkException;
+import dev.mpp.node.mysql.sql.LinkException.Kind;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
@@ -25,12 +31,12 @@ public final class Link implements AutoCloseable {
   private static final long QUEUE_LOOK = 20_000_000L;
 
   private final Connector connector;
-  private final String threadName;
+  private final String role;
   private final int readTimeoutMillis;
   private final LongSupplier clock;
-  private final Supplier<LoginLimiter.Permit> places;
+  private final Supplier<Permit> places;
   private final ReentrantLock turn = new ReentrantLock();
-  private volatile @Nullable Session session;
+  private final Session.Slot session = new Session.Slot();
   private volatile @Nullable Attempt attempt;
   private volatile boolean closed;
 
@@ -38,30 +44,71 @@ public final class Link implements AutoCloseable {
   private record Attempt(FutureTask<Session> task, LoginProgress progress) {}
 
   /**
-   * @param places where logins queue; the time in the queue does not count against a call's
-   *     deadline
+   * One whose logins wait for nobody.
+   *
+   * @param role names its threads
    */
-  public Link(
-      Connector connector,
-      String threadName,
-      int readTimeoutMillis,
-      LongSupplier clock,
-      Supplier<LoginLimiter.Permit> places) {
+  public Link(Connector connector, String role, int readTimeoutMillis) {
+    this(connector, role, readTimeoutMillis, Permit::unlimited);
+  }
+
+  private Link(Connector connector, String role, int readTimeoutMillis, Supplier<Permit> places) {
     this.places = places;
     this.connector = connector;
-    this.threadName = threadName;
+    this.role = role;
     this.readTimeoutMillis = readTimeoutMillis;
-    this.clock = clock;
+    this.clock = connector.options.clock();
+  }
+
+  /** One for polls. Its logins queue; the time in the queue does not count against a deadline. */
+  public static Link polling(Connector connector, String role, LoginLimiter logins) {
+    int longest = (int) ServerOptions.LONGEST_POLL.toMillis();
+    return new Link(connector, role, longest, () -> logins.forPoll(connector.options.clock()));
   }
 
   /** The server's id of the current session, 0 when there is none. */
   public long id() {
-    Session s = session;
-    return s == null ? 0 : s.id();
+    return session.id();
   }
 
   public boolean busy() {
     return turn.isLocked();
+  }
+
+  /** It has a session, and nobody needs it at the moment. */
+  public boolean idle() {
+    return id() != 0 && !busy();
+  }
+
+  /** A question that may take that long from now. */
+  public <T> T within(Duration budget, Session.Work<T> work) throws LinkException {
+    return call(clock.getAsLong() + budget.toNanos(), work);
+  }
+
+  /** The same for what one can do without: empty when it fails, for whatever reason. */
+  public <T> Optional<T> glance(Duration budget, Session.Work<T> work) {
+    try {
+      return Optional.of(within(budget, work));
+    } catch (LinkException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** As {@link #within}; no attempt to log in is repeated for it. */
+  public <T> T once(Duration budget, Session.Work<T> work) throws LinkException {
+    long now = clock.getAsLong();
+    return call(now + budget.toNanos(), now, work);
+  }
+
+  /** {@link #once}, for as long as a poll may take. */
+  public <T> T briefly(Session.Work<T> work) throws LinkException {
+    return once(connector.options.pollTimeout(), work);
+  }
+
+  /** Ends another session of ours whose statement would be in the way; it may be gone already. */
+  public void end(long other, Duration budget) {
+    // Where that fails it ended by itself, or the server does not answer: the fence kills it.
+    glance(budget, c -> Deeds.end(c, List.of(other)));
   }
 
   /** As below; an attempt to connect that fails before the server has said why is repeated. */
@@ -94,10 +141,10 @@ public final class Link implements AutoCloseable {
   public <T> T call(long deadline, long reconnectUntil, Session.Work<T> work) throws LinkException {
     take(deadline);
     try {
-      boolean fresh = session == null;
+      boolean fresh = session.get() == null;
       long queued = 0;
       while (true) {
-        Session s = session;
+        Session s = session.get();
         if (s == null) {
           Made made = connect(connectBy(deadline, reconnectUntil) + queued, reconnectUntil);
           s = made.session();
@@ -106,11 +153,11 @@ public final class Link implements AutoCloseable {
         try {
           return s.call(deadline + queued - clock.getAsLong(), work);
         } catch (LinkException e) {
-          if (e.kind() == LinkException.Kind.SQL) {
+          if (e.kind() == Kind.SQL) {
             throw e;
           }
           drop();
-          if (fresh || e.kind() != LinkException.Kind.LOST) {
+          if (fresh || e.kind() != Kind.LOST) {
             throw e;
           }
           fresh = true;
@@ -123,7 +170,7 @@ public final class Link implements AutoCloseable {
 
   /** Long statements do not wait for long for somebody to send them to. */
   private long connectBy(long deadline, long reconnectUntil) {
-    long steps = clock.getAsLong() + 2 * connector.stepNanos();
+    long steps = clock.getAsLong() + 2 * connector.options.pollTimeout().toNanos();
     long patience = reconnectUntil - steps > 0 ? reconnectUntil : steps;
     return deadline - patience < 0 ? deadline : patience;
   }
@@ -139,14 +186,11 @@ public final class Link implements AutoCloseable {
       try {
         return connect(deadline);
       } catch (LinkException e) {
-        if (said != null && e.kind() == LinkException.Kind.TIMEOUT) {
+        if (said != null && e.kind() == Kind.TIMEOUT) {
           throw said; // that the last attempt was cut short says less than why those before failed
         }
         said = e;
-        boolean pointless =
-            e.kind() == LinkException.Kind.REFUSED
-                || e.kind() == LinkException.Kind.SQL
-                || e.trouble().alive();
+        boolean pointless = e.kind() == Kind.REFUSED || e.kind() == Kind.SQL || e.trouble().alive();
         if (pointless || closed || clock.getAsLong() + RECONNECT_PAUSE >= reconnectUntil) {
           throw e;
         }
@@ -158,7 +202,7 @@ public final class Link implements AutoCloseable {
   private void take(long deadline) throws LinkException {
     try {
       if (!turn.tryLock(Math.max(0, deadline - clock.getAsLong()), TimeUnit.NANOSECONDS)) {
-        throw new LinkException(LinkException.Kind.TIMEOUT, "the previous call has not ended");
+        throw new LinkException(Kind.TIMEOUT, "the previous call has not ended");
       }
     } catch (InterruptedException e) {
 
@@ -172,9 +216,9 @@ public final class Link implements AutoCloseable {
       LoginProgress progress = new LoginProgress(true, places.get());
       a = new Attempt(new FutureTask<>(() -> make(progress)), progress);
       attempt = a;
-      connector.thread().name(threadName).start(a.task());
+      connector.thread(role).start(a.task());
     }
-    LoginLimiter.Permit permit = a.progress().permit;
+    Permit permit = a.progress().permit;
     long before = permit.waited();
     while (true) {
       long queued = permit.waited() - before;
@@ -183,15 +227,14 @@ public final class Link implements AutoCloseable {
         Session made =
             a.task().get(Math.max(permit.waiting() ? QUEUE_LOOK : 0, left), TimeUnit.NANOSECONDS);
         attempt = null;
-        session = made;
+        session.set(made);
         return new Made(made, permit.waited() - before);
       } catch (ExecutionException e) {
         attempt = null;
         throw LinkException.of(e);
       } catch (TimeoutException e) {
         if (permit.waited() - before == queued && !permit.waiting()) {
-          PollTrouble missing = a.progress().missing();
-          throw new LinkException(LinkException.Kind.TIMEOUT, missing, missing.wording());
+          throw LinkException.late(a.progress().missing());
         }
       } catch (InterruptedException e) {
 
@@ -201,24 +244,19 @@ public final class Link implements AutoCloseable {
   }
 
   private Session make(LoginProgress progress) throws LinkException {
-    if (closed) {
-      throw new LinkException(LinkException.Kind.LOST, "closed");
-    }
-    Session made = connector.connect(readTimeoutMillis, dialect -> "", progress);
-    if (closed) {
+    if (!closed) {
+      Session made = connector.connect(new Connector.Attempt(readTimeoutMillis, d -> "", progress));
+      if (!closed) {
+        return made;
+      }
       made.abort();
-      throw new LinkException(LinkException.Kind.LOST, "closed");
     }
-    return made;
+    throw new LinkException(Kind.LOST, "closed");
   }
 
   /** Breaks the current session, also under a call that is running. */
   public void drop() {
-    Session s = session;
-    session = null;
-    if (s != null) {
-      s.abort();
-    }
+    session.drop();
   }
 
   @Override

@@ -1,6 +1,5 @@
 package dev.mpp.node.mysql.connection;
 
-import dev.mpp.node.mysql.sql.LinkException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -25,24 +24,23 @@ public final class LoginLimiter {
   private final Semaphore reserve;
   private final Semaphore proofs = new Semaphore(1, true);
 
-  LoginLimiter(int polls, int reserve) {
-    this.polls = new Semaphore(polls, true);
-    this.reserve = new Semaphore(reserve, true);
+  private LoginLimiter(int cores) {
+    this.polls = new Semaphore(Math.max(4, 2 * cores), true);
+    this.reserve = new Semaphore(Math.max(2, cores), true);
   }
 
   /** Two for polls and one for reserve sessions for each processor, at least four and two. */
   public static LoginLimiter perCore() {
-    int cores = Runtime.getRuntime().availableProcessors();
-    return new LoginLimiter(Math.max(4, 2 * cores), Math.max(2, cores));
+    return new LoginLimiter(Runtime.getRuntime().availableProcessors());
   }
 
-  public Permit forPoll(LongSupplier clock) {
+  Permit forPoll(LongSupplier clock) {
     return new Permit(polls, clock);
   }
 
   /** Makes a session for the reserve, or finds that none is wanted any more. */
-  public interface Login {
-    void run() throws LinkException;
+  public interface Login<E extends Exception> {
+    void run() throws E;
   }
 
   /**
@@ -50,7 +48,7 @@ public final class LoginLimiter {
    *
    * @throws InterruptedException before the login was tried
    */
-  public void inReserve(Login login) throws InterruptedException, LinkException {
+  public <E extends Exception> void inReserve(Login<E> login) throws InterruptedException, E {
     yielding(reserve, polls::hasQueuedThreads, login, 1, MOST_PAUSE);
   }
 
@@ -61,15 +59,15 @@ public final class LoginLimiter {
    *
    * @throws InterruptedException before the login was tried
    */
-  public void asProof(Login login) throws InterruptedException, LinkException {
+  public <E extends Exception> void asProof(Login<E> login) throws InterruptedException, E {
     BooleanSupplier othersWait = () -> polls.hasQueuedThreads() || reserve.hasQueuedThreads();
     yielding(proofs, othersWait, login, PROOF_SHARE, MOST_PROOF_PAUSE);
   }
 
   /** Keeps its place for {@code times} as long as the login took, for {@code most} ns at most. */
-  private static void yielding(
-      Semaphore places, BooleanSupplier othersWait, Login login, long times, long most)
-      throws InterruptedException, LinkException {
+  private static <E extends Exception> void yielding(
+      Semaphore places, BooleanSupplier othersWait, Login<E> login, long times, long most)
+      throws InterruptedException, E {
     places.acquire();
     try {
       while (othersWait.getAsBoolean()) {
@@ -87,7 +85,7 @@ public final class LoginLimiter {
   }
 
   /** One login's place in the queue. */
-  public static final class Permit {
+  static final class Permit {
     private final Semaphore places;
     private final LongSupplier clock;
     private long waited;
@@ -100,7 +98,7 @@ public final class LoginLimiter {
     }
 
     /** A login that waits for nobody. */
-    public static Permit unlimited() {
+    static Permit unlimited() {
       return new Permit(new Semaphore(1), System::nanoTime);
     }
 

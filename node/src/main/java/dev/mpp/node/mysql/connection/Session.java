@@ -8,6 +8,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A session on the server.
@@ -33,8 +34,7 @@ public record Session(Connection connection, long id, String version) {
       throw LinkException.of(e);
     } catch (TimeoutException e) {
       abort();
-      throw new LinkException(
-          LinkException.Kind.TIMEOUT, PollTrouble.NO_ANSWER, PollTrouble.NO_ANSWER.wording());
+      throw LinkException.late(PollTrouble.NO_ANSWER);
     } catch (InterruptedException e) {
 
       abort();
@@ -52,6 +52,34 @@ public record Session(Connection connection, long id, String version) {
       connection.abort(Thread::startVirtualThread);
     } catch (SQLException | RuntimeException e) {
       // Already closed: that is what was asked for.
+    }
+  }
+
+  /** Where the one session of a role is kept while there is one. Any thread may drop it. */
+  public static final class Slot {
+    private volatile @Nullable Session session;
+
+    public @Nullable Session get() {
+      return session;
+    }
+
+    public void set(Session made) {
+      session = made;
+    }
+
+    /** The server's id of it, 0 when there is none. */
+    public long id() {
+      Session s = session;
+      return s == null ? 0 : s.id();
+    }
+
+    /** Breaks it, also under a call that is running. */
+    public void drop() {
+      Session s = session;
+      session = null;
+      if (s != null) {
+        s.abort();
+      }
     }
   }
 }

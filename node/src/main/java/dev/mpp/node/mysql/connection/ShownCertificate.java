@@ -43,10 +43,9 @@ public record ShownCertificate(String print, String subject, LocalDate until, bo
   /** The certificate itself; the same as {@link #of} otherwise. */
   public static Optional<X509Certificate> certificate(NodeAddress address, Duration timeout)
       throws IOException {
-    return ask(
-        address,
-        timeout,
-        (wire, bounds) -> GuardedLogin.look(wire, address.host(), address.port(), bounds));
+    Question look =
+        (wire, bounds) -> GuardedLogin.look(wire, address.host(), address.port(), bounds);
+    return ask(address, timeout, look);
   }
 
   /**
@@ -58,11 +57,10 @@ public record ShownCertificate(String print, String subject, LocalDate until, bo
    */
   public static Optional<X509Certificate> authority(
       NodeAddress address, ServerIdentity identity, Duration timeout) throws IOException {
-    return ask(
-        address,
-        timeout,
+    Question signer =
         (wire, bounds) ->
-            new GuardedLogin(address.host(), address.port(), identity, bounds).authority(wire));
+            new GuardedLogin(address.host(), address.port(), identity, bounds).authority(wire);
+    return ask(address, timeout, signer);
   }
 
   private interface Question {
@@ -72,7 +70,7 @@ public record ShownCertificate(String print, String subject, LocalDate until, bo
   private static Optional<X509Certificate> ask(
       NodeAddress address, Duration timeout, Question question) throws IOException {
     Duration limit = timeout.multipliedBy(2);
-    try (Socket wire = GreetedSocket.open(address, (int) timeout.toMillis(), new LoginProgress())) {
+    try (Socket wire = new LoginProgress().dial(address, (int) timeout.toMillis())) {
       return question.ask(wire, new Bounds(limit, limit, limit, SHARE));
     } catch (IOException | SQLException | RuntimeException e) {
       throw new IOException(address + ": " + LinkException.of(e).getMessage(), e);
@@ -81,10 +79,8 @@ public record ShownCertificate(String print, String subject, LocalDate until, bo
 
   private static ShownCertificate of(X509Certificate c) {
     String subject = c.getSubjectX500Principal().getName();
+    LocalDate until = LocalDate.ofInstant(c.getNotAfter().toInstant(), ZoneOffset.UTC);
     return new ShownCertificate(
-        Fingerprint.of(c),
-        subject,
-        LocalDate.ofInstant(c.getNotAfter().toInstant(), ZoneOffset.UTC),
-        !subject.contains(OF_THE_MOMENT));
+        Fingerprint.of(c), subject, until, !subject.contains(OF_THE_MOMENT));
   }
 }

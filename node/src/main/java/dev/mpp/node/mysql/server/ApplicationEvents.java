@@ -12,9 +12,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,11 +22,11 @@ import org.slf4j.LoggerFactory;
  * it, and neither fails by it. The server is also looked at every ten seconds: one that comes back,
  * or was made from a copy, has them enabled.
  */
-final class ApplicationEvents implements AutoCloseable {
+final class ApplicationEvents {
   private static final Logger log = LoggerFactory.getLogger(ApplicationEvents.class);
-  private static final long EVERY_MILLIS = 10_000;
+  private static final Duration EVERY = Duration.ofSeconds(10);
   private static final int NAMED = 20;
-  private static final long BUDGET = Duration.ofSeconds(10).toNanos();
+  private static final Duration BUDGET = Duration.ofSeconds(10);
 
   /** What a fence may lose to them where they have to rest before its flag is set. */
   private static final long BEFORE_FLAG = Duration.ofMillis(100).toNanos();
@@ -37,31 +34,23 @@ final class ApplicationEvents implements AutoCloseable {
   private static final String MINE = "@@global.read_only = 0 AND IS_USED_LOCK('mpp_lease') = ?";
 
   private final ServerLinks s;
-  private final BooleanSupplier standsBy;
-  private final Semaphore wake = new Semaphore(0);
+  private final Runnable wake;
   private volatile boolean opened;
   private volatile boolean due;
-  private volatile boolean closed;
+
   private volatile String problem = "";
   private volatile List<String> outlook = List.of();
 
-  /**
-   * @param standsBy it answers and is read-only, by its last poll
-   */
-  ApplicationEvents(ServerLinks s, BooleanSupplier standsBy) {
+  ApplicationEvents(ServerLinks s) {
     this.s = s;
-    this.standsBy = standsBy;
-  }
-
-  void start() {
-    Thread.ofVirtual().name(s.options.threadName("events")).start(this::run);
+    this.wake = s.routine(s.virtual("events"), () -> EVERY, this::pursue);
   }
 
   /** The server was made writable, or fenced. */
   void changed(boolean open) {
     opened = open;
     due = true;
-    wake.release();
+    wake.run();
   }
 
   /** For operators, with the remedy; empty when none is known. */
@@ -83,41 +72,27 @@ final class ApplicationEvents implements AutoCloseable {
    * 100 ms.
    */
   void beforeFlag(long deadline) {
-    if (!s.family.mySql() || !ServerLinks.idle(s.admin)) {
+    if (!s.family.mySql() || !s.admin.idle()) {
       return;
     }
     try {
       long now = s.clock.getAsLong();
-      say(
-          s.admin.call(Math.min(deadline, now + BEFORE_FLAG), now, c -> events().apply(c, false)),
-          false);
+      long until = Math.min(deadline, now + BEFORE_FLAG);
+      say(s.admin.call(until, now, c -> events().apply(c, false)), false);
     } catch (LinkException e) {
       log.debug("{}: events before the fence: {}", s.options.address(), e.getMessage());
     }
   }
 
-  private void run() {
-    while (!closed) {
-      try {
-        boolean unused = wake.tryAcquire(EVERY_MILLIS, TimeUnit.MILLISECONDS);
-      } catch (InterruptedException e) {
-        return;
-      }
-      wake.drainPermits();
-      if (!closed) {
-        pursue();
-      }
-    }
-  }
-
   private void pursue() {
-    boolean active = s.lock.id() != 0 && !standsBy.getAsBoolean();
+    boolean standsBy = s.up && s.standsBy();
+    boolean active = s.lock.id() != 0 && !standsBy;
     try {
       if (due) {
         boolean open = opened;
         change(open);
         due = open != opened;
-      } else if (ServerLinks.idle(s.admin) && (active || standsBy.getAsBoolean())) {
+      } else if (s.admin.idle() && (active || standsBy)) {
         look(active);
       }
     } catch (LinkException e) {
@@ -127,9 +102,8 @@ final class ApplicationEvents implements AutoCloseable {
 
   /** Over the session for it, which is not kept. */
   private <T> T apart(Session.Work<T> work) throws LinkException {
-    long now = s.clock.getAsLong();
     try {
-      return s.events.call(now + BUDGET, now, work);
+      return s.events.once(BUDGET, work);
     } finally {
       s.events.drop();
     }
@@ -141,18 +115,15 @@ final class ApplicationEvents implements AutoCloseable {
 
   /** What is as it should not be is changed; of an ACTIVE server also what others have to know. */
   private void look(boolean active) throws LinkException {
-    List<Map<String, String>> events = s.briefly(s.admin, c -> events().all(c, true));
+    List<Map<String, String>> events = s.admin.briefly(c -> events().all(c, true));
     List<String> names =
         events.stream().filter(ApplicationEvents::runs).map(e -> Rows.text(e, "name")).toList();
-    boolean wrong =
-        events.stream()
-            .map(e -> Rows.text(e, "status"))
-            .anyMatch(
-                status -> active ? status.endsWith("SIDE_DISABLED") : status.equals("ENABLED"));
+    String other = active ? ".*SIDE_DISABLED" : "ENABLED";
+    boolean wrong = events.stream().anyMatch(e -> Rows.text(e, "status").matches(other));
     Optional<String> cannot =
         names.isEmpty() && !wrong
             ? Optional.empty()
-            : s.briefly(s.admin, c -> events().leaves(c, s.manager()));
+            : s.admin.briefly(c -> events().leaves(c, s.manager()));
     String left = cannot.map(Events::left).orElse("");
     outlook = names.isEmpty() ? List.of() : List.of(outlook(names, left));
     if (cannot.isPresent()) {
@@ -194,7 +165,7 @@ final class ApplicationEvents implements AutoCloseable {
         .filter(e -> !Rows.text(e, "status").equals("ENABLED") && !runs(e))
         .forEach(e -> wanted.add(Rows.text(e, "noted")));
     String rows = "SELECT service FROM mpp.canary WHERE service LIKE 'event%'";
-    Set<String> noted = s.briefly(s.admin, c -> new TreeSet<>(Rows.column(c, rows)));
+    Set<String> noted = s.admin.briefly(c -> new TreeSet<>(Rows.column(c, rows)));
     if (!wanted.equals(noted) && (!unknown || noted.contains(Events.NOTED))) {
       boolean unused = apart(c -> write(c, wanted, noted));
     }
@@ -218,21 +189,12 @@ final class ApplicationEvents implements AutoCloseable {
 
   private void say(Events.Switched done, boolean open) {
     if (!done.done().isEmpty()) {
-      log.info(
-          "{}: events of the application {}: {}",
-          s.options.address(),
-          open ? "run here now" : "rest here now",
-          done.done());
+      String now = open ? "run here now" : "rest here now";
+      log.info("{}: events of the application {}: {}", s.options.address(), now, done.done());
     }
     if (!done.problem().isEmpty() && !done.problem().equals(problem)) {
       log.warn("{}: {}", s.options.address(), done.problem());
     }
     problem = done.problem();
-  }
-
-  @Override
-  public void close() {
-    closed = true;
-    wake.release();
   }
 }

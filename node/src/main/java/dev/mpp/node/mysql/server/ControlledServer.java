@@ -5,7 +5,7 @@ import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.Commits;
 import dev.mpp.core.model.ServerFacts.Login;
-import dev.mpp.core.model.ServerFacts.SemiSync;
+import dev.mpp.core.model.ServerFacts.Vitals;
 import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.MySqlServer.Done;
 import dev.mpp.node.mysql.MySqlServer.Poll;
@@ -24,13 +24,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,7 +37,11 @@ import org.slf4j.LoggerFactory;
  */
 final class ControlledServer implements MySqlServer {
   private static final Logger log = LoggerFactory.getLogger(ControlledServer.class);
-  private static final long KEEP_EVERY_MILLIS = 5_000;
+  private static final Duration KEEP_EVERY = Duration.ofSeconds(5);
+
+  /** Has the server know what a fence calls, so that a fence has not to wait for its disk. */
+  private static final String READY = "CALL mpp.close_server(0);CALL mpp.end_sessions('')";
+
   private static final Duration ARMING = Duration.ofSeconds(3);
 
   /** For a look why polls hang, and how long its answer counts. */
@@ -49,13 +49,10 @@ final class ControlledServer implements MySqlServer {
 
   private static final long VALID_FOR = Duration.ofSeconds(10).toNanos();
 
-  private final ServerOptions options;
-  private final LongSupplier clock;
   private final ServerLinks s;
-  private final DeadManWatch deadMan;
+  private final Tripwire tripwire;
   private final LoginBlock logins;
-  private final CommitProbe commits;
-  private final ServerStats vitals;
+  private final Heartbeats heartbeats;
   private final LoginProof login;
   private final StrayRepair strays;
   private final ApplicationEvents events;
@@ -64,21 +61,9 @@ final class ControlledServer implements MySqlServer {
   private final ServerReplication replication;
   private final AtomicBoolean looking = new AtomicBoolean();
   private volatile Found found = new Found("", 0);
-  private final Semaphore keep = new Semaphore(0);
-  private final AtomicInteger fencing = new AtomicInteger();
-  private volatile SemiSync semiSync = SemiSync.OFF;
-  private volatile boolean up;
-  private volatile boolean readOnly;
-  private volatile boolean closed;
+  private final Runnable keepNow;
 
-  /**
-   * Whether the server is being promoted, or was: from the beginning of a promotion to the next
-   * fence. An order to follow that was on its way when the promotion began must not start a
-   * receiver on a server that becomes the source. A fence clears it whenever it comes, and a
-   * promotion that ends later does not set it again: each has a mark of its own, 0 is none.
-   */
-  private final AtomicLong promoted = new AtomicLong();
-
+  /** Of {@link ServerLinks#promotion}. */
   private final AtomicLong lastMark = new AtomicLong();
 
   /** By which it became ACTIVE, as long as it is. Guarded by {@code arming}, as the dead-man is. */
@@ -89,68 +74,50 @@ final class ControlledServer implements MySqlServer {
   private record Found(String why, long at) {}
 
   ControlledServer(ServerOptions options, LoginLimiter handshakes) {
-    this.options = options;
-    this.clock = options.clock();
-    ServerLinks links = new ServerLinks(options, handshakes);
-    this.s = links;
-    deadMan = new DeadManWatch(links);
-    logins = new LoginBlock(links);
-    fence = new ServerFence(links, logins);
-    opening = new ServerOpening(links, logins, () -> fencing.get() > 0 || fence.isPending());
-    replication = new ServerReplication(links, () -> promoted.get() != 0);
-    commits = new CommitProbe(links, () -> up, () -> semiSync);
-    vitals = new ServerStats(links, () -> up, commits::last);
-    // The one place beyond the limit of connections is an administrator's, not a proof's.
-    login =
-        new LoginProof(
-            links, () -> up && !vitals.read().exhausted(), () -> standsBy() && fencing.get() == 0);
-    strays = new StrayRepair(links);
-    events = new ApplicationEvents(links, () -> up && standsBy());
-    events.start();
-    links.tripwire.start();
-    commits.start();
-    vitals.start();
-    login.start();
-    links.lock.start();
-    Thread.ofVirtual().name(options.threadName("keeper")).start(this::keepOpen);
-  }
-
-  private boolean standsBy() {
-    return readOnly && promoted.get() == 0;
+    s = new ServerLinks(options, handshakes);
+    tripwire = new Tripwire(s);
+    logins = new LoginBlock(s);
+    fence = new ServerFence(s, logins);
+    opening = new ServerOpening(s, logins, fence);
+    replication = new ServerReplication(s);
+    heartbeats = new Heartbeats(s);
+    login = new LoginProof(s, heartbeats);
+    strays = new StrayRepair(s);
+    events = new ApplicationEvents(s);
+    keepNow = s.routine(s.virtual("keeper"), () -> KEEP_EVERY, this::keep);
+    s.start();
   }
 
   @Override
   public NodeAddress address() {
-    return options.address();
+    return s.options.address();
   }
 
   @Override
   public Poll poll() {
-    long now = clock.getAsLong();
+    long now = s.clock.getAsLong();
     long before = s.poll.id();
     try {
       ServerFacts facts =
           s.poll.call(
-              now + options.pollTimeout().toNanos(),
-              c -> deadMan.judged(c, s.family.polls().read(c, now, s.poll.id() != before), now));
-      semiSync = facts.semiSync();
-      readOnly = facts.readOnly();
+              now + s.options.pollTimeout().toNanos(),
+              c -> tripwire.judged(c, s.family.polls().read(c, now, s.poll.id() != before), now));
+      s.semiSync = facts.semiSync();
+      s.readOnly = facts.readOnly();
       fence.met(false);
-      if (!up) {
-        up = true;
-        keep.release();
+      if (!s.up) {
+        s.up = true;
+        keepNow.run();
       }
-      s.tripwire.rearm();
-      if (options.pair() && promoted.get() == 0) {
+      tripwire.rearm();
+      if (s.options.pair() && !s.promoted()) {
         s.family.polls().stray().ifPresent(strays::look);
       }
+      Vitals vitals = heartbeats.vitals().with(login(login.last())).unable(login.unable());
       return new Poll.Answered(
-          facts
-              .withLoginsClosed(logins.closed())
-              .with(vitals.read().with(login(login.last())).unable(login.unable())),
-          strays.note() + deadMan.note());
+          facts.withLoginsClosed(logins.closed()).with(vitals), strays.note() + tripwire.note());
     } catch (LinkException e) {
-      up = false;
+      s.up = false;
       fence.met(e.kind() == LinkException.Kind.REFUSED);
       boolean refused = e.trouble() == PollTrouble.NO_RIGHT;
       Map<String, String> look = refused ? look() : Map.of();
@@ -172,7 +139,7 @@ final class ControlledServer implements MySqlServer {
     String sql =
         "SELECT @@global.read_only AS closed, (SELECT COUNT(*) FROM information_schema.SCHEMATA"
             + " WHERE SCHEMA_NAME = 'mpp') AS prepared";
-    return s.glance(options.pollTimeout(), s.poll, c -> Rows.row(c, sql)).orElse(Map.of());
+    return s.poll.glance(s.options.pollTimeout(), c -> Rows.row(c, sql)).orElse(Map.of());
   }
 
   /** What a new session would meet comes before what one could not do. */
@@ -193,21 +160,22 @@ final class ControlledServer implements MySqlServer {
     if (e.trouble() != PollTrouble.NO_ANSWER) {
       return "";
     }
-    Commits c = commits.last();
+    Commits c = heartbeats.last();
     if (c.outcome() == Commits.Outcome.STALLED) {
       return "; commits have hung for " + c.millis() / 1000 + " s: " + c.detail();
     }
-    if (ServerLinks.idle(s.admin) && looking.compareAndSet(false, true)) {
+    if (s.admin.idle() && looking.compareAndSet(false, true)) {
       Thread.ofVirtual().name("hang-look").start(() -> lookWhy(session));
     }
     Found f = found;
-    return f.why().isEmpty() || clock.getAsLong() - f.at() > VALID_FOR ? "" : "; " + f.why();
+    return f.why().isEmpty() || s.clock.getAsLong() - f.at() > VALID_FOR ? "" : "; " + f.why();
   }
 
   private void lookWhy(long session) {
     try {
-      s.glance(HANGING, s.admin, c -> why(c, session))
-          .ifPresent(why -> found = new Found(why, clock.getAsLong()));
+      s.admin
+          .glance(HANGING, c -> why(c, session))
+          .ifPresent(why -> found = new Found(why, s.clock.getAsLong()));
     } finally {
       looking.set(false);
     }
@@ -235,12 +203,11 @@ final class ControlledServer implements MySqlServer {
     arming.lock();
     try {
       ServerCommand.Adopt by = active;
-      if (by == null
-          || promoted.get() == 0
-          || s.within(ARMING, s.admin, c -> Rows.any(c, "SELECT 1 FROM mpp.armed"))) {
+      String armed = "SELECT 1 FROM mpp.armed";
+      if (by == null || !s.promoted() || s.admin.within(ARMING, c -> Rows.any(c, armed))) {
         return;
       }
-      Done again = opening.adopt(by, clock.getAsLong() + ARMING.toNanos());
+      Done again = opening.adopt(by, s.clock.getAsLong() + ARMING.toNanos());
       log.warn(
           "{}: its dead-man was not armed any more, as after DROP DATABASE mpp: {}",
           address(),
@@ -259,60 +226,39 @@ final class ControlledServer implements MySqlServer {
   }
 
   /** Opens the other sessions once the server answers, and finds the ones that died silently. */
-  private void keepOpen() {
-    while (!closed) {
-      try {
-        boolean unused = keep.tryAcquire(KEEP_EVERY_MILLIS, TimeUnit.MILLISECONDS);
-      } catch (InterruptedException e) {
-        return;
+  private void keep() throws InterruptedException {
+    for (Link link : List.of(s.prover, s.setter, s.admin)) {
+      if (link.id() != 0) {
+        touch(link);
+      } else if (answers() && !link.busy()) {
+        // Queued outside of the link: a fence that needs it meanwhile makes the session itself.
+        s.logins.inReserve(() -> touch(link));
       }
-      keep.drainPermits();
-      for (Link link : List.of(s.prover, s.setter, s.admin)) {
-        if (up && !closed && !link.busy() && !keep(link)) {
-          return;
-        }
+    }
+    if (answers() && !s.readOnly) {
+      keepArmed();
+    }
+    if (answers()) {
+      if (logins.unfinished()) {
+        log.info("{}: {}", address(), logins.offline());
       }
-      if (up && !closed && !readOnly) {
-        keepArmed();
-      }
-      if (up && !closed) {
-        if (logins.unfinished()) {
-          log.info("{}: {}", address(), logins.offline());
-        }
-        logins.look();
-        if (fence.unfinished() && standsBy()) {
-          long until = clock.getAsLong() + KEEP_EVERY_MILLIS * 1_000_000;
-          log.info("{}: fenced{}", address(), fence.stopForeign(until));
-        }
+      logins.look();
+      if (fence.unfinished() && s.standsBy()) {
+        long until = s.clock.getAsLong() + KEEP_EVERY.toNanos();
+        log.info("{}: fenced{}", address(), fence.stopForeign(until));
       }
     }
   }
 
-  /** Returns false when this thread is told to end. */
-  private boolean keep(Link link) {
-    if (link.id() != 0) {
-      touch(link);
-      return true;
-    }
-    try {
-      // Queued outside of the link: a fence that needs it meanwhile makes the session itself.
-      s.logins.inReserve(
-          () -> {
-            if (up && !closed && !link.busy()) {
-              touch(link);
-            }
-          });
-      return true;
-    } catch (InterruptedException e) {
-      return false;
-    } catch (LinkException e) {
-      throw new IllegalStateException(e);
-    }
+  private boolean answers() {
+    return s.up && !s.closed;
   }
 
   private void touch(Link link) {
     try {
-      boolean unused = s.briefly(link, c -> s.fencing().ready(c));
+      if (answers() && !link.busy()) {
+        link.briefly(c -> Deeds.run(c, READY));
+      }
     } catch (LinkException e) {
       log.debug("{}: {}", address(), e.getMessage());
     }
@@ -320,12 +266,12 @@ final class ControlledServer implements MySqlServer {
 
   @Override
   public void onConnectionLost(Runnable listener) {
-    s.tripwire.listener(listener);
+    tripwire.listener(listener);
   }
 
   @Override
   public Done perform(ServerCommand command, Duration budget) {
-    long start = clock.getAsLong();
+    long start = s.clock.getAsLong();
     long deadline = start + budget.toNanos();
     if (command instanceof ServerCommand.Fence f) {
       return fence(f, deadline);
@@ -336,7 +282,7 @@ final class ControlledServer implements MySqlServer {
     } catch (LinkException e) {
       d = Done.of(false, e.getMessage());
     }
-    long micros = (clock.getAsLong() - start) / 1000;
+    long micros = (s.clock.getAsLong() - start) / 1000;
     return new Done(
         d.outcome(), d.detail(), micros, d.ended(), d.executed(), d.unapplied(), d.applies());
   }
@@ -355,7 +301,7 @@ final class ControlledServer implements MySqlServer {
         long unused = mark();
         Done d = opening.open(o, deadline);
         if (d.ok()) {
-          readOnly = false;
+          s.readOnly = false;
           events.changed(true);
           active(new ServerCommand.Adopt(o.service(), o.epoch(), o.site()));
         }
@@ -371,7 +317,7 @@ final class ControlledServer implements MySqlServer {
         yield d;
       }
       case ServerCommand.Release _ -> {
-        long mark = promoted.get();
+        long mark = s.promotion.get();
         active(null); // before it is disarmed, and nobody is arming it now
         Done d = opening.release(deadline);
         unmark(mark, !d.ok());
@@ -400,22 +346,22 @@ final class ControlledServer implements MySqlServer {
   /** A promotion begins. */
   private long mark() {
     long next = lastMark.incrementAndGet();
-    promoted.set(next);
+    s.promotion.set(next);
     return next;
   }
 
   /** The promotion with this mark ended: it stays promoted, or not. */
   private void unmark(long mark, boolean stays) {
     if (!stays) {
-      boolean unused = promoted.compareAndSet(mark, 0);
+      boolean unused = s.promotion.compareAndSet(mark, 0);
     }
   }
 
   private Done fence(ServerCommand.Fence f, long deadline) {
-    fencing.incrementAndGet();
-    promoted.set(0);
+    s.fences.incrementAndGet();
+    s.promotion.set(0);
     try {
-      if (!readOnly) {
+      if (!s.readOnly) {
         events.beforeFlag(deadline);
       }
       Done d = fence.fence(deadline, f.released());
@@ -430,13 +376,13 @@ final class ControlledServer implements MySqlServer {
           d.outcome(),
           d.micros(),
           d.detail());
-      keep.release();
+      keepNow.run();
       if (fenced) {
         events.changed(false);
       }
       return d;
     } finally {
-      fencing.decrementAndGet();
+      s.fences.decrementAndGet();
     }
   }
 
@@ -448,7 +394,7 @@ final class ControlledServer implements MySqlServer {
   @Override
   public void holdDeadManUntil(long nanos) {
     s.lock.holdUntil(nanos);
-    commits.renewed();
+    heartbeats.renewed();
   }
 
   @Override
@@ -470,7 +416,7 @@ final class ControlledServer implements MySqlServer {
   public SentAway sendAway(long upTo, Duration budget) {
     try {
       Map<String, String> row =
-          s.within(budget, s.admin, c -> Deeds.row(c, "CALL mpp.send_away(?)", upTo));
+          s.admin.within(budget, c -> Deeds.row(c, "CALL mpp.send_away(?)", upTo));
       boolean closed = Rows.on(row, "closed");
       return new SentAway(
           closed,
@@ -486,12 +432,6 @@ final class ControlledServer implements MySqlServer {
   /** Breaks all sessions. A dead-man lock that was held is gone with them. */
   @Override
   public void close() {
-    closed = true;
-    keep.release();
     s.close();
-    commits.close();
-    vitals.close();
-    login.close();
-    events.close();
   }
 }

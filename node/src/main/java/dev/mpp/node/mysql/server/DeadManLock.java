@@ -7,6 +7,7 @@ import dev.mpp.node.mysql.connection.Session;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.statements.Dialect;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -18,7 +19,6 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,7 +48,7 @@ final class DeadManLock implements AutoCloseable {
   private final ReentrantLock turn = new ReentrantLock();
 
   private final Condition changed = turn.newCondition();
-  private volatile @Nullable Session session;
+  private final Session.Slot session = new Session.Slot();
   private volatile boolean locked;
   private volatile boolean wanted;
   private volatile boolean taking;
@@ -112,8 +112,7 @@ final class DeadManLock implements AutoCloseable {
 
   /** The server's id of the lock's session, 0 when there is none. */
   long id() {
-    Session s = session;
-    return s == null ? 0 : s.id();
+    return session.id();
   }
 
   /** The id of the session through which the server is being made writable now, otherwise 0. */
@@ -132,15 +131,13 @@ final class DeadManLock implements AutoCloseable {
   }
 
   /** Nanoseconds that the lock may still be relied on, negative when it is over. */
-  long left() {
+  private long left() {
     return until - clock.getAsLong();
   }
 
-  interface Holder<T> {
-    /**
-     * @param left nanoseconds until the permitted instant, at the time of the call
-     */
-    T run(Connection connection, LongSupplier left) throws SQLException;
+  /** The same, or less until the deadline. */
+  long left(long deadline) {
+    return Math.min(deadline - clock.getAsLong(), left());
   }
 
   /**
@@ -148,12 +145,11 @@ final class DeadManLock implements AutoCloseable {
    * Never repeated over another session. Fails when the lock is not held by the deadline, or not
    * permitted any more.
    */
-  <T> T whileHeld(long deadline, Holder<T> work) throws LinkException {
+  <T> T whileHeld(long deadline, Session.Work<T> work) throws LinkException {
     Session s = held(deadline);
     try {
       unfencing = s.id();
-      long nanos = Math.min(deadline - clock.getAsLong(), left());
-      return s.call(nanos, c -> work.run(c, this::left));
+      return s.call(left(deadline), work);
     } catch (LinkException e) {
       if (e.kind() != LinkException.Kind.SQL) {
         drop(e.getMessage());
@@ -180,8 +176,8 @@ final class DeadManLock implements AutoCloseable {
     try {
       if (turn.tryLock(Math.max(0, deadline - clock.getAsLong()), TimeUnit.NANOSECONDS)) {
         while (true) {
-          Session s = session;
-          long nanos = Math.min(deadline - clock.getAsLong(), left());
+          Session s = session.get();
+          long nanos = left(deadline);
           if (wanted && locked && s != null && nanos > 0) {
             return s;
           }
@@ -236,40 +232,25 @@ final class DeadManLock implements AutoCloseable {
   }
 
   private void refresh() {
-    Session s = session;
+    Session s = session.get();
     if (s == null) {
       locked = false;
       return;
     }
     try {
-      s.call(
-          callNanos,
-          c -> {
-            if (permitted()) {
-              Rows.query(c, "DO 1");
-            }
-            return true;
-          });
+      s.call(callNanos, c -> permitted() ? Rows.query(c, "DO 1") : List.of());
     } catch (LinkException e) {
       drop(e.getMessage());
     }
   }
 
   private void acquire() {
-    Session s = session;
+    Session s = session.get();
     try {
       if (s == null) {
         // Connecting takes a small multiple of the poll time-out at worst.
-        s =
-            connector.connect(
-                (int) timings.lockTimeout().toMillis(),
-                dialect ->
-                    ", lock_wait_timeout = 1, innodb_lock_wait_timeout = 1, wait_timeout = "
-                        + timings.lockTimeout().toSeconds()
-                        // Of MySQL queries only; nothing else is sent that waits.
-                        + dialect.either(
-                            ", max_statement_time = 1", ", max_execution_time = 1000"));
-        session = s;
+        s = connector.connect((int) timings.lockTimeout().toMillis(), this::limits);
+        session.set(s);
         if (closed || !wanted) {
           drop("given up");
           return;
@@ -282,6 +263,13 @@ final class DeadManLock implements AutoCloseable {
     } catch (LinkException e) {
       drop(e.getMessage());
     }
+  }
+
+  private String limits(Dialect dialect) {
+    return ", lock_wait_timeout = 1, innodb_lock_wait_timeout = 1, wait_timeout = "
+        + timings.lockTimeout().toSeconds()
+        // Of MySQL queries only; nothing else is sent that waits.
+        + dialect.either(", max_statement_time = 1", ", max_execution_time = 1000");
   }
 
   /**
@@ -319,11 +307,7 @@ final class DeadManLock implements AutoCloseable {
   private void drop(String reason) {
     why = reason;
     locked = false;
-    Session s = session;
-    session = null;
-    if (s != null) {
-      s.abort();
-    }
+    session.drop();
   }
 
   @Override

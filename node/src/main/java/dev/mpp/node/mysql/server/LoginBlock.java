@@ -12,9 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -36,6 +34,12 @@ final class LoginBlock {
   private static final String NOTED =
       "SELECT GROUP_CONCAT(user, '@', host ORDER BY user, host SEPARATOR ', ') AS accounts"
           + " FROM mpp.blocked";
+
+  private static final String OFFLINE =
+      "SELECT @@global.offline_mode AS off, (SELECT COUNT(*) FROM"
+          + " information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%') AS replicas";
+
+  private static final String NOT_YET = "offline_mode not set yet: a replica reads here";
 
   private final ServerLinks s;
   private final FenceOptions options;
@@ -84,7 +88,7 @@ final class LoginBlock {
       return;
     }
     // Without an answer it stays as it was said last; the poll says that there is none.
-    s.glance(AFTER, s.prover, this::look).ifPresent(now -> closed = now);
+    s.prover.glance(AFTER, this::look).ifPresent(now -> closed = now);
   }
 
   private String look(Connection c) throws SQLException {
@@ -92,7 +96,12 @@ final class LoginBlock {
     String accounts = prepared ? Rows.value(c, NOTED) : "";
     return joined(
         accounts.isEmpty() ? "" : "accounts locked: " + accounts,
-        options.offlineMode() && s.fencing().offline(c) ? "offline_mode=1" : "");
+        offlineMode() && Rows.isSet(c, "offline_mode") ? "offline_mode=1" : "");
+  }
+
+  /** It is wanted, and the server has it. */
+  private boolean offlineMode() {
+    return options.offlineMode() && s.family.mySql();
   }
 
   private static boolean prepared(Connection c) throws SQLException {
@@ -113,9 +122,9 @@ final class LoginBlock {
       return "offline_mode not set: the server is being opened";
     }
     try {
-      Optional<String> set = s.within(AFTER, s.prover, c -> s.fencing().goOffline(c));
-      unfinished = set.isEmpty();
-      return set.orElse("offline_mode not set yet: a replica reads here");
+      String said = s.prover.within(AFTER, this::goOffline);
+      unfinished = said.equals(NOT_YET);
+      return said;
     } catch (LinkException e) {
       unfinished = true;
       return "offline_mode not set: " + e.getMessage();
@@ -124,22 +133,31 @@ final class LoginBlock {
     }
   }
 
+  /** MySQL then lets administrators in only. */
+  private String goOffline(Connection c) throws SQLException {
+    if (s.dialect().mariaDb()) {
+      return "fence.offline-mode means nothing here: MariaDB has no offline_mode";
+    }
+    Map<String, String> row = Rows.row(c, OFFLINE);
+    if (Rows.on(row, "off")) {
+      return "offline_mode is on";
+    }
+    if (Rows.number(row, "replicas") > 0) {
+      return NOT_YET;
+    }
+    Deeds.run(c, "CALL mpp.keep_out(1)");
+    return "offline_mode set";
+  }
+
   private String lock(long deadline, Duration bound) {
     if (options.blockAccounts().isEmpty()) {
       return "";
     }
-    AtomicLong session = new AtomicLong();
     try {
-      return s.admin.call(
-          Math.min(deadline, s.clock.getAsLong() + bound.toNanos()),
-          c -> {
-            session.set(s.admin.id());
-            return lock(c);
-          });
+      // Left behind a lock it would hold up the flag.
+      long until = Math.min(deadline, s.clock.getAsLong() + bound.toNanos());
+      return s.endedIfLate(until, BEFORE, this::lock);
     } catch (LinkException e) {
-      if (e.kind() == LinkException.Kind.TIMEOUT && session.get() != 0) {
-        s.end(s.prover, session.get(), BEFORE); // behind a lock it would hold up the flag
-      }
       return "accounts not locked: " + e.getMessage();
     }
   }
@@ -148,28 +166,26 @@ final class LoginBlock {
   private String lock(Connection c) throws SQLException {
     Map<String, List<String>> verdicts = new TreeMap<>();
     for (Account account : options.blockAccounts()) {
-      String verdict;
-      try {
-        String call = "CALL mpp.block_account(?, ?)";
-        verdict = Rows.text(Rows.row(c, call, account.user(), account.host()), "verdict");
-      } catch (SQLException e) {
-        verdict = refused(e);
-      }
-      verdicts.computeIfAbsent(verdict, v -> new ArrayList<>()).add(account.toString());
+      verdicts.computeIfAbsent(lock(c, account), v -> new ArrayList<>()).add(account.toString());
     }
     return verdicts.entrySet().stream()
         .map(e -> e.getKey() + ": " + String.join(", ", e.getValue()))
         .collect(Collectors.joining("; "));
   }
 
-  private static String refused(SQLException e) throws SQLException {
-    if (ServerError.NO_PROCEDURE.is(e)) {
-      return "accounts not locked (run mpp mysql prepare: " + e.getMessage() + ")";
+  private static String lock(Connection c, Account account) throws SQLException {
+    try {
+      String call = "CALL mpp.block_account(?, ?)";
+      return Rows.text(Rows.row(c, call, account.user(), account.host()), "verdict");
+    } catch (SQLException e) {
+      if (ServerError.NO_PROCEDURE.is(e)) {
+        return "accounts not locked (run mpp mysql prepare: " + e.getMessage() + ")";
+      }
+      if (ServerError.READ_ONLY.is(e)) {
+        return "accounts not locked (the server was read-only already)";
+      }
+      throw e;
     }
-    if (ServerError.READ_ONLY.is(e)) {
-      return "accounts not locked (the server was read-only already)";
-    }
-    throw e;
   }
 
   /**
@@ -189,8 +205,8 @@ final class LoginBlock {
   }
 
   private void open(Connection c) throws SQLException {
-    if (options.offlineMode()) {
-      s.fencing().goOnline(c);
+    if (offlineMode()) {
+      Deeds.run(c, "CALL mpp.keep_out(0)");
     }
     // Also when the option was taken out of the configuration meanwhile.
     if (prepared(c)) {

@@ -16,8 +16,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,11 +26,11 @@ import org.slf4j.LoggerFactory;
  * learns whether the account locks itself after refused logins, and tries in the new session of a
  * server that stands by what else a takeover needs.
  */
-final class LoginProof implements AutoCloseable {
+final class LoginProof {
   private static final Logger log = LoggerFactory.getLogger(LoginProof.class);
-  private static final long EVERY = Duration.ofMinutes(1).toNanos();
-  private static final long WHILE_REFUSED = Duration.ofSeconds(6).toNanos();
-  private static final long FIRST = Duration.ofSeconds(2).toNanos();
+  private static final Duration EVERY = Duration.ofMinutes(1);
+  private static final Duration WHILE_REFUSED = Duration.ofSeconds(6);
+  private static final Duration FIRST = Duration.ofSeconds(2);
 
   /** Limits of the account, its host or the server's, by error number, and what ends them. */
   private static final Map<Integer, String> LIMITS =
@@ -47,7 +45,7 @@ final class LoginProof implements AutoCloseable {
   private static final Duration WRITES_WITHIN = Duration.ofSeconds(20);
 
   /** Whoever lets go of a server, or is about to open it, holds the lock no longer. */
-  private static final long MOMENT_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final Duration MOMENT = Duration.ofSeconds(1);
 
   private static final String LOCKS =
       "SELECT GET_LOCK(CONCAT('mpp_try_', CONNECTION_ID()), 0) AS got,"
@@ -64,10 +62,9 @@ final class LoginProof implements AutoCloseable {
       "SELECT COALESCE(STATE, '') AS state FROM information_schema.PROCESSLIST WHERE ID = ?";
 
   private final ServerLinks s;
-  private final BooleanSupplier up;
-  private final BooleanSupplier standsBy;
+  private final Heartbeats heartbeats;
   private final HiddenSql hidden = new HiddenSql();
-  private final Thread thread;
+
   private volatile Login last = Login.WORKS;
   private volatile String unable = "";
   private volatile boolean proven;
@@ -82,21 +79,19 @@ final class LoginProof implements AutoCloseable {
   /** The session of the try that has not written yet; 0 for none. */
   private long hanging;
 
-  private volatile boolean closed;
-
-  /**
-   * @param up whether the server answers polls and has room for one more session
-   * @param standsBy whether it is read-only and nothing is done to change that
-   */
-  LoginProof(ServerLinks s, BooleanSupplier up, BooleanSupplier standsBy) {
+  LoginProof(ServerLinks s, Heartbeats heartbeats) {
     this.s = s;
-    this.up = up;
-    this.standsBy = standsBy;
-    this.thread = s.connector.thread().name(s.options.threadName("login")).unstarted(this::run);
+    this.heartbeats = heartbeats;
+    s.routine(s.connector.thread("login"), this::rest, this::prove);
   }
 
-  void start() {
-    thread.start();
+  private Duration rest() {
+    return !proven ? FIRST : (works || unknown) && unable.isEmpty() ? EVERY : WHILE_REFUSED;
+  }
+
+  /** It is read-only, and nothing is done to change that. */
+  private boolean standsBy() {
+    return s.standsBy() && s.fences.get() == 0;
   }
 
   /** What the last one came to. Never blocks. */
@@ -106,28 +101,27 @@ final class LoginProof implements AutoCloseable {
 
   /** Why the server could not take writes, while it stands by; otherwise empty. Never blocks. */
   String unable() {
-    return standsBy.getAsBoolean() ? unable : "";
+    return standsBy() ? unable : "";
   }
 
-  private void run() {
-    while (!closed) {
-      try {
-        // Parked it would wake at once: a login leaves the permit of its own waits behind.
-        TimeUnit.NANOSECONDS.sleep(
-            !proven ? FIRST : (works || unknown) && unable.isEmpty() ? EVERY : WHILE_REFUSED);
-        if (up.getAsBoolean()) {
-          s.logins.asProof(this::look);
-          tryStandby();
-        }
-      } catch (LinkException e) {
-        last = judged(e);
-      } catch (InterruptedException e) {
-        return;
+  private void prove() throws InterruptedException {
+    try {
+      // The one place beyond the limit of connections is an administrator's, not a proof's.
+      if (s.up && !heartbeats.vitals().exhausted()) {
+        s.logins.asProof(this::look);
+        tryStandby();
       }
+    } catch (LinkException e) {
+      last = judged(e);
     }
   }
 
-  /** In the session that has just been made; a server that is lost meanwhile is polls' business. */
+  /**
+   * Tries on a read-only server what a takeover needs beside a login: named locks, the one that the
+   * dead-man looks for, and a write to the disk. It takes no lock that anybody else uses and leaves
+   * nothing behind. In the session that has just been made, which is lost when the server does not
+   * answer in time; a server that is lost meanwhile is polls' business.
+   */
   private void tryStandby() {
     Session session = fresh;
     fresh = null;
@@ -135,9 +129,14 @@ final class LoginProof implements AutoCloseable {
       return;
     }
     try {
-      unable = tried(session);
+      String locks = session.call(s.options.pollTimeout().plus(MOMENT).toNanos(), this::locks);
+      unable = locks.isEmpty() ? disk(session) : locks;
     } catch (LinkException e) {
-      log.debug("{}: {}", s.options.address(), e.getMessage());
+      if (e.kind() == LinkException.Kind.SQL) {
+        unable = ServerError.NO_PROCEDURE.is(e.errorCode()) ? "" : CommitStates.refused(e);
+      } else {
+        log.debug("{}: {}", s.options.address(), e.getMessage());
+      }
     } finally {
       session.abort();
     }
@@ -152,7 +151,6 @@ final class LoginProof implements AutoCloseable {
 
   private void look() throws LinkException {
     PasswordSource password = s.options.credentials().password();
-    String user = s.manager();
     String unreadable = password.review();
     works = false;
     Connector.Proof proof = s.connector.prove();
@@ -160,10 +158,9 @@ final class LoginProof implements AutoCloseable {
     try {
       long within = s.options.pollTimeout().toNanos();
       changed = proof.session().call(within, this::problem);
-      s.connector
-          .passwords()
-          .limited(proof.session().call(within, c -> s.dialect().locksAccounts(c)));
-      fresh = standsBy.getAsBoolean() ? proof.session() : null;
+      boolean locksItself = proof.session().call(within, c -> s.dialect().locksAccounts(c));
+      s.connector.passwords().limited(locksItself);
+      fresh = standsBy() ? proof.session() : null;
     } finally {
       if (fresh == null) {
         proof.session().abort();
@@ -177,7 +174,7 @@ final class LoginProof implements AutoCloseable {
             ? unreadable + "; MPP could not log in after a restart"
             : !proof.present()
                 ? "the server refuses the password of %s for %s and still takes the one before it: run mpp mysql rotate-password"
-                    .formatted(password.place(), user)
+                    .formatted(password.place(), s.manager())
                 : unknown
                     ? "after its next restart or FLUSH PRIVILEGES the server asks for the password itself, which MPP tells only to servers that it knows: run mpp mysql trust %s before"
                         .formatted(s.options.address())
@@ -216,33 +213,6 @@ final class LoginProof implements AutoCloseable {
           "put the password that %s has there into %s, or run mpp mysql rotate-password"
               .formatted(user, s.options.credentials().password().place());
     };
-  }
-
-  @Override
-  public void close() {
-    closed = true;
-    thread.interrupt();
-  }
-
-  /**
-   * Tries on a read-only server what a takeover needs beside a login: named locks, the one that the
-   * dead-man looks for, and a write to the disk. It takes no lock that anybody else uses and leaves
-   * nothing behind.
-   *
-   * @param session a fresh one, which is lost when the server does not answer in time
-   * @return what is against a takeover, for operators; empty when nothing
-   */
-  private String tried(Session session) throws LinkException {
-    try {
-      long within = s.options.pollTimeout().toNanos() + MOMENT_NANOS;
-      String locks = session.call(within, this::locks);
-      return locks.isEmpty() ? disk(session) : locks;
-    } catch (LinkException e) {
-      if (e.kind() != LinkException.Kind.SQL) {
-        throw e;
-      }
-      return ServerError.NO_PROCEDURE.is(e.errorCode()) ? "" : CommitStates.refused(e);
-    }
   }
 
   private String locks(Connection c) throws SQLException {
@@ -308,7 +278,8 @@ final class LoginProof implements AutoCloseable {
 
   /** A backup's lock is no slow disk: a takeover ends whoever holds it. */
   private boolean heldUp() {
-    return s.glance(s.options.pollTimeout(), s.admin, this::hangsIn)
+    return s.admin
+        .glance(s.options.pollTimeout(), this::hangsIn)
         .flatMap(state -> state.filter(CommitStates::waitsForSession))
         .isPresent();
   }

@@ -46,8 +46,7 @@ public final class ObservedServer implements MySqlServer {
 
   public ObservedServer(ServerOptions options, LoginLimiter handshakes) {
     this.options = options;
-    this.session =
-        ServerLinks.polling(options, new Connector(options, family), handshakes, "observe");
+    this.session = Link.polling(new Connector(options, family), "observe", handshakes);
   }
 
   @Override
@@ -92,20 +91,17 @@ public final class ObservedServer implements MySqlServer {
   }
 
   private static ServerFacts read(Connection c, Dialect d) throws SQLException {
+    String columns =
+        d.either(
+            "@@global.gtid_binlog_state AS executed,"
+                + " @@global.rpl_semi_sync_master_enabled AS source,"
+                + " @@global.rpl_semi_sync_slave_enabled AS replica",
+            "@@global.gtid_executed AS executed, 0 AS source, 0 AS replica");
     Map<String, String> row =
-        Rows.row(
-            c,
-            "SELECT @@version AS version, %s AS read_only, %s"
-                .formatted(
-                    d.closed(),
-                    d.either(
-                        "@@global.gtid_binlog_state AS executed,"
-                            + " @@global.rpl_semi_sync_master_enabled AS source,"
-                            + " @@global.rpl_semi_sync_slave_enabled AS replica",
-                        "@@global.gtid_executed AS executed, 0 AS source, 0 AS replica")));
+        Rows.row(c, "SELECT @@version AS version, " + d.closed() + " AS read_only, " + columns);
     String executed = Rows.text(row, "executed");
     Optional<Replication> replication = Optional.empty();
-    String grant = "";
+    Vitals unseen = null;
     try {
       boolean looks = d.mariaDb() && Deeds.may(c).contains("look");
       replication =
@@ -114,7 +110,10 @@ public final class ObservedServer implements MySqlServer {
       if (!ServerError.DENIED.is(e)) {
         throw e;
       }
-      grant = d.either("SLAVE MONITOR", "REPLICATION CLIENT");
+      String remedy =
+          "its replication cannot be seen; as an administrator: GRANT %s ON *.* TO MPP's account"
+              .formatted(d.either("SLAVE MONITOR", "REPLICATION CLIENT"));
+      unseen = Vitals.NONE.with(new Commits(Commits.Outcome.UNKNOWN, 0, remedy));
     }
     boolean waits = Rows.on(row, "source");
     ServerFacts facts =
@@ -125,16 +124,7 @@ public final class ObservedServer implements MySqlServer {
             replication,
             new SemiSync(waits, 0, 0, waits, Rows.on(row, "replica")),
             false);
-    return grant.isEmpty()
-        ? facts
-        : facts.with(
-            Vitals.NONE.with(
-                new Commits(
-                    Commits.Outcome.UNKNOWN,
-                    0,
-                    "its replication cannot be seen; as an administrator: GRANT "
-                        + grant
-                        + " ON *.* TO MPP's account")));
+    return unseen == null ? facts : facts.with(unseen);
   }
 
   @Override

@@ -13,6 +13,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
@@ -55,7 +57,7 @@ final class ServerFence {
 
   private final ServerLinks s;
   private final LoginBlock logins;
-  private @Nullable CompletableFuture<Void> pending;
+  private Future<?> pending = CompletableFuture.completedFuture(true);
   private volatile boolean unfinished;
 
   /** Since when every attempt to reach it, polls included, was told that nothing listens there. */
@@ -77,8 +79,7 @@ final class ServerFence {
 
   /** Whether a SET of an earlier call has not ended yet. */
   synchronized boolean isPending() {
-    CompletableFuture<Void> p = pending;
-    return p != null && !p.isDone();
+    return !pending.isDone();
   }
 
   /**
@@ -93,27 +94,16 @@ final class ServerFence {
     return s.family.mySql() ? "super_read_only" : "read_only";
   }
 
-  private CompletableFuture<Void> set(long reconnectUntil) {
-    CompletableFuture<Void> p = pending;
-    if (p != null && !p.isDone()) {
-      return p;
+  /** The SET that is pending, or a new one. */
+  private Future<?> set(long reconnectUntil) {
+    if (pending.isDone()) {
+      long until = s.clock.getAsLong() + PENDING.toNanos();
+      FutureTask<?> fresh =
+          new FutureTask<>(() -> s.setter.call(until, reconnectUntil, c -> s.fencing().close(c)));
+      pending = fresh;
+      Thread.startVirtualThread(fresh);
     }
-    CompletableFuture<Void> fresh = new CompletableFuture<>();
-    pending = fresh;
-    Thread.startVirtualThread(
-        () -> {
-          try {
-            boolean unused =
-                s.setter.call(
-                    s.clock.getAsLong() + PENDING.toNanos(),
-                    reconnectUntil,
-                    c -> s.fencing().close(c));
-            fresh.complete(null);
-          } catch (LinkException e) {
-            fresh.completeExceptionally(e);
-          }
-        });
-    return fresh;
+    return pending;
   }
 
   /**
@@ -174,7 +164,7 @@ final class ServerFence {
 
     Done run() {
       blocked = logins.beforeFlag(deadline);
-      CompletableFuture<Void> set = set(deadline);
+      Future<?> set = set(deadline);
       long killFrom = start + BEFORE_KILLING;
       Look last = null;
       while (true) {
@@ -189,7 +179,7 @@ final class ServerFence {
             return fenced(look);
           }
         }
-        if (set.isCompletedExceptionally()) {
+        if (set.state() == Future.State.FAILED) {
           Done down = failed(set);
           if (down != null) {
             return down;
@@ -237,7 +227,7 @@ final class ServerFence {
      * DOWN needs two refusals, so that a port that just closed has let its last commit go. The
      * first may be that of a poll, if nothing but refusals has come since.
      */
-    private @Nullable Done failed(CompletableFuture<Void> set) {
+    private @Nullable Done failed(Future<?> set) {
       LinkException e = LinkException.of(set.exceptionNow());
       problem = e.getMessage();
       if (e.kind() != LinkException.Kind.REFUSED) {
@@ -296,18 +286,12 @@ final class ServerFence {
             "%s=1 does not stop %s: take READ ONLY ADMIN from the account"
                 .formatted(flag(), passing.isEmpty() ? "somebody" : passing));
       }
+      String detail =
+          "%s=1 read back; %d sessions killed".formatted(flag(), killed)
+              + (last.alive() == 0 ? "" : ", " + last.alive() + " still there")
+              + (freed ? "; unacknowledged commits of killed sessions are in the binary log" : "");
       return Done.of(
-          Outcome.FENCED,
-          micros,
-          "%s=1 read back; %d sessions killed%s%s%s%s%s"
-              .formatted(
-                  flag(),
-                  killed,
-                  last.alive() == 0 ? "" : ", " + last.alive() + " still there",
-                  freed ? "; unacknowledged commits of killed sessions are in the binary log" : "",
-                  said(blocked),
-                  said(after),
-                  said(remains())));
+          Outcome.FENCED, micros, detail + said(blocked) + said(after) + said(remains()));
     }
 
     private static String said(String what) {
@@ -338,7 +322,7 @@ final class ServerFence {
       return Done.of(outcome, micros(), detail + "; " + killed + " sessions killed");
     }
 
-    private void await(CompletableFuture<Void> set, long until) {
+    private void await(Future<?> set, long until) {
       try {
         set.get(Math.max(0, until - s.clock.getAsLong()), TimeUnit.NANOSECONDS);
       } catch (ExecutionException | TimeoutException e) {

@@ -1,11 +1,11 @@
 package dev.mpp.node.mysql.server;
 
+import dev.mpp.core.model.ServerFacts.SemiSync;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.connection.Connector;
 import dev.mpp.node.mysql.connection.Link;
 import dev.mpp.node.mysql.connection.LoginLimiter;
 import dev.mpp.node.mysql.connection.Session;
-import dev.mpp.node.mysql.connection.Tripwire;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
@@ -15,20 +15,26 @@ import dev.mpp.node.mysql.statements.Fencing;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The sessions of one controlled server, each with one job and kept open, so that a fence never
  * needs a login: poll, tripwire, the dead-man's lock, the fence's two, and one for everything else.
+ * With them what all parts know of the server, and the threads that work for it until it is closed.
  */
 final class ServerLinks implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ServerLinks.class);
   private static final int READ_MILLIS = 300_000;
-  private static final long ROOM = Duration.ofMillis(300).toNanos();
+  private static final Duration ROOM = Duration.ofMillis(300);
 
   final ServerOptions options;
   final LongSupplier clock;
@@ -45,36 +51,119 @@ final class ServerLinks implements AutoCloseable {
 
   final Link events;
   final DeadManLock lock;
-  final Tripwire tripwire;
+  final Session.Slot tripwire = new Session.Slot();
+
+  /** Whether the last poll was answered; no session is opened to a server that does not answer. */
+  volatile boolean up;
+
+  /** As the last poll that was answered saw them. */
+  volatile boolean readOnly;
+
+  volatile SemiSync semiSync = SemiSync.OFF;
+  volatile boolean closed;
+
+  /**
+   * Whether the server is being promoted, or was: from the beginning of a promotion to the next
+   * fence. An order to follow that was on its way when the promotion began must not start a
+   * receiver on a server that becomes the source. A fence clears it whenever it comes, and a
+   * promotion that ends later does not set it again: each has a mark of its own, 0 is none.
+   */
+  final AtomicLong promotion = new AtomicLong();
+
+  /** How many fences run. */
+  final AtomicInteger fences = new AtomicInteger();
+
+  private final List<Thread> threads = new ArrayList<>();
 
   ServerLinks(ServerOptions options, LoginLimiter logins) {
     this.options = options;
     this.clock = options.clock();
     this.logins = logins;
     this.connector = new Connector(options, family);
-    poll = polling(options, connector, logins, "poll");
-    setter = link("fence-set", (int) ServerFence.PENDING.toMillis() + 10_000);
-    prover = link("fence-prove", READ_MILLIS);
-    admin = link("admin", READ_MILLIS);
-    helper = link("helper", READ_MILLIS);
-    events = link("events", READ_MILLIS);
+    poll = Link.polling(connector, "poll", logins);
+    setter = new Link(connector, "fence-set", (int) ServerFence.PENDING.toMillis() + 10_000);
+    prover = new Link(connector, "fence-prove", READ_MILLIS);
+    admin = new Link(connector, "admin", READ_MILLIS);
+    helper = new Link(connector, "helper", READ_MILLIS);
+    events = new Link(connector, "events", READ_MILLIS);
     lock = new DeadManLock(options, connector);
-    tripwire = new Tripwire(connector, options.threadName("tripwire"), logins, lock::look, clock);
     connector.room(this::makeRoom);
   }
 
-  static Link polling(ServerOptions o, Connector connector, LoginLimiter logins, String role) {
-    return new Link(
-        connector,
-        o.threadName(role),
-        (int) ServerOptions.LONGEST_POLL.toMillis(),
-        o.clock(),
-        () -> logins.forPoll(o.clock()));
+  /** A thread that runs from {@link #start} on, and is interrupted by {@link #close}. */
+  Thread thread(Thread.Builder builder, Runnable work) {
+    threads.add(builder.unstarted(work));
+    return threads.getLast();
   }
 
-  private Link link(String role, int readMillis) {
-    return new Link(
-        connector, options.threadName(role), readMillis, clock, LoginLimiter.Permit::unlimited);
+  interface Round {
+    void run() throws InterruptedException;
+  }
+
+  /**
+   * A {@link #thread} that does a round after each rest.
+   *
+   * @return ends a rest early: a round follows that begins after this was called
+   */
+  Runnable routine(Thread.Builder builder, Supplier<Duration> rest, Round round) {
+    Semaphore woken = new Semaphore(0);
+    thread(builder, () -> repeat(woken, rest, round));
+    return woken::release;
+  }
+
+  private void repeat(Semaphore woken, Supplier<Duration> rest, Round round) {
+    try {
+      while (!closed) {
+        boolean unused = woken.tryAcquire(rest.get().toNanos(), TimeUnit.NANOSECONDS);
+        woken.drainPermits();
+        if (!closed) {
+          round.run();
+        }
+      }
+    } catch (InterruptedException e) {
+      // Closed.
+    }
+  }
+
+  /** For a thread that never logs in itself. */
+  Thread.Builder virtual(String role) {
+    return Thread.ofVirtual().name(options.threadName(role));
+  }
+
+  void start() {
+    threads.forEach(Thread::start);
+    lock.start();
+  }
+
+  boolean promoted() {
+    return promotion.get() != 0;
+  }
+
+  /** It was read-only at the last answer, and is not being promoted. */
+  boolean standsBy() {
+    return readOnly && !promoted();
+  }
+
+  /**
+   * A call over {@link #admin} that must not stay behind at the server.
+   *
+   * @param kill for ending its session when it has not ended by the deadline
+   */
+  <T> T endedIfLate(long deadline, Duration kill, Session.Work<T> work) throws LinkException {
+    AtomicLong session = new AtomicLong();
+    try {
+      return admin.call(
+          deadline,
+          c -> {
+            session.set(admin.id());
+            return work.run(c);
+          });
+    } catch (LinkException e) {
+      if (e.kind() == LinkException.Kind.TIMEOUT && session.get() != 0) {
+        prover.end(session.get(), kill);
+      }
+      throw e;
+    }
   }
 
   Dialect dialect() {
@@ -96,47 +185,15 @@ final class ServerLinks implements AutoCloseable {
     return new Fencing.Sessions(flagSetter, doubtful, own, manager());
   }
 
-  /** It has a session, and nobody needs it at the moment. */
-  static boolean idle(Link link) {
-    return link.id() != 0 && !link.busy();
-  }
-
-  /** A question that may take that long from now. */
-  <T> T within(Duration budget, Link link, Session.Work<T> work) throws LinkException {
-    return link.call(clock.getAsLong() + budget.toNanos(), work);
-  }
-
-  /** The same for what one can do without: empty when it fails, for whatever reason. */
-  <T> Optional<T> glance(Duration budget, Link link, Session.Work<T> work) {
-    try {
-      return Optional.of(within(budget, link, work));
-    } catch (LinkException e) {
-      return Optional.empty();
-    }
-  }
-
-  /** A question that may take as long as a poll; no attempt to log in is repeated for it. */
-  <T> T briefly(Link link, Session.Work<T> work) throws LinkException {
-    long now = clock.getAsLong();
-    return link.call(now + options.pollTimeout().toNanos(), now, work);
-  }
-
-  /** Ends a session of ours whose statement would be in the way; it may be gone already. */
-  void end(Link over, long session, Duration within) {
-    // Where that fails it ended by itself, or the server does not answer: the fence kills it.
-    glance(within, over, c -> Deeds.end(c, List.of(session)));
-  }
-
   /**
    * Every connection is taken, and one of ours was lost: those clients go that have been idle for
    * the longest time. A server that nobody can fence is worse than a client that connects again.
    */
   private boolean makeRoom() {
     for (Link link : List.of(prover, setter, admin)) {
-      if (idle(link)) {
-        long now = clock.getAsLong();
+      if (link.idle()) {
         try {
-          long ended = link.call(now + ROOM, now, c -> Deeds.end(c, idlest(c)));
+          long ended = link.once(ROOM, c -> Deeds.end(c, idlest(c)));
           log.warn(
               "{}: every connection was taken; idle clients ended: {}", options.address(), ended);
           return ended > 0;
@@ -158,8 +215,10 @@ final class ServerLinks implements AutoCloseable {
   /** Breaks all of them. A dead-man lock that was held is gone with its own. */
   @Override
   public void close() {
+    closed = true;
     lock.close();
-    tripwire.close();
+    tripwire.drop();
     List.of(poll, setter, prover, admin, helper, events).forEach(Link::close);
+    threads.forEach(Thread::interrupt);
   }
 }

@@ -19,8 +19,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -71,6 +69,12 @@ final class ServerOpening {
       ON DUPLICATE KEY UPDATE epoch = VALUES(epoch), site = VALUES(site), at = CURRENT_TIMESTAMP(6)\
       """;
 
+  private static final String CANARY_READ =
+      "SELECT @@global.read_only AS read_only, (SELECT epoch FROM mpp.canary WHERE service = ?) AS epoch";
+
+  /** The end of a call that does nothing when it is late: the server's time, and microseconds. */
+  private static final String WITHIN = "CAST(? AS DATETIME(6)), ?)";
+
   /** Of MariaDB: {@code Update_rows_log_event::find_row(-1) on table `t`}. */
   private static final Pattern TABLE = Pattern.compile("on table `(.*)`");
 
@@ -98,29 +102,23 @@ final class ServerOpening {
 
   private final ServerLinks s;
   private final LoginBlock logins;
-  private final BooleanSupplier fencing;
+  private final ServerFence fence;
 
-  /**
-   * @param fencing whether a fence runs or is pending; nothing is made writable then
-   */
-  ServerOpening(ServerLinks s, LoginBlock logins, BooleanSupplier fencing) {
+  ServerOpening(ServerLinks s, LoginBlock logins, ServerFence fence) {
     this.s = s;
     this.logins = logins;
-    this.fencing = fencing;
+    this.fence = fence;
   }
 
   Done prepare(long deadline) {
     try (HeldUp others = new HeldUp(s, deadline)) {
       Done d = prepared(deadline);
       String left = d.ok() ? "" : others.left();
+      String ended = others.ended();
+      String applies =
+          d.ok() || !left.isEmpty() ? "" : s.admin.glance(LOOK, this::applies).orElse("");
       return new Done(
-          d.outcome(),
-          d.detail() + left,
-          0,
-          others.ended(),
-          d.executed(),
-          d.unapplied(),
-          d.ok() || !left.isEmpty() ? "" : applies());
+          d.outcome(), d.detail() + left, 0, ended, d.executed(), d.unapplied(), applies);
     }
   }
 
@@ -142,10 +140,6 @@ final class ServerOpening {
   }
 
   /** What the applier is at work on, as the rest of a sentence; empty when it is not. */
-  private String applies() {
-    return s.glance(LOOK, s.admin, this::applies).orElse("");
-  }
-
   private String applies(Connection c) throws SQLException {
     Map<String, String> row = Rows.row(c, AT_WORK);
     long seconds = Rows.number(row, "seconds");
@@ -230,14 +224,14 @@ final class ServerOpening {
    * has been working on it for long enough to mark them.
    */
   private boolean stopped(Connection c) throws SQLException {
+    Dialect d = s.dialect();
     String working =
         "SELECT COUNT(*) AS n FROM information_schema.PROCESSLIST WHERE "
-            + s.dialect()
-                .either(
-                    "STATE = 'Killing slave' AND TIME_MS >= 100",
-                    "STATE IN ('Killing replica', 'Killing slave') AND TIME >= 1");
+            + d.either(
+                "STATE = 'Killing slave' AND TIME_MS >= 100",
+                "STATE IN ('Killing replica', 'Killing slave') AND TIME >= 1");
     boolean marked = Rows.number(Rows.row(c, working), "n") > 0;
-    return Channel.all(c, s.dialect()).stream()
+    return Channel.all(c, d).stream()
         .map(Channel::receiver)
         .allMatch(r -> r.equals("No") || (marked && r.equals("Connecting")));
   }
@@ -284,26 +278,16 @@ final class ServerOpening {
   private Done unapplied(Connection c, Channel own, String transactions) throws SQLException {
     long delay = Rows.number(own.row(), "SQL_Delay");
     String error = own.applierError();
-    return prepared(
-        c,
-        false,
-        transactions,
-        "received but not applied: "
-            + transactions
-            + (delay > 0 ? "; it applies " + delay + " s late on purpose" : "")
-            + (error.isEmpty() ? "" : "; the applier says: " + error));
+    String why =
+        (delay > 0 ? "; it applies " + delay + " s late on purpose" : "")
+            + (error.isEmpty() ? "" : "; the applier says: " + error);
+    return prepared(c, false, transactions, "received but not applied: " + transactions + why);
   }
 
   private Done prepared(Connection c, boolean ok, String unapplied, String detail)
       throws SQLException {
-    return new Done(
-        ok ? Done.Outcome.DONE : Done.Outcome.FAILED,
-        detail,
-        0,
-        "",
-        Optional.of(s.dialect().executed(c)),
-        unapplied,
-        "");
+    Done.Outcome outcome = ok ? Done.Outcome.DONE : Done.Outcome.FAILED;
+    return new Done(outcome, detail, 0, "", Optional.of(s.dialect().executed(c)), unapplied, "");
   }
 
   /** What MariaDB's relay log holds beyond what is applied, for an applier that does not run. */
@@ -367,13 +351,16 @@ final class ServerOpening {
       stop("stop all", deadline);
       Map<String, String> verdict = unfence(o, deadline);
       String problem = Rows.text(verdict, "verdict");
-      if (problem.isEmpty()) {
-        problem = logins(deadline);
+      if (!problem.isEmpty()) {
+        return problem;
       }
-      long holder = Rows.number(verdict, "id");
-      return problem.isEmpty()
-          ? canary(o.service(), o.epoch(), o.site(), "", holder, deadline)
-          : problem;
+      try {
+        logins.open(deadline); // before the canary: what is opened is open for applications too
+      } catch (LinkException e) {
+        return "read_only=0, but applications cannot log in: " + e.getMessage();
+      }
+      Canary canary = new Canary(o.service(), o.epoch(), o.site(), "", Rows.number(verdict, "id"));
+      return commit(canary, deadline);
     } catch (LinkException e) {
       return e.getMessage();
     }
@@ -385,14 +372,14 @@ final class ServerOpening {
     try {
       return s.lock.whileHeld(
           deadline,
-          (c, left) -> {
+          c -> {
             opener.set(s.lock.unfencing());
-            return unfence(c, o, deadline, left);
+            return unfence(c, o, deadline);
           });
     } catch (LinkException e) {
       if (e.kind() == LinkException.Kind.TIMEOUT && opener.get() != 0) {
         // It would keep the lock for as long as its commit waits for an acknowledgement.
-        s.end(s.prover, opener.get(), KILL);
+        s.prover.end(opener.get(), KILL);
         throw new LinkException(
             e.kind(), "the statement that opens the server has not ended: " + e.getMessage());
       }
@@ -408,70 +395,47 @@ final class ServerOpening {
    * no number is ever given twice: with {@code sync_binlog=1} a replica is sent only what is on the
    * source's disk, and a restarted source keeps all of it.
    */
-  private Map<String, String> unfence(
-      Connection c, ServerCommand.Open o, long deadline, LongSupplier left) throws SQLException {
-    if (fencing.getAsBoolean()) {
+  private Map<String, String> unfence(Connection c, ServerCommand.Open o, long deadline)
+      throws SQLException {
+    if (s.fences.get() > 0 || fence.isPending()) {
       return Map.of("verdict", "a fence of this server has not ended");
     }
     String now = Rows.value(c, "SELECT SYSDATE(6)");
-    long micros = Math.min(deadline - s.clock.getAsLong(), left.getAsLong()) / 1000;
+    long micros = s.lock.left(deadline) / 1000;
     long latest = o.first() ? Long.MAX_VALUE : o.epoch();
-    String at = "CAST(? AS DATETIME(6)), ?)";
-    return s.dialect().mariaDb()
-        ? Deeds.row(
-            c,
-            "CALL mpp.open_server(?, ?, ?, ?, " + at,
-            o.service(),
-            latest,
-            o.epoch(),
-            o.site(),
-            now,
-            micros)
-        : Deeds.row(c, "CALL mpp.open_server(?, ?, " + at, o.service(), latest, now, micros);
-  }
-
-  /** Before the canary: what is opened is open for applications too. */
-  private String logins(long deadline) {
-    try {
-      logins.open(deadline);
-      return "";
-    } catch (LinkException e) {
-      return "read_only=0, but applications cannot log in: " + e.getMessage();
+    if (s.dialect().mariaDb()) {
+      String call = "CALL mpp.open_server(?, ?, ?, ?, " + WITHIN;
+      return Deeds.row(c, call, o.service(), latest, o.epoch(), o.site(), now, micros);
     }
+    return Deeds.row(c, "CALL mpp.open_server(?, ?, " + WITHIN, o.service(), latest, now, micros);
   }
 
   /**
-   * Commits the canary.
-   *
    * @param history as {@link KnownGaps#none} has it, or empty
    * @param holder the session that holds the dead-man lock
-   * @return why not, empty when it is there
    */
-  private String canary(
-      String service, long epoch, String site, String history, long holder, long deadline)
-      throws LinkException {
+  private record Canary(String service, long epoch, String site, String history, long holder) {
+    /** Answers with the flag, and the epoch that the data has afterwards. */
+    Map<String, String> write(Connection c, Dialect dialect) throws SQLException {
+      if (dialect.mariaDb()) {
+        Rows.query(c, CANARY, holder, service, epoch, site, history);
+      } else {
+        Rows.query(c, MYSQLS_CANARY, service, epoch, site, holder);
+      }
+      return Rows.row(c, CANARY_READ, service);
+    }
+  }
+
+  /** Why it is not committed; empty when it is. */
+  private String commit(Canary canary, long deadline) throws LinkException {
     Map<String, String> row;
     long writer = s.admin.id();
     try {
-      row =
-          s.admin.call(
-              deadline,
-              c -> {
-                if (s.dialect().mariaDb()) {
-                  Rows.query(c, CANARY, holder, service, epoch, site, history);
-                } else {
-                  Rows.query(c, MYSQLS_CANARY, service, epoch, site, holder);
-                }
-                return Rows.row(
-                    c,
-                    "SELECT @@global.read_only AS read_only,"
-                        + " (SELECT epoch FROM mpp.canary WHERE service = ?) AS epoch",
-                    service);
-              });
+      row = s.admin.call(deadline, c -> canary.write(c, s.dialect()));
     } catch (LinkException e) {
       if (e.kind() == LinkException.Kind.TIMEOUT && writer != 0) {
         // Waiting for an acknowledgement it would be in the way of the next fence.
-        s.end(s.prover, writer, KILL);
+        s.prover.end(writer, KILL);
       }
       throw new LinkException(
           e.kind(), "read_only=0, but the canary was not committed: " + e.getMessage());
@@ -479,7 +443,7 @@ final class ServerOpening {
     if (Rows.on(row, "read_only")) {
       return "the server is read-only again";
     }
-    return Rows.number(row, "epoch") == epoch
+    return Rows.number(row, "epoch") == canary.epoch()
         ? ""
         : "read_only=0, but the canary is of epoch " + Rows.text(row, "epoch");
   }
@@ -499,28 +463,12 @@ final class ServerOpening {
     if (s.admin.call(deadline, c -> Rows.isSet(c, "read_only"))) {
       return "the server is read-only";
     }
-    share(deadline);
+    // A replica that nobody told MPP of would stop at the canary if it had no table for it.
+    s.endedIfLate(deadline, KILL, c -> Deeds.run(c, "CALL mpp.share()"));
     String history = s.admin.call(deadline, c -> KnownGaps.none(s.dialect().executed(c)));
-    String problem = canary(a.service(), a.epoch(), a.site(), history, s.lock.id(), deadline);
+    String problem =
+        commit(new Canary(a.service(), a.epoch(), a.site(), history, s.lock.id()), deadline);
     return problem.isEmpty() ? arm(a, deadline) : problem;
-  }
-
-  /** A replica that nobody told MPP of would stop at the canary if it had no table for it. */
-  private void share(long deadline) throws LinkException {
-    AtomicLong session = new AtomicLong();
-    try {
-      s.admin.run(
-          deadline,
-          c -> {
-            session.set(s.admin.id());
-            Deeds.run(c, "CALL mpp.share()");
-          });
-    } catch (LinkException e) {
-      if (e.kind() == LinkException.Kind.TIMEOUT) {
-        s.end(s.prover, session.get(), KILL);
-      }
-      throw e;
-    }
   }
 
   /** In the session that holds the lock: while that lives, the lock is held. */
@@ -529,21 +477,16 @@ final class ServerOpening {
     try {
       return s.lock.whileHeld(
           deadline,
-          (c, left) -> {
+          c -> {
             String now = Rows.value(c, "SELECT SYSDATE(6)");
-            long micros = Math.min(deadline - s.clock.getAsLong(), left.getAsLong()) / 1000;
-            Map<String, String> verdict =
-                Deeds.row(
-                    c,
-                    "CALL mpp.adopt(?, ?, ?, CAST(? AS DATETIME(6)), ?)",
-                    a.service(),
-                    a.epoch(),
-                    before,
-                    now,
-                    micros);
-            return Rows.text(verdict, "verdict").isEmpty() && !Rows.on(verdict, "armed")
+            long micros = s.lock.left(deadline) / 1000;
+            String call = "CALL mpp.adopt(?, ?, ?, " + WITHIN;
+            Map<String, String> row =
+                Deeds.row(c, call, a.service(), a.epoch(), before, now, micros);
+            String verdict = Rows.text(row, "verdict");
+            return verdict.isEmpty() && !Rows.on(row, "armed")
                 ? "the dead-man is not armed"
-                : Rows.text(verdict, "verdict");
+                : verdict;
           });
     } catch (LinkException e) {
       throw new LinkException(e.kind(), e.getMessage() + disarmed(e));
@@ -554,7 +497,7 @@ final class ServerOpening {
   private String disarmed(LinkException why) {
     boolean safe =
         why.kind() == LinkException.Kind.SQL
-            || s.glance(LOOK, s.admin, c -> Deeds.run(c, "CALL mpp.disarm()")).isPresent();
+            || s.admin.glance(LOOK, c -> Deeds.run(c, "CALL mpp.disarm()")).isPresent();
     return safe
         ? ""
         : "; its dead-man may be armed, and closes it when nobody holds the lock: CALL mpp.disarm() there";
@@ -580,33 +523,22 @@ final class ServerOpening {
         true, "the dead-man does nothing any more; it waits for acknowledgements: " + waits);
   }
 
-  /** Tells the dead-man something in the session that holds the lock. */
-  private Done told(long deadline, String done, String call, Object... parameters)
-      throws LinkException {
-    String problem =
-        s.lock.whileHeld(
-            deadline, (c, left) -> Rows.text(Deeds.row(c, call, parameters), "verdict"));
-    return Done.unless(problem, done);
+  /** Tells the dead-man something in the session that holds the lock; why not, or empty. */
+  private String told(long deadline, String call, Object... parameters) throws LinkException {
+    return s.lock.whileHeld(deadline, c -> Rows.text(Deeds.row(c, call, parameters), "verdict"));
   }
 
   Done tolerate(Duration missingLockFor, long deadline) throws LinkException {
     String now = s.admin.call(deadline, c -> Rows.value(c, "SELECT UTC_TIMESTAMP(6)"));
     long millis = missingLockFor.toMillis();
-    return told(
-        deadline,
-        "it may be without a manager for " + millis + " ms",
-        "CALL mpp.tolerate(CAST(? AS DATETIME(6)), ?)",
-        now,
-        millis * 1000);
+    String problem = told(deadline, "CALL mpp.tolerate(" + WITHIN, now, millis * 1000);
+    return Done.unless(problem, "it may be without a manager for " + millis + " ms");
   }
 
   Done leaveOpen(List<String> followers, long deadline) throws LinkException {
     String hosts = followers.isEmpty() ? "-" : String.join(",", followers);
-    return told(
-        deadline,
-        "it stays open without a manager"
-            + (followers.isEmpty() ? "" : " while " + hosts + " receives from it"),
-        "CALL mpp.leave_open(?)",
-        hosts);
+    String problem = told(deadline, "CALL mpp.leave_open(?)", hosts);
+    String meanwhile = followers.isEmpty() ? "" : " while " + hosts + " receives from it";
+    return Done.unless(problem, "it stays open without a manager" + meanwhile);
   }
 }

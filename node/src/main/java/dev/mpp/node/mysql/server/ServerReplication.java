@@ -18,18 +18,18 @@ import dev.mpp.node.mysql.statements.SemiSyncNames;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Starts and stops replication. */
+/** Starts and stops replication. A server that is being promoted, or was, receives nothing. */
 final class ServerReplication {
   private static final Logger log = LoggerFactory.getLogger(ServerReplication.class);
   private static final Done PROMOTED =
@@ -42,14 +42,9 @@ final class ServerReplication {
   private static final long UNDOING = 1_000_000_000L;
 
   private final ServerLinks s;
-  private final BooleanSupplier promoted;
 
-  /**
-   * @param promoted whether it is being made the source, or is it: it receives nothing then
-   */
-  ServerReplication(ServerLinks s, BooleanSupplier promoted) {
+  ServerReplication(ServerLinks s) {
     this.s = s;
-    this.promoted = promoted;
   }
 
   /**
@@ -62,7 +57,7 @@ final class ServerReplication {
     if (account == null) {
       return Done.of(false, "no replication account is configured in mpp.yml");
     }
-    if (promoted.getAsBoolean()) {
+    if (s.promoted()) {
       return PROMOTED;
     }
     Credentials login = account.credentials();
@@ -75,12 +70,12 @@ final class ServerReplication {
       // A source may have refused it: it is read again.
       boolean unused = login.password().refused(login.password().get());
     }
+    Optional<Credentials> told = known ? Optional.empty() : Optional.of(login);
     String unused =
         withRelayLog(
             c,
             () -> {
-              Channel.follow(
-                  c, source, known ? Optional.empty() : Optional.of(login), account.tls());
+              Channel.follow(c, source, told, account.tls());
               return "";
             });
     return start(c, order.acknowledges(), order.active(), deadline);
@@ -120,7 +115,7 @@ final class ServerReplication {
    */
   Done start(Connection c, Acknowledge acknowledges, Optional<GtidSet> active, long deadline)
       throws SQLException {
-    if (promoted.getAsBoolean()) {
+    if (s.promoted()) {
       return PROMOTED;
     }
     if (acknowledges != Acknowledge.ALWAYS
@@ -146,7 +141,7 @@ final class ServerReplication {
       SemiSyncNames.acknowledge(c, false);
       s.family.polls().called();
       // Who promotes it stops it, and waits for this session.
-      if (!done.ok() && !promoted.getAsBoolean()) {
+      if (!done.ok() && !s.promoted()) {
         Deeds.replicate(c, "stop receiver"); // MariaDB would acknowledge whenever it gets through
       }
     }
@@ -175,7 +170,7 @@ final class ServerReplication {
       Deeds.run(c, "CALL mpp.fetch_until(?)", until);
       while (Channel.own(c, s.dialect()).filter(Channel::applies).isPresent()
           && s.clock.getAsLong() < deadline
-          && !promoted.getAsBoolean()) {
+          && !s.promoted()) {
         LockSupport.parkNanos(5_000_000);
       }
     } finally {
@@ -193,15 +188,11 @@ final class ServerReplication {
             "SELECT @@global.server_id AS id,"
                 + " CONCAT(@@global.gtid_binlog_state, ',', @@global.gtid_slave_pos) AS has");
     MariaDbGtidSet has = (MariaDbGtidSet) GtidSet.parse(Rows.text(row, "has"));
+    Map<Long, Long> furthest = new HashMap<>();
+    has.last().forEach((stream, last) -> furthest.merge(stream.domain(), last, Math::max));
     return active.last().entrySet().stream()
         .filter(own -> own.getKey().server() == Rows.number(row, "id"))
-        .filter(
-            own ->
-                has.last().entrySet().stream()
-                    .noneMatch(
-                        h ->
-                            h.getKey().domain() == own.getKey().domain()
-                                && h.getValue() >= own.getValue()))
+        .filter(own -> furthest.getOrDefault(own.getKey().domain(), -1L) < own.getValue())
         .map(own -> own.getKey().domain() + "-" + own.getKey().server() + "-" + own.getValue())
         .collect(Collectors.joining(","));
   }
@@ -214,12 +205,12 @@ final class ServerReplication {
     if (!refused.isEmpty()) {
       return Done.of(false, refused);
     }
-    while (!promoted.getAsBoolean()) { // who promotes it waits for this session
+    while (!s.promoted()) { // who promotes it waits for this session
       Channel now = Channel.own(c, s.dialect()).orElse(null);
       if (now == null) {
         return Done.of(false, "the replication source was taken away");
       }
-      if (now.receiver().equalsIgnoreCase("Yes") && now.applies() && (!asked || now.streams())) {
+      if (now.connected() && now.applies() && (!asked || now.streams())) {
         return Done.of(true, "replicating from " + now.source());
       }
       if (!now.applies() && !now.error().isEmpty()) {
@@ -259,7 +250,12 @@ final class ServerReplication {
   /** How it waits, as a source, for its replicas. */
   static Done waitFor(Connection c, Waiting what) throws SQLException {
     if (what == Waiting.FOR_NOBODY) {
-      return endAcknowledgers(c);
+      // No server says which of its replicas acknowledge: if one does, all lose their sessions, and
+      // those that only follow are back at once.
+      if (SemiSyncNames.read(c).clients(c) > 0) {
+        Deeds.run(c, "CALL mpp.end_replicas()");
+      }
+      return Done.of(true, "no replica acknowledges on a session from before");
     }
     if (what == Waiting.ANEW) {
       SemiSyncNames.waitAnew(c);
@@ -270,22 +266,12 @@ final class ServerReplication {
   }
 
   /**
-   * No server says which of its replicas acknowledge: if one does, all lose their sessions, and
-   * those that only follow are back at once.
-   */
-  private static Done endAcknowledgers(Connection c) throws SQLException {
-    if (SemiSyncNames.read(c).clients(c) > 0) {
-      Deeds.run(c, "CALL mpp.end_replicas()");
-    }
-    return Done.of(true, "no replica acknowledges on a session from before");
-  }
-
-  /**
    * Of the source that is configured, and of the next one that MPP configures; empty if unknown.
    */
   Set<String> accounts(Duration budget) {
     Set<String> all = new TreeSet<>();
-    s.glance(budget, s.admin, c -> Channel.own(c, s.dialect()))
+    s.admin
+        .glance(budget, c -> Channel.own(c, s.dialect()))
         .flatMap(own -> own.map(channel -> channel.source("User")))
         .filter(user -> !user.isEmpty())
         .ifPresent(all::add);

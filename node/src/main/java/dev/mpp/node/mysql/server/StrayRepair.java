@@ -58,7 +58,7 @@ final class StrayRepair {
 
   private void run(Stray stray) {
     try {
-      String done = s.within(BUDGET, s.admin, c -> repair(c, stray));
+      String done = s.admin.within(BUDGET, c -> repair(c, stray));
       judged = stray.last();
       note.set(done);
     } catch (LinkException e) {

@@ -49,10 +49,7 @@ public final class CommitStates {
               "another transaction holds the row, or the disk does not write";
           default -> "";
         };
-    if (state.isEmpty() || meaning.isEmpty()) {
-      return state + meaning;
-    }
-    return state + " (" + meaning + ")";
+    return state.isEmpty() || meaning.isEmpty() ? state + meaning : state + " (" + meaning + ")";
   }
 
   /** What the server lacks for heartbeats, as a sentence; empty when that is not why it refused. */

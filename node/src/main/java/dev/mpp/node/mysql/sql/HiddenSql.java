@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +25,7 @@ public final class HiddenSql {
 
   /** What was changed since the first look, for operators; empty when nothing. */
   public String changed(Connection c) throws SQLException {
-    Map<String, String> now = read(c);
+    Map<String, String> now = Rows.variables(Rows.list(c, READ));
     Map<String, String> before = first;
     if (before == null) {
       first = now;
@@ -51,7 +50,7 @@ public final class HiddenSql {
   /** Those that are set. */
   public static List<Finding> of(Connection c) throws SQLException {
     List<Finding> findings = new ArrayList<>();
-    for (Map.Entry<String, String> variable : read(c).entrySet()) {
+    for (Map.Entry<String, String> variable : Rows.variables(Rows.list(c, READ)).entrySet()) {
       String name = variable.getKey();
       String means =
           name.equals("init_connect")
@@ -65,13 +64,5 @@ public final class HiddenSql {
       }
     }
     return findings;
-  }
-
-  private static Map<String, String> read(Connection c) throws SQLException {
-    Map<String, String> values = new TreeMap<>();
-    for (Map<String, String> row : Rows.list(c, READ)) {
-      values.put(Rows.text(row, "Variable_name"), Rows.text(row, "Value"));
-    }
-    return values;
   }
 }

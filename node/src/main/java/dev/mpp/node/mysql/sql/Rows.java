@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 
 /** Results as maps from column label (any case) to text; NULL is the empty text. */
@@ -54,14 +55,23 @@ public final class Rows {
 
   /** The first row of the first result set, empty when there is none. */
   public static Map<String, String> first(List<List<Map<String, String>>> results) {
-    return results.isEmpty() || results.getFirst().isEmpty()
-        ? Collections.emptyMap()
-        : results.getFirst().getFirst();
+    return results.isEmpty() ? Collections.emptyMap() : top(results.getFirst());
+  }
+
+  /** The first of these rows, empty when there is none. */
+  public static Map<String, String> top(List<Map<String, String>> rows) {
+    return rows.isEmpty() ? Collections.emptyMap() : rows.getFirst();
+  }
+
+  /** The rows of {@code SHOW VARIABLES} or {@code SHOW STATUS} as one, sorted by name. */
+  public static Map<String, String> variables(List<Map<String, String>> rows) {
+    Map<String, String> values = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    rows.forEach(row -> values.put(text(row, "Variable_name"), text(row, "Value")));
+    return values;
   }
 
   public static String text(Map<String, String> row, String column) {
-    String value = row.get(column);
-    return value == null ? "" : value;
+    return Objects.requireNonNullElse(row.get(column), "");
   }
 
   public static long number(Map<String, String> row, String column) {
@@ -96,8 +106,7 @@ public final class Rows {
     while (r.next()) {
       Map<String, String> row = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
       for (int i = 1; i <= columns; i++) {
-        String value = r.getString(i);
-        row.put(r.getMetaData().getColumnLabel(i), value == null ? "" : value);
+        row.put(r.getMetaData().getColumnLabel(i), Objects.requireNonNullElse(r.getString(i), ""));
       }
       rows.add(row);
     }

@@ -23,6 +23,8 @@ public enum ServerError {
   NO_PRIVILEGE(1227),
   /** ER_UNKNOWN_SYSTEM_VARIABLE: a plugin is not loaded, or has another name. */
   UNKNOWN_VARIABLE(1193),
+  /** ER_PARSE_ERROR: the statement has another name in this version. */
+  UNKNOWN_STATEMENT(1064),
   /** ER_LOCK_WAIT_TIMEOUT. */
   LOCKED(1205);
 
@@ -48,13 +50,18 @@ public enum ServerError {
 
   /** The answer; {@code instead} where the server has this error for one. */
   public <T> T means(T instead, Question<T> question) throws SQLException {
+    return either(question, () -> instead);
+  }
+
+  /** The answer; that to the second question where the server has this error for the first. */
+  public <T> T either(Question<T> question, Question<T> instead) throws SQLException {
     try {
       return question.ask();
     } catch (SQLException e) {
       if (!is(e)) {
         throw e;
       }
-      return instead;
+      return instead.ask();
     }
   }
 }

@@ -101,6 +101,11 @@ public record Channel(boolean mariaDb, Map<String, String> row) {
     return !receiver().equalsIgnoreCase("No");
   }
 
+  /** Whether the receiver has a connection. */
+  public boolean connected() {
+    return receiver().equalsIgnoreCase("Yes");
+  }
+
   /** {@code Yes}, {@code No} or {@code Connecting}. */
   public String receiver() {
     return Rows.text(row, (mariaDb ? "Slave" : "Replica") + "_IO_Running");
@@ -166,7 +171,7 @@ public record Channel(boolean mariaDb, Map<String, String> row) {
     return new Replication(
         address().toString(),
         receives(),
-        receiver().equalsIgnoreCase("Yes"),
+        connected(),
         applies(),
         error(),
         lag.isEmpty() ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(lag)),
@@ -211,14 +216,10 @@ public record Channel(boolean mariaDb, Map<String, String> row) {
     for (int attempt = 1; ; attempt++) {
       Deeds.replicate(c, "stop");
       try {
-        Deeds.run(
-            c,
-            "CALL mpp.follow(?, ?, ?, ?, ?)",
-            source.host(),
-            source.port(),
-            account.map(Credentials::user).orElse(""),
-            account.map(a -> a.password().get()).orElse(""),
-            tls ? 1 : 0);
+        String user = account.map(Credentials::user).orElse("");
+        String password = account.map(a -> a.password().get()).orElse("");
+        String call = "CALL mpp.follow(?, ?, ?, ?, ?)";
+        Deeds.run(c, call, source.host(), source.port(), user, password, tls ? 1 : 0);
         return;
       } catch (SQLException e) {
         if (!MUST_STOP.contains(e.getErrorCode()) || attempt == ATTEMPTS) {

@@ -4,6 +4,7 @@ import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
@@ -24,9 +25,6 @@ public record Dialect(String name, boolean mariaDb) {
 
   /** The first one with the names of today for replicas, sources and semi-synchronous plugins. */
   private static final long OLDEST_MYSQL = 8_000_026;
-
-  /** ER_PARSE_ERROR: 8.4 has the statement under its new name only. */
-  private static final int UNKNOWN_STATEMENT = 1064;
 
   /**
    * The family of a server.
@@ -114,14 +112,9 @@ public record Dialect(String name, boolean mariaDb) {
     if (mariaDb) {
       return Rows.row(c, looks ? "CALL mpp.look('log')" : "SHOW BINLOG STATUS");
     }
-    try {
-      return Rows.row(c, "SHOW MASTER STATUS");
-    } catch (SQLException e) {
-      if (e.getErrorCode() != UNKNOWN_STATEMENT) {
-        throw e;
-      }
-      return Rows.row(c, "SHOW BINARY LOG STATUS");
-    }
+    // 8.4 has the statement under its new name only.
+    return ServerError.UNKNOWN_STATEMENT.either(
+        () -> Rows.row(c, "SHOW MASTER STATUS"), () -> Rows.row(c, "SHOW BINARY LOG STATUS"));
   }
 
   /** MySQL: whether the clone plugin is loaded. */

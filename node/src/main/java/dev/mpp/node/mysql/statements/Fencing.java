@@ -9,7 +9,6 @@ import java.sql.SQLException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -27,56 +26,13 @@ public record Fencing(Dialect dialect) {
   private static final Set<String> INTERNAL = Set.of("Binlog Dump", "Binlog Dump GTID", "Daemon");
   private static final String CANARY = "mpp.canary";
   private static final String ACK = "Waiting for semi-sync ACK";
-  private static final String ALL = "SHOW FULL PROCESSLIST";
+
   private static final int NAMED = 3;
 
   /** Sets the flag; comes back when nobody writes any more. */
   public boolean close(Connection c) throws SQLException {
     Deeds.run(c, "CALL mpp.close_server(1)");
     return true;
-  }
-
-  /** Has the server know what {@link #close} does, so that a fence has not to wait for its disk. */
-  public boolean ready(Connection c) throws SQLException {
-    Deeds.run(c, "CALL mpp.close_server(0);CALL mpp.end_sessions('')");
-    return true;
-  }
-
-  /**
-   * MySQL: {@code offline_mode}, which lets administrators in only, unless a replica reads the
-   * binary log here.
-   *
-   * @return what was done, for the operator; empty when a replica does
-   */
-  public Optional<String> goOffline(Connection c) throws SQLException {
-    if (dialect.mariaDb()) {
-      return Optional.of("fence.offline-mode means nothing here: MariaDB has no offline_mode");
-    }
-    Map<String, String> row =
-        Rows.row(
-            c,
-            "SELECT @@global.offline_mode AS off, (SELECT COUNT(*) FROM"
-                + " information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%') AS replicas");
-    if (Rows.on(row, "off")) {
-      return Optional.of("offline_mode is on");
-    }
-    if (Rows.number(row, "replicas") > 0) {
-      return Optional.empty();
-    }
-    Deeds.run(c, "CALL mpp.keep_out(1)");
-    return Optional.of("offline_mode set");
-  }
-
-  /** Whether administrators only may log in. */
-  public boolean offline(Connection c) throws SQLException {
-    return !dialect.mariaDb() && Rows.isSet(c, "offline_mode");
-  }
-
-  /** Undoes {@link #goOffline}. */
-  public void goOnline(Connection c) throws SQLException {
-    if (!dialect.mariaDb()) {
-      Deeds.run(c, "CALL mpp.keep_out(0)");
-    }
   }
 
   /**
@@ -240,16 +196,13 @@ public record Fencing(Dialect dialect) {
               .formatted(manager, doubtful, CANARY);
     }
 
-    private boolean others(Map<String, String> row) {
-      long id = id(row);
-      return id != 0
-          && id != setter
-          && (id == doubtful || !own.contains(id))
-          && !NOBODYS.contains(user(row))
-          && !INTERNAL.contains(command(row))
-          && (!user(row).equals(manager)
-              || id == doubtful
-              || Rows.text(row, "Info").contains(CANARY));
+    private boolean others(Listed p) {
+      return p.id() != 0
+          && p.id() != setter
+          && (p.id() == doubtful || !own.contains(p.id()))
+          && !NOBODYS.contains(p.user())
+          && !INTERNAL.contains(p.command())
+          && (!p.user().equals(manager) || p.id() == doubtful || p.info().contains(CANARY));
     }
   }
 
@@ -257,69 +210,70 @@ public record Fencing(Dialect dialect) {
    * Who is connected, by {@code SHOW FULL PROCESSLIST}: the only list that MySQL still gives when
    * its temporary files have no room (information_schema and its groups and orders need some).
    */
-  private static List<Map<String, String>> others(
-      Connection c, List<Map<String, String>> all, Sessions sessions) throws SQLException {
+  private static List<Listed> others(Connection c, List<Listed> all, Sessions sessions)
+      throws SQLException {
     long self = Rows.number(Rows.row(c, "SELECT CONNECTION_ID() AS id"), "id");
     return all.stream()
-        .filter(row -> id(row) != self && sessions.others(row))
-        .sorted(Comparator.comparingLong(Fencing::id))
+        .filter(p -> p.id() != self && sessions.others(p))
+        .sorted(Comparator.comparingLong(Listed::id))
         .toList();
   }
 
   /** As {@link Sessions#clients}, the oldest first. */
   static List<Long> clients(Connection c, Sessions sessions) throws SQLException {
-    return others(c, Rows.list(c, ALL), sessions).stream()
-        .filter(row -> !command(row).equals("Killed"))
-        .map(Fencing::id)
-        .toList();
+    List<Listed> others = others(c, Listed.all(c), sessions);
+    return others.stream().filter(p -> !p.killed()).map(Listed::id).toList();
   }
 
   /** What {@link #lookSql} says, by other statements. */
   Look listed(Connection c, Sessions sessions, long killed) throws SQLException {
     Map<String, String> state = Rows.row(c, state());
-    List<Map<String, String>> all = Rows.list(c, ALL);
-    List<Map<String, String>> others = others(c, all, sessions);
-    Comparator<Map<String, String>> atWorkFirst =
-        Comparator.<Map<String, String>, Boolean>comparing(row -> command(row).equals("Sleep"))
-            .thenComparing(row -> -Rows.number(row, "Time"));
+    List<Listed> all = Listed.all(c);
+    List<Listed> others = others(c, all, sessions);
+    Comparator<Listed> atWorkFirst =
+        Comparator.comparing((Listed p) -> p.command().equals("Sleep"))
+            .thenComparing(p -> -Rows.number(p.row(), "Time"));
+    String set = "SET GLOBAL " + dialect.readOnly();
     return new Look(
         Rows.on(state, "read_only"),
-        others.stream().filter(row -> !command(row).equals("Killed")).count(),
-        all.stream()
-            .anyMatch(
-                row ->
-                    id(row) == sessions.setter()
-                        && Rows.text(row, "Info").startsWith("SET GLOBAL " + dialect.readOnly())),
-        all.stream().anyMatch(row -> id(row) != 0 && id(row) == sessions.doubtful()),
+        others.stream().filter(p -> !p.killed()).count(),
+        all.stream().anyMatch(p -> p.id() == sessions.setter() && p.info().startsWith(set)),
+        all.stream().anyMatch(p -> p.id() != 0 && p.id() == sessions.doubtful()),
         killed,
-        all.stream()
-            .filter(row -> Rows.text(row, "State").startsWith(ACK))
-            .filter(row -> command(row).equals("Killed") || user(row).equals("system user"))
-            .count(),
+        all.stream().filter(Listed::stuck).count(),
         Rows.text(state, "position"),
         others.stream()
             .sorted(atWorkFirst)
             .limit(NAMED)
-            .map(
-                row ->
-                    "%s@%s (session %d%s)"
-                        .formatted(
-                            user(row),
-                            Rows.text(row, "Host"),
-                            id(row),
-                            command(row).equals("Killed") ? ", killed" : ""))
+            .map(Listed::name)
             .collect(Collectors.joining(", ")));
   }
 
-  private static long id(Map<String, String> row) {
-    return Rows.number(row, "Id");
-  }
+  /** A row of {@code SHOW FULL PROCESSLIST}. */
+  private record Listed(long id, String user, String command, Map<String, String> row) {
+    static List<Listed> all(Connection c) throws SQLException {
+      return Rows.list(c, "SHOW FULL PROCESSLIST").stream().map(Listed::new).toList();
+    }
 
-  private static String user(Map<String, String> row) {
-    return Rows.text(row, "User");
-  }
+    Listed(Map<String, String> row) {
+      this(Rows.number(row, "Id"), Rows.text(row, "User"), Rows.text(row, "Command"), row);
+    }
 
-  private static String command(Map<String, String> row) {
-    return Rows.text(row, "Command");
+    String info() {
+      return Rows.text(row, "Info");
+    }
+
+    boolean killed() {
+      return command.equals("Killed");
+    }
+
+    boolean stuck() {
+      return Rows.text(row, "State").startsWith(ACK) && (killed() || user.equals("system user"));
+    }
+
+    String name() {
+      return "%s@%s (session %d%s)"
+          .formatted(user, Rows.text(row, "Host"), id, killed() ? ", killed" : "");
+    }
   }
 }

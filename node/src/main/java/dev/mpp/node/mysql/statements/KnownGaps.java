@@ -3,6 +3,7 @@ package dev.mpp.node.mysql.statements;
 import dev.mpp.core.model.GtidGap;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet;
+import dev.mpp.core.model.MariaDbGtidSet.Stream;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
@@ -74,12 +75,9 @@ public final class KnownGaps {
       if (gaps.isEmpty()) {
         return executed;
       }
-      Map<MariaDbGtidSet.Stream, Long> last = new TreeMap<>(executed.last());
+      Map<Stream, Long> last = new TreeMap<>(executed.last());
       for (GtidGap gap : gaps) {
-        gap.before()
-            .forEach(
-                (server, n) ->
-                    last.merge(new MariaDbGtidSet.Stream(gap.domain(), server), n, Math::max));
+        gap.before().forEach((id, n) -> last.merge(new Stream(gap.domain(), id), n, Math::max));
       }
       return new MariaDbGtidSet(last, gaps);
     }
@@ -92,12 +90,12 @@ public final class KnownGaps {
   public static String none(GtidSet executed) {
     Map<Long, Map<Long, Long>> domains = new TreeMap<>();
     if (executed instanceof MariaDbGtidSet m) {
-      m.last()
-          .forEach(
-              (stream, n) ->
-                  domains
-                      .computeIfAbsent(stream.domain(), d -> new TreeMap<>())
-                      .put(stream.server(), n));
+      for (Map.Entry<Stream, Long> last : m.last().entrySet()) {
+        Stream of = last.getKey();
+        domains
+            .computeIfAbsent(of.domain(), d -> new TreeMap<>())
+            .put(of.server(), last.getValue());
+      }
     }
     return domains.entrySet().stream()
         .map(d -> new GtidGap(d.getKey(), Collections.max(d.getValue().values()) + 1, d.getValue()))

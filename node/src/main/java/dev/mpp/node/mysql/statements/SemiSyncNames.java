@@ -28,6 +28,9 @@ public record SemiSyncNames(String source, String replica) {
   /** One result set; looks at every variable of the server, which is too dear for every poll. */
   static final String SQL = "SHOW GLOBAL VARIABLES LIKE 'rpl_semi_sync_%_enabled'";
 
+  /** Switches waiting on or off, and leaves how it waits. */
+  private static final String WAITS = "CALL mpp.acknowledged(?, NULL, NULL, NULL, NULL, ?)";
+
   /** The largest the server takes, 49 days: who degrades semi-synchronous commits is MPP. */
   private static final long NEVER_MILLIS = 4_294_967_295L;
 
@@ -103,8 +106,7 @@ public record SemiSyncNames(String source, String replica) {
    * @param counters answers to {@link #counters} and {@link #status}
    */
   SemiSync facts(Map<String, String> row, List<Map<String, String>> counters) {
-    Map<String, String> values = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-    counters.forEach(s -> values.put(Rows.text(s, "Variable_name"), Rows.text(s, "Value")));
+    Map<String, String> values = Rows.variables(counters);
     boolean waits = Rows.on(row, "source_enabled");
     return new SemiSync(
         waits,
@@ -186,19 +188,14 @@ public record SemiSyncNames(String source, String replica) {
   }
 
   private static void waits(Connection c, String source, boolean on) throws SQLException {
-    Deeds.run(c, "CALL mpp.acknowledged(?, NULL, NULL, NULL, NULL, ?)", source, on ? 1 : 0);
+    Deeds.run(c, WAITS, source, on ? 1 : 0);
   }
 
   /** MySQL: the same in the middle of a fence, with no look at all variables. */
   static void waitsNow(Connection c, boolean on) throws SQLException {
-    try {
-      waits(c, "rpl_semi_sync_source", on);
-    } catch (SQLException e) {
-      if (!ServerError.UNKNOWN_VARIABLE.is(e)) {
-        throw e;
-      }
-      waits(c, "rpl_semi_sync_master", on);
-    }
+    ServerError.UNKNOWN_VARIABLE.either(
+        () -> Deeds.run(c, WAITS, "rpl_semi_sync_source", on ? 1 : 0),
+        () -> Deeds.run(c, WAITS, "rpl_semi_sync_master", on ? 1 : 0));
   }
 
   /** How the server waits now, for it to keep; {@link #waitAs} reads it. Empty: it cannot wait. */
@@ -229,14 +226,10 @@ public record SemiSyncNames(String source, String replica) {
     String[] part = (usual ? "OFF 10000 AFTER_SYNC ON 1" : kept).split(" ", -1);
     String source = read(c).source();
     if (!source.isEmpty()) {
-      Deeds.run(
-          c,
-          "CALL mpp.acknowledged(?, ?, ?, ?, ?, NULL)",
-          source,
-          Long.parseLong(part[1]),
-          part[2],
-          part[3].equals("ON") ? 1 : 0,
-          Math.max(1, Integer.parseInt(part[4])));
+      String call = "CALL mpp.acknowledged(?, ?, ?, ?, ?, NULL)";
+      int alone = part[3].equals("ON") ? 1 : 0;
+      int count = Math.max(1, Integer.parseInt(part[4]));
+      Deeds.run(c, call, source, Long.parseLong(part[1]), part[2], alone, count);
       waits(c, source, false);
       if (part[0].equals("ON")) {
         waits(c, source, true);

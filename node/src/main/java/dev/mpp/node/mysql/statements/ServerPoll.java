@@ -144,23 +144,20 @@ public final class ServerPoll {
             + (skips ? SkipCounter.APPLIED : "")
             + (";" + Channel.statement(dialect, looks))
             + (skips ? SkipCounter.READ : "")
-            + (learns
-                ? ";"
-                    + (looks ? "CALL mpp.look('dead man')" : "SELECT 0 AS ready")
-                    + ";"
-                    + SemiSyncNames.SQL
-                : "")
+            + (learns ? looks ? ";CALL mpp.look('dead man')" : ";SELECT 0 AS ready" : "")
+            + (learns ? ";" + SemiSyncNames.SQL : "")
             + (counts ? ";" + names.counters() : "")
             + (logs ? looks ? ";CALL mpp.look('log')" : ";SHOW BINLOG STATUS" : "");
     Iterator<List<Map<String, String>>> results = Rows.query(c, sql).iterator();
     Map<String, String> row = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-    row.putAll(first(results));
+    row.putAll(Rows.top(results.next()));
     List<Map<String, String>> channels = results.next();
+    Optional<Channel> source = Channel.own(channels, dialect);
     for (int i = 0; skips && i < SkipCounter.RESULTS; i++) {
-      row.putAll(first(results));
+      row.putAll(Rows.top(results.next()));
     }
     if (learns) {
-      Map<String, String> event = first(results);
+      Map<String, String> event = Rows.top(results.next());
       ready = Rows.on(event, "ready");
       row.putAll(event); // why the applier stopped last
       names = SemiSyncNames.of(results.next(), row);
@@ -177,7 +174,7 @@ public final class ServerPoll {
     if (Rows.on(row, "replica_enabled")) {
       called();
     } else if (row.containsKey("replica_enabled")
-        && Channel.own(channels, dialect).filter(Channel::receives).isPresent()
+        && source.filter(Channel::receives).isPresent()
         && (mayAcknowledge.getAndSet(false) || seldom)) {
       List<Map<String, String>> status = Rows.list(c, names.status());
       if (status.stream().anyMatch(s -> Rows.on(s, "Value"))) {
@@ -185,7 +182,33 @@ public final class ServerPoll {
       }
       counters = Stream.concat(counters.stream(), status.stream()).toList();
     }
-    return facts(c, fresh, seldom, row, channels, counters, logs ? first(results) : Map.of());
+    boolean readOnly = Rows.on(row, "read_only");
+    if (mariaDb) {
+      strays.polled(row, logs ? Rows.top(results.next()) : Map.of());
+      follows = source.isPresent() && readOnly;
+    } else if (looks && channels.size() == 1 && readOnly) {
+      lookAtOwn(c, row, fresh, seldom);
+    } else {
+      closed = "";
+      harmless = "";
+    }
+    ServerFacts all = facts(row, source, counters);
+    Map<String, String> status = source.map(s -> received(s.row(), channels)).orElse(Map.of());
+    all = all.with(copying.read(c, row, status, source.filter(Channel::connected).isPresent()));
+    return mariaDb ? gaps.add(c, fresh, all) : all.harmless(harmless);
+  }
+
+  private ServerFacts facts(
+      Map<String, String> row, Optional<Channel> source, List<Map<String, String>> counters) {
+    boolean readOnly = Rows.on(row, "read_only");
+    String executed = Rows.text(row, "executed");
+    return new ServerFacts(
+        Rows.text(row, "version"),
+        readOnly,
+        GtidSet.parse(executed),
+        source.map(s -> s.facts(executed)),
+        names.facts(row, counters),
+        Rows.on(row, "scheduler") && (ready || (mariaDb && !readOnly)));
   }
 
   private void begin(Connection c) throws SQLException {
@@ -198,60 +221,16 @@ public final class ServerPoll {
     copying.begin(c, looks);
   }
 
-  private ServerFacts facts(
-      Connection c,
-      boolean fresh,
-      boolean seldom,
-      Map<String, String> row,
-      List<Map<String, String>> channels,
-      List<Map<String, String>> counters,
-      Map<String, String> log)
-      throws SQLException {
-    boolean readOnly = Rows.on(row, "read_only");
-    String executed = Rows.text(row, "executed");
-    Optional<Channel> source = Channel.own(channels, dialect);
-    if (mariaDb) {
-      strays.polled(row, log);
-      follows = source.isPresent() && readOnly;
-    } else if (looks && channels.size() == 1 && readOnly) {
-      lookAtOwn(c, row, fresh, seldom);
-    } else {
-      closed = "";
-      harmless = "";
-    }
-    ServerFacts all =
-        new ServerFacts(
-                Rows.text(row, "version"),
-                readOnly,
-                GtidSet.parse(executed),
-                source.map(s -> s.facts(executed)),
-                names.facts(row, counters),
-                Rows.on(row, "scheduler") && (ready || (mariaDb && !readOnly)))
-            .with(
-                copying.read(
-                    c,
-                    row,
-                    source.map(s -> received(s.row(), channels)).orElse(Map.of()),
-                    source.filter(s -> s.receiver().equalsIgnoreCase("Yes")).isPresent()));
-    return mariaDb ? gaps.add(c, fresh, all) : all.harmless(harmless);
-  }
-
   /**
    * With its binary log in InnoDB a server commits before a replica has acknowledged: there is no
    * {@code AFTER_SYNC}, on which {@code rpo: zero} rests.
    */
   static String refusal(List<Map<String, String>> variables) {
-    String engine = variables.isEmpty() ? "" : Rows.text(variables.getFirst(), "Value");
+    String engine = Rows.text(Rows.top(variables), "Value");
     return engine.isEmpty()
         ? ""
         : "binlog_storage_engine=%s is not supported: such a server commits before a replica has the transaction; take the line out of its configuration and restart it"
             .formatted(engine);
-  }
-
-  /** Of the next statement's rows; empty when it has none. */
-  private static Map<String, String> first(Iterator<List<Map<String, String>>> results) {
-    List<Map<String, String>> rows = results.next();
-    return rows.isEmpty() ? Map.of() : rows.getFirst();
   }
 
   /** MariaDB: what a replica wrote itself, by the last poll. Thread-safe. */
@@ -268,7 +247,7 @@ public final class ServerPoll {
     }
     List<List<Map<String, String>>> look =
         Rows.query(c, CLOSED + ";SELECT @@global.gtid_executed AS executed;XA RECOVER;" + CLOSED);
-    String now = own(Rows.first(look.subList(1, 2)), uuid);
+    String now = own(Rows.top(look.get(1)), uuid);
     String before = Rows.text(Rows.first(look), "closed");
     boolean still =
         before.startsWith("1")

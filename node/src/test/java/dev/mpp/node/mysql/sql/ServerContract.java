@@ -292,7 +292,7 @@ public abstract class ServerContract {
       MySqlServer.Poll.ConnectFailed failed =
           assertInstanceOf(MySqlServer.Poll.ConnectFailed.class, server.poll());
       worst = Math.max(worst, System.nanoTime() - start);
-      assertTrue(ErrorClassifier.timedOut(failed.trouble()), failed.error());
+      assertTrue(LinkException.timedOut(failed.trouble()), failed.error());
     }
     Figures.note("poll of a frozen server, worst of 6, ms", worst / 1_000_000);
     assertTrue(worst < POLL.plusMillis(150).toNanos(), worst / 1_000_000 + " ms");

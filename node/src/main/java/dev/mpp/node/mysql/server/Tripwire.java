@@ -1,34 +1,51 @@
 package dev.mpp.node.mysql.server;
 
 import dev.mpp.core.model.ServerFacts;
+import dev.mpp.node.mysql.connection.Session;
 import dev.mpp.node.mysql.sql.CommitStates;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.OptionalLong;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether the dead-man of a server runs: each run of the event ends the query of MPP's tripwire,
- * and this process's monotonic clock says how long ago that was. Nothing is written for it and no
- * table is read, so that neither a slow disk nor a lock nor the server's clock has a say. An event
- * that sleeps because that clock was set back, which the scheduler goes by, is woken.
+ * A session whose query never ends by itself, and the two things that it tells.
+ *
+ * <p>That the server died: the kernel breaks the connection and this thread knows within
+ * milliseconds. It connects only after a poll was answered, so that it never adds to the troubles
+ * of a stalled server, and it speaks only of a connection that broke: its own time-outs re-arm it
+ * silently.
+ *
+ * <p>Whether the dead-man runs: each run of the event ends the query ({@code KILL QUERY}), and this
+ * process's monotonic clock says how long ago that was. Nothing is written for it and no table is
+ * read, so that neither a slow disk nor a lock nor the server's clock has a say. An event that
+ * sleeps because that clock was set back, which the scheduler goes by, is woken.
  */
-final class DeadManWatch {
-  private static final Logger log = LoggerFactory.getLogger(DeadManWatch.class);
+final class Tripwire {
+  private static final Logger log = LoggerFactory.getLogger(Tripwire.class);
+  private static final int SLEEP_SECONDS = 60;
+  private static final int READ_TIMEOUT_MILLIS = (SLEEP_SECONDS + 15) * 1000;
+  private static final String WAIT =
+      "DO SLEEP(" + SLEEP_SECONDS + ") /* until mpp.dead_man runs */";
 
-  /** It runs every second; a loaded machine may be late. */
+  /** The dead-man runs every second; a loaded machine may be late. */
   private static final long SILENT = Duration.ofSeconds(5).toNanos();
 
   private static final String WAITING =
       "SELECT STATE AS state FROM information_schema.PROCESSLIST WHERE USER = 'event_scheduler'";
 
   private final ServerLinks s;
+  private final Semaphore answered = new Semaphore(0);
+  private volatile Runnable listener = () -> {};
+  private volatile OptionalLong ran = OptionalLong.empty();
   private final AtomicBoolean waking = new AtomicBoolean();
   private final AtomicReference<String> note = new AtomicReference<>("");
   private boolean runs;
@@ -42,9 +59,74 @@ final class DeadManWatch {
   private long wokenAt;
   private boolean told;
 
-  DeadManWatch(ServerLinks s) {
+  Tripwire(ServerLinks s) {
     this.s = s;
     this.wokenAt = s.clock.getAsLong();
+    s.thread(s.connector.thread("tripwire"), this::run);
+  }
+
+  /** Who is told of a connection that broke. */
+  void listener(Runnable listener) {
+    this.listener = listener;
+  }
+
+  /** A poll was answered: a broken tripwire may connect again. */
+  void rearm() {
+    if (s.tripwire.get() == null && answered.availablePermits() == 0) {
+      answered.release();
+    }
+  }
+
+  private void run() {
+    while (!s.closed) {
+      try {
+        answered.acquire();
+        s.logins.inReserve(() -> s.tripwire.set(s.connector.connect(READ_TIMEOUT_MILLIS, d -> "")));
+        hold();
+      } catch (LinkException e) {
+        boolean held = s.tripwire.get() != null;
+        s.tripwire.drop();
+        if (held) {
+          s.lock.look(); // first, and also when somebody killed this session only
+        }
+        if (held && !s.closed && e.kind() == LinkException.Kind.LOST) {
+          listener.run();
+        }
+      } catch (InterruptedException e) {
+        break;
+      }
+    }
+    s.tripwire.drop();
+  }
+
+  /** Returns only by an exception. A query cut short by KILL QUERY is simply asked again. */
+  private void hold() throws LinkException {
+    Session session = s.tripwire.get();
+    while (session != null) {
+      long start = s.clock.getAsLong();
+      try (Statement statement = session.connection().createStatement()) {
+        statement.execute(WAIT);
+      } catch (Exception e) {
+        LinkException problem = LinkException.of(e);
+        if (problem.kind() != LinkException.Kind.SQL) {
+          throw problem;
+        }
+      }
+      long now = s.clock.getAsLong();
+      if (now - start < (SLEEP_SECONDS - 1) * 1_000_000_000L) {
+        ran = OptionalLong.of(now);
+      }
+    }
+  }
+
+  /**
+   * When the dead-man ran last, on the clock's scale; empty before the first time. While there is
+   * no session to tell it, now: nobody could know.
+   */
+  private OptionalLong deadManRan() {
+    OptionalLong last = ran;
+    boolean deaf = s.tripwire.get() == null;
+    return deaf && last.isPresent() ? OptionalLong.of(s.clock.getAsLong()) : last;
   }
 
   /** What was done since the last call, for the journal; empty when nothing. */
@@ -67,7 +149,7 @@ final class DeadManWatch {
     if (!facts.deadMan()) {
       return facts;
     }
-    OptionalLong last = s.tripwire.deadManRan();
+    OptionalLong last = deadManRan();
     // MySQL's scheduler sleeps while super_read_only is on, and takes a moment to wake.
     boolean excused = s.family.mySql() && (facts.readOnly() || now - writableSince < SILENT);
     boolean lately = last.isPresent() && now - last.getAsLong() < SILENT;
@@ -100,7 +182,7 @@ final class DeadManWatch {
   private void wake() {
     String silent = "its dead-man (event mpp.dead_man) ";
     try {
-      s.admin.run(s.clock.getAsLong() + SILENT, c -> Rows.query(c, "CALL mpp.wake()"));
+      s.admin.within(Duration.ofNanos(SILENT), c -> Rows.query(c, "CALL mpp.wake()"));
       tell(
           silent
               + "had not run for 5 s and was started anew: was the server's clock set back? Let"

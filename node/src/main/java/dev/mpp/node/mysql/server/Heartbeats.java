@@ -3,6 +3,7 @@ package dev.mpp.node.mysql.server;
 import dev.mpp.core.model.ServerFacts.Commits;
 import dev.mpp.core.model.ServerFacts.Commits.Outcome;
 import dev.mpp.core.model.ServerFacts.SemiSync;
+import dev.mpp.core.model.ServerFacts.Vitals;
 import dev.mpp.node.mysql.connection.LoginProgress;
 import dev.mpp.node.mysql.connection.Session;
 import dev.mpp.node.mysql.sql.CommitStates;
@@ -13,13 +14,13 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,12 +40,17 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>At most one is under way. One that hangs is neither repeated nor given up: it is looked at,
  * over another session, until it ends, the lock is lost or a fence kills it.
+ *
+ * <p>On every server the newest heartbeat in its data is read at the same interval, and now and
+ * then how many connections are open. That is done apart from the poll: a table that somebody locks
+ * must not fail the node.
  */
-final class CommitProbe implements AutoCloseable {
+final class Heartbeats {
   /** A commit that takes longer hangs. */
   private static final long HANGS_MILLIS = 1500;
 
   private static final long NEVER = Long.MIN_VALUE;
+  private static final int PATIENCE_MILLIS = (int) LoginProgress.PATIENCE.toMillis();
   private static final Duration LOOK_BUDGET = Duration.ofMillis(500);
 
   /** Between two looks at a commit, or whether the lock is still held; a renewal wakes at once. */
@@ -57,30 +63,42 @@ final class CommitProbe implements AutoCloseable {
       AND IS_USED_LOCK('mpp_lease') = ?\
       """;
 
+  /** Counting adds up every session of the server. */
+  private static final long COUNT_EVERY = Duration.ofSeconds(5).toNanos();
+
+  /** Intervals of heartbeats after which a heartbeat that was read says nothing any more. */
+  private static final int OLD = 5;
+
+  private static final String COUNT =
+      "SELECT @@global.max_connections AS most;SHOW GLOBAL STATUS LIKE 'Threads_connected'";
+
+  private static final String AT_ONCE = "SET STATEMENT lock_wait_timeout = 0 FOR SELECT";
+
+  /** Of MySQL a second is the shortest wait for a table's lock that there is. */
+  private static final String IN_A_SECOND = "SELECT /*+ SET_VAR(lock_wait_timeout = 1) */";
+
+  private static final String NEWEST =
+      " CAST(UNIX_TIMESTAMP(at) * 1000000 AS UNSIGNED) AS beat\nFROM mpp.canary WHERE service = ?";
+
   private final ServerLinks s;
-  private final BooleanSupplier up;
-  private final Supplier<SemiSync> semiSync;
-  private final Thread thread;
-  private volatile @Nullable Session session;
+  private final Session.Slot session = new Session.Slot();
+  private final @Nullable Thread writer;
   private volatile Commits last = Commits.NONE;
-  private volatile boolean closed;
   private volatile boolean awaits;
   private long unacknowledgedSince = NEVER;
+  private volatile Look seen;
+  private long countedAt;
 
-  /**
-   * @param up whether the server answers polls: no session is opened to one that does not
-   * @param semiSync as the last poll saw it
-   */
-  CommitProbe(ServerLinks s, BooleanSupplier up, Supplier<SemiSync> semiSync) {
+  private record Look(Vitals read, long at) {}
+
+  Heartbeats(ServerLinks s) {
     this.s = s;
-    this.up = up;
-    this.semiSync = semiSync;
-    this.thread = s.connector.thread().name(s.options.threadName("commit")).unstarted(this::run);
-  }
-
-  void start() {
-    if (!s.options.heartbeat().isZero()) {
-      thread.start();
+    countedAt = s.clock.getAsLong() - COUNT_EVERY;
+    seen = new Look(Vitals.NONE, s.clock.getAsLong());
+    boolean wanted = !s.options.heartbeat().isZero();
+    writer = wanted ? s.thread(s.connector.thread("commit"), this::write) : null;
+    if (wanted) {
+      s.routine(s.virtual("vitals"), s.options::heartbeat, this::look);
     }
   }
 
@@ -89,9 +107,9 @@ final class CommitProbe implements AutoCloseable {
     return last;
   }
 
-  private void run() {
+  private void write() {
     try {
-      while (!closed) {
+      while (!s.closed) {
         LockSupport.parkNanos(this, s.options.heartbeat().toNanos());
         if (s.lock.holder() == 0) {
           unacknowledgedSince = NEVER;
@@ -109,7 +127,7 @@ final class CommitProbe implements AutoCloseable {
 
   /** Nobody would acknowledge it, and nobody could end it. */
   private boolean unacknowledged() {
-    SemiSync now = semiSync.get();
+    SemiSync now = s.semiSync;
     if (!s.family.mySql() || !now.sourceEnabled() || !now.operational() || now.clients() > 0) {
       unacknowledgedSince = NEVER;
       return false;
@@ -129,7 +147,7 @@ final class CommitProbe implements AutoCloseable {
     long until = s.clock.getAsLong() + s.options.heartbeat().toNanos();
     awaits = true;
     try {
-      while (!closed && s.lock.holder() != 0 && until - s.clock.getAsLong() > 0) {
+      while (!s.closed && s.lock.holder() != 0 && until - s.clock.getAsLong() > 0) {
         if (s.lock.extensions() != before) {
           return true;
         }
@@ -144,17 +162,18 @@ final class CommitProbe implements AutoCloseable {
   /** The lease was renewed just now; returns at once. */
   void renewed() {
     if (awaits) {
-      LockSupport.unpark(thread);
+      LockSupport.unpark(writer);
     }
   }
 
   private void beat() throws InterruptedException {
     try {
-      Session there = session;
+      Session there = session.get();
       if (there != null) {
         send(there);
-      } else if (up.getAsBoolean()) {
-        s.logins.inReserve(this::connect); // it takes its time: the next renewal is as good
+      } else if (s.up) {
+        // It takes its time: the next renewal is as good.
+        s.logins.inReserve(() -> session.set(s.connector.connect(PATIENCE_MILLIS, dialect -> "")));
       }
     } catch (LinkException e) {
       if (e.kind() == LinkException.Kind.SQL) {
@@ -174,10 +193,6 @@ final class CommitProbe implements AutoCloseable {
             : new Commits(Outcome.UNKNOWN, 0, lacking);
   }
 
-  private void connect() throws LinkException {
-    session = s.connector.connect((int) LoginProgress.PATIENCE.toMillis(), dialect -> "");
-  }
-
   private void send(Session there) throws InterruptedException, LinkException {
     long holder = s.lock.holder();
     if (holder == 0) {
@@ -195,8 +210,8 @@ final class CommitProbe implements AutoCloseable {
       } catch (ExecutionException e) {
         throw LinkException.of(e);
       } catch (TimeoutException e) {
-        if (closed || s.lock.holder() != holder) {
-          s.end(s.admin, there.id(), LOOK_BUDGET);
+        if (s.closed || s.lock.holder() != holder) {
+          s.admin.end(there.id(), LOOK_BUDGET);
           drop();
           return;
         }
@@ -220,13 +235,10 @@ final class CommitProbe implements AutoCloseable {
     String state = state(there);
     Commits before = last;
     // Whoever looks may be kept waiting by the same thing: what was seen once still holds.
-    last =
-        state.isEmpty() && before.outcome() == Outcome.STALLED
-            ? new Commits(Outcome.STALLED, millis, before.detail())
-            : new Commits(
-                CommitStates.waitsForReplica(state) ? Outcome.WAITS_FOR_REPLICA : Outcome.STALLED,
-                millis,
-                CommitStates.explained(state));
+    boolean still = state.isEmpty() && before.outcome() == Outcome.STALLED;
+    Outcome outcome =
+        CommitStates.waitsForReplica(state) ? Outcome.WAITS_FOR_REPLICA : Outcome.STALLED;
+    last = new Commits(outcome, millis, still ? before.detail() : CommitStates.explained(state));
   }
 
   /**
@@ -240,7 +252,7 @@ final class CommitProbe implements AutoCloseable {
         "SELECT STATE AS state FROM information_schema.PROCESSLIST WHERE ID = %1$d OR STATE IN ('%2$s') ORDER BY ID = %1$d LIMIT 1"
             .formatted(there.id(), String.join("', '", CommitStates.FULL));
     try {
-      return s.within(LOOK_BUDGET, s.admin, c -> Rows.value(c, sql));
+      return s.admin.within(LOOK_BUDGET, c -> Rows.value(c, sql));
     } catch (LinkException e) {
       return CommitStates.full(e) ? CommitStates.refused(e) : "";
     }
@@ -248,16 +260,58 @@ final class CommitProbe implements AutoCloseable {
 
   private void drop() {
     last = Commits.NONE;
-    Session there = session;
-    session = null;
-    if (there != null) {
-      there.abort();
+    session.drop();
+  }
+
+  /** As far as they are known. Never blocks. */
+  Vitals vitals() {
+    Look look = seen;
+    boolean old = s.clock.getAsLong() - look.at() > OLD * s.options.heartbeat().toNanos();
+    // The age of what was read is no lag of the server.
+    Vitals v = old ? without(look.read()) : look.read();
+    Commits c = last;
+    return c.equals(Commits.NONE) ? v : v.with(c);
+  }
+
+  private void look() {
+    // What a commit of ours hangs in would keep us waiting, too.
+    if (!s.up || !s.admin.idle() || last.outcome() == Outcome.STALLED) {
+      return;
+    }
+    long now = s.clock.getAsLong();
+    boolean count = now - countedAt >= COUNT_EVERY;
+    try {
+      seen = new Look(s.admin.briefly(c -> look(c, count)), now);
+      countedAt = count ? now : countedAt;
+    } catch (LinkException e) {
+      seen = new Look(without(seen.read()), now);
     }
   }
 
-  @Override
-  public void close() {
-    closed = true;
-    LockSupport.unpark(thread);
+  /** How many connections there are, and no heartbeat. */
+  private static Vitals without(Vitals read) {
+    return new Vitals(read.connections(), read.connectionLimit(), 0, Commits.NONE);
+  }
+
+  private Vitals look(Connection c, boolean count) throws SQLException {
+    int open = seen.read().connections();
+    int most = seen.read().connectionLimit();
+    if (count) {
+      List<List<Map<String, String>>> results = Rows.query(c, COUNT);
+      open = (int) Rows.number(results.getLast().getFirst(), "Value");
+      most = (int) Rows.number(Rows.first(results), "most");
+    }
+    try {
+      String newest = s.dialect().either(AT_ONCE, IN_A_SECOND) + NEWEST;
+      long beat = Rows.number(Rows.row(c, newest, s.options.service()), "beat");
+      return new Vitals(open, most, beat, Commits.NONE);
+    } catch (SQLException e) {
+      LinkException known = LinkException.of(e);
+      if (known.kind() != LinkException.Kind.SQL) {
+        throw e;
+      }
+      String lacking = CommitStates.lacking(known);
+      return new Vitals(open, most, 0, new Commits(Outcome.UNKNOWN, 0, lacking));
+    }
   }
 }

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The fence, the dead-man and making writable, with clients in the way. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -228,11 +229,20 @@ public abstract class FenceContract {
     }
   }
 
-  /** Accounts that may pass the flag, on a family that lets them, keep a fence from being one. */
-  @Test
-  void anAdministratorWhoWritesOnIsStoppedOrNamed() throws Exception {
+  /**
+   * Accounts that may pass the flag, on a family that lets them, keep a fence from being one, also
+   * where their clients take a moment to come back.
+   */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 150})
+  void anAdministratorWhoWritesOnIsStoppedOrNamed(int backAfterMillis) throws Exception {
     promote();
-    try (Writers writers = Writers.of(db::root, 4)) {
+    Writers.Login slowly =
+        () -> {
+          LockSupport.parkNanos(Duration.ofMillis(backAfterMillis).toNanos());
+          return db.root();
+        };
+    try (Writers writers = Writers.of(slowly, 4)) {
       long start = System.nanoTime();
       Done fence = server.perform(new ServerCommand.Fence("test", false), Duration.ofMillis(1500));
       if (db.stopsAdministrators()) {

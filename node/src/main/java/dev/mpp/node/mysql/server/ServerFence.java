@@ -45,6 +45,9 @@ final class ServerFence {
   /** Looks without a write that make a fence. */
   private static final int QUIET_ROUNDS = 3;
 
+  /** The time without a write that makes a fence once somebody has written past the flag. */
+  private static final long SILENCE = Duration.ofMillis(500).toNanos();
+
   private static final long BETWEEN_REFUSALS = Duration.ofMillis(100).toNanos();
 
   /** How long a SET may stay pending. */
@@ -157,6 +160,11 @@ final class ServerFence {
     private String problem = "";
     private String blocked = "";
 
+    /** Until the last write that was seen, or the flag; and who may have written past that. */
+    private long closedAfter;
+
+    private String passing = "";
+
     Attempt(long deadline, boolean released) {
       this.deadline = deadline;
       this.released = released;
@@ -253,12 +261,12 @@ final class ServerFence {
      * given the time to come back, and what the server writes meanwhile is no fence's.
      */
     private Done fenced(Look first) {
-      long micros = micros();
+      closedAfter = micros();
       String after = logins.afterFlag(deadline);
       boolean watch = s.dialect().mariaDb();
       Look last = first;
-      String passing = "";
       int quiet = 0;
+      boolean passed = false;
       while (quiet < QUIET_ROUNDS && s.clock.getAsLong() < deadline - LAST_LOOK) {
         Look look = look(true);
         if (look == null) {
@@ -268,7 +276,7 @@ final class ServerFence {
         quiet++;
         if (!look.position().equals(last.position())) {
           quiet = 0;
-          micros = micros();
+          closedAfter = micros();
         }
         last = look;
         if (watch ? killed == 0 : look.alive() == 0) {
@@ -278,9 +286,11 @@ final class ServerFence {
           pause(WATCH);
           Look back = look(false);
           passing = back == null || back.names().isEmpty() ? passing : back.names();
+          passed |= back != null && !back.position().equals(first.position());
         }
       }
-      if (quiet == 0 && !last.position().equals(first.position())) {
+      passed |= !last.position().equals(first.position());
+      if (passed && (quiet == 0 || (watch && !fallsSilent(last.position())))) {
         return result(
             Outcome.FAILED,
             "%s=1 does not stop %s: take READ ONLY ADMIN from the account"
@@ -291,7 +301,38 @@ final class ServerFence {
               + (last.alive() == 0 ? "" : ", " + last.alive() + " still there")
               + (freed ? "; unacknowledged commits of killed sessions are in the binary log" : "");
       return Done.of(
-          Outcome.FENCED, micros, detail + said(blocked) + said(after) + said(remains()));
+          Outcome.FENCED, closedAfter, detail + said(blocked) + said(after) + said(remains()));
+    }
+
+    /**
+     * Whether an account that passes the flag has stopped writing, by the deadline. A few looks
+     * without a write say nothing of that: its clients may be logging in again, and to end them
+     * meanwhile would hide them. So they are ended only when something was written.
+     */
+    private boolean fallsSilent(String position) {
+      String before = position;
+      long since = s.clock.getAsLong();
+      boolean wrote = false;
+      while (s.clock.getAsLong() < deadline - LAST_LOOK) {
+        long asked = s.clock.getAsLong();
+        Look look = look(wrote);
+        if (look == null) {
+          return false;
+        }
+        killed += look.killed();
+        passing = wrote || look.names().isEmpty() ? passing : look.names();
+        wrote = !look.position().equals(before);
+        before = look.position();
+        if (wrote) {
+          since = s.clock.getAsLong();
+          closedAfter = micros();
+        } else if (asked - since >= SILENCE) {
+          return true;
+        } else {
+          pause(WATCH);
+        }
+      }
+      return false;
     }
 
     private static String said(String what) {

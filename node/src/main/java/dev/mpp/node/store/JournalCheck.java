@@ -1,6 +1,7 @@
 package dev.mpp.node.store;
 
 import dev.mpp.core.journal.JournalHead;
+import dev.mpp.core.journal.JournalQuery;
 import dev.mpp.core.journal.JournalReport;
 import dev.mpp.core.journal.JournalReport.Fault;
 import dev.mpp.core.journal.JournalReport.Kind;
@@ -8,7 +9,7 @@ import dev.mpp.core.journal.Testimony;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
 
 /**
  * Follows the chain of a journal from its base to its head.
@@ -30,176 +31,137 @@ final class JournalCheck {
   private static final int PAGE = 1_000;
   private static final int LISTED = 20;
 
-  /** Reads the entries behind one, oldest first. */
-  interface Pages {
-    List<JournalEntry> after(long sequence, int max) throws StoreException;
-  }
-
-  private final JournalChain chain = new JournalChain();
-  private final List<Fault> faults = new ArrayList<>();
+  private final JournalHead base;
   private final List<Testimony> testimonies;
+  private final List<Fault> faults = new ArrayList<>();
   private long more;
   private long checked;
+
+  /** The entry that was checked last. */
+  private JournalHead last;
 
   /** An entry of the chain says that MPP itself removed what was before the base. */
   private boolean said;
 
-  private JournalCheck(List<Testimony> testimonies) {
+  private JournalCheck(JournalHead base, List<Testimony> testimonies) {
+    this.base = base;
+    this.last = base;
     this.testimonies = testimonies;
   }
 
-  /**
-   * @param marks as they were read before the first page; empty when they are gone
-   */
-  static JournalReport run(Optional<ChainMarks> marks, List<Testimony> testimonies, Pages pages)
-      throws StoreException {
-    JournalCheck check = new JournalCheck(testimonies);
-    if (marks.isEmpty()) {
-      check.fault(
-          Kind.CHANGED,
-          0,
-          "the table journal_chain, where the chain begins and ends, is damaged: somebody changed"
-              + " the file");
+  /** Checks all of it; again when the oldest entries were removed while they were read. */
+  static JournalReport all(Journal journal, List<Testimony> testimonies) throws StoreException {
+    while (true) {
+      Optional<Journal.Marks> marks = journal.marks();
+      Optional<JournalHead> base = marks.map(Journal.Marks::base);
+      JournalCheck check = new JournalCheck(base.orElse(JournalHead.START), testimonies);
+      JournalReport report = check.run(journal, marks.map(Journal.Marks::head));
+      if (journal.marks().map(Journal.Marks::base).equals(base)) {
+        return report;
+      }
     }
-    JournalHead base = marks.map(ChainMarks::base).orElse(JournalHead.START);
-    JournalHead last = check.follow(base, marks.map(ChainMarks::head), pages);
-    check.removed(base);
-    JournalHead head = marks.map(ChainMarks::head).orElse(last);
-    if (last.sequence() < head.sequence()) {
-      check.fault(
-          Kind.TRUNCATED,
-          last.sequence() + 1,
-          range(last.sequence() + 1, head.sequence()) + " at the end: MPP had written them");
-    }
-    check.unseen(last);
-    return new JournalReport(check.checked, head, base.sequence(), check.faults, check.more);
   }
 
   /**
    * Checks the oldest entries alone, before they are removed.
    *
-   * @param last the last one of them
+   * @param through sequence of the last one of them
    * @return the first fault; empty when they are whole
    */
-  static Optional<Fault> oldest(JournalHead base, JournalHead last, Pages pages)
+  static Optional<Fault> oldest(Journal journal, JournalHead base, long through)
       throws StoreException {
-    JournalCheck check = new JournalCheck(List.of());
-    JournalHead unused =
-        check.follow(
-            base,
-            Optional.empty(),
-            (after, max) ->
-                after >= last.sequence()
-                    ? List.of()
-                    : pages.after(after, (int) Math.min(max, last.sequence() - after)).stream()
-                        .filter(e -> e.sequence() <= last.sequence())
-                        .toList());
+    JournalCheck check = new JournalCheck(base, List.of());
+    check.follow(journal, through, behind -> {});
     return check.faults.stream().findFirst();
   }
 
-  /** Whoever took the first entries out may have moved the base, too. */
-  private void removed(JournalHead base) {
+  /**
+   * @param end as it was read before the first entry; empty when the marks are gone
+   */
+  private JournalReport run(Journal journal, Optional<JournalHead> end) throws StoreException {
+    if (end.isPresent()) {
+      follow(journal, end.get().sequence(), behind -> added(end.get(), behind));
+    } else {
+      String where = "the table journal_chain, where the chain begins and ends";
+      fault(Kind.CHANGED, 0, where + ", is damaged: somebody changed the file");
+      follow(journal, Long.MAX_VALUE, behind -> {});
+    }
+    // Whoever took the first entries out may have moved the base, too.
     if (base.sequence() > 0 && !said) {
-      fault(
-          Kind.MISSING,
-          1,
-          range(1, base.sequence())
-              + " at the beginning, and no entry says that MPP removed them for their age");
+      String why = " at the beginning, and no entry says that MPP removed them for their age";
+      fault(Kind.MISSING, 1, range(1, base.sequence()) + why);
     }
-    for (Testimony t : testimonies) {
-      if (t.head().sequence() == base.sequence() && !t.head().hash().equals(base.hash())) {
-        rewritten(t, base.sequence());
-      }
-    }
+    testify(base.sequence(), base.hash());
+    JournalHead head = end.orElse(last);
+    truncated(head, "MPP had written them");
+    testimonies.forEach(t -> truncated(t.head(), t.who() + " saw #" + t.head().sequence()));
+    return new JournalReport(checked, head, base.sequence(), faults, more);
   }
 
-  private JournalHead follow(JournalHead base, Optional<JournalHead> end, Pages pages)
+  /**
+   * @param behind told of the first entry after {@code through}, if there is one
+   */
+  private void follow(Journal journal, long through, Consumer<JournalEntry> behind)
       throws StoreException {
-    JournalHead last = base;
-    while (true) {
-      List<JournalEntry> page = pages.after(last.sequence(), PAGE);
+    List<JournalEntry> page;
+    do {
+      page = journal.read(JournalQuery.after(last.sequence(), PAGE));
       for (JournalEntry e : page) {
-        if (end.isPresent() && e.sequence() > end.get().sequence()) {
-          // Written while this check runs, or by somebody else: the head was read first.
-          added(end.get(), last, e);
-          return last;
+        if (e.sequence() > through) {
+          behind.accept(e);
+          return;
         }
-        last = entry(last, e, base);
+        check(e);
       }
-      if (page.size() < PAGE) {
-        return last;
-      }
-    }
+    } while (page.size() == PAGE);
   }
 
-  private JournalHead entry(JournalHead last, JournalEntry e, JournalHead base) {
+  private void check(JournalEntry e) {
     checked++;
-    boolean hole = e.sequence() != last.sequence() + 1;
-    if (hole) {
-      boolean first = last.sequence() == base.sequence();
-      fault(
-          Kind.MISSING,
-          last.sequence() + 1,
-          range(last.sequence() + 1, e.sequence() - 1)
-              + (first ? " at the beginning" : "")
-              + ": somebody removed them (entry #"
-              + e.sequence()
-              + " itself cannot be checked)");
-    } else if (!chain.hash(last.hash(), e.sequence(), e.event()).equals(e.hash())) {
-      fault(Kind.CHANGED, e.sequence(), changed(last, e, base));
+    long next = last.sequence() + 1;
+    boolean first = last.sequence() == base.sequence();
+    if (e.sequence() != next) {
+      String hole = range(next, e.sequence() - 1) + (first ? " at the beginning" : "");
+      String why = ": somebody removed them (entry #" + e.sequence() + " itself cannot be checked)";
+      fault(Kind.MISSING, next, hole + why);
+    } else if (!fits(e)) {
+      String or = first ? "" : ", or #" + last.sequence() + " was, together with its hash";
+      String why = e.hash().isEmpty() ? "it has none" : "it was changed" + or;
+      fault(Kind.CHANGED, next, "entry #" + next + " does not fit its hash: " + why);
     }
-    for (Testimony t : testimonies) {
-      if (t.head().sequence() == e.sequence() && !t.head().hash().equals(e.hash())) {
-        rewritten(t, e.sequence());
-      }
-    }
+    testify(e.sequence(), e.hash());
     said |= Retention.says(e.event(), base);
-    return new JournalHead(e.sequence(), whole(e.hash()));
+    last = Journal.head(e.sequence(), e.hash());
   }
 
-  private void rewritten(Testimony t, long sequence) {
-    fault(
-        Kind.REWRITTEN,
-        sequence,
-        "entry #%s has another hash than %s (%s): the journal was rewritten up to there"
-            .formatted(sequence, t.who(), t.head().hash()));
+  private boolean fits(JournalEntry e) {
+    return Journal.hash(last.hash(), e).equals(e.hash());
   }
 
-  private static String changed(JournalHead last, JournalEntry e, JournalHead base) {
-    String text = "entry #" + e.sequence() + " does not fit its hash: ";
-    return e.hash().isEmpty()
-        ? text + "it has none"
-        : last.sequence() == base.sequence()
-            ? text + "it was changed"
-            : text + "it was changed, or #" + last.sequence() + " was, together with its hash";
-  }
-
-  /** What stands in the file may be anything. */
-  static String whole(@Nullable String hash) {
-    return hash != null && hash.matches("[0-9a-f]{64}") ? hash : JournalHead.START.hash();
-  }
-
-  private void added(JournalHead end, JournalHead last, JournalEntry e) {
-    boolean fits =
-        last.equals(end) && chain.hash(last.hash(), e.sequence(), e.event()).equals(e.hash());
-    if (!fits) {
-      fault(
-          Kind.ADDED,
-          e.sequence(),
-          "entry #" + e.sequence() + " does not follow the last one that MPP wrote");
+  private void testify(long sequence, String hash) {
+    for (Testimony t : testimonies) {
+      if (t.head().sequence() == sequence && !t.head().hash().equals(hash)) {
+        fault(
+            Kind.REWRITTEN,
+            sequence,
+            "entry #%s has another hash than %s (%s): the journal was rewritten up to there"
+                .formatted(sequence, t.who(), t.head().hash()));
+      }
     }
   }
 
-  private void unseen(JournalHead last) {
-    for (Testimony t : testimonies) {
-      if (t.head().sequence() > last.sequence()) {
-        fault(
-            Kind.TRUNCATED,
-            last.sequence() + 1,
-            "%s at the end: %s saw #%s"
-                .formatted(
-                    range(last.sequence() + 1, t.head().sequence()), t.who(), t.head().sequence()));
-      }
+  /** Written while this check runs, or by somebody else: the head was read first. */
+  private void added(JournalHead end, JournalEntry e) {
+    if (!last.equals(end) || !fits(e)) {
+      String text = "entry #" + e.sequence() + " does not follow the last one that MPP wrote";
+      fault(Kind.ADDED, e.sequence(), text);
+    }
+  }
+
+  private void truncated(JournalHead known, String how) {
+    if (known.sequence() > last.sequence()) {
+      long next = last.sequence() + 1;
+      fault(Kind.TRUNCATED, next, range(next, known.sequence()) + " at the end: " + how);
     }
   }
 

@@ -4,7 +4,6 @@ import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
-import java.util.List;
 
 /**
  * Last known condition of one MySQL server, kept over a restart for display and for the counters.
@@ -31,15 +30,8 @@ public record NodeRecord(
 
   /** As it is kept beside its key. */
   String text() {
-    return String.join(
-        "\t",
-        List.of(
-            String.valueOf(req),
-            status.name(),
-            floor.name(),
-            state.name(),
-            String.valueOf(lastWallMillis),
-            message));
+    String states = String.join("\t", status.name(), floor.name(), state.name());
+    return req + "\t" + states + "\t" + lastWallMillis + "\t" + message;
   }
 
   static NodeRecord parse(String key, String text) {

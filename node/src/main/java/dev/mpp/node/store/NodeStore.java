@@ -1,22 +1,23 @@
 package dev.mpp.node.store;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalQuery;
 import dev.mpp.core.journal.JournalReport;
 import dev.mpp.core.journal.Testimony;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.node.store.Writer.Batch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,62 +43,17 @@ public final class NodeStore implements AutoCloseable {
   /** Closing it releases the lock; the kernel does however the process ends. */
   private final FileChannel directoryLock;
 
-  private final Database database;
-  private final Writer writer;
-
+  final Database reader;
+  final Writer writer;
+  private final Journal journal;
   private final Optional<String> tampering;
   private long lastSequence;
 
-  /**
-   * Where a journal goes on after the start. It goes on behind whatever is missing: a cut-off end
-   * stays visible as a hole.
-   *
-   * @param lastSequence the next entry has the one after it
-   * @param chainTo what the next entry is chained to
-   * @param tampering one sentence, when the file does not end where MPP had ended it
-   */
-  private record JournalEnd(long lastSequence, JournalHead chainTo, Optional<String> tampering) {
-
-    static JournalEnd read(Connection connection) throws SQLException {
-      List<JournalEntry> newest =
-          JournalRows.read(connection, new JournalQuery(0, 0, "", "", 1, true));
-      long last = newest.isEmpty() ? 0 : newest.getFirst().sequence();
-      Optional<ChainMarks> marks = ChainMarks.read(connection);
-      if (marks.isEmpty()) {
-        return new JournalEnd(
-            last,
-            JournalHead.START,
-            Optional.of("where the chain of the journal ends is not written any more"));
-      }
-      JournalHead head = marks.get().head();
-      if (last < head.sequence()) {
-        return new JournalEnd(
-            head.sequence(),
-            head,
-            Optional.of(
-                "the journal ends with #%d, MPP had ended it with #%d"
-                    .formatted(last, head.sequence())));
-      }
-      boolean same =
-          last == head.sequence()
-              && (newest.isEmpty() || newest.getFirst().hash().equals(head.hash()));
-      return new JournalEnd(
-          last,
-          head,
-          same
-              ? Optional.empty()
-              : Optional.of(
-                  last > head.sequence()
-                      ? "the journal has entries up to #%d, MPP had ended it with #%d"
-                          .formatted(last, head.sequence())
-                      : "the last entry of the journal, #%d, was changed".formatted(last)));
-    }
-  }
-
-  private NodeStore(FileChannel directoryLock, Database database, Writer writer, JournalEnd end) {
+  private NodeStore(FileChannel directoryLock, Database reader, Writer writer, Journal.End end) {
     this.directoryLock = directoryLock;
-    this.database = database;
+    this.reader = reader;
     this.writer = writer;
+    this.journal = new Journal(reader);
     this.lastSequence = end.lastSequence();
     this.tampering = end.tampering();
   }
@@ -115,37 +71,47 @@ public final class NodeStore implements AutoCloseable {
   static NodeStore open(Path directory, StoreListener listener, Duration retry)
       throws StoreException {
     FileChannel lock = lock(directory);
-    try {
-      Database database = Database.open(directory.resolve(FILE));
-      JournalEnd end = end(database);
-      NodeStore store =
-          new NodeStore(lock, database, new Writer(database, listener, retry, end.chainTo()), end);
-      store.writer.start();
-      return store;
-    } catch (StoreException e) {
-      try {
-        lock.close();
-      } catch (IOException suppressed) {
-        e.addSuppressed(suppressed);
-      }
-      throw e;
-    }
-  }
 
-  private static JournalEnd end(Database database) throws StoreException {
+    List<AutoCloseable> opened = new ArrayList<>(List.of(lock));
     try {
-      return database.read(JournalEnd::read);
+      Path file = directory.resolve(FILE);
+      SqliteLibrary.place(file);
+      Database writes = Database.durable(file);
+      opened.addFirst(writes);
+      writes.prepare();
+      Database reader = Database.durable(file);
+      opened.addFirst(reader);
+      Journal.End end = new Journal(reader).end();
+      return new NodeStore(lock, reader, new Writer(writes, listener, retry, end.chainTo()), end);
     } catch (StoreException e) {
-      database.close();
+      for (AutoCloseable each : opened) {
+        try {
+          each.close();
+        } catch (Exception suppressed) {
+          e.addSuppressed(suppressed);
+        }
+      }
       throw e;
     }
   }
 
   /** One process per data directory. */
   private static FileChannel lock(Path directory) throws StoreException {
+    Path file = directory.resolve("mpp.lock");
     try {
       Files.createDirectories(directory);
-      return taken(directory);
+      FileChannel channel = FileChannel.open(file, CREATE, READ, WRITE);
+      if (channel.tryLock() == null) {
+        channel.close();
+        String owner = Files.readString(file).strip();
+        throw inUse(directory, owner.isEmpty() ? "another process" : "process " + owner, null);
+      }
+      byte[] pid = (ProcessHandle.current().pid() + "\n").getBytes(StandardCharsets.US_ASCII);
+      channel.truncate(0).write(ByteBuffer.wrap(pid), 0);
+      return channel;
+    } catch (OverlappingFileLockException e) {
+      // Left open on purpose: with POSIX locks, closing it would drop the other holder's lock.
+      throw inUse(directory, "this process", e);
     } catch (IOException e) {
       throw new StoreException(
           "the data directory " + directory + " is not usable (" + e + "); check its permissions",
@@ -153,30 +119,7 @@ public final class NodeStore implements AutoCloseable {
     }
   }
 
-  private static FileChannel taken(Path directory) throws IOException, StoreException {
-    Path file = directory.resolve("mpp.lock");
-    FileChannel channel =
-        FileChannel.open(
-            file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
-    @Nullable FileLock lock;
-    try {
-      lock = channel.tryLock();
-    } catch (OverlappingFileLockException e) {
-      // Left open on purpose: with POSIX locks, closing it would drop the other holder's lock.
-      throw refusal(directory, "this process", e);
-    }
-    if (lock == null) {
-      channel.close();
-      String owner = Files.readString(file).strip();
-      throw refusal(directory, owner.isEmpty() ? "another process" : "process " + owner, null);
-    }
-    byte[] pid = (ProcessHandle.current().pid() + "\n").getBytes(StandardCharsets.US_ASCII);
-    channel.truncate(0);
-    channel.write(ByteBuffer.wrap(pid), 0);
-    return channel;
-  }
-
-  private static StoreException refusal(Path directory, String owner, @Nullable Throwable cause) {
+  private static StoreException inUse(Path directory, String owner, @Nullable Throwable cause) {
     return new StoreException(
         "the data directory %s is in use by %s; stop that process, or give this one its own data-dir"
             .formatted(directory, owner),
@@ -212,15 +155,12 @@ public final class NodeStore implements AutoCloseable {
    * @return whether some were removed and there may be more
    */
   public boolean prune(Retention retention, long wallMillis) throws StoreException {
-    Optional<Retention.Cut> cut = database.read(c -> retention.cut(c, wallMillis));
-    if (cut.isEmpty()) {
-      return false;
+
+    Retention.Cut cut = retention.cut(journal, wallMillis).orElse(null);
+    if (cut != null) {
+      await(append(cut.saying(), (batch, entry) -> batch.remove(cut.last(), entry)).durable());
     }
-    Retention.Cut c = cut.get();
-    JournalEvent saying =
-        c.event(wallMillis, JournalCheck.oldest(c.base(), c.last(), this::journal));
-    await(append(saying, (batch, entry) -> batch.remove(c.last(), entry)).durable());
-    return c.more();
+    return cut != null && cut.more();
   }
 
   /** Sequence of the last {@link #append}, committed or not; 0 for an empty journal. */
@@ -301,7 +241,7 @@ public final class NodeStore implements AutoCloseable {
 
   /** The journal entries that are asked for, oldest first. */
   public List<JournalEntry> journal(JournalQuery q) throws StoreException {
-    return database.read(c -> JournalRows.read(c, q));
+    return journal.read(q);
   }
 
   /**
@@ -313,7 +253,7 @@ public final class NodeStore implements AutoCloseable {
   public JournalReport verify(List<Testimony> testimonies) throws StoreException {
     List<Testimony> all = new ArrayList<>(testimonies);
     all.add(new Testimony("this process wrote", writer.head()));
-    return steady(database, all);
+    return JournalCheck.all(journal, all);
   }
 
   /**
@@ -323,30 +263,13 @@ public final class NodeStore implements AutoCloseable {
    */
   public static JournalReport verify(Path file, List<Testimony> testimonies) throws StoreException {
     if (!Files.isRegularFile(file)) {
-      throw new StoreException("there is no file " + file, null);
+      throw new StoreException("there is no file " + file);
     }
-    try (Database database = Database.readOnly(file)) {
-      long version = database.read(Schema::version);
-      if (version != Schema.VERSION) {
-        throw Schema.refused(file, version);
-      }
-      return steady(database, testimonies);
-    }
-  }
 
-  /** Again when the oldest entries were removed for their age while they were read. */
-  private static JournalReport steady(Database database, List<Testimony> testimonies)
-      throws StoreException {
-    JournalCheck.Pages pages =
-        (after, max) -> database.read(c -> JournalRows.read(c, JournalQuery.after(after, max)));
-    Optional<ChainMarks> now = database.read(ChainMarks::read);
-    while (true) {
-      JournalReport report = JournalCheck.run(now, testimonies, pages);
-      Optional<ChainMarks> after = database.read(ChainMarks::read);
-      if (after.map(ChainMarks::base).equals(now.map(ChainMarks::base))) {
-        return report;
-      }
-      now = after;
+    SqliteLibrary.place(file);
+    try (Database database = Database.readOnly(file)) {
+      database.requireOurs();
+      return JournalCheck.all(new Journal(database), testimonies);
     }
   }
 
@@ -369,16 +292,13 @@ public final class NodeStore implements AutoCloseable {
   @Override
   public void close() throws StoreException {
     writer.close();
+
     try (directoryLock;
-        database) {
-      // Both close, in reverse order, whatever the other does.
+        reader) {
+      writer.database.close(); // Then the others, in reverse order, whatever this does.
     } catch (IOException e) {
       throw new StoreException("the lock of the data directory cannot be released", e);
     }
-  }
-
-  Database database() {
-    return database;
   }
 
   private <T> List<T> kept(String kind, BiFunction<String, String, T> row) throws StoreException {
@@ -388,11 +308,11 @@ public final class NodeStore implements AutoCloseable {
   private <T> List<T> query(String which, String key, BiFunction<String, String, T> parse)
       throws StoreException {
     String sql = "SELECT key, value FROM setting WHERE " + which;
-    Database.Reading<ResultSet, T> row = r -> parse.apply(Database.text(r, 1), Database.text(r, 2));
+
     try {
-      return database.read(c -> Database.rows(c, sql, row, key));
+      return reader.rows(sql, r -> parse.apply(Database.text(r, 1), Database.text(r, 2)), key);
     } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException e) {
-      throw database.translate(new SQLException("a row is damaged: " + e.getMessage(), e));
+      throw reader.translate(new SQLException("a row is damaged: " + e.getMessage(), e));
     }
   }
 

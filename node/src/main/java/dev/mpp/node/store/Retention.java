@@ -1,12 +1,7 @@
 package dev.mpp.node.store;
 
-import static dev.mpp.node.store.Database.number;
-
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalReport.Fault;
-import java.sql.Connection;
-import java.sql.ResultSet;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -40,85 +35,62 @@ public record Retention(Duration keep, long size) {
   /**
    * The entries that go.
    *
-   * @param base what the first one of them is chained to
    * @param last the last one of them
-   * @param lastWallMillis its time
+   * @param saying what the journal has of it for good
    * @param more there are more to go
-   * @param why the limit that they are beyond
    */
-  record Cut(JournalHead base, JournalHead last, long lastWallMillis, boolean more, String why) {
-
-    /** What the journal has of it for good. */
-    JournalEvent event(long wallMillis, Optional<Fault> fault) {
-      String found =
-          fault.map(f -> "they were NOT whole: " + f.text()).orElse("they were checked and whole");
-      return new JournalEvent(
-          wallMillis,
-          "",
-          KIND,
-          "journal",
-          "",
-          "",
-          0,
-          "entries #%d to #%d, the last one of %s, were removed (%s); %s%s%s"
-              .formatted(
-                  base.sequence() + 1,
-                  last.sequence(),
-                  Instant.ofEpochMilli(lastWallMillis).truncatedTo(ChronoUnit.SECONDS),
-                  why,
-                  found,
-                  BEHIND,
-                  last),
-          "");
-    }
-  }
+  record Cut(JournalHead last, JournalEvent saying, boolean more) {}
 
   /** Whether the entry says that the chain begins behind this one. */
   static boolean says(JournalEvent event, JournalHead base) {
     return event.kind().equals(KIND) && event.reason().endsWith(BEHIND + base);
   }
 
-  /** What has to go now; empty when nothing has to. */
-  Optional<Cut> cut(Connection connection, long wallMillis) throws SQLException {
-    Optional<ChainMarks> marks = ChainMarks.read(connection);
-    long oldest = number(connection, "SELECT COALESCE(MIN(sequence), 0) FROM journal");
-    long newest = number(connection, "SELECT COALESCE(MAX(sequence), 0) FROM journal");
-    if (marks.isEmpty() || newest - oldest < ALWAYS) {
+  /** What has to go now, after it was checked; empty when nothing has to. */
+  Optional<Cut> cut(Journal journal, long wallMillis) throws StoreException {
+    Database file = journal.database();
+    JournalHead base = journal.marks().map(Journal.Marks::base).orElse(null);
+    long oldest = file.number("SELECT COALESCE(MIN(sequence), 0) FROM journal");
+    long newest = file.number("SELECT COALESCE(MAX(sequence), 0) FROM journal");
+    if (base == null || newest - oldest < ALWAYS) {
       return Optional.empty(); // Of a chain whose ends are unknown nothing is removed.
     }
-    long used =
-        number(connection, "PRAGMA page_size")
-            * (number(connection, "PRAGMA page_count")
-                - number(connection, "PRAGMA freelist_count"));
-    long old = tooOld(connection, oldest, wallMillis);
+    long pages = file.number("PRAGMA page_count") - file.number("PRAGMA freelist_count");
+    long used = pages * file.number("PRAGMA page_size");
+    long old = tooOld(file, oldest, wallMillis);
     long large = used <= size ? 0 : oldest + (long) ((newest - oldest) * (1 - 0.9 * size / used));
     long wanted = Math.min(Math.max(old, large), newest - ALWAYS);
-    if (wanted < oldest) {
+    long through = Math.min(wanted, oldest + AT_ONCE - 1);
+    // Somebody may have taken the very last one out: then it is the one before.
+    JournalEntry entry = journal.latest(through).orElse(null);
+    if (entry == null) {
       return Optional.empty();
     }
-    long last = Math.min(wanted, oldest + AT_ONCE - 1);
-    String why =
-        large > old
-            ? "more than %,d MB".formatted(size >> 20)
-            : "older than " + keep.toDays() + " days";
-    // Somebody may have taken the very last one out: then it is the one before.
-    String sql =
-        "SELECT sequence, hash, wall_millis FROM journal WHERE sequence <= ? ORDER BY sequence DESC LIMIT 1";
-    Database.Reading<ResultSet, Cut> cut =
-        row ->
-            new Cut(marks.get().base(), ChainMarks.mark(row), row.getLong(3), last < wanted, why);
-    return Database.rows(connection, sql, cut, last).stream().findFirst();
+    JournalHead last = Journal.head(entry.sequence(), entry.hash());
+    Optional<Fault> fault = JournalCheck.oldest(journal, base, last.sequence());
+    String text =
+        "entries #%d to #%d, the last one of %s, were removed (%s); they were %s%s"
+            .formatted(
+                base.sequence() + 1,
+                last.sequence(),
+                Instant.ofEpochMilli(entry.event().wallMillis()).truncatedTo(ChronoUnit.SECONDS),
+                large > old
+                    ? "more than %,d MB".formatted(size >> 20)
+                    : "older than " + keep.toDays() + " days",
+                fault.map(f -> "NOT whole: " + f.text()).orElse("checked and whole"),
+                BEHIND + last);
+    JournalEvent saying = new JournalEvent(wallMillis, "", KIND, "journal", "", "", 0, text, "");
+    return Optional.of(new Cut(last, saying, through < wanted));
   }
 
   /** The last one that is older than {@code keep}; 0 when it is not worth an entry yet. */
-  private long tooOld(Connection connection, long oldest, long wallMillis) throws SQLException {
+  private long tooOld(Database file, long oldest, long wallMillis) throws StoreException {
     long limit = wallMillis - keep.toMillis();
-    long first = number(connection, "SELECT wall_millis FROM journal WHERE sequence = " + oldest);
+    long first = file.number("SELECT wall_millis FROM journal WHERE sequence = ?", oldest);
     if (first >= limit - keep.toMillis() / 50) {
       return 0;
     }
-    return number(
-        connection,
+    return file.number(
         "SELECT COALESCE((SELECT sequence FROM journal WHERE wall_millis >= ? ORDER BY sequence LIMIT 1) - 1, (SELECT MAX(sequence) FROM journal))",
         limit);
   }

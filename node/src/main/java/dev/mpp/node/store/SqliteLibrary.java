@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * SQLite is a native library, which the driver unpacks into the folder for temporary files. On
@@ -22,10 +23,11 @@ final class SqliteLibrary {
   /**
    * Before the driver is used for the first time.
    *
-   * @param data where this process writes
+   * @param file of the store, beside which this process writes
    * @throws StoreException if the library cannot be executed in either place
    */
-  static synchronized void place(Path data) throws StoreException {
+  static synchronized void place(Path file) throws StoreException {
+    Path data = Objects.requireNonNull(file.toAbsolutePath().getParent());
     Path usual = Path.of(System.getProperty("java.io.tmpdir"));
     tidy(usual);
     tidy(data);
@@ -35,10 +37,9 @@ final class SqliteLibrary {
     if (noexec(mounts(), data)) {
       throw new StoreException(
           "nothing can be executed in %s nor in %s (mounted noexec), and SQLite's library has to be: name another folder with MPP_JAVA_OPTS=-D%s=FOLDER"
-              .formatted(usual, data, FOLDER),
-          null);
+              .formatted(usual, data, FOLDER));
     }
-    System.setProperty(FOLDER, data.toAbsolutePath().toString());
+    System.setProperty(FOLDER, data.toString());
   }
 
   /**

@@ -1,11 +1,17 @@
 package dev.mpp.node.store;
 
 import dev.mpp.core.journal.JournalHead;
-import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The one thread that writes. Everything that arrives while a commit runs makes the next batch, so
@@ -15,16 +21,60 @@ final class Writer implements AutoCloseable {
   /** Entries kept in memory while the disk refuses them; more are refused to the caller. */
   static final int CAPACITY = 100_000;
 
-  private final Database database;
+  /** Writes that are committed together. Of several values of one key the last counts. */
+  static final class Batch {
+    private final Map<String, Optional<String>> values = new LinkedHashMap<>();
+    private final List<JournalEntry> entries = new ArrayList<>();
+    final List<CompletableFuture<Void>> tickets = new ArrayList<>();
+
+    /** Entries up to this one are removed. */
+    private @Nullable JournalHead base;
+
+    /** One for all values: states may change for hours while the disk refuses them. */
+    private @Nullable CompletableFuture<Void> valuesTicket;
+
+    /**
+     * @param value empty to forget it
+     */
+    CompletableFuture<Void> add(String key, Optional<String> value) {
+      values.put(key, value);
+      valuesTicket = Objects.requireNonNullElseGet(valuesTicket, this::ticket);
+      return valuesTicket;
+    }
+
+    CompletableFuture<Void> add(JournalEntry entry) {
+      entries.add(entry);
+      return ticket();
+    }
+
+    /** Removes the entries up to this one, and writes the one that says so. */
+    CompletableFuture<Void> remove(JournalHead last, JournalEntry saying) {
+      base = last;
+      return add(saying);
+    }
+
+    CompletableFuture<Void> ticket() {
+      tickets.add(new CompletableFuture<>());
+      return tickets.getLast();
+    }
+
+    private void abandon(StoreException why) {
+      tickets.forEach(t -> t.completeExceptionally(why));
+    }
+  }
+
+  final Database database;
   private final StoreListener listener;
   private final Duration retry;
-
-  private final Thread thread;
+  private final Thread thread = Thread.ofPlatform().name("mpp-store").daemon().unstarted(this::run);
   private Batch open = new Batch();
   private boolean closing;
   private volatile JournalHead head;
 
   /**
+   * Starts at once.
+   *
+   * @param database for this thread alone
    * @param head what the next journal entry is chained to
    */
   Writer(Database database, StoreListener listener, Duration retry, JournalHead head) {
@@ -32,10 +82,6 @@ final class Writer implements AutoCloseable {
     this.database = database;
     this.listener = listener;
     this.retry = retry;
-    this.thread = Thread.ofPlatform().name("mpp-store").daemon().unstarted(this::run);
-  }
-
-  void start() {
     thread.start();
   }
 
@@ -51,11 +97,11 @@ final class Writer implements AutoCloseable {
    */
   synchronized CompletableFuture<Void> add(Function<Batch, CompletableFuture<Void>> write) {
     if (closing) {
-      return CompletableFuture.failedFuture(new StoreException("the store is closed", null));
+      return CompletableFuture.failedFuture(new StoreException("the store is closed"));
     }
-    if (open.entries() >= CAPACITY) {
+    if (open.entries.size() >= CAPACITY) {
       return CompletableFuture.failedFuture(
-          new StoreException("the disk does not accept the journal and memory is full", null));
+          new StoreException("the disk does not accept the journal and memory is full"));
     }
     CompletableFuture<Void> ticket = write.apply(open);
     notifyAll();
@@ -63,12 +109,16 @@ final class Writer implements AutoCloseable {
   }
 
   private void run() {
+    Batch batch = new Batch();
     try {
-      for (Batch batch = next(); !batch.isEmpty(); batch = next()) {
+      for (batch = next(); !batch.tickets.isEmpty(); batch = next()) {
         persist(batch);
       }
     } catch (InterruptedException e) {
       // Nobody else has this thread.
+    } catch (RuntimeException e) {
+      batch.abandon(new StoreException("the writer failed: " + e, e));
+      throw e;
     } finally {
       end();
     }
@@ -77,12 +127,12 @@ final class Writer implements AutoCloseable {
   /** Nobody may wait for a thread that is gone. */
   private synchronized void end() {
     closing = true;
-    open.abandon(new StoreException("the store is closed", null));
+    open.abandon(new StoreException("the store is closed"));
   }
 
   /** Waits for work; an empty batch means the end. */
   private synchronized Batch next() throws InterruptedException {
-    while (open.isEmpty() && !closing) {
+    while (open.tickets.isEmpty() && !closing) {
       wait();
     }
     Batch batch = open;
@@ -91,33 +141,39 @@ final class Writer implements AutoCloseable {
   }
 
   private void persist(Batch batch) {
-    try {
-      untilDone(batch);
-    } catch (RuntimeException e) {
-      batch.abandon(new StoreException("the writer failed: " + e, e));
-      throw e;
-    }
-  }
-
-  private void untilDone(Batch batch) {
     for (int attempts = 1; ; attempts++) {
-      StoreException failure;
       try {
-        head = batch.commit(database.writer(), head);
-        batch.done();
+        head = database.transaction(() -> write(batch));
+        batch.tickets.forEach(t -> t.complete(null));
         if (attempts > 1) {
           listener.recovered();
         }
         return;
-      } catch (SQLException e) {
-        failure = database.translate(e);
-      }
-      listener.failed(failure, attempts);
-      if (!pause()) {
-        batch.abandon(failure);
-        return;
+      } catch (StoreException failure) {
+        listener.failed(failure, attempts);
+        if (!pause()) {
+          batch.abandon(failure);
+          return;
+        }
       }
     }
+  }
+
+  /** Returns the head of the journal after it; safe to repeat after a failure. */
+  private JournalHead write(Batch batch) throws StoreException {
+    List<List<?>> set = new ArrayList<>();
+    List<List<?>> forgotten = new ArrayList<>();
+    batch.values.forEach(
+        (key, value) ->
+            value.ifPresentOrElse(
+                v -> set.add(List.of(key, v)), () -> forgotten.add(List.of(key))));
+    database.executeEach("INSERT OR REPLACE INTO setting VALUES (?,?)", set);
+    database.executeEach("DELETE FROM setting WHERE key = ?", forgotten);
+    Journal journal = new Journal(database);
+    if (batch.base != null) {
+      journal.remove(batch.base);
+    }
+    return batch.entries.isEmpty() ? head : journal.append(head, batch.entries);
   }
 
   /** Whether another attempt makes sense. */

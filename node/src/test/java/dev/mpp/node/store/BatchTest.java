@@ -8,10 +8,10 @@ import org.junit.jupiter.api.Test;
 class BatchTest {
   @Test
   void statesThatWaitForTheDiskTakeNoMoreRoomThanTheNodes() {
-    Batch batch = new Batch();
+    Writer.Batch batch = new Writer.Batch();
     for (int req = 0; req < 10_000; req++) {
       var unused = batch.add("node 10.0.0." + req % 3, Optional.of("FAIL " + req));
     }
-    assertEquals(1, batch.tickets());
+    assertEquals(1, batch.tickets.size());
   }
 }

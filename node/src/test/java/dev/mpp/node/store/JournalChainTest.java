@@ -143,7 +143,7 @@ class JournalChainTest {
     }
     String before3 = hashOf(3);
     assertEquals(before3, hashOf(3));
-    String hash = new JournalChain().hash(before3, 4, forged);
+    String hash = Journal.hash(before3, new JournalEntry(4, forged));
     sql("UPDATE journal SET subject = 'forged', hash = '" + hash + "' WHERE sequence = 4");
     assertFault(Kind.CHANGED, 5, "or #4 was, together with its hash");
     assertFalse(before.equals(hash));

@@ -153,7 +153,7 @@ class StoreTest {
   @Test
   void settingsAreDurable() throws Exception {
     try (NodeStore store = open();
-        Statement statement = store.database().read(c -> c).createStatement()) {
+        Statement statement = store.reader.connection.createStatement()) {
       assertEquals("wal", statement.executeQuery("PRAGMA journal_mode").getString(1));
       assertEquals(2, statement.executeQuery("PRAGMA synchronous").getInt(1));
     }
@@ -245,7 +245,7 @@ class StoreTest {
   }
 
   private static void limitPages(NodeStore store, int pages) {
-    try (Statement statement = store.database().writer().createStatement()) {
+    try (Statement statement = store.writer.database.connection.createStatement()) {
       statement.execute("PRAGMA max_page_count = " + pages);
     } catch (SQLException e) {
       throw new IllegalStateException(e);

@@ -8,7 +8,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.ready.ServerTraits;
-import dev.mpp.node.wire.TraitsCodec;
 import dev.mpp.node.wire.TwinCodec;
 import dev.mpp.node.wire.ViewCodec;
 
@@ -53,11 +52,11 @@ final class MessageFuzz {
   static void traits(byte[] input) {
     ServerTraits traits;
     try {
-      traits = TraitsCodec.decode(dev.mpp.proto.v1.ServerTraits.parseFrom(input));
+      traits = ViewCodec.decode(dev.mpp.proto.v1.ServerTraits.parseFrom(input));
     } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
       return;
     }
-    assertEquals(traits, TraitsCodec.decode(TraitsCodec.encode(traits)));
+    assertEquals(traits, ViewCodec.decode(ViewCodec.encode(traits)));
   }
 
   static void twin(byte[] input) {

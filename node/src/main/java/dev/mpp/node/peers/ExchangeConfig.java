@@ -66,10 +66,6 @@ public record ExchangeConfig(
       return name(site.name(), instance);
     }
 
-    boolean isThe(String site, String instance) {
-      return name().equals(name(site, instance));
-    }
-
     /** The name of a process of a site. */
     public static String name(String site, String instance) {
       return instance.isEmpty() ? site : site + "." + instance;

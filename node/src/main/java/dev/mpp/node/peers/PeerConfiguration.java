@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /**
  * What a peer answered when it was asked for its configuration. Asked over a connection of its own:
@@ -28,20 +29,18 @@ public record PeerConfiguration(
   private static final long SECONDS = 3;
 
   static List<PeerConfiguration> ofAll(ExchangeConfig config, GrpcTransport transport) {
-    List<CompletableFuture<PeerConfiguration>> asked =
-        config.peers().stream()
-            .map(
-                p ->
-                    CompletableFuture.supplyAsync(
-                        () -> of(p, config.deployment(), transport), Thread::startVirtualThread))
-            .toList();
+    Function<ExchangeConfig.Peer, CompletableFuture<PeerConfiguration>> ask =
+        p ->
+            CompletableFuture.supplyAsync(
+                () -> of(p, config.deployment(), transport), Thread::startVirtualThread);
+    List<CompletableFuture<PeerConfiguration>> asked = config.peers().stream().map(ask).toList();
     return asked.stream().map(CompletableFuture::join).toList();
   }
 
   private static PeerConfiguration of(
       ExchangeConfig.Peer peer, String deployment, GrpcTransport transport) {
     PeerRule rule = PeerRule.site(deployment, peer.site().name());
-    String problem = "";
+
     for (InetSocketAddress address : peer.addresses()) {
       ManagedChannel channel =
           transport.channel(address.getHostString(), address.getPort(), rule).build();
@@ -50,19 +49,16 @@ public record PeerConfiguration(
             PeerExchangeGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(SECONDS, TimeUnit.SECONDS)
                 .configuration(ConfigurationRequest.getDefaultInstance());
-        return new PeerConfiguration(peer.name(), Optional.of(decode(reply)), "");
+        Map<String, String> keys = new LinkedHashMap<>();
+        reply.getKeysList().forEach(k -> keys.put(k.getKey(), k.getValue()));
+        var said = new ExchangeConfig.Configuration(reply.getConfigHash(), () -> keys);
+        return new PeerConfiguration(peer.name(), Optional.of(said), "");
       } catch (StatusRuntimeException e) {
-        problem = "it does not answer";
+        // Perhaps at its next address.
       } finally {
         channel.shutdownNow();
       }
     }
-    return new PeerConfiguration(peer.name(), Optional.empty(), problem);
-  }
-
-  private static ExchangeConfig.Configuration decode(ConfigurationReply reply) {
-    Map<String, String> keys = new LinkedHashMap<>();
-    reply.getKeysList().forEach(k -> keys.put(k.getKey(), k.getValue()));
-    return new ExchangeConfig.Configuration(reply.getConfigHash(), () -> keys);
+    return new PeerConfiguration(peer.name(), Optional.empty(), "it does not answer");
   }
 }

@@ -1,14 +1,14 @@
 package dev.mpp.node.peers;
 
+import static dev.mpp.node.peers.PeerStream.NO_RTT;
+
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.ready.ServerTraits;
 import dev.mpp.node.wire.Caller;
 import dev.mpp.node.wire.Deliveries;
 import dev.mpp.node.wire.GrpcTransport;
-import dev.mpp.node.wire.TraitsCodec;
 import dev.mpp.node.wire.ViewCodec;
-import dev.mpp.proto.v1.ConfigKey;
 import dev.mpp.proto.v1.ConfigurationReply;
 import dev.mpp.proto.v1.ConfigurationRequest;
 import dev.mpp.proto.v1.Hello;
@@ -20,15 +20,12 @@ import dev.mpp.tls.Refusal;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.Status;
-import io.grpc.stub.ClientCallStreamObserver;
-import io.grpc.stub.ClientResponseObserver;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -36,18 +33,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -99,6 +93,7 @@ public final class PeerExchange implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerExchange.class);
   private static final String DOOR = "exchange";
+  private static final int PROTOCOL_VERSION = 2;
 
   /** Nanoseconds between heartbeats. */
   private static final long HEARTBEAT = 500_000_000L;
@@ -111,15 +106,15 @@ public final class PeerExchange implements AutoCloseable {
   /** Of one connection: a stream, and a question. What waits for its end is in memory. */
   private static final int MOST_CALLS = 2;
 
+  /** So many warnings are not said again, however often a peer retries. */
+  private static final int REMEMBERED = 200;
+
   private final ExchangeConfig config;
   private final GrpcTransport transport;
   private final LongSupplier nanos;
   private final Listener listener;
-  private final LogOnce once = new LogOnce();
   private final ScheduledThreadPoolExecutor thread;
-  private final Map<String, PeerLink> links = new LinkedHashMap<>();
-  private final List<Dialler> diallers = new ArrayList<>();
-  private final InboundStreams inbound = new InboundStreams();
+  private final Map<String, Link> links = new LinkedHashMap<>();
   private final AtomicReference<@Nullable SiteView> newest = new AtomicReference<>();
 
   /** The newest about each server of this site, and about what people were told, as they came. */
@@ -132,7 +127,8 @@ public final class PeerExchange implements AutoCloseable {
 
   private @Nullable Server server;
   // Exchange thread only.
-  private final Map<SiteId, Map<String, Link>> told = new HashMap<>();
+  private final Set<Stream> inbound = new LinkedHashSet<>();
+  private final SequencedSet<String> warned = new LinkedHashSet<>();
   private @Nullable SiteView encoded;
   private @Nullable PeerMessage message;
   private long tickedAt;
@@ -152,35 +148,10 @@ public final class PeerExchange implements AutoCloseable {
     this.listener = listener;
     this.flushNotBefore = nanos.getAsLong();
     this.authority = transport.authority();
-    this.thread =
-        new ScheduledThreadPoolExecutor(
-            1,
-            Thread.ofPlatform().daemon().name("exchange-" + config.self()).factory(),
-            // gRPC may still hand in callbacks of calls that close() has cancelled.
-            new ThreadPoolExecutor.DiscardPolicy());
+
+    this.thread = GrpcTransport.thread("exchange-" + config.self());
     thread.setRemoveOnCancelPolicy(true);
-
-    for (ExchangeConfig.Peer peer : config.peers()) {
-      links.put(peer.name(), new PeerLink(peer.site(), listener, now -> changed(peer, now), once));
-      diallers.add(new Dialler(peer));
-    }
-  }
-
-  /** The links to the two processes of a site are told as one: the site is up while either is. */
-  private void changed(ExchangeConfig.Peer peer, Link now) {
-    Map<String, Link> processes = told.computeIfAbsent(peer.site(), site -> new TreeMap<>());
-    Link before = best(processes, peer.site());
-    processes.put(peer.instance(), now);
-    Link after = best(processes, peer.site());
-    if (peer.instance().isEmpty()
-        || before.up() != after.up()
-        || before.rttMicros() != after.rttMicros()) {
-      listener.linkChanged(peer.site(), after.up(), after.rttMicros());
-    }
-  }
-
-  private static Link best(Map<String, Link> processes, SiteId site) {
-    return processes.values().stream().filter(Link::up).findFirst().orElse(Link.down(site));
+    config.peers().forEach(peer -> links.put(peer.name(), new Link(peer)));
   }
 
   /**
@@ -194,19 +165,17 @@ public final class PeerExchange implements AutoCloseable {
             .server(config.bind(), DOOR, PeerRule.anySite(config.deployment()))
             .executor(thread)
             .maxConcurrentCallsPerConnection(MOST_CALLS)
-            .addService(transport.service(DOOR, inbound))
+            .addService(transport.service(DOOR, new Service()))
             .build()
             .start();
-    thread.execute(() -> diallers.forEach(Dialler::dial));
+    thread.execute(() -> links.values().forEach(Link::dial));
     tickedAt = nanos.getAsLong();
     judgeFrom = tickedAt;
 
     var unused = thread.scheduleAtFixedRate(this::tick, TICK, TICK, TimeUnit.NANOSECONDS);
-    LOG.info(
-        "exchanging views with {} peers, listening on {}:{}",
-        links.size(),
-        config.bind().getHostString(),
-        port());
+
+    String at = config.bind().getHostString() + ":" + port();
+    LOG.info("exchanging views with {} peers, listening on {}", links.size(), at);
   }
 
   /** The port it listens on, -1 before the start. */
@@ -225,14 +194,9 @@ public final class PeerExchange implements AutoCloseable {
 
   /** Tells the peers what a server of this site is like, when they have time; returns at once. */
   public void publish(ServerTraits own) {
-    publish(
-        own.service() + " " + own.address(),
-        PeerMessage.newBuilder().setTraits(TraitsCodec.encode(own)).build());
-  }
 
-  /** Asks every peer for its configuration; blocks, a few seconds at most. */
-  public List<PeerConfiguration> configurations() {
-    return PeerConfiguration.ofAll(config, transport);
+    PeerMessage told = PeerMessage.newBuilder().setTraits(ViewCodec.encode(own)).build();
+    publish(own.service() + " " + own.address(), told);
   }
 
   /** Tells the peers of which events people heard; returns at once. */
@@ -251,9 +215,9 @@ public final class PeerExchange implements AutoCloseable {
     }
   }
 
-  /** The connections as they are now, one for every configured peer. */
-  public List<Link> links() {
-    return links.values().stream().map(PeerLink::state).toList();
+  /** Asks every peer for its configuration; blocks, a few seconds at most. */
+  public List<PeerConfiguration> configurations() {
+    return PeerConfiguration.ofAll(config, transport);
   }
 
   /** Stops listening and drops every stream; nothing is delivered after it returns. */
@@ -278,14 +242,9 @@ public final class PeerExchange implements AutoCloseable {
   }
 
   private void stop() {
-    diallers.forEach(Dialler::stop);
+    links.values().forEach(Link::stop);
     Status why = Status.UNAVAILABLE.withDescription(config.self() + " is shutting down");
-    List.copyOf(inbound.open.keySet()).forEach(s -> s.close(why));
-  }
-
-  private boolean paired(PeerStream stream) {
-    return links.values().stream()
-        .anyMatch(link -> link.rests(stream, true) || link.rests(stream, false));
+    List.copyOf(inbound).forEach(s -> s.close(why));
   }
 
   private void tick() {
@@ -296,33 +255,26 @@ public final class PeerExchange implements AutoCloseable {
         judgeFrom = now + 2 * TICK;
       }
       tickedAt = now;
-      judgeAnew();
-      for (PeerStream stream : streams()) {
-        if (now - judgeFrom >= 0 && stream.silentNanos(now) > SILENCE) {
-          stream.close(
-              Status.UNAVAILABLE.withDescription(
-                  "nothing heard for " + stream.silentNanos(now) / 1_000_000 + " ms"));
+
+      // Whoever was dialled under another authority shows his certificate again.
+      List<X509Certificate> before = authority;
+      authority = transport.authority();
+      if (!authority.equals(before)) {
+        Status why = Status.UNAVAILABLE.withDescription("the authority was changed");
+        streams().stream().filter(s -> s.dialled).forEach(s -> s.close(why));
+      }
+      for (Stream stream : streams()) {
+        long silent = stream.silentNanos(now);
+        if (now - judgeFrom >= 0 && silent > SILENCE) {
+          String why = "nothing heard for " + silent / 1_000_000 + " ms";
+          stream.close(Status.UNAVAILABLE.withDescription(why));
         } else {
-          stream.heartbeat(now, HEARTBEAT * (paired(stream) ? 2 : 1));
-          stream.flushTraits();
+          stream.heartbeat(now, HEARTBEAT * (stream.paired() ? 2 : 1));
+          stream.flush(traits);
         }
       }
     } catch (RuntimeException e) {
       LOG.error("exchange tick failed", e);
-    }
-  }
-
-  /** Whoever was dialled under another authority shows his certificate again. */
-  private void judgeAnew() {
-    List<X509Certificate> now = transport.authority();
-    if (!now.equals(authority)) {
-      authority = now;
-      for (Dialler dialler : diallers) {
-        PeerStream stream = dialler.stream;
-        if (stream != null) {
-          stream.close(Status.UNAVAILABLE.withDescription("the authority was changed"));
-        }
-      }
     }
   }
 
@@ -334,8 +286,8 @@ public final class PeerExchange implements AutoCloseable {
     boolean steady = begin - flushedAt >= HEARTBEAT / 5 * 4;
     flushedAt = begin;
     outboundsTurn = !outboundsTurn;
-    for (PeerStream stream : streams()) {
-      if (!steady || links.values().stream().noneMatch(l -> l.rests(stream, outboundsTurn))) {
+    for (Stream stream : streams()) {
+      if (!steady || !stream.paired() || stream.dialled == outboundsTurn) {
         stream.flush();
       }
     }
@@ -344,281 +296,370 @@ public final class PeerExchange implements AutoCloseable {
     flushNotBefore = end + (end - begin);
   }
 
-  private List<PeerStream> streams() {
-    List<PeerStream> all = new ArrayList<>(inbound.open.keySet());
-    for (Dialler dialler : diallers) {
-      Optional.ofNullable(dialler.stream).ifPresent(all::add);
-    }
+  private List<Stream> streams() {
+    List<Stream> all = new ArrayList<>(inbound);
+    links.values().stream().map(link -> link.out).filter(Objects::nonNull).forEach(all::add);
     return all;
   }
 
-  /**
-   * What a stream is tied to.
-   *
-   * @param dialler that opened it, null for an inbound stream
-   * @param certified of an inbound stream, what its certificate says; the handshake of an outbound
-   *     one has seen to it that the dialled site answers
-   */
-  private final class Ends implements PeerStream.Owner {
-    private final @Nullable Dialler dialler;
-    private @Nullable PeerLink link;
-    private final Optional<Identity> certified;
+  private void warnOnce(String line) {
+    if (warned.add(line)) {
+      if (warned.size() > REMEMBERED) {
+        warned.removeFirst();
+      }
+      LOG.warn(line);
+    }
+  }
+
+  private Hello ownHello() {
+    return Hello.newBuilder()
+        .setSite(config.self().name())
+        .setIncarnation(config.incarnation())
+        .setProtocolVersion(PROTOCOL_VERSION)
+        .setDeployment(config.deployment())
+        .setConfigHash(config.configuration().get().hash())
+        .setInstance(config.instance())
+        .setLedgerFormat(config.ledger().get().format())
+        .setLedgerMember(config.ledger().get().member())
+        .build();
+  }
+
+  private static String printable(String text) {
+    String clean = text.replaceAll("[^ -~]", "?");
+    return clean.length() > 80 ? clean.substring(0, 80) + "…" : clean;
+  }
+
+  /** A stream of this exchange: whom it lets in, and where that goes which it hears. */
+  private final class Stream extends PeerStream {
+    /** Of the other end, with the port. */
+    private final String address;
+
+    private final boolean dialled;
+
+    /**
+     * Of an inbound stream with TLS, what its certificate says; the handshake of an outbound one
+     * has seen to it that the dialled site answers.
+     */
+    private final @Nullable Identity certified;
+
+    private final ViewParts parts = new ViewParts();
+
+    /** Of an inbound stream: once its hello was let in. */
+    private @Nullable Link link;
+
+    private String incarnation = "";
     private boolean refused;
 
-    Ends(@Nullable Dialler dialler, Optional<Identity> certified) {
-      this.dialler = dialler;
+    Stream(String address, @Nullable Link dialling, @Nullable Identity certified) {
+      super(nanos, ownHello());
+      this.address = address;
+      this.link = dialling;
+      this.dialled = dialling != null;
       this.certified = certified;
     }
 
+    /** Whether its peer has a stream in each direction. */
+    boolean paired() {
+      return link != null && link.in != null && link.out != null && link.out.established();
+    }
+
+    /** Whose streams are counted together; empty without TLS. */
+    String owner() {
+      return certified == null ? "" : certified.name();
+    }
+
+    private String host() {
+      return address.replaceFirst(":\\d+$", "");
+    }
+
     @Override
-    public Optional<Status> hello(PeerStream stream, Hello theirs) {
-      Optional<ExchangeConfig.Peer> dialled = Optional.ofNullable(dialler).map(d -> d.peer);
-      Optional<Status> refusal = HelloCheck.refusal(config, theirs, dialled, certified);
-      if (refusal.isPresent()) {
-        refused = true;
-        String host = stream.remote().replaceFirst(":\\d+$", "");
-        String why = String.valueOf(refusal.get().getDescription());
-        once.warn("refused a peer at " + host + ": " + why);
-        transport.rejected(DOOR, host, why);
-        return refusal;
+    Optional<Status> refusal(Hello theirs) {
+      String name = ExchangeConfig.Peer.name(theirs.getSite(), theirs.getInstance());
+      Link known = links.get(name);
+      Status status = Status.PERMISSION_DENIED;
+      String why;
+      if (certified != null && !certified.name().equals(theirs.getSite())) {
+        why =
+            "it says that it is site \"%s\", and its certificate is of %s"
+                .formatted(printable(theirs.getSite()), certified);
+      } else if (!theirs.getDeployment().equals(config.deployment())) {
+        why =
+            "it belongs to deployment \"%s\", this is \"%s\""
+                .formatted(printable(theirs.getDeployment()), config.deployment());
+      } else if (link != null && !link.equals(known)) {
+        why = "it is site \"" + printable(name) + "\", not " + link.peer.name();
+      } else if (theirs.getSite().equals(config.self().name())) {
+        why = "it claims to be this very site, " + config.self();
+      } else if (known == null) {
+        why = "site \"" + printable(name) + "\" is not in the configuration of " + config.self();
+      } else if (theirs.getProtocolVersion() < PROTOCOL_VERSION) {
+        status = Status.FAILED_PRECONDITION;
+        why =
+            "it speaks protocol %s, at least %s is needed"
+                .formatted(theirs.getProtocolVersion(), PROTOCOL_VERSION);
+      } else {
+        link = known;
+        greeted(known.peer, theirs);
+        return Optional.empty();
       }
-      link = links.get(ExchangeConfig.Peer.name(theirs.getSite(), theirs.getInstance()));
-      ExchangeConfig.Ledger ledger =
-          new ExchangeConfig.Ledger(theirs.getLedgerFormat(), theirs.getLedgerMember());
-      config.peers().stream()
-          .filter(p -> p.isThe(theirs.getSite(), theirs.getInstance()))
-          .forEach(p -> listener.greeted(p, theirs.getConfigHash(), ledger));
-      if (!theirs.getConfigHash().equals(config.configuration().get().hash())) {
-        once.warn(
+      refused = true;
+      warnOnce("refused a peer at " + host() + ": " + why);
+      transport.rejected(DOOR, host(), why);
+      return Optional.of(status.withDescription(why));
+    }
+
+    private void greeted(ExchangeConfig.Peer peer, Hello theirs) {
+      var ledger = new ExchangeConfig.Ledger(theirs.getLedgerFormat(), theirs.getLedgerMember());
+      listener.greeted(peer, theirs.getConfigHash(), ledger);
+      String own = config.configuration().get().hash();
+      if (!theirs.getConfigHash().equals(own)) {
+        warnOnce(
             "peer %s runs another configuration of the deployment: its hash is %s, here %s"
-                .formatted(
-                    theirs.getSite(), theirs.getConfigHash(), config.configuration().get().hash()));
-      }
-      return Optional.empty();
-    }
-
-    @Override
-    public void established(PeerStream stream) {
-      if (dialler != null) {
-        dialler.failures = 0; // the next one is a first one
-      }
-      if (link != null) {
-        link.attach(stream, dialler != null);
+                .formatted(theirs.getSite(), theirs.getConfigHash(), own));
       }
     }
 
     @Override
-    public @Nullable PeerMessage view() {
+    void accepted(Hello theirs) {
+      incarnation = theirs.getIncarnation();
+      Objects.requireNonNull(link).attach(this);
+    }
+
+    @Override
+    @Nullable PeerMessage view() {
       SiteView view = newest.get();
       if (view != null && view != encoded) {
         encoded = view;
-        PeerMessage before = message;
-        dev.mpp.proto.v1.SiteView next = ViewCodec.encode(view);
-        message =
-            PeerMessage.newBuilder()
-                .setView(before == null ? next : ViewParts.sharing(before.getView(), next))
-                .build();
+        var next = ViewCodec.encode(view);
+        var shared = message == null ? next : ViewParts.sharing(message.getView(), next);
+        message = PeerMessage.newBuilder().setView(shared).build();
       }
       return message;
     }
 
     @Override
-    public SortedMap<Long, PeerMessage> traits() {
-      return Collections.unmodifiableSortedMap(traits);
-    }
-
-    @Override
-    public void told(PeerMessage message) {
-      if (link != null) {
-        link.told(message);
+    void heard(PeerMessage said, long arrival, long rttNanos) {
+      Link from = Objects.requireNonNull(link);
+      from.update(rttNanos == NO_RTT ? NO_RTT : rttNanos / 1_000, "");
+      if (said.hasView()) {
+        from.received(this, said.getView(), arrival);
+      } else if (said.hasTraits() || said.hasTold()) {
+        from.told(said);
       }
     }
 
     @Override
-    public void received(PeerStream stream, dev.mpp.proto.v1.SiteView view, long arrival) {
+    void closed(Status why) {
+      if (why.getCode() == Status.Code.PERMISSION_DENIED && dialled && link != null && !refused) {
+        warnOnce("peer " + link.site + " refuses this site: " + why.getDescription());
+      }
+      inbound.remove(this);
       if (link != null) {
-        link.received(stream, view, arrival);
+        link.detach(this, why);
       }
-    }
-
-    @Override
-    public void heard(PeerStream stream, long arrival, long rttNanos) {
-      if (link != null) {
-        link.heard(arrival, rttNanos);
+      if (dialled && why.getCause() != null) {
+        // Somebody else answers at a peer's address.
+        Refusal.judged(why.getCause())
+            .ifPresent(said -> transport.rejected(DOOR, host(), "dialled, " + said));
       }
-    }
-
-    @Override
-    public void closed(PeerStream stream, Status why) {
-      if (why.getCode() == Status.Code.PERMISSION_DENIED && dialler != null && !refused) {
-        once.warn("peer " + dialler.peer.site() + " refuses this site: " + why.getDescription());
-      }
-      if (link != null) {
-        link.detach(stream, why);
-      }
-      if (dialler != null) {
-        impostor(stream, why);
-        dialler.closed(stream);
-      } else {
-        inbound.open.remove(stream);
-      }
-    }
-
-    /** Somebody else answers at a peer's address. */
-    private void impostor(PeerStream stream, Status why) {
-      Optional.ofNullable(why.getCause())
-          .flatMap(Refusal::judged)
-          .ifPresent(
-              said ->
-                  transport.rejected(
-                      DOOR, stream.remote().replaceFirst(":\\d+$", ""), "dialled, " + said));
     }
   }
 
   /**
-   * Keeps one outbound stream to a peer. Every attempt uses a fresh channel: no back-off state, no
-   * stale name resolution and no half-dead connection survives a failure. Confined to the exchange
-   * thread.
+   * Everything about one peer: its newest stream of each direction, what came through either, and
+   * whether it is up. Every attempt to dial it uses a fresh channel: no back-off state, no stale
+   * name resolution and no half-dead connection survives a failure.
    */
-  private final class Dialler {
+  private final class Link {
     private static final long FIRST_BACKOFF_MILLIS = 50;
     private static final long MAX_BACKOFF_MILLIS = 500;
+    private static final long NOTICEABLE_MICROS = 500;
 
     private final ExchangeConfig.Peer peer;
-    private final PeerRule rule;
-
+    private final SiteId site;
     private @Nullable ManagedChannel channel;
-    private @Nullable PeerStream stream;
+
+    /** From the dialling on. */
+    private @Nullable Stream out;
+
+    /** From its hello on. */
+    private @Nullable Stream in;
+
     private int failures;
     private int attempts;
     private boolean stopped;
+    private String incarnation = "";
+    private String viewIncarnation = "";
+    private long viewSequence;
+    private boolean up;
+    private long reportedRtt = NO_RTT;
 
-    Dialler(ExchangeConfig.Peer peer) {
+    Link(ExchangeConfig.Peer peer) {
       this.peer = peer;
-      this.rule = PeerRule.site(config.deployment(), peer.site().name());
+      this.site = peer.site();
     }
 
     void dial() {
-      if (stopped || stream != null) {
+      if (stopped) {
         return;
       }
       try {
-        open();
+        var at = peer.addresses().get(Math.floorMod(attempts++, peer.addresses().size()));
+        PeerRule rule = PeerRule.site(config.deployment(), site.name());
+        channel =
+            transport.channel(at.getHostString(), at.getPort(), rule).executor(thread).build();
+        out = new Stream(at.getHostString() + ":" + at.getPort(), this, null);
+        PeerExchangeGrpc.newStub(channel).exchange(out);
+        out.sendHello();
       } catch (RuntimeException e) {
-        LOG.error("cannot dial {}", peer.site(), e);
-        drop();
-        retry();
+        LOG.error("cannot dial {}", site, e);
+        redial();
       }
     }
 
-    private void open() {
-      InetSocketAddress address =
-          peer.addresses().get(Math.floorMod(attempts++, peer.addresses().size()));
-      String remote = address.getHostString() + ":" + address.getPort();
-      ManagedChannel fresh =
-          transport
-              .channel(address.getHostString(), address.getPort(), rule)
-              .executor(thread)
-              .build();
-      channel = fresh;
-      PeerExchangeGrpc.newStub(fresh).exchange(new Answers(remote));
-      if (stream != null) {
-        stream.sendHello();
+    /** A fresh channel after a pause of at most half a second. */
+    private void redial() {
+      out = null;
+      if (channel != null) {
+        channel.shutdownNow();
+        channel = null;
       }
-    }
-
-    /** Makes the stream once gRPC has made its call, which is before anything is heard. */
-    private final class Answers implements ClientResponseObserver<PeerMessage, PeerMessage> {
-      private final String remote;
-      private @Nullable PeerStream opened;
-
-      Answers(String remote) {
-        this.remote = remote;
-      }
-
-      @Override
-      public void beforeStart(ClientCallStreamObserver<PeerMessage> call) {
-        Consumer<Status> closer = why -> call.cancel(why.getDescription(), why.getCause());
-        Ends ends = new Ends(Dialler.this, Optional.empty());
-        opened = new PeerStream(ends, nanos, HelloCheck.own(config), remote, call, closer);
-        call.setOnReadyHandler(opened::flush);
-        stream = opened;
-      }
-
-      @Override
-      public void onNext(PeerMessage message) {
-        Objects.requireNonNull(opened).onNext(message);
-      }
-
-      @Override
-      public void onError(Throwable t) {
-        Objects.requireNonNull(opened).onError(t);
-      }
-
-      @Override
-      public void onCompleted() {
-        Objects.requireNonNull(opened).onCompleted();
-      }
-    }
-
-    /** The stream has ended: a fresh channel after a pause of at most half a second. */
-    void closed(PeerStream ended) {
-      if (!ended.equals(stream)) {
-        return;
-      }
-      drop();
-      retry();
-    }
-
-    private void retry() {
       if (!stopped) {
         long pause = Math.min(MAX_BACKOFF_MILLIS, FIRST_BACKOFF_MILLIS << Math.min(failures++, 4));
         var unused = thread.schedule(this::dial, pause, TimeUnit.MILLISECONDS);
       }
     }
 
-    private void drop() {
-      stream = null;
-      if (channel != null) {
-        channel.shutdownNow();
-        channel = null;
+    void stop() {
+      stopped = true;
+      if (out != null) {
+        out.close(Status.CANCELLED.withDescription("shutting down"));
       }
     }
 
-    void stop() {
-      stopped = true;
-      if (stream != null) {
-        stream.close(Status.CANCELLED.withDescription("shutting down"));
+    /** The newest inbound stream replaces the one before: its other end has restarted. */
+    void attach(Stream stream) {
+      incarnation = stream.incarnation;
+      Stream before = in;
+      if (stream.dialled) {
+        failures = 0; // the next one is a first one
+      } else {
+        in = stream;
+        if (before != null) {
+          before.close(Status.ABORTED.withDescription("replaced by a newer stream"));
+        }
       }
-      drop();
+      update(NO_RTT, "connected through " + stream.address);
+    }
+
+    void detach(Stream stream, Status why) {
+      if (stream.equals(in)) {
+        in = null;
+      }
+      String text = Objects.requireNonNullElse(why.getDescription(), "");
+      String cause = why.getCause() == null ? null : why.getCause().getMessage();
+      String because = cause == null || cause.isEmpty() ? "" : " (" + cause + ")";
+      update(NO_RTT, why.getCode() + (text.isEmpty() ? "" : ": " + text) + because);
+      if (stream.equals(out)) {
+        redial();
+      }
+    }
+
+    /** Both streams carry every view; only the first copy of the newest run is delivered. */
+    void received(Stream stream, dev.mpp.proto.v1.SiteView said, long arrival) {
+      boolean old =
+          said.getIncarnation().equals(viewIncarnation) && said.getSequence() <= viewSequence;
+      // A copy is read only if parts that follow on its stream may build on it.
+      boolean basis = said.getPoolsCount() >= (said.getPartial() ? 1 : ViewParts.MANY);
+      if (!said.getSite().equals(site.name()) || (old && !basis)) {
+        return;
+      }
+      Optional<SiteView> view;
+      try {
+        view = stream.parts.whole(ViewCodec.decode(said), said.getPartial());
+      } catch (IllegalArgumentException e) {
+        stream.parts.forget();
+        warnOnce("peer " + site + ": its view is malformed and was ignored: " + e.getMessage());
+        return;
+      }
+      if (view.isPresent() && !old && stream.incarnation.equals(incarnation)) {
+        viewIncarnation = said.getIncarnation();
+        viewSequence = said.getSequence();
+        handOver("a view of", () -> listener.viewReceived(view.get(), arrival));
+      }
+    }
+
+    /** What its servers are like, or of which events people heard; both streams tell them. */
+    void told(PeerMessage said) {
+      try {
+        if (said.hasTraits()) {
+          listener.traitsReceived(site, ViewCodec.decode(said.getTraits()));
+        } else {
+          listener.deliveriesReceived(site, Deliveries.decode(said.getTold()));
+        }
+      } catch (RuntimeException e) {
+        String what = said.hasTraits() ? "a server" : "messages";
+        warnOnce("peer " + site + ": what it says of " + what + " was ignored: " + e.getMessage());
+      }
+    }
+
+    /**
+     * Tells when it came up or went down. Jitter is not told: only the first measurement, and what
+     * differs by a quarter.
+     *
+     * @param rtt microseconds that were measured just now, or {@link PeerStream#NO_RTT}
+     */
+    void update(long rtt, String why) {
+      boolean now = in != null || (out != null && out.established());
+      boolean differs = Math.abs(rtt - reportedRtt) > Math.max(NOTICEABLE_MICROS, reportedRtt / 4);
+      if (now != up) {
+        LOG.info("peer {} is {}: {}", site, now ? "up" : "down", why);
+      } else if (rtt == NO_RTT || (reportedRtt != NO_RTT && !differs)) {
+        return;
+      }
+      Optional<Long> before = rttOfSite();
+      up = now;
+      reportedRtt = rtt;
+      Optional<Long> after = rttOfSite();
+      if (peer.instance().isEmpty() || !after.equals(before)) {
+        handOver(
+            "a change of the link to",
+            () -> listener.linkChanged(site, after.isPresent(), after.orElse(NO_RTT)));
+      }
+    }
+
+    /** The two processes of a site are told as one, by the first that is up; empty if none is. */
+    private Optional<Long> rttOfSite() {
+      return links.values().stream()
+          .filter(link -> link.up && link.site.equals(site))
+          .min(Comparator.comparing(link -> link.peer.instance()))
+          .map(link -> link.reportedRtt);
+    }
+
+    private void handOver(String what, Runnable toListener) {
+      try {
+        toListener.run();
+      } catch (RuntimeException e) {
+        LOG.error("{} {} could not be handed over", what, site, e);
+      }
     }
   }
 
-  /** Accepts the peers' streams, a bounded number of them. Confined to the exchange thread. */
-  private final class InboundStreams extends PeerExchangeGrpc.PeerExchangeImplBase {
-    /** With the names in their certificates: who has too many refuses nobody else's. */
-    private final Map<PeerStream, String> open = new LinkedHashMap<>();
-
+  /** Accepts the peers' streams, a bounded number of them. */
+  private final class Service extends PeerExchangeGrpc.PeerExchangeImplBase {
     @Override
     public StreamObserver<PeerMessage> exchange(StreamObserver<PeerMessage> responses) {
       var call = (ServerCallStreamObserver<PeerMessage>) responses;
       Caller caller = Caller.current();
-      Consumer<Status> closer =
-          why -> {
-            if (!call.isCancelled()) {
-              call.onError(why.asRuntimeException());
-            }
-          };
-      Ends ends = new Ends(null, caller.certified());
-      PeerStream stream =
-          new PeerStream(ends, nanos, HelloCheck.own(config), caller.address(), call, closer);
+      Stream stream = new Stream(caller.address(), null, caller.certified().orElse(null));
       // With a cancel handler set, writing to a cancelled call is ignored instead of thrown.
       call.setOnCancelHandler(
           () -> stream.close(Status.CANCELLED.withDescription("the peer dropped the stream")));
-      call.setOnReadyHandler(stream::flush);
-      String owner = caller.certified().map(Identity::name).orElse("");
-      open.put(stream, owner);
-      if (Collections.frequency(open.values(), owner) > 2 * config.peers().size() + 8) {
+      stream.use(call);
+      inbound.add(stream);
+      // By the names in their certificates: who has too many refuses nobody else's.
+      long own = inbound.stream().filter(s -> s.owner().equals(stream.owner())).count();
+      if (own > 2L * config.peers().size() + 8) {
         stream.close(Status.RESOURCE_EXHAUSTED.withDescription("too many streams"));
       }
       return stream;
@@ -629,30 +670,9 @@ public final class PeerExchange implements AutoCloseable {
         ConfigurationRequest request, StreamObserver<ConfigurationReply> responses) {
       ExchangeConfig.Configuration own = config.configuration().get();
       ConfigurationReply.Builder reply = ConfigurationReply.newBuilder().setConfigHash(own.hash());
-      own.keys()
-          .get()
-          .forEach((k, v) -> reply.addKeys(ConfigKey.newBuilder().setKey(k).setValue(v)));
+      own.keys().get().forEach((k, v) -> reply.addKeysBuilder().setKey(k).setValue(v));
       responses.onNext(reply.build());
       responses.onCompleted();
-    }
-  }
-
-  /**
-   * Says each thing once, however often a peer retries, until it is forgotten or pushed out by
-   * newer ones. Confined to the exchange thread.
-   */
-  static final class LogOnce {
-    private static final int REMEMBERED = 200;
-
-    private final Set<String> said = new LinkedHashSet<>();
-
-    void warn(String line) {
-      if (said.add(line)) {
-        if (said.size() > REMEMBERED) {
-          said.remove(said.iterator().next());
-        }
-        LOG.warn(line);
-      }
     }
   }
 }

@@ -7,12 +7,13 @@ import dev.mpp.proto.v1.PeerMessage;
 import dev.mpp.proto.v1.SiteView;
 import io.grpc.Status;
 import io.grpc.stub.CallStreamObserver;
-import io.grpc.stub.StreamObserver;
-import java.util.Collections;
+import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.ClientResponseObserver;
+import io.grpc.stub.ServerCallStreamObserver;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -20,50 +21,17 @@ import org.jspecify.annotations.Nullable;
  * One stream, inbound or outbound. Confined to the exchange thread. Nothing is queued here: while
  * the transport is not ready, views are conflated and heartbeats left out.
  */
-final class PeerStream implements StreamObserver<PeerMessage> {
-
-  /** What the stream reports. */
-  interface Owner {
-    /** Judges the first message; a refusal closes the stream. */
-    Optional<Status> hello(PeerStream stream, Hello hello);
-
-    /** The other end was accepted. */
-    void established(PeerStream stream);
-
-    /** The newest own view to send, null before the first. */
-    @Nullable PeerMessage view();
-
-    /** What this site's servers are like, a message each, by a number that grows with changes. */
-    default SortedMap<Long, PeerMessage> traits() {
-      return Collections.emptySortedMap();
-    }
-
-    /** What a server of the other end's site is like, or of which events people heard. */
-    default void told(PeerMessage message) {}
-
-    void received(PeerStream stream, SiteView view, long arrival);
-
-    void heard(PeerStream stream, long arrival, long rttNanos);
-
-    /** Called once, whoever closed the stream. */
-    void closed(PeerStream stream, Status why);
-  }
-
-  private static final long NO_RTT = -1;
+abstract class PeerStream implements ClientResponseObserver<PeerMessage, PeerMessage> {
+  static final long NO_RTT = -1;
 
   /** Periods between two heartbeats on a stream that is never silent. */
   private static final int MEASURE_EVERY = 10;
 
   private static final long MAX_RTT_NANOS = 60_000_000_000L;
 
-  private final Owner owner;
   private final LongSupplier nanos;
   private final Hello own;
-  private final String remote;
-  private final CallStreamObserver<PeerMessage> out;
-  private final Consumer<Status> closer;
-
-  private final HeardPools heardPools = new HeardPools();
+  private @Nullable CallStreamObserver<PeerMessage> out;
   private int parts;
   private boolean helloSent;
   private boolean established;
@@ -73,43 +41,49 @@ final class PeerStream implements StreamObserver<PeerMessage> {
   private long sentAt;
   private @Nullable PeerMessage viewSent;
   private long traitsTold;
-  private String incarnation = "";
 
-  /**
-   * @param remote address of the other end, for logs
-   * @param closer ends the call
-   */
-  PeerStream(
-      Owner owner,
-      LongSupplier nanos,
-      Hello own,
-      String remote,
-      CallStreamObserver<PeerMessage> out,
-      Consumer<Status> closer) {
-    this.owner = owner;
+  PeerStream(LongSupplier nanos, Hello own) {
     this.nanos = nanos;
     this.own = own;
-    this.remote = remote;
-    this.out = out;
-    this.closer = closer;
     this.heardAt = nanos.getAsLong();
+  }
+
+  /** Judges the first message; a refusal closes the stream. */
+  abstract Optional<Status> refusal(Hello theirs);
+
+  /** The other end was accepted. */
+  abstract void accepted(Hello theirs);
+
+  /** The newest own view to send, null before the first. */
+  abstract @Nullable PeerMessage view();
+
+  /**
+   * Any message after the hello.
+   *
+   * @param rttNanos what it measured, or {@link #NO_RTT}
+   */
+  abstract void heard(PeerMessage message, long arrival, long rttNanos);
+
+  /** Called once, whoever closed the stream. */
+  abstract void closed(Status why);
+
+  /** Gives it its call, before anything is heard or said. */
+  void use(CallStreamObserver<PeerMessage> call) {
+    out = call;
+    call.setOnReadyHandler(this::flush);
+  }
+
+  @Override
+  public void beforeStart(ClientCallStreamObserver<PeerMessage> call) {
+    use(call);
   }
 
   boolean established() {
     return established && !closed;
   }
 
-  String incarnation() {
-    return incarnation;
-  }
-
-  /** What this stream told about pools. */
-  HeardPools heardPools() {
-    return heardPools;
-  }
-
-  String remote() {
-    return remote;
+  private boolean ready() {
+    return established() && Objects.requireNonNull(out).isReady();
   }
 
   long silentNanos(long now) {
@@ -125,38 +99,34 @@ final class PeerStream implements StreamObserver<PeerMessage> {
 
   /** Sends the newest view if it was not sent yet and the transport can take it. */
   void flush() {
-    PeerMessage view = owner.view();
-    if (established() && view != null && view != viewSent && out.isReady()) {
-      PeerMessage message = forReader(view);
-      viewSent = view;
-      send(message);
-    }
-  }
 
-  /** Sends what was not told yet while the transport takes it: nothing waits for these. */
-  void flushTraits() {
-    if (!established()) {
+    PeerMessage view = view();
+    PeerMessage before = viewSent;
+    if (view == null || view == before || !ready()) {
       return;
     }
-    for (Map.Entry<Long, PeerMessage> each : owner.traits().tailMap(traitsTold + 1).entrySet()) {
-      if (!out.isReady()) {
+    SiteView part =
+        before != null && ++parts < ViewParts.WHOLE_EVERY
+            ? ViewParts.since(before.getView(), view.getView())
+            : null;
+    parts = part == null ? 0 : parts;
+    viewSent = view;
+    send(part == null ? view : PeerMessage.newBuilder().setView(part).build());
+  }
+
+  /**
+   * Sends what was not told yet while the transport takes it: nothing waits for these.
+   *
+   * @param traits by a number that grows with changes
+   */
+  void flush(SortedMap<Long, PeerMessage> traits) {
+    for (Map.Entry<Long, PeerMessage> each : traits.tailMap(traitsTold + 1).entrySet()) {
+      if (!ready()) {
         return;
       }
       traitsTold = each.getKey();
       send(each.getValue());
     }
-  }
-
-  private PeerMessage forReader(PeerMessage view) {
-    PeerMessage before = viewSent;
-    if (before != null && ++parts < ViewParts.WHOLE_EVERY) {
-      Optional<SiteView> part = ViewParts.since(before.getView(), view.getView());
-      if (part.isPresent()) {
-        return PeerMessage.newBuilder().setView(part.get()).build();
-      }
-    }
-    parts = 0;
-    return view;
   }
 
   /**
@@ -168,18 +138,17 @@ final class PeerStream implements StreamObserver<PeerMessage> {
         heartbeatAt == Long.MIN_VALUE
             || now - sentAt >= periodNanos + periodNanos / 5
             || now - heartbeatAt >= periodNanos * MEASURE_EVERY;
-    if (established() && due && out.isReady()) {
+
+    if (due && ready()) {
       heartbeatAt = now;
-      send(
-          PeerMessage.newBuilder()
-              .setHeartbeat(Heartbeat.newBuilder().setStamp(nanos.getAsLong()))
-              .build());
+      Heartbeat.Builder heartbeat = Heartbeat.newBuilder().setStamp(nanos.getAsLong());
+      send(PeerMessage.newBuilder().setHeartbeat(heartbeat).build());
     }
   }
 
   private void send(PeerMessage message) {
     sentAt = nanos.getAsLong();
-    out.onNext(message);
+    Objects.requireNonNull(out).onNext(message);
   }
 
   @Override
@@ -189,57 +158,39 @@ final class PeerStream implements StreamObserver<PeerMessage> {
     }
     long now = nanos.getAsLong();
     heardAt = now;
-    if (established != (message.getMessageCase() != PeerMessage.MessageCase.HELLO)) {
+    if (established == message.hasHello()) {
       close(Status.FAILED_PRECONDITION.withDescription("the first message is not a hello"));
-      return;
-    }
-    if (message.hasHello()) {
-      accept(message.getHello(), now);
-      return;
-    }
-    owner.heard(
-        this, now, message.hasEcho() ? roundTrip(now, message.getEcho().getStamp()) : NO_RTT);
-    switch (message.getMessageCase()) {
-      case VIEW -> owner.received(this, message.getView(), now);
-      case HEARTBEAT -> echo(message.getHeartbeat().getStamp());
-      case TRAITS, TOLD -> owner.told(message);
-      case HELLO, ECHO, MESSAGE_NOT_SET -> {}
+    } else if (message.hasHello()) {
+      refusal(message.getHello()).ifPresentOrElse(this::close, () -> accept(message.getHello()));
+    } else {
+      // A stamp that cannot be one of ours says nothing.
+      long taken = message.hasEcho() ? now - message.getEcho().getStamp() : NO_RTT;
+      heard(message, now, taken >= 0 && taken < MAX_RTT_NANOS ? taken : NO_RTT);
+      if (message.hasHeartbeat() && ready()) {
+        Echo.Builder echo = Echo.newBuilder().setStamp(message.getHeartbeat().getStamp());
+        send(PeerMessage.newBuilder().setEcho(echo).build());
+      }
     }
   }
 
-  private void accept(Hello hello, long now) {
-    Optional<Status> refusal = owner.hello(this, hello);
-    if (refusal.isPresent()) {
-      close(refusal.get());
-      return;
-    }
-    incarnation = hello.getIncarnation();
+  private void accept(Hello theirs) {
     established = true;
     sendHello();
-    owner.established(this);
-    owner.heard(this, now, NO_RTT);
-    heartbeat(now, 0);
+    accepted(theirs);
+    heartbeat(heardAt, 0);
     flush();
-  }
-
-  /** A stamp that cannot be one of ours says nothing. */
-  private long roundTrip(long now, long stamp) {
-    long nanosTaken = now - stamp;
-    return nanosTaken >= 0 && nanosTaken < MAX_RTT_NANOS ? nanosTaken : NO_RTT;
-  }
-
-  private void echo(long stamp) {
-    if (out.isReady()) {
-      send(PeerMessage.newBuilder().setEcho(Echo.newBuilder().setStamp(stamp)).build());
-    }
   }
 
   /** Ends the stream, or takes note that it has ended; the first reason counts. */
   void close(Status why) {
     if (!closed) {
       closed = true;
-      closer.accept(why);
-      owner.closed(this, why);
+      if (out instanceof ClientCallStreamObserver<?> call) {
+        call.cancel(why.getDescription(), why.getCause());
+      } else if (out instanceof ServerCallStreamObserver<?> call && !call.isCancelled()) {
+        call.onError(why.asRuntimeException());
+      }
+      closed(why);
     }
   }
 

@@ -108,11 +108,8 @@ public final class TwinGroup implements AutoCloseable {
     try {
       fresh = new JChannel(stack());
       if (tls.isPresent()) {
-        fresh
-            .getProtocolStack()
-            .getTransport()
-            .setSocketFactory(
-                new TwinSockets(config.deployment(), config.site().name(), tls.get()));
+        var sockets = new TwinSockets(config.deployment(), config.site().name(), tls.get());
+        fresh.getProtocolStack().getTransport().setSocketFactory(sockets);
       }
       fresh.setName(config.site() + "." + config.instance());
       fresh.setDiscardOwnMessages(true);
@@ -121,11 +118,8 @@ public final class TwinGroup implements AutoCloseable {
       fresh.connect(config.deployment() + "/" + config.site());
       return fresh;
     } catch (Exception e) {
-      LOG.warn(
-          "twin: cannot join the group of {} on {}: {}",
-          config.site(),
-          config.own(),
-          e.getMessage() == null ? e.toString() : e.getMessage());
+      String why = e.getMessage() == null ? e.toString() : e.getMessage();
+      LOG.warn("twin: cannot join the group of {} on {}: {}", config.site(), config.own(), why);
       if (fresh != null) {
         fresh.close();
       }
@@ -155,11 +149,7 @@ public final class TwinGroup implements AutoCloseable {
     InetSocketAddress own = config.own();
     InetSocketAddress other = config.other();
     String xml =
-        STACK.formatted(
-            own.getHostString(),
-            String.valueOf(own.getPort()),
-            other.getHostString(),
-            String.valueOf(other.getPort()));
+        STACK.formatted(own.getHostString(), own.getPort(), other.getHostString(), other.getPort());
     return new ByteArrayInputStream(xml.getBytes(StandardCharsets.UTF_8));
   }
 

@@ -1,30 +1,44 @@
 package dev.mpp.node.wire;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import dev.mpp.tls.Identity;
 import dev.mpp.tls.MutualTls;
 import dev.mpp.tls.PeerRule;
+import dev.mpp.tls.Refusal;
 import dev.mpp.tls.Rejections;
 import dev.mpp.tls.SiteTls;
 import io.grpc.BindableService;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannelBuilder;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,7 +100,18 @@ public final class GrpcTransport implements AutoCloseable {
 
   /** A service for {@link #server}, which takes no message that would fill the heap. */
   public ServerServiceDefinition service(String endpoint, BindableService service) {
-    return Weighed.service(this, endpoint, service);
+    return ServerInterceptors.intercept(
+        ServerInterceptors.useInputStreamMessages(service.bindService()),
+        new Weighed(this, endpoint));
+  }
+
+  /**
+   * One thread for a service's own work and for gRPC's callbacks. It drops what comes after its
+   * end: gRPC may still hand in callbacks of calls that were cancelled.
+   */
+  public static ScheduledThreadPoolExecutor thread(String name) {
+    ThreadFactory daemon = Thread.ofPlatform().daemon().name(name).factory();
+    return new ScheduledThreadPoolExecutor(1, daemon, new ThreadPoolExecutor.DiscardPolicy());
   }
 
   /** Tells of somebody who was turned away after the handshake. */
@@ -104,16 +129,16 @@ public final class GrpcTransport implements AutoCloseable {
    * @param rule who may connect; without TLS nobody is asked
    */
   public NettyServerBuilder server(InetSocketAddress bind, String endpoint, PeerRule rule) {
-    NettyServerBuilder builder =
-        tls == null
-            ? NettyServerBuilder.forAddress(bind, InsecureServerCredentials.create())
-            : secured(NettyServerBuilder.forAddress(bind), tls, rule);
-    Rejections told = tls == null ? Rejections.NONE : tls.rejections();
+
+    NettyServerBuilder builder = NettyServerBuilder.forAddress(bind);
+    if (tls != null) {
+      var context = SslContextBuilder.forServer(tls.site().keys()).clientAuth(ClientAuth.REQUIRE);
+      builder.sslContext(built(context, tls, rule));
+    }
     return builder
         .bossEventLoopGroup(loops)
         .workerEventLoopGroup(loops)
-        .channelFactory(
-            () -> HandshakeWatch.listening(endpoint, told, tls == null ? null : tls.site()))
+        .channelFactory(() -> listening(endpoint))
         .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
         .maxRstFramesPerWindow(MOST_RESETS, RESETS_SECONDS)
         .maxConcurrentCallsPerConnection(MOST_CALLS)
@@ -124,11 +149,10 @@ public final class GrpcTransport implements AutoCloseable {
         .permitKeepAliveWithoutCalls(true);
   }
 
-  private static NettyServerBuilder secured(
-      NettyServerBuilder builder, MutualTls tls, PeerRule rule) {
-    SslContextBuilder context =
-        SslContextBuilder.forServer(tls.site().keys()).clientAuth(ClientAuth.REQUIRE);
-    return builder.sslContext(built(context, tls, rule));
+  private NioServerSocketChannel listening(String endpoint) {
+    NioServerSocketChannel channel = new NioServerSocketChannel();
+    channel.pipeline().addLast(new HandshakeWatch(endpoint));
+    return channel;
   }
 
   private static SslContext built(SslContextBuilder builder, MutualTls tls, PeerRule rule) {
@@ -151,15 +175,17 @@ public final class GrpcTransport implements AutoCloseable {
    * @param rule who must answer there; without TLS nobody is asked
    */
   public ManagedChannelBuilder<?> channel(String host, int port, PeerRule rule) {
-    NettyChannelBuilder builder =
-        tls == null
-            ? NettyChannelBuilder.forAddress(host, port, InsecureChannelCredentials.create())
-            : NettyChannelBuilder.forAddress(host, port)
-                .sslContext(
-                    built(SslContextBuilder.forClient().keyManager(tls.site().keys()), tls, rule));
+
+    NettyChannelBuilder builder = NettyChannelBuilder.forAddress(host, port);
+    if (tls == null) {
+      builder.usePlaintext();
+    } else {
+      builder.sslContext(
+          built(SslContextBuilder.forClient().keyManager(tls.site().keys()), tls, rule));
+    }
     return builder
         .maxInboundMessageSize(MAX_MESSAGE_BYTES)
-        .intercept(Weighed.ANSWERS)
+        .intercept(Weighed::call)
         .keepAliveTime(10, TimeUnit.SECONDS)
         .keepAliveTimeout(2, TimeUnit.SECONDS)
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
@@ -172,5 +198,67 @@ public final class GrpcTransport implements AutoCloseable {
   @Override
   public void close() {
     var unused = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+  }
+
+  /**
+   * Sits on a listening socket, bounds the connections of those who have not shown a certificate,
+   * and tells of handshakes that failed: gRPC drops such connections without a word to its
+   * services. A connection that sends nothing is nobody's attempt.
+   */
+  private final class HandshakeWatch extends Newcomers {
+    private final String endpoint;
+    private final ConnectionLimit<Channel> sites = ConnectionLimit.ofSites();
+
+    HandshakeWatch(String endpoint) {
+      this.endpoint = endpoint;
+    }
+
+    @Override
+    protected void accepted(Channel listener, Channel connection) {
+      connection.pipeline().addFirst(new FirstBytes());
+    }
+
+    private void shaken(Channel connection, SslHandler handler, @Nullable Throwable failure) {
+      String from = address(connection);
+      if (failure != null) {
+        rejected(endpoint, from, Refusal.atDoor(failure));
+        return;
+      }
+      SSLSession session = handler.engine().getSession();
+      known(connection);
+      Identity shown = SiteTls.shown(session).orElse(null);
+      if (shown == null) {
+        hangUp(connection);
+      } else if (shown.role() == Identity.Role.SITE) {
+        // A site's certificate is good for a few connections; people's are not counted.
+        sites.admit(connection, shown.name()).ifPresent(Newcomers::hangUp);
+        var unused = connection.closeFuture().addListener(closed -> sites.forget(connection));
+      }
+      SiteTls site = Objects.requireNonNull(tls).site();
+      recheck(connection, session, site, () -> rejected(endpoint, from, SiteTls.WITHDRAWN));
+    }
+
+    /** gRPC installs its handlers after the accept; by the first bytes they are there. */
+    private final class FirstBytes extends ChannelInboundHandlerAdapter {
+      @Override
+      public void channelRead(ChannelHandlerContext context, Object bytes) {
+        SslHandler handler = context.pipeline().get(SslHandler.class);
+        if (handler != null) {
+          Channel connection = context.channel();
+          var unused =
+              handler
+                  .handshakeFuture()
+                  .addListener(done -> shaken(connection, handler, done.cause()));
+        } else if (bytes instanceof ByteBuf text
+            && text.isReadable(3)
+            && text.toString(text.readerIndex(), 3, US_ASCII).equals("PRI")) {
+          // Without TLS nobody can show more than that he speaks HTTP/2:
+          // peers must not be hung up on.
+          known(context.channel());
+        }
+        context.pipeline().remove(this);
+        context.fireChannelRead(bytes);
+      }
+    }
   }
 }

@@ -38,14 +38,8 @@ public abstract class Newcomers extends ChannelInboundHandlerAdapter {
         listener.config().setAutoRead(false);
         resume(listener); // in case that the last one was closed in between
       }
-      var unused =
-          connection
-              .closeFuture()
-              .addListener(
-                  closed -> {
-                    limit.forget(connection);
-                    resume(listener);
-                  });
+      var unused = connection.closeFuture().addListener(closed -> limit.forget(connection));
+      unused = connection.closeFuture().addListener(closed -> resume(listener));
       accepted(listener, connection);
     }
     context.fireChannelRead(accepted);
@@ -58,19 +52,15 @@ public abstract class Newcomers extends ChannelInboundHandlerAdapter {
    */
   protected static void recheck(
       Channel connection, SSLSession session, SiteTls site, Runnable told) {
-    var looking =
-        connection
-            .eventLoop()
-            .scheduleAtFixedRate(
-                () -> {
-                  if (!site.accepts(session)) {
-                    told.run();
-                    hangUp(connection);
-                  }
-                },
-                SiteTls.RECHECK_SECONDS,
-                SiteTls.RECHECK_SECONDS,
-                TimeUnit.SECONDS);
+    Runnable look =
+        () -> {
+          if (!site.accepts(session)) {
+            told.run();
+            hangUp(connection);
+          }
+        };
+    long every = SiteTls.RECHECK_SECONDS;
+    var looking = connection.eventLoop().scheduleAtFixedRate(look, every, every, TimeUnit.SECONDS);
     var unused = connection.closeFuture().addListener(closed -> looking.cancel(false));
   }
 

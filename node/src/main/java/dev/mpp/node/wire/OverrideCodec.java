@@ -3,7 +3,6 @@ package dev.mpp.node.wire;
 import dev.mpp.core.model.NodeOverride;
 import dev.mpp.core.model.SiteView.OverrideView;
 import dev.mpp.proto.v1.Override;
-import java.util.Optional;
 import java.util.OptionalInt;
 
 /** An override between its record and its message. */
@@ -11,16 +10,12 @@ public final class OverrideCodec {
   private OverrideCodec() {}
 
   public static Override encode(OverrideView o) {
-    Override.Builder b =
-        Override.newBuilder()
-            .setUntilWallMillis(o.untilWallMillis())
-            .setBy(o.by())
-            .setReason(o.reason());
+    Override.Builder b = Override.newBuilder().setBy(o.by()).setReason(o.reason());
     o.what().state().ifPresent(s -> b.setState(ViewCodec.encode(s)));
     o.what().status().ifPresent(s -> b.setStatus(ViewCodec.encode(s)));
     o.what().type().ifPresent(t -> b.setType(ViewCodec.TYPE.encode(t)));
     o.what().weight().ifPresent(b::setWeight);
-    return b.build();
+    return b.setUntilWallMillis(o.untilWallMillis()).build();
   }
 
   /**
@@ -29,12 +24,8 @@ public final class OverrideCodec {
   public static OverrideView decode(Override o) {
     NodeOverride what =
         new NodeOverride(
-            o.getStateValue() == 0
-                ? Optional.empty()
-                : Optional.of(ViewCodec.STATE.decode(o.getState())),
-            o.getStatusValue() == 0
-                ? Optional.empty()
-                : Optional.of(ViewCodec.HEALTH.decode(o.getStatus())),
+            ViewCodec.STATE.given(o.getState()),
+            ViewCodec.HEALTH.given(o.getStatus()),
             ViewCodec.TYPE.known(o.getType()),
             o.hasWeight() ? OptionalInt.of(o.getWeight()) : OptionalInt.empty());
     return new OverrideView(what, o.getUntilWallMillis(), o.getBy(), o.getReason());

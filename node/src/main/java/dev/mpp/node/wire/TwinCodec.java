@@ -27,12 +27,11 @@ public final class TwinCodec {
             .setSentWallMillis(s.sentWallMillis());
     s.busy().stream().sorted().forEach(n -> b.addBusy(n.name()));
     for (InstanceState.Floor f : s.floors()) {
-      b.addFloors(
-          TwinFloor.newBuilder()
-              .setService(f.service().name())
-              .setHost(f.node().host())
-              .setPort(f.node().port())
-              .setFloor(ViewCodec.encode(f.floor())));
+      b.addFloorsBuilder()
+          .setService(f.service().name())
+          .setHost(f.node().host())
+          .setPort(f.node().port())
+          .setFloor(ViewCodec.encode(f.floor()));
     }
     return b.build().toByteArray();
   }
@@ -62,13 +61,12 @@ public final class TwinCodec {
         s.getSequence(),
         s.getSentWallMillis(),
         s.getBusyList().stream().map(ServiceName::new).collect(Collectors.toSet()),
-        s.getFloorsList().stream()
-            .map(
-                f ->
-                    new InstanceState.Floor(
-                        new ServiceName(f.getService()),
-                        new NodeAddress(f.getHost(), f.getPort()),
-                        ViewCodec.HEALTH.decode(f.getFloor())))
-            .toList());
+        s.getFloorsList().stream().map(TwinCodec::floor).toList());
+  }
+
+  private static InstanceState.Floor floor(TwinFloor f) {
+    ServiceName service = new ServiceName(f.getService());
+    NodeAddress node = new NodeAddress(f.getHost(), f.getPort());
+    return new InstanceState.Floor(service, node, ViewCodec.HEALTH.decode(f.getFloor()));
   }
 }

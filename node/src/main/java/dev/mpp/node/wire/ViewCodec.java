@@ -3,12 +3,22 @@ package dev.mpp.node.wire;
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.CheckpointClass;
+import dev.mpp.core.model.Doubt;
+import dev.mpp.core.model.GtidGap;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Guard;
+import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.Reach;
+import dev.mpp.core.model.RelayLog;
+import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.ServerFacts.Commits;
+import dev.mpp.core.model.ServerFacts.Copying;
+import dev.mpp.core.model.ServerFacts.Replication;
+import dev.mpp.core.model.ServerFacts.SemiSync;
+import dev.mpp.core.model.ServerFacts.Vitals;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -19,13 +29,22 @@ import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.Replica;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
+import dev.mpp.core.ready.ServerTraits;
+import dev.mpp.core.ready.ServerTraits.Kind;
+import dev.mpp.proto.v1.CommitOutcome;
 import dev.mpp.proto.v1.GuardKind;
 import dev.mpp.proto.v1.Health;
+import dev.mpp.proto.v1.TraitList;
+import java.util.EnumMap;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
 
 /**
- * {@link SiteView} to and from its form on the wire. A GTID set travels as its text, so the empty
- * set of either family arrives as the empty MariaDB set, which every set contains.
+ * What a site says of itself and its servers, to and from its form on the wire. A GTID set travels
+ * as its text, so the empty set of either family arrives as the empty MariaDB set, which every set
+ * contains.
  */
 public final class ViewCodec {
   static final WireEnum<Status, Health> HEALTH =
@@ -44,6 +63,8 @@ public final class ViewCodec {
 
   private static final WireEnum<Cause.Kind, dev.mpp.proto.v1.Cause> CAUSE =
       new WireEnum<>(Cause.Kind.OTHER, dev.mpp.proto.v1.Cause.CAUSE_UNSPECIFIED);
+  private static final WireEnum<Commits.Outcome, CommitOutcome> COMMITS =
+      new WireEnum<>(Commits.Outcome.UNKNOWN, CommitOutcome.COMMIT_OUTCOME_UNSPECIFIED);
 
   private ViewCodec() {}
 
@@ -59,11 +80,26 @@ public final class ViewCodec {
             .setReach(REACH.encode(v.reach()))
             .setInstance(v.instance())
             .setPassive(v.passive());
-    v.checkpoints().forEach(c -> b.addCheckpoints(encode(c)));
+
+    for (CheckpointView c : v.checkpoints()) {
+      b.addCheckpointsBuilder()
+          .setSpec(c.spec())
+          .setKind(CLASS.encode(c.kind()))
+          .setReq(c.req())
+          .setStatus(encode(c.status()))
+          .setLastWallMillis(c.lastWallMillis())
+          .setMessage(c.message());
+    }
     v.pools().forEach(p -> b.addPools(encode(p)));
-    v.links().forEach(l -> b.addLinks(encode(l)));
+    for (LinkView l : v.links()) {
+      var link = b.addLinksBuilder().setPeer(l.peer().name()).setUp(l.up());
+      link.setRttMicros(l.rttMicros()).setAgeMillis(l.ageMillis());
+      l.journal().ifPresent(j -> link.setJournal(encode(j)));
+    }
     v.roles().forEach(r -> b.addRolesBuilder().setService(r.service().name()).setEpoch(r.epoch()));
-    v.replica().ifPresent(r -> b.setReplica(encode(r)));
+    if (v.replica().orElse(null) instanceof Replica(String leader, long index, long age)) {
+      b.getReplicaBuilder().setLeader(leader).setAppliedIndex(index).setFreshAgeMillis(age);
+    }
     v.journal().ifPresent(j -> b.setJournal(encode(j)));
     return b.build();
   }
@@ -72,6 +108,8 @@ public final class ViewCodec {
    * @throws IllegalArgumentException if a name, an address or a GTID set is malformed
    */
   public static SiteView decode(dev.mpp.proto.v1.SiteView v) {
+    var r = v.getReplica();
+    Replica replica = new Replica(r.getLeader(), r.getAppliedIndex(), r.getFreshAgeMillis());
     return new SiteView(
         new SiteId(v.getSite()),
         v.getIncarnation(),
@@ -84,9 +122,9 @@ public final class ViewCodec {
         v.getPoolsList().stream().map(ViewCodec::decode).toList(),
         v.getLinksList().stream().map(ViewCodec::decode).toList(),
         v.getRolesList().stream()
-            .map(r -> new SiteView.RoleView(new ServiceName(r.getService()), r.getEpoch()))
+            .map(o -> new SiteView.RoleView(new ServiceName(o.getService()), o.getEpoch()))
             .toList(),
-        v.hasReplica() ? Optional.of(decode(v.getReplica())) : Optional.empty(),
+        v.hasReplica() ? Optional.of(replica) : Optional.empty(),
         v.hasJournal() ? head(v.getJournal()) : Optional.empty(),
         v.getInstance(),
         v.getPassive());
@@ -99,18 +137,6 @@ public final class ViewCodec {
     } catch (IllegalArgumentException e) {
       return Optional.empty();
     }
-  }
-
-  private static dev.mpp.proto.v1.Replica encode(Replica r) {
-    return dev.mpp.proto.v1.Replica.newBuilder()
-        .setLeader(r.leader())
-        .setAppliedIndex(r.appliedIndex())
-        .setFreshAgeMillis(r.freshAgeMillis())
-        .build();
-  }
-
-  private static Replica decode(dev.mpp.proto.v1.Replica r) {
-    return new Replica(r.getLeader(), r.getAppliedIndex(), r.getFreshAgeMillis());
   }
 
   public static dev.mpp.proto.v1.JournalHead encode(JournalHead head) {
@@ -139,17 +165,6 @@ public final class ViewCodec {
     return new Guard(GUARD.decode(g.getKind()), g.getWhat(), g.getRemedy());
   }
 
-  private static dev.mpp.proto.v1.CheckpointView encode(CheckpointView c) {
-    return dev.mpp.proto.v1.CheckpointView.newBuilder()
-        .setSpec(c.spec())
-        .setKind(CLASS.encode(c.kind()))
-        .setReq(c.req())
-        .setStatus(encode(c.status()))
-        .setLastWallMillis(c.lastWallMillis())
-        .setMessage(c.message())
-        .build();
-  }
-
   private static CheckpointView decode(dev.mpp.proto.v1.CheckpointView c) {
     return new CheckpointView(
         c.getSpec(),
@@ -173,15 +188,16 @@ public final class ViewCodec {
     p.best().ifPresent(g -> b.setBest(g.toString()));
     p.nodes().forEach(n -> b.addNodes(encode(n)));
     p.guards().forEach(g -> b.addGuards(encode(g)));
-    p.call()
-        .ifPresent(
-            c ->
-                b.getCallBuilder()
-                    .setServer(c.server().toString())
-                    .setAcknowledges(c.acknowledges())
-                    .setAfterIncarnation(c.after().incarnation())
-                    .setAfterSequence(c.after().sequence())
-                    .setBudgetMillis((int) (c.budget() / 1_000_000)));
+
+    SiteView.Call c = p.call().orElse(null);
+    if (c != null) {
+      b.getCallBuilder()
+          .setServer(c.server().toString())
+          .setAcknowledges(c.acknowledges())
+          .setAfterIncarnation(c.after().incarnation())
+          .setAfterSequence(c.after().sequence())
+          .setBudgetMillis((int) (c.budget() / 1_000_000));
+    }
     return b.build();
   }
 
@@ -222,7 +238,7 @@ public final class ViewCodec {
             .setSkipped(n.skipped())
             .setMeasured(encode(n.measured()));
     n.override().ifPresent(o -> b.setOverride(OverrideCodec.encode(o)));
-    n.facts().ifPresent(f -> b.setFacts(FactsCodec.encode(f)));
+    n.facts().ifPresent(f -> b.setFacts(encode(f)));
     n.trouble().ifPresent(t -> b.setTrouble(t.code()));
     b.setCause(CAUSE.encode(n.cause().kind())).setCauseDetail(n.cause().detail());
     b.setAfterIncarnation(n.after().incarnation()).setAfterSequence(n.after().sequence());
@@ -240,31 +256,152 @@ public final class ViewCodec {
         n.getMessage(),
         n.getLastWallMillis(),
         n.getSkipped(),
-        n.hasFacts() ? Optional.of(FactsCodec.decode(n.getFacts())) : Optional.empty(),
+        n.hasFacts() ? Optional.of(decode(n.getFacts())) : Optional.empty(),
         n.hasOverride() ? Optional.of(OverrideCodec.decode(n.getOverride())) : Optional.empty(),
         PollTrouble.of(n.getTrouble()),
         CAUSE.decode(n.getCause()).of(n.getCauseDetail()),
         new SiteView.Name(n.getAfterIncarnation(), n.getAfterSequence()));
   }
 
-  private static dev.mpp.proto.v1.LinkView encode(LinkView l) {
+  private static dev.mpp.proto.v1.ServerFacts encode(ServerFacts f) {
     var b =
-        dev.mpp.proto.v1.LinkView.newBuilder()
-            .setPeer(l.peer().name())
-            .setUp(l.up())
-            .setRttMicros(l.rttMicros())
-            .setAgeMillis(l.ageMillis());
-    l.journal().ifPresent(j -> b.setJournal(encode(j)));
+        dev.mpp.proto.v1.ServerFacts.newBuilder()
+            .setVersion(f.version())
+            .setReadOnly(f.readOnly())
+            .setExecuted(f.executed().toString())
+            .setDeadMan(f.deadMan())
+            .setLoginsClosed(f.loginsClosed());
+
+    SemiSync s = f.semiSync();
+    b.getSemiSyncBuilder()
+        .setSourceEnabled(s.sourceEnabled())
+        .setClients(s.clients())
+        .setWaitingSessions(s.waitingSessions())
+        .setOperational(s.operational())
+        .setReplicaEnabled(s.replicaEnabled())
+        .setGivenUp(s.givenUp())
+        .setAcknowledging(s.acknowledging());
+    Vitals v = f.vitals();
+    if (!v.equals(Vitals.NONE)) {
+      b.getVitalsBuilder()
+          .setConnections(v.connections())
+          .setConnectionLimit(v.connectionLimit())
+          .setBeat(v.beat())
+          .setCommits(COMMITS.encode(v.commits().outcome()))
+          .setCommitMillis(v.commits().millis())
+          .setCommitDetail(v.commits().detail());
+    }
+    Copying c = f.copying();
+    if (!c.equals(Copying.ALL)) {
+      var copying = b.getCopyingBuilder().setRelayLog(c.relayLog().toString());
+      copying.setUnlogged(c.unlogged()).setVolatileBy(c.volatileBy()).setHarmless(c.harmless());
+      c.doubts().forEach((doubt, by) -> copying.addDoubtsBuilder().setKind(doubt.name()).setBy(by));
+    }
+    Replication r = f.replication().orElse(null);
+    if (r != null) {
+      b.getReplicationBuilder()
+          .setSource(r.source())
+          .setReceiverStarted(r.receiverStarted())
+          .setReceiverRunning(r.receiverRunning())
+          .setApplierRunning(r.applierRunning())
+          .setError(r.error())
+          .setReceived(r.received().toString());
+
+      r.lagSeconds().ifPresent(b.getReplicationBuilder()::setLagSeconds);
+    }
+    if (f.executed() instanceof MariaDbGtidSet m) {
+      m.gaps().forEach(g -> b.addGaps(g.toString()));
+    }
     return b.build();
   }
 
+  private static ServerFacts decode(dev.mpp.proto.v1.ServerFacts f) {
+    GtidSet executed = GtidSet.parse(f.getExecuted());
+    if (executed instanceof MariaDbGtidSet m) {
+      executed = m.withGaps(f.getGapsList().stream().map(GtidGap::parse).toList());
+    }
+    return new ServerFacts(
+        f.getVersion(),
+        f.getReadOnly(),
+        executed,
+        f.hasReplication() ? Optional.of(decode(f.getReplication())) : Optional.empty(),
+        decode(f.getSemiSync()),
+        f.getDeadMan(),
+        f.getLoginsClosed(),
+        f.hasVitals() ? decode(f.getVitals()) : Vitals.NONE,
+        f.hasCopying() ? decode(f.getCopying()) : Copying.ALL);
+  }
+
+  private static Copying decode(dev.mpp.proto.v1.Copying c) {
+    Map<Doubt, String> doubts = new TreeMap<>();
+    c.getDoubtsList().forEach(d -> doubts.put(Doubt.of(d.getKind()), d.getBy()));
+    RelayLog log = RelayLog.parse(c.getRelayLog());
+    return new Copying(log, doubts, c.getUnlogged(), c.getVolatileBy(), c.getHarmless());
+  }
+
+  private static Vitals decode(dev.mpp.proto.v1.Vitals v) {
+    var last =
+        new Commits(COMMITS.decode(v.getCommits()), v.getCommitMillis(), v.getCommitDetail());
+    return new Vitals(v.getConnections(), v.getConnectionLimit(), v.getBeat(), last);
+  }
+
+  private static Replication decode(dev.mpp.proto.v1.Replication r) {
+    return new Replication(
+        r.getSource(),
+        r.getReceiverStarted(),
+        r.getReceiverRunning(),
+        r.getApplierRunning(),
+        r.getError(),
+        r.hasLagSeconds() ? OptionalLong.of(r.getLagSeconds()) : OptionalLong.empty(),
+        GtidSet.parse(r.getReceived()));
+  }
+
+  private static SemiSync decode(dev.mpp.proto.v1.SemiSync s) {
+    return new SemiSync(
+        s.getSourceEnabled(),
+        s.getClients(),
+        s.getWaitingSessions(),
+        s.getOperational(),
+        s.getReplicaEnabled(),
+        s.getGivenUp(),
+        "",
+        s.getReplicaEnabled() || s.getAcknowledging());
+  }
+
   private static LinkView decode(dev.mpp.proto.v1.LinkView l) {
+    Optional<JournalHead> head = l.hasJournal() ? head(l.getJournal()) : Optional.empty();
     return new LinkView(
-        new SiteId(l.getPeer()),
-        l.getUp(),
-        l.getRttMicros(),
-        l.getAgeMillis(),
-        l.hasJournal() ? head(l.getJournal()) : Optional.empty());
+        new SiteId(l.getPeer()), l.getUp(), l.getRttMicros(), l.getAgeMillis(), head);
+  }
+
+  public static dev.mpp.proto.v1.ServerTraits encode(ServerTraits t) {
+    var b =
+        dev.mpp.proto.v1.ServerTraits.newBuilder()
+            .setService(t.service().name())
+            .setHost(t.address().host())
+            .setPort(t.address().port())
+            .setVersion(t.version());
+
+    t.all().forEach((kind, list) -> b.addListsBuilder().setKind(kind.name()).putAllValues(list));
+    return b.build();
+  }
+
+  /**
+   * @throws IllegalArgumentException if a name or an address is malformed
+   */
+  public static ServerTraits decode(dev.mpp.proto.v1.ServerTraits t) {
+    Map<Kind, Map<String, String>> all = new EnumMap<>(Kind.class);
+    for (TraitList list : t.getListsList()) {
+      for (Kind kind : Kind.values()) {
+        if (kind.name().equals(list.getKind())) {
+          all.put(kind, list.getValuesMap());
+        }
+      }
+    }
+
+    ServiceName service = new ServiceName(t.getService());
+    return new ServerTraits(
+        service, new NodeAddress(t.getHost(), t.getPort()), t.getVersion(), all);
   }
 
   public static Health encode(Status status) {

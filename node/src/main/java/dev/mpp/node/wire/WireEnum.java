@@ -1,6 +1,6 @@
 package dev.mpp.node.wire;
 
-import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
@@ -11,8 +11,8 @@ import java.util.Optional;
 final class WireEnum<O extends Enum<O>, W extends Enum<W>> {
   private final O otherwise;
   private final W unspecified;
-  private final Map<O, W> encoded;
-  private final Map<W, O> decoded;
+  private final Map<O, W> encoded = new HashMap<>();
+  private final Map<W, O> decoded = new HashMap<>();
 
   /**
    * @param otherwise what a constant that is not known here is taken for; it alone needs no
@@ -22,8 +22,7 @@ final class WireEnum<O extends Enum<O>, W extends Enum<W>> {
   WireEnum(O otherwise, W unspecified) {
     this.otherwise = otherwise;
     this.unspecified = unspecified;
-    this.encoded = new EnumMap<>(otherwise.getDeclaringClass());
-    this.decoded = new EnumMap<>(unspecified.getDeclaringClass());
+
     for (O own : otherwise.getDeclaringClass().getEnumConstants()) {
       String name = unspecified.name().replace("UNSPECIFIED", own.name());
       try {
@@ -44,6 +43,11 @@ final class WireEnum<O extends Enum<O>, W extends Enum<W>> {
 
   O decode(W wire) {
     return decoded.getOrDefault(wire, otherwise);
+  }
+
+  /** Empty where none is specified. */
+  Optional<O> given(W wire) {
+    return wire.equals(unspecified) ? Optional.empty() : Optional.of(decode(wire));
   }
 
   /** Empty for a constant that is not known here. */

@@ -48,8 +48,8 @@ final class ExchangePeersTest {
         assertTrue(view.sequence() > last, "views out of order or twice");
         last = view.sequence();
       }
-      await("rtt", 2_000, () -> one.exchange.links().getFirst().rttMicros() >= 0);
-      assertTrue(one.exchange.links().getFirst().up());
+      await("rtt", 2_000, () -> one.rtt.getOrDefault(two.site, -1L) >= 0);
+      assertTrue(one.sees("two"));
     }
   }
 

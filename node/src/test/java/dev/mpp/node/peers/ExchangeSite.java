@@ -30,6 +30,7 @@ final class ExchangeSite implements AutoCloseable, PeerExchange.Listener {
   final String incarnation = "run-" + RUNS.incrementAndGet();
   final Map<SiteId, SiteView> views = new ConcurrentHashMap<>();
   final Map<SiteId, Boolean> up = new ConcurrentHashMap<>();
+  final Map<SiteId, Long> rtt = new ConcurrentHashMap<>();
   final List<String> changes = new CopyOnWriteArrayList<>();
   final List<SiteView> received = new CopyOnWriteArrayList<>();
   final Map<Integer, String> traits = new ConcurrentHashMap<>();
@@ -128,6 +129,7 @@ final class ExchangeSite implements AutoCloseable, PeerExchange.Listener {
 
   @Override
   public void linkChanged(SiteId peer, boolean isUp, long rttMicros) {
+    rtt.put(peer, rttMicros);
     up.put(peer, isUp);
     changes.add(peer + (isUp ? " up" : " down"));
   }

@@ -10,23 +10,14 @@ import dev.mpp.proto.v1.PeerMessage;
 import dev.mpp.proto.v1.SiteView;
 import io.grpc.Status;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 /** One stream without a network. */
 final class ExchangeStreamTest {
   private final AtomicLong now = new AtomicLong();
-  private final FakeCall call = new FakeCall();
-  private final FakeOwner owner = new FakeOwner();
-  private final PeerStream stream =
-      new PeerStream(
-          owner,
-          now::get,
-          Hello.newBuilder().setSite("one").build(),
-          "test",
-          call,
-          why -> call.closedWith = why);
+  private final RecordedStream stream = new RecordedStream(now::get, view(0));
+  private final RecordedCall call = stream.call;
 
   private static PeerMessage view(int sequence) {
     return PeerMessage.newBuilder().setView(SiteView.newBuilder().setSequence(sequence)).build();
@@ -47,7 +38,7 @@ final class ExchangeStreamTest {
     call.sent.clear();
     call.ready = false;
     for (int i = 1; i <= 1_000; i++) {
-      owner.newest = view(i);
+      stream.newest = view(i);
       stream.flush();
       stream.heartbeat(i, 1);
       stream.onNext(heartbeat(i));
@@ -66,7 +57,7 @@ final class ExchangeStreamTest {
     call.sent.clear();
     for (int i = 1; i <= 20; i++) {
       now.set(i * 500L);
-      owner.newest = view(i);
+      stream.newest = view(i);
       stream.flush();
       stream.heartbeat(now.get(), 500);
     }
@@ -78,7 +69,7 @@ final class ExchangeStreamTest {
 
   @Test
   void nothingIsSaidBeforeTheHelloIsAccepted() {
-    owner.newest = view(1);
+    stream.newest = view(1);
     stream.sendHello();
     stream.flush();
     stream.heartbeat(1, 1);
@@ -90,7 +81,7 @@ final class ExchangeStreamTest {
   void aViewBeforeTheHelloEndsTheStream() {
     stream.onNext(view(1));
     assertFalse(stream.established());
-    assertEquals(Status.Code.FAILED_PRECONDITION, call.closedWith.getCode());
+    assertEquals(Status.Code.FAILED_PRECONDITION, stream.closedWith.getCode());
     stream.onNext(hello());
     assertFalse(stream.established());
   }
@@ -100,49 +91,16 @@ final class ExchangeStreamTest {
     stream.onNext(hello());
     now.set(5_000_000);
     stream.onNext(echo(2_000_000));
-    assertEquals(3_000_000, owner.rtt);
+    assertEquals(3_000_000, stream.rtt);
     stream.onNext(echo(6_000_000));
-    assertEquals(-1, owner.rtt);
+    assertEquals(-1, stream.rtt);
     stream.onNext(echo(Long.MIN_VALUE + 1));
-    assertEquals(-1, owner.rtt);
+    assertEquals(-1, stream.rtt);
   }
 
   private static PeerMessage echo(long stamp) {
     return PeerMessage.newBuilder()
         .setEcho(dev.mpp.proto.v1.Echo.newBuilder().setStamp(stamp))
         .build();
-  }
-
-  private static final class FakeOwner implements PeerStream.Owner {
-    PeerMessage newest = ExchangeStreamTest.view(0);
-    long rtt;
-
-    @Override
-    public Optional<Status> hello(PeerStream stream, Hello hello) {
-      return Optional.empty();
-    }
-
-    @Override
-    public void established(PeerStream stream) {}
-
-    @Override
-    public PeerMessage view() {
-      return newest;
-    }
-
-    @Override
-    public void received(PeerStream stream, SiteView view, long arrival) {}
-
-    @Override
-    public void heard(PeerStream stream, long arrival, long rttNanos) {
-      rtt = rttNanos;
-    }
-
-    @Override
-    public void closed(PeerStream stream, Status why) {}
-  }
-
-  private static final class FakeCall extends RecordedCall {
-    Status closedWith = Status.OK;
   }
 }

@@ -9,7 +9,6 @@ import dev.mpp.proto.v1.Hello;
 import dev.mpp.proto.v1.PeerMessage;
 import dev.mpp.proto.v1.PoolView;
 import dev.mpp.proto.v1.SiteView;
-import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -41,46 +40,17 @@ final class ViewPartsTest {
     return reasons;
   }
 
-  private static final class End implements PeerStream.Owner {
-    PeerMessage newest = PeerMessage.getDefaultInstance();
-
-    @Override
-    public Optional<Status> hello(PeerStream stream, Hello hello) {
-      return Optional.empty();
-    }
-
-    @Override
-    public void established(PeerStream stream) {}
-
-    @Override
-    public PeerMessage view() {
-      return newest;
-    }
-
-    @Override
-    public void received(PeerStream stream, SiteView view, long arrival) {}
-
-    @Override
-    public void heard(PeerStream stream, long arrival, long rttNanos) {}
-
-    @Override
-    public void closed(PeerStream stream, Status why) {}
-  }
-
   /** A stream towards a reader that has said hello. */
-  private record Sender(End end, RecordedCall call, PeerStream stream) {
+  private record Sender(RecordedCall call, RecordedStream stream) {
     static Sender to(SiteView first) {
-      End end = new End();
-      RecordedCall call = new RecordedCall();
-      PeerStream stream =
-          new PeerStream(end, () -> 0, Hello.getDefaultInstance(), "test", call, why -> {});
-      end.newest = PeerMessage.newBuilder().setView(first).build();
+      RecordedStream stream =
+          new RecordedStream(() -> 0, PeerMessage.newBuilder().setView(first).build());
       stream.onNext(PeerMessage.newBuilder().setHello(Hello.getDefaultInstance()).build());
-      return new Sender(end, call, stream);
+      return new Sender(stream.call, stream);
     }
 
     void send(SiteView view) {
-      end.newest = PeerMessage.newBuilder().setView(view).build();
+      stream.newest = PeerMessage.newBuilder().setView(view).build();
       stream.flush();
     }
 
@@ -96,7 +66,7 @@ final class ViewPartsTest {
       List<String> reasons = reasons(POOLS);
       SiteView whole = view(0, reasons);
       Sender sender = Sender.to(whole);
-      HeardPools reader = new HeardPools();
+      ViewParts reader = new ViewParts();
       int read = 0;
       for (int i = 1; i <= 300; i++) {
         if (random.nextInt(50) == 0) {
@@ -156,7 +126,7 @@ final class ViewPartsTest {
 
   @Test
   void aPartWithoutAWholeSaysNothing() {
-    HeardPools reader = new HeardPools();
+    ViewParts reader = new ViewParts();
     SiteView part = view(2, reasons(1)).toBuilder().setPartial(true).build();
     assertEquals(Optional.empty(), reader.whole(ViewCodec.decode(part), true));
     SiteView whole = view(1, reasons(POOLS));
@@ -168,7 +138,7 @@ final class ViewPartsTest {
 
   @Test
   void aPoolThatNobodyToldOfMakesThePartsWorthless() {
-    HeardPools reader = new HeardPools();
+    ViewParts reader = new ViewParts();
     assertTrue(reader.whole(ViewCodec.decode(view(1, reasons(POOLS))), false).isPresent());
     SiteView foreign =
         SiteView.newBuilder()

@@ -40,6 +40,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Between {@code core.lease} and the bytes of the log, the replies and the snapshots. Equal values
@@ -61,99 +62,78 @@ public final class LedgerCodec {
    * for an upgrade: nobody holds it up by what he says of his version.
    */
   public static boolean essential(LedgerCommand command) {
-    return switch (command) {
-      case LedgerCommand.Claim c -> true;
-      case LedgerCommand.Renew r -> true;
-      case LedgerCommand.Release r -> true;
-      case LedgerCommand.ConfirmActive s -> true;
-      case LedgerCommand.SetInSyncSites i -> true;
-      case LedgerCommand.NoOp b -> true;
-      default -> false;
-    };
+    return command instanceof LedgerCommand.Claim
+        || command instanceof LedgerCommand.Renew
+        || command instanceof LedgerCommand.Release
+        || command instanceof LedgerCommand.ConfirmActive
+        || command instanceof LedgerCommand.SetInSyncSites
+        || command instanceof LedgerCommand.NoOp;
   }
 
   public static byte[] encode(LedgerCommand command) {
-    LedgerEntry.Builder entry =
-        LedgerEntry.newBuilder().setFormat(FORMAT).setOrigin(origin(command.origin()));
+    LedgerEntry.Builder entry = LedgerEntry.newBuilder().setFormat(FORMAT);
+    Origin by = command.origin();
+    entry
+        .getOriginBuilder()
+        .setSite(by.site().name())
+        .setIncarnation(by.incarnation())
+        .setSequence(by.sequence());
+    String service = command instanceof LedgerCommand.OfService of ? of.service().name() : "";
     switch (command) {
-      case LedgerCommand.Claim c ->
-          entry
-              .getClaimBuilder()
-              .setService(c.service().name())
-              .setExpectedEpoch(c.expectedEpoch())
-              .setExpectedRenewal(c.expectedRenewal());
+      case LedgerCommand.Claim c -> {
+        var claim = entry.getClaimBuilder().setService(service);
+        claim.setExpectedEpoch(c.expectedEpoch()).setExpectedRenewal(c.expectedRenewal());
+      }
       case LedgerCommand.Renew r -> {
-        LedgerEntry.Renew.Builder renew = entry.getRenewBuilder();
-        r.held().forEach(h -> renew.addHeld(held(h.service(), h.epoch())));
+        var renew = entry.getRenewBuilder();
+        r.held().forEach(h -> renew.addHeld(held(h.service().name(), h.epoch())));
         r.heard().forEach(h -> renew.addHeard(heard(h)));
       }
-      case LedgerCommand.Release r ->
-          entry.getReleaseBuilder().setHeld(held(r.service(), r.epoch()));
+      case LedgerCommand.Release r -> entry.getReleaseBuilder().setHeld(held(service, r.epoch()));
       case LedgerCommand.ConfirmActive s ->
-          entry
-              .getServeBuilder()
-              .setHeld(held(s.service(), s.epoch()))
-              .setWriter(server(s.writer()));
-      case LedgerCommand.SetInSyncSites i ->
-          entry
-              .getInSyncBuilder()
-              .setHeld(held(i.service(), i.epoch()))
-              .addAllSites(names(i.sites()))
-              .setRelayLog(i.relayLog().toString())
-              .setWriter(server(i.writer()));
+          entry.getServeBuilder().setHeld(held(service, s.epoch())).setWriter(text(s.writer()));
+      case LedgerCommand.SetInSyncSites i -> {
+        var inSync = entry.getInSyncBuilder().setHeld(held(service, i.epoch()));
+        inSync.addAllSites(names(i.sites())).setRelayLog(i.relayLog().toString());
+        inSync.setWriter(text(i.writer()));
+      }
       case LedgerCommand.Pause p ->
           entry
               .getPauseBuilder()
-              .setService(p.service().name())
+              .setService(service)
               .setOn(p.on())
               .setBy(p.by())
               .setReason(p.reason());
       case LedgerCommand.TakeOverInstance a ->
           entry.getAdoptBuilder().setExpectedTerm(a.expectedTerm());
       case LedgerCommand.Extend e -> {
-        LedgerEntry.Extend.Builder extend =
-            entry.getExtendBuilder().setHeld(held(e.service(), e.epoch()));
+        var extend = entry.getExtendBuilder().setHeld(held(service, e.epoch()));
         e.restart().ifPresent(r -> extend.setRestart(restart(r)));
       }
-      case LedgerCommand.Follow f -> entry.getFollowBuilder().setHeld(held(f.service(), f.epoch()));
-      case LedgerCommand.StartSwitchover m ->
-          entry
-              .getBeginMoveBuilder()
-              .setService(m.service().name())
-              .setEpoch(m.epoch())
-              .setMove(move(m.switchover()));
+      case LedgerCommand.Follow f -> entry.getFollowBuilder().setHeld(held(service, f.epoch()));
+      case LedgerCommand.StartSwitchover m -> {
+        var begin = entry.getBeginMoveBuilder().setService(service);
+        begin.setEpoch(m.epoch()).setMove(move(m.switchover()));
+      }
       case LedgerCommand.CancelSwitchover m ->
-          entry
-              .getEndMoveBuilder()
-              .setService(m.service().name())
-              .setId(m.id())
-              .setReason(m.reason());
-      case LedgerCommand.Handover h ->
-          entry
-              .getHandoverBuilder()
-              .setHeld(held(h.service(), h.epoch()))
-              .setId(h.id())
-              .setPosition(h.position().toString());
-      case LedgerCommand.Prefer p ->
-          entry
-              .getPreferBuilder()
-              .setService(p.service().name())
-              .setSite(p.site().map(SiteId::name).orElse(""))
-              .setBy(p.by())
-              .setReason(p.reason());
+          entry.getEndMoveBuilder().setService(service).setId(m.id()).setReason(m.reason());
+      case LedgerCommand.Handover h -> {
+        var handover = entry.getHandoverBuilder().setHeld(held(service, h.epoch()));
+        handover.setId(h.id()).setPosition(h.position().toString());
+      }
+      case LedgerCommand.Prefer p -> {
+        var prefer = entry.getPreferBuilder().setService(service);
+        prefer.setSite(name(p.site())).setBy(p.by()).setReason(p.reason());
+      }
       case LedgerCommand.OrderSite o -> {
-        LedgerEntry.OrderSite.Builder order =
-            entry
-                .getOrderSiteBuilder()
-                .setSite(o.site().name())
-                .setBy(o.by())
-                .setReason(o.reason());
+        var order = entry.getOrderSiteBuilder().setSite(o.site().name());
+        order.setBy(o.by()).setReason(o.reason());
         o.order().ifPresent(given -> order.setOrder(order(o.site(), given)));
       }
       case LedgerCommand.Manage m ->
-          entry.getManageBuilder().setService(m.service().name()).setNext(management(m.next()));
+          entry.getManageBuilder().setService(service).setNext(management(m.next()));
       case LedgerCommand.LetGo l ->
-          entry.getLetGoBuilder().setHeld(held(l.service(), l.epoch())).setForced(l.forced());
+          entry.getLetGoBuilder().setHeld(held(service, l.epoch())).setForced(l.forced());
       case LedgerCommand.NoOp b -> entry.setBeat(LedgerEntry.Beat.getDefaultInstance());
     }
     return entry.build().toByteArray();
@@ -167,102 +147,92 @@ public final class LedgerCodec {
   }
 
   private static LedgerCommand command(LedgerEntry entry) {
-    LedgerOrigin by = entry.getOrigin();
-    Origin origin = new Origin(new SiteId(by.getSite()), by.getIncarnation(), by.getSequence());
+    LedgerOrigin from = entry.getOrigin();
+    Origin by = new Origin(new SiteId(from.getSite()), from.getIncarnation(), from.getSequence());
     return switch (entry.getKindCase()) {
       case CLAIM -> {
         LedgerEntry.Claim c = entry.getClaim();
-        yield new LedgerCommand.Claim(
-            origin, new ServiceName(c.getService()), c.getExpectedEpoch(), c.getExpectedRenewal());
+        ServiceName service = new ServiceName(c.getService());
+        yield new LedgerCommand.Claim(by, service, c.getExpectedEpoch(), c.getExpectedRenewal());
       }
       case RENEW ->
           new LedgerCommand.Renew(
-              origin,
+              by,
               entry.getRenew().getHeldList().stream()
                   .map(h -> new LedgerCommand.Held(service(h), h.getEpoch()))
                   .toList(),
               entry.getRenew().getHeardList().stream().map(LedgerCodec::heard).toList());
       case RELEASE -> {
         HeldService h = entry.getRelease().getHeld();
-        yield new LedgerCommand.Release(origin, service(h), h.getEpoch());
+        yield new LedgerCommand.Release(by, service(h), h.getEpoch());
       }
       case SERVE -> {
         HeldService h = entry.getServe().getHeld();
         yield new LedgerCommand.ConfirmActive(
-            origin, service(h), h.getEpoch(), server(entry.getServe().getWriter()));
+            by, service(h), h.getEpoch(), server(entry.getServe().getWriter()));
       }
       case IN_SYNC -> {
-        HeldService h = entry.getInSync().getHeld();
+        LedgerEntry.InSync i = entry.getInSync();
         yield new LedgerCommand.SetInSyncSites(
-            origin,
-            service(h),
-            h.getEpoch(),
-            sites(entry.getInSync().getSitesList()),
-            RelayLog.parse(entry.getInSync().getRelayLog()),
-            server(entry.getInSync().getWriter()));
+            by,
+            service(i.getHeld()),
+            i.getHeld().getEpoch(),
+            sites(i.getSitesList()),
+            RelayLog.parse(i.getRelayLog()),
+            server(i.getWriter()));
       }
       case PAUSE -> {
         LedgerEntry.Pause p = entry.getPause();
         yield new LedgerCommand.Pause(
-            origin, new ServiceName(p.getService()), p.getOn(), p.getBy(), p.getReason());
+            by, new ServiceName(p.getService()), p.getOn(), p.getBy(), p.getReason());
       }
-      case ADOPT -> new LedgerCommand.TakeOverInstance(origin, entry.getAdopt().getExpectedTerm());
+      case ADOPT -> new LedgerCommand.TakeOverInstance(by, entry.getAdopt().getExpectedTerm());
       case EXTEND -> {
         LedgerEntry.Extend e = entry.getExtend();
-        yield new LedgerCommand.Extend(
-            origin,
-            service(e.getHeld()),
-            e.getHeld().getEpoch(),
-            e.hasRestart() ? Optional.of(restart(e.getRestart())) : Optional.empty());
+        var restart = given(e.hasRestart(), e.getRestart()).map(LedgerCodec::restart);
+        yield new LedgerCommand.Extend(by, service(e.getHeld()), e.getHeld().getEpoch(), restart);
       }
       case FOLLOW -> {
         HeldService h = entry.getFollow().getHeld();
-        yield new LedgerCommand.Follow(origin, service(h), h.getEpoch());
+        yield new LedgerCommand.Follow(by, service(h), h.getEpoch());
       }
       case BEGIN_MOVE -> {
         LedgerEntry.BeginMove b = entry.getBeginMove();
         yield new LedgerCommand.StartSwitchover(
-            origin, new ServiceName(b.getService()), b.getEpoch(), move(b.getMove()));
+            by, new ServiceName(b.getService()), b.getEpoch(), move(b.getMove()));
       }
       case END_MOVE -> {
         LedgerEntry.EndMove e = entry.getEndMove();
         yield new LedgerCommand.CancelSwitchover(
-            origin, new ServiceName(e.getService()), e.getId(), e.getReason());
+            by, new ServiceName(e.getService()), e.getId(), e.getReason());
       }
       case HANDOVER -> {
-        HeldService h = entry.getHandover().getHeld();
+        LedgerEntry.Handover o = entry.getHandover();
+        HeldService h = o.getHeld();
         yield new LedgerCommand.Handover(
-            origin,
-            service(h),
-            h.getEpoch(),
-            entry.getHandover().getId(),
-            GtidSet.parse(entry.getHandover().getPosition()));
+            by, service(h), h.getEpoch(), o.getId(), GtidSet.parse(o.getPosition()));
       }
       case PREFER -> {
         LedgerEntry.Prefer p = entry.getPrefer();
         yield new LedgerCommand.Prefer(
-            origin, new ServiceName(p.getService()), site(p.getSite()), p.getBy(), p.getReason());
+            by, new ServiceName(p.getService()), site(p.getSite()), p.getBy(), p.getReason());
       }
       case ORDER_SITE -> {
         LedgerEntry.OrderSite o = entry.getOrderSite();
+        var order = given(o.hasOrder(), o.getOrder()).map(LedgerCodec::order);
         yield new LedgerCommand.OrderSite(
-            origin,
-            new SiteId(o.getSite()),
-            o.hasOrder() ? Optional.of(order(o.getOrder())) : Optional.empty(),
-            o.getBy(),
-            o.getReason());
+            by, new SiteId(o.getSite()), order, o.getBy(), o.getReason());
       }
-      case MANAGE ->
-          new LedgerCommand.Manage(
-              origin,
-              new ServiceName(entry.getManage().getService()),
-              management(entry.getManage().getNext()));
+      case MANAGE -> {
+        LedgerEntry.Manage m = entry.getManage();
+        yield new LedgerCommand.Manage(
+            by, new ServiceName(m.getService()), management(m.getNext()));
+      }
       case LET_GO -> {
         HeldService h = entry.getLetGo().getHeld();
-        yield new LedgerCommand.LetGo(
-            origin, service(h), h.getEpoch(), entry.getLetGo().getForced());
+        yield new LedgerCommand.LetGo(by, service(h), h.getEpoch(), entry.getLetGo().getForced());
       }
-      case BEAT -> new LedgerCommand.NoOp(origin);
+      case BEAT -> new LedgerCommand.NoOp(by);
       case KIND_NOT_SET -> throw new IllegalArgumentException("its kind is missing");
     };
   }
@@ -270,10 +240,10 @@ public final class LedgerCodec {
   public static byte[] encode(LedgerOutcome outcome) {
     LedgerReply.Builder reply = LedgerReply.newBuilder().setFormat(FORMAT);
     switch (outcome) {
-      case LedgerOutcome.Accepted a -> {
-        LedgerReply.Accepted.Builder accepted = reply.getAcceptedBuilder();
-        a.services().forEach(s -> accepted.addServices(s.name()));
-      }
+      case LedgerOutcome.Accepted a ->
+          reply
+              .getAcceptedBuilder()
+              .addAllServices(a.services().stream().map(ServiceName::name).toList());
       case LedgerOutcome.Refused r -> reply.getRefusedBuilder().setReason(r.reason());
     }
     return reply.build().toByteArray();
@@ -296,15 +266,6 @@ public final class LedgerCodec {
     };
   }
 
-  private static LedgerMoveOutcome outcome(SwitchoverEntry.Outcome o) {
-    return LedgerMoveOutcome.newBuilder()
-        .setId(o.id())
-        .setTarget(o.target().name())
-        .setDone(o.done())
-        .setReason(o.reason())
-        .build();
-  }
-
   private static SwitchoverEntry.Outcome outcome(LedgerMoveOutcome o) {
     return new SwitchoverEntry.Outcome(
         o.getId(), new SiteId(o.getTarget()), o.getDone(), o.getReason());
@@ -313,37 +274,36 @@ public final class LedgerCodec {
   public static byte[] encode(LedgerState state) {
     LedgerSnapshot.Builder snapshot = LedgerSnapshot.newBuilder().setFormat(FORMAT);
     state.sites().forEach((site, order) -> snapshot.addSites(order(site, order)));
-    state
-        .acting()
-        .forEach(
-            (site, acting) ->
-                snapshot
-                    .addActingBuilder()
-                    .setSite(site.name())
-                    .setIncarnation(acting.incarnation())
-                    .setTerm(acting.term()));
+    for (var each : state.acting().entrySet()) {
+      var acting = snapshot.addActingBuilder().setSite(each.getKey().name());
+      acting.setIncarnation(each.getValue().incarnation()).setTerm(each.getValue().term());
+    }
     for (LeaseEntry g : state.entries().values()) {
       LedgerGrant.Builder grant =
-          LedgerGrant.newBuilder()
+          snapshot
+              .addGrantsBuilder()
               .setService(g.service().name())
               .setEpoch(g.epoch())
-              .setHolder(g.holder().map(SiteId::name).orElse(""))
+              .setHolder(name(g.holder()))
               .setIncarnation(g.incarnation())
               .setRenewal(g.renewal())
               .setServing(g.serving())
-              .setServedBy(g.servedBy().map(SiteId::name).orElse(""))
+              .setServedBy(name(g.servedBy()))
               .addAllInSync(names(g.inSync()))
               .setStated(g.stated())
-              .setOpenedBy(g.openedBy().map(SiteId::name).orElse(""))
+              .setOpenedBy(name(g.openedBy()))
               .setRelayLog(g.relayLog().toString())
-              .setWriter(server(g.writer()));
+              .setWriter(text(g.writer()));
       g.paused().ifPresent(p -> grant.getPausedBuilder().setBy(p.by()).setReason(p.reason()));
       g.switchover().ifPresent(m -> grant.setMove(move(m)));
-      g.settings().preferred().ifPresent(p -> grant.setPreferred(p.name()));
-      g.settings().lastSwitchover().ifPresent(o -> grant.setLastMove(outcome(o)));
+      grant.setPreferred(name(g.settings().preferred()));
+      SwitchoverEntry.Outcome o = g.settings().lastSwitchover().orElse(null);
+      if (o != null) {
+        var last = grant.getLastMoveBuilder().setId(o.id()).setTarget(o.target().name());
+        last.setDone(o.done()).setReason(o.reason());
+      }
       g.settings().management().ifPresent(m -> grant.setManagement(management(m)));
       g.settings().restart().ifPresent(r -> grant.setRestart(restart(r)));
-      snapshot.addGrants(grant);
     }
     return snapshot.build().toByteArray();
   }
@@ -358,9 +318,7 @@ public final class LedgerCodec {
 
   private static LedgerState state(LedgerSnapshot snapshot) {
     Map<ServiceName, LeaseEntry> grants = new TreeMap<>();
-    snapshot.getGrantsList().stream()
-        .map(LedgerCodec::entry)
-        .forEach(e -> grants.put(e.service(), e));
+    snapshot.getGrantsList().forEach(g -> grants.put(new ServiceName(g.getService()), entry(g)));
     Map<SiteId, SiteOrder> sites = new TreeMap<>();
     snapshot.getSitesList().forEach(o -> sites.put(new SiteId(o.getSite()), order(o)));
     Map<SiteId, Acting> acting = new TreeMap<>();
@@ -384,10 +342,26 @@ public final class LedgerCodec {
         site(g.getOpenedBy()),
         RelayLog.parse(g.getRelayLog()),
         server(g.getWriter()),
-        directives(g));
+        new OperatorSettings(
+            given(g.hasPaused(), g.getPaused())
+                .map(p -> new LeaseEntry.Paused(p.getBy(), p.getReason())),
+            site(g.getPreferred()),
+            given(g.hasMove(), g.getMove()).map(LedgerCodec::move),
+            given(g.hasLastMove(), g.getLastMove()).map(LedgerCodec::outcome),
+            given(g.hasManagement(), g.getManagement()).map(LedgerCodec::management),
+            given(g.hasRestart(), g.getRestart()).map(LedgerCodec::restart)));
   }
 
-  private static String server(Optional<NodeAddress> node) {
+  /** A field that a message may lack. */
+  private static <T> Optional<T> given(boolean has, T field) {
+    return has ? Optional.of(field) : Optional.empty();
+  }
+
+  private static String name(Optional<SiteId> site) {
+    return site.map(SiteId::name).orElse("");
+  }
+
+  private static String text(Optional<NodeAddress> node) {
     return node.map(NodeAddress::toString).orElse("");
   }
 
@@ -395,25 +369,9 @@ public final class LedgerCodec {
     return node.isEmpty() ? Optional.empty() : Optional.of(NodeAddress.parse(node));
   }
 
-  private static OperatorSettings directives(LedgerGrant g) {
-    return new OperatorSettings(
-        g.hasPaused()
-            ? Optional.of(new LeaseEntry.Paused(g.getPaused().getBy(), g.getPaused().getReason()))
-            : Optional.empty(),
-        site(g.getPreferred()),
-        g.hasMove() ? Optional.of(move(g.getMove())) : Optional.empty(),
-        g.hasLastMove() ? Optional.of(outcome(g.getLastMove())) : Optional.empty(),
-        g.hasManagement() ? Optional.of(management(g.getManagement())) : Optional.empty(),
-        g.hasRestart() ? Optional.of(restart(g.getRestart())) : Optional.empty());
-  }
-
   private static LedgerRestart restart(Restart r) {
-    return LedgerRestart.newBuilder()
-        .setGraceNanos(r.grace())
-        .setSequence(r.sequence())
-        .setBy(r.by())
-        .setReason(r.reason())
-        .build();
+    var b = LedgerRestart.newBuilder().setGraceNanos(r.grace()).setSequence(r.sequence());
+    return b.setBy(r.by()).setReason(r.reason()).build();
   }
 
   private static Restart restart(LedgerRestart r) {
@@ -421,12 +379,8 @@ public final class LedgerCodec {
   }
 
   private static LedgerManagement management(Management m) {
-    return LedgerManagement.newBuilder()
-        .setMode(m.mode().name())
-        .setPrimary(m.primary().map(SiteId::name).orElse(""))
-        .setBy(m.by())
-        .setReason(m.reason())
-        .build();
+    var b = LedgerManagement.newBuilder().setMode(m.mode().name()).setPrimary(name(m.primary()));
+    return b.setBy(m.by()).setReason(m.reason()).build();
   }
 
   private static Management management(LedgerManagement m) {
@@ -435,58 +389,34 @@ public final class LedgerCodec {
   }
 
   private static LedgerMove move(SwitchoverEntry m) {
-    LedgerMove.Builder move =
-        LedgerMove.newBuilder()
-            .setId(m.id())
-            .setTarget(m.target().name())
-            .setBudgetNanos(m.budget())
-            .setBy(m.by())
-            .setReason(m.reason());
-    m.position().ifPresent(p -> move.setPosition(p.toString()));
-    return move.build();
+    var b = LedgerMove.newBuilder().setId(m.id()).setTarget(m.target().name());
+    m.position().ifPresent(p -> b.setPosition(p.toString()));
+    return b.setBudgetNanos(m.budget()).setBy(m.by()).setReason(m.reason()).build();
   }
 
   private static SwitchoverEntry move(LedgerMove m) {
+    SiteId target = new SiteId(m.getTarget());
+    Optional<GtidSet> position = given(m.hasPosition(), m.getPosition()).map(GtidSet::parse);
     return new SwitchoverEntry(
-        m.getId(),
-        new SiteId(m.getTarget()),
-        m.getBudgetNanos(),
-        m.getBy(),
-        m.getReason(),
-        m.hasPosition() ? Optional.of(GtidSet.parse(m.getPosition())) : Optional.empty());
+        m.getId(), target, m.getBudgetNanos(), m.getBy(), m.getReason(), position);
   }
 
   private static LedgerSiteOrder order(SiteId site, SiteOrder o) {
-    return LedgerSiteOrder.newBuilder()
-        .setSite(site.name())
-        .setMode(o.mode().name())
-        .setBy(o.by())
-        .setReason(o.reason())
-        .build();
+    var b = LedgerSiteOrder.newBuilder().setSite(site.name()).setMode(o.mode().name());
+    return b.setBy(o.by()).setReason(o.reason()).build();
   }
 
   private static SiteOrder order(LedgerSiteOrder o) {
     return new SiteOrder(SiteOrder.Mode.valueOf(o.getMode()), o.getBy(), o.getReason());
   }
 
-  private static LedgerOrigin origin(Origin o) {
-    return LedgerOrigin.newBuilder()
-        .setSite(o.site().name())
-        .setIncarnation(o.incarnation())
-        .setSequence(o.sequence())
-        .build();
-  }
-
-  private static HeldService held(ServiceName service, long epoch) {
-    return HeldService.newBuilder().setService(service.name()).setEpoch(epoch).build();
+  private static HeldService held(String service, long epoch) {
+    return HeldService.newBuilder().setService(service).setEpoch(epoch).build();
   }
 
   private static HeardView heard(LedgerCommand.Heard h) {
-    return HeardView.newBuilder()
-        .setSite(h.site().name())
-        .setIncarnation(h.incarnation())
-        .setSequence(h.sequence())
-        .build();
+    var b = HeardView.newBuilder().setSite(h.site().name());
+    return b.setIncarnation(h.incarnation()).setSequence(h.sequence()).build();
   }
 
   private static LedgerCommand.Heard heard(HeardView h) {
@@ -513,7 +443,13 @@ public final class LedgerCodec {
       String what, byte[] bytes, Parser<M> parser, ToIntFunction<M> format, Function<M, T> decode) {
     try {
       M message = parser.parseFrom(bytes);
-      requireKnown(what, format.applyAsInt(message), message);
+      int written = format.applyAsInt(message);
+      String unknown = onlyKnownFields(message) ? "" : "; it has fields unknown here";
+      if (written > FORMAT || written < 1 || !unknown.isEmpty()) {
+        throw new UnreadableLedgerException(
+            "a ledger %s was written by another version (format %d, this version reads %d%s)"
+                .formatted(what, written, FORMAT, unknown));
+      }
       return decode.apply(message);
     } catch (InvalidProtocolBufferException e) {
       throw new UnreadableLedgerException("a ledger " + what + " is damaged: " + e.getMessage(), e);
@@ -522,22 +458,10 @@ public final class LedgerCodec {
     }
   }
 
-  private static void requireKnown(String what, int format, Message message) {
-    if (format > FORMAT || format < 1 || !onlyKnownFields(message)) {
-      throw new UnreadableLedgerException(
-          "a ledger %s was written by another version (format %d, this version reads %d%s)"
-              .formatted(
-                  what,
-                  format,
-                  FORMAT,
-                  onlyKnownFields(message) ? "" : "; it has fields unknown here"));
-    }
-  }
-
   private static boolean onlyKnownFields(Message message) {
     return message.getUnknownFields().asMap().isEmpty()
         && message.getAllFields().values().stream()
-            .flatMap(v -> v instanceof Collection<?> c ? c.stream() : java.util.stream.Stream.of(v))
+            .flatMap(v -> v instanceof Collection<?> c ? c.stream() : Stream.of(v))
             .allMatch(v -> !(v instanceof Message m) || onlyKnownFields(m));
   }
 }

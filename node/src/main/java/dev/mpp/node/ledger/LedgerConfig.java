@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
- * How one member takes part in the ledger.
+ * How one member takes part in the ledger. What comes from {@code mpp.yml} was checked when that
+ * was read.
  *
  * @param deployment name shared by all members; members of another name are not understood
  * @param own this member, one of {@code members}
@@ -26,7 +26,7 @@ import java.util.function.Supplier;
  * @param join allows an empty {@code storage} too, of a member that votes only once the others have
  *     added it
  * @param timings of elections and proposals
- * @param snapshotEvery commands between two snapshots, at least 10; the log before one is dropped
+ * @param snapshotEvery commands between two snapshots; the log before one is dropped
  * @param tls absent for plain connections, which belong on a private network only
  * @param pools the sites that have one, by service, as this member's configuration says now; empty:
  *     it says nothing. Only what goes into the log is judged by it, never what is in it
@@ -66,40 +66,10 @@ public record LedgerConfig(
             Duration.ofSeconds(1),
             Duration.ofSeconds(5),
             Duration.ZERO);
-
-    public Timings {
-      if (electionMin.toMillis() < 100 || electionMax.compareTo(electionMin) <= 0) {
-        throw new IllegalArgumentException(
-            "election time-outs %s to %s: at least 100 ms, and the longest above the shortest"
-                .formatted(electionMin, electionMax));
-      }
-      if (propose.toMillis() < 1 || preferLeadership.isNegative()) {
-        throw new IllegalArgumentException(
-            "the propose time-out %s and the leadership interval %s must be positive"
-                .formatted(propose, preferLeadership));
-      }
-    }
   }
 
   public LedgerConfig {
     members = List.copyOf(members);
-    TreeSet<String> ids = new TreeSet<>(members.stream().map(LedgerMember::id).toList());
-    if (ids.size() != members.size()) {
-      throw new IllegalArgumentException("a site is listed twice among the members " + members);
-    }
-    if (!members.contains(own)) {
-      throw new IllegalArgumentException(own + " is not one of the members " + ids);
-    }
-    if (bootstrap && join) {
-      throw new IllegalArgumentException(
-          "a member either founds a new ledger (bootstrap) or joins one that exists (join)");
-    }
-    if (deployment.isBlank()) {
-      throw new IllegalArgumentException("the deployment needs a name");
-    }
-    if (snapshotEvery < 10) {
-      throw new IllegalArgumentException("snapshotEvery " + snapshotEvery + " is below 10");
-    }
   }
 
   /** What this member is called: the site's name, or that and the instance's. */

@@ -16,16 +16,6 @@ public record LedgerMember(SiteId site, String instance, String address, int por
     this(site, "", address, port);
   }
 
-  public LedgerMember {
-    if (address.isBlank()) {
-      throw new IllegalArgumentException("the ledger address of " + site + " is empty");
-    }
-    if (port < 1 || port > 65535) {
-      throw new IllegalArgumentException(
-          "the ledger port %d of %s is outside 1-65535".formatted(port, site));
-    }
-  }
-
   public boolean votes() {
     return instance.isEmpty();
   }

@@ -1,19 +1,22 @@
 package dev.mpp.node.ledger;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.security.SecureRandom;
-import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.util.FileUtils;
 
 /**
  * The member's directory: {@code raft/<group>/…} belongs to the replication, {@code member} says
@@ -42,34 +45,28 @@ import org.apache.ratis.protocol.RaftPeerId;
  * its successor votes, are two voters' votes of which never both count.
  */
 public final class LedgerStorage {
-  private static final String MARKER = "member";
+
   private static final String MEMBER = "member ";
 
   private final LedgerConfig config;
   private final UUID group;
+  private final Path log;
+  private final Path meta;
+  private final Path marker;
   private RaftPeerId member;
 
   public LedgerStorage(LedgerConfig config, UUID group) {
     this.config = config;
     this.group = group;
+    this.log = raft().resolve(group.toString());
+    this.meta = log.resolve("current").resolve("raft-meta");
+    this.marker = config.storage().resolve("member");
     this.member = MemberId.first(config.own());
   }
 
   /** Where the replication keeps its groups. */
   public Path raft() {
     return config.storage().resolve("raft");
-  }
-
-  private Path groupDirectory() {
-    return raft().resolve(group.toString());
-  }
-
-  private Path meta() {
-    return groupDirectory().resolve("current").resolve("raft-meta");
-  }
-
-  private Path marker() {
-    return config.storage().resolve(MARKER);
   }
 
   /**
@@ -88,20 +85,19 @@ public final class LedgerStorage {
                 .formatted(config.storage()));
       }
       refuseForeignGroups();
-      if (Files.exists(marker())) {
-        member = ownMarker();
-        if (!Files.isRegularFile(meta())) {
+      if (Files.exists(marker)) {
+        readMarker();
+        if (!Files.isRegularFile(meta)) {
           throw new LedgerStartException(
-              ("%s says that %s took part in the ledger, but its log under %s is gone. %s")
-                  .formatted(marker(), config.self(), groupDirectory(), rejoin(config)));
+              "%s says that %s took part in the ledger, but its log under %s is gone. %s"
+                  .formatted(marker, config.self(), log, rejoin(config)));
         }
         return true;
       }
       if (hasLog()) {
         throw new LedgerStartException(
-            ("%s holds a log but %s is missing: the file was deleted, or the directory was copied"
-                    + " in part. Restore it from where it came. If that is impossible: %s")
-                .formatted(groupDirectory(), marker(), rejoin(config)));
+            "%s holds a log but %s is missing: the file was deleted, or the directory was copied in part. Restore it from where it came. If that is impossible: %s"
+                .formatted(log, marker, rejoin(config)));
       }
       if (!config.bootstrap() && !config.join() && config.own().votes()) {
         throw new LedgerStartException(
@@ -110,10 +106,10 @@ public final class LedgerStorage {
                     + " votes can undo what was agreed. %s")
                 .formatted(config.self(), config.storage(), rejoin(config)));
       }
-      deleteRecursively(groupDirectory());
+      FileUtils.deleteFully(log);
       Files.createDirectories(raft());
       if (config.join() && config.own().votes()) {
-        member = MemberId.fresh(config.own().site(), new SecureRandom());
+        member = MemberId.fresh(config.own().site());
       }
       return false;
     } catch (IOException e) {
@@ -143,7 +139,7 @@ public final class LedgerStorage {
 
   /** Forces the formatted storage and then the marker to disk; does nothing when it is there. */
   public void formatted() throws IOException {
-    if (Files.exists(marker())) {
+    if (Files.exists(marker)) {
       return;
     }
     try (Stream<Path> tree = Files.walk(raft())) {
@@ -151,11 +147,9 @@ public final class LedgerStorage {
         force(p);
       }
     }
-    Path tmp = config.storage().resolve(MARKER + ".tmp");
-    Files.writeString(tmp, identity());
-    force(tmp);
-    Files.move(tmp, marker(), StandardCopyOption.ATOMIC_MOVE);
-    force(config.storage());
+
+    Path tmp = write(marker.resolveSibling("member.tmp"), identity().getBytes(UTF_8));
+    rename(tmp, marker);
   }
 
   private String identity() {
@@ -164,27 +158,16 @@ public final class LedgerStorage {
         + (joined() ? MEMBER + member + "\n" : "");
   }
 
-  /** The name that the storage votes under. */
-  private RaftPeerId ownMarker() throws IOException {
-    String found = new String(Files.readAllBytes(marker()), StandardCharsets.UTF_8);
-    RaftPeerId named =
-        found
-            .lines()
-            .filter(l -> l.startsWith(MEMBER))
-            .findFirst()
-            .map(l -> RaftPeerId.valueOf(l.substring(MEMBER.length())))
-            .orElse(MemberId.first(config.own()));
-    member = named;
-    if (!found.equals(identity()) || !MemberId.site(named).equals(config.own().site())) {
+  /** Learns the name that the storage votes under; refuses another member's. */
+  private void readMarker() throws IOException {
+    String found = new String(Files.readAllBytes(marker), UTF_8);
+    Optional<String> named = found.lines().filter(l -> l.startsWith(MEMBER)).findFirst();
+    member = named.map(l -> RaftPeerId.valueOf(l.substring(MEMBER.length()))).orElse(member);
+    if (!found.equals(identity()) || !MemberId.site(member).equals(config.own().site())) {
       throw new LedgerStartException(
-          "%s belongs to another member (it says \"%s\", expected \"%s\"). %s"
-              .formatted(
-                  config.storage(),
-                  oneLine(found),
-                  oneLine(identity()),
-                  "Configure this member's own storage directory; never share or copy one."));
+          "%s belongs to another member (it says \"%s\", expected \"%s\"). Configure this member's own storage directory; never share or copy one."
+              .formatted(config.storage(), oneLine(found), oneLine(identity())));
     }
-    return named;
   }
 
   private static String oneLine(String text) {
@@ -196,60 +179,50 @@ public final class LedgerStorage {
       return;
     }
     try (Stream<Path> entries = Files.list(raft())) {
-      List<String> foreign =
-          entries
-              .map(p -> p.getFileName().toString())
-              .filter(n -> !n.equals(group.toString()))
-              .sorted()
-              .toList();
+
+      Stream<String> names = entries.map(p -> p.getFileName().toString());
+      List<String> foreign = names.filter(n -> !n.equals(group.toString())).sorted().toList();
       if (!foreign.isEmpty()) {
         throw new LedgerStartException(
-            ("%s holds the ledger of another deployment (%s; \"%s\" is %s). Correct the"
-                    + " deployment's name or the storage directory.")
+            "%s holds the ledger of another deployment (%s; \"%s\" is %s). Correct the deployment's name or the storage directory."
                 .formatted(raft(), String.join(", ", foreign), config.deployment(), group));
       }
     }
   }
 
+  /** Entries, a snapshot, or a term above 0, which means that it may have voted. */
   private boolean hasLog() throws IOException {
-    if (!Files.isDirectory(groupDirectory())) {
+    if (!Files.isDirectory(log)) {
       return false;
     }
-    if (hasTerm()) {
+    String terms = Files.isRegularFile(meta) ? Files.readString(meta) : "";
+    if (terms.lines().anyMatch(l -> l.startsWith("term=") && !l.strip().equals("term=0"))) {
       return true;
     }
-    try (Stream<Path> tree = Files.walk(groupDirectory())) {
+    try (Stream<Path> tree = Files.walk(log)) {
       return tree.map(p -> p.getFileName().toString())
           .anyMatch(n -> n.startsWith("log_") || n.startsWith("snapshot."));
     }
   }
 
-  /** A term above 0 means that it may have voted. */
-  private boolean hasTerm() throws IOException {
-    Path meta = meta();
-    if (!Files.isRegularFile(meta)) {
-      return false;
-    }
-    return Files.readString(meta)
-        .lines()
-        .anyMatch(l -> l.startsWith("term=") && !l.strip().equals("term=0"));
-  }
-
-  public static void force(Path path) throws IOException {
-    try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
+  /** Returns the file when its bytes are on disk. */
+  public static Path write(Path file, byte[] content) throws IOException {
+    try (FileChannel channel = FileChannel.open(file, CREATE, WRITE, TRUNCATE_EXISTING)) {
+      Channels.newOutputStream(channel).write(content);
       channel.force(true);
     }
+    return file;
   }
 
-  private static void deleteRecursively(Path directory) throws IOException {
-    if (Files.exists(directory)) {
-      try (Stream<Path> tree = Files.walk(directory)) {
-        for (Path p : tree.sorted(Comparator.reverseOrder()).toList()) {
-          Files.delete(p);
-        }
-      } catch (UncheckedIOException e) {
-        throw e.getCause();
-      }
+  /** Within a directory, in one step; returns when the new name is on disk. */
+  public static void rename(Path from, Path to) throws IOException {
+    Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+    force(to.resolveSibling("."));
+  }
+
+  private static void force(Path path) throws IOException {
+    try (FileChannel channel = FileChannel.open(path)) {
+      channel.force(true);
     }
   }
 }

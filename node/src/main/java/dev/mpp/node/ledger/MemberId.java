@@ -28,9 +28,9 @@ public final class MemberId {
   }
 
   /** One that no storage ever had. */
-  static RaftPeerId fresh(SiteId site, SecureRandom random) {
-    return RaftPeerId.valueOf(
-        site.name() + SEPARATOR + HexFormat.of().toHexDigits(random.nextInt()));
+  static RaftPeerId fresh(SiteId site) {
+    String suffix = HexFormat.of().toHexDigits(new SecureRandom().nextInt());
+    return RaftPeerId.valueOf(site.name() + SEPARATOR + suffix);
   }
 
   public static SiteId site(RaftPeerId id) {
@@ -39,11 +39,7 @@ public final class MemberId {
 
   /** The site's part of whatever somebody calls himself. */
   public static String site(String id) {
-    for (int i = 0; i < id.length(); i++) {
-      if (id.charAt(i) == SEPARATOR || id.charAt(i) == INSTANCE) {
-        return id.substring(0, i);
-      }
-    }
-    return id;
+    int end = id.replace(INSTANCE, SEPARATOR).indexOf(SEPARATOR);
+    return end < 0 ? id : id.substring(0, end);
   }
 }

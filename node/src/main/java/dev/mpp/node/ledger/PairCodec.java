@@ -1,7 +1,6 @@
 package dev.mpp.node.ledger;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerState;
@@ -16,10 +15,10 @@ import dev.mpp.proto.v1.PairAnswer;
 import dev.mpp.proto.v1.PairCopy;
 import dev.mpp.proto.v1.PairEnvelope;
 import dev.mpp.proto.v1.PairFile;
-import dev.mpp.proto.v1.PairForced;
 import dev.mpp.proto.v1.PairOrdered;
 import dev.mpp.proto.v1.PairRegister;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -40,19 +39,17 @@ public final class PairCodec {
             .setAsk(m.ask())
             .addAllAcked(m.acked());
     for (PairMessage.Copy c : m.copies()) {
-      PairCopy.Builder copy = PairCopy.newBuilder().setRegister(encode(c.register()));
+      PairCopy.Builder copy = e.addCopiesBuilder().setRegister(encode(c.register()));
       if (c.claimedAgo() >= 0) {
         copy.setClaimedAgo(c.claimedAgo());
       }
-      e.addCopies(copy);
     }
     m.holds().forEach(s -> e.addHolds(s.name()));
     m.orders().forEach(o -> e.addOrders(encode(o)));
     m.forwards().forEach(f -> e.addForwards(ByteString.copyFrom(LedgerCodec.encode(f))));
     for (PairMessage.Answer a : m.answers()) {
-      e.addAnswersBuilder()
-          .setSequence(a.sequence())
-          .setOutcome(ByteString.copyFrom(LedgerCodec.encode(a.outcome())));
+      ByteString outcome = ByteString.copyFrom(LedgerCodec.encode(a.outcome()));
+      e.addAnswersBuilder().setSequence(a.sequence()).setOutcome(outcome);
     }
     return e.build();
   }
@@ -71,7 +68,7 @@ public final class PairCodec {
           e.getCopiesList().stream().map(PairCodec::copy).toList(),
           e.getOrdersList().stream().map(PairCodec::ordered).toList(),
           e.getAckedList(),
-          e.getHoldsList().stream().map(ServiceName::new).collect(Collectors.toSet()),
+          services(e.getHoldsList()),
           e.getForwardsList().stream().map(f -> LedgerCodec.command(f.toByteArray())).toList(),
           e.getAnswersList().stream().map(PairCodec::answer).toList());
     } catch (IllegalArgumentException wrong) {
@@ -90,8 +87,7 @@ public final class PairCodec {
             .setDurableEpoch(r.durable().epoch())
             .setDurableChanges(r.durable().changes())
             .setLast(ByteString.copyFrom(LedgerCodec.encode(r.last())));
-    r.forced()
-        .ifPresent(f -> b.setForced(PairForced.newBuilder().setBy(f.by()).setReason(f.reason())));
+    r.forced().ifPresent(f -> b.getForcedBuilder().setBy(f.by()).setReason(f.reason()));
     return b.build();
   }
 
@@ -123,10 +119,8 @@ public final class PairCodec {
   }
 
   private static PairOrdered encode(Ordered o) {
-    return PairOrdered.newBuilder()
-        .setChanges(o.changes())
-        .setLast(ByteString.copyFrom(LedgerCodec.encode(o.last())))
-        .build();
+    ByteString last = ByteString.copyFrom(LedgerCodec.encode(o.last()));
+    return PairOrdered.newBuilder().setChanges(o.changes()).setLast(last).build();
   }
 
   private static Ordered ordered(PairOrdered o) {
@@ -136,48 +130,29 @@ public final class PairCodec {
     throw new IllegalArgumentException("an order about a site is another command");
   }
 
-  static byte[] encode(String deployment, SiteId site, String peer, PairStored s) {
-    PairFile.Builder f =
-        PairFile.newBuilder()
-            .setDeployment(deployment)
-            .setSite(site.name())
-            .setPeer(peer)
-            .setMet(s.met())
-            .addAllAnswered(s.answered());
+  static PairFile.Builder encode(PairStored s) {
+    PairFile.Builder f = PairFile.newBuilder().setMet(s.met()).addAllAnswered(s.answered());
     s.displaced().forEach(n -> f.addDisplaced(n.name()));
     s.registers().values().forEach(r -> f.addRegisters(encode(r)));
     s.orders().values().forEach(o -> f.addOrders(encode(o)));
-    return f.build().toByteArray();
+    return f;
   }
 
-  /** A file's content before it is known whose it is. */
-  static PairFile file(byte[] bytes) {
-    try {
-      return PairFile.parseFrom(bytes);
-    } catch (InvalidProtocolBufferException e) {
-      throw new UnreadableLedgerException("the ledger's file is damaged: " + e.getMessage(), e);
-    }
-  }
-
+  /**
+   * @throws IllegalArgumentException when a part of it is invalid
+   */
   static PairStored stored(PairFile f) {
-    try {
-      Map<ServiceName, Register> registers = new HashMap<>();
-      f.getRegistersList().stream()
-          .map(PairCodec::register)
-          .forEach(r -> registers.put(r.entry().service(), r));
-      Map<SiteId, Ordered> orders = new HashMap<>();
-      f.getOrdersList().stream()
-          .map(PairCodec::ordered)
-          .forEach(o -> orders.put(o.last().site(), o));
-      return new PairStored(
-          f.getMet(),
-          registers,
-          orders,
-          Set.copyOf(f.getAnsweredList()),
-          f.getDisplacedList().stream().map(ServiceName::new).collect(Collectors.toSet()));
-    } catch (IllegalArgumentException wrong) {
-      throw new UnreadableLedgerException(
-          "the ledger's file is invalid: " + wrong.getMessage(), wrong);
-    }
+    Map<ServiceName, Register> registers = new HashMap<>();
+    f.getRegistersList().stream()
+        .map(PairCodec::register)
+        .forEach(r -> registers.put(r.entry().service(), r));
+    Map<SiteId, Ordered> orders = new HashMap<>();
+    f.getOrdersList().stream().map(PairCodec::ordered).forEach(o -> orders.put(o.last().site(), o));
+    Set<String> answered = Set.copyOf(f.getAnsweredList());
+    return new PairStored(f.getMet(), registers, orders, answered, services(f.getDisplacedList()));
+  }
+
+  private static Set<ServiceName> services(List<String> names) {
+    return names.stream().map(ServiceName::new).collect(Collectors.toSet());
   }
 }

@@ -1,15 +1,13 @@
 package dev.mpp.node.ledger;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pair.PairStored;
 import dev.mpp.proto.v1.PairFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.Set;
 import java.util.zip.CRC32C;
@@ -29,26 +27,13 @@ import java.util.zip.CRC32C;
  *                                        other, which knows the epochs that were used
  * absent    -                no          refuse: perhaps the disk is not mounted
  * </pre>
+ *
+ * @param peer the other site's name, empty when there is none
  */
-public final class PairStorage {
+public record PairStorage(Path directory, String deployment, SiteId site, String peer) {
   public static final String FILE = "ledger.pair";
   private static final long MAGIC = 0x4d50505f50414952L; // MPP_PAIR
   private static final int HEADER = 16;
-
-  private final Path directory;
-  private final String deployment;
-  private final SiteId site;
-  private final String peer;
-
-  /**
-   * @param peer the other site's name, empty when there is none
-   */
-  public PairStorage(Path directory, String deployment, SiteId site, String peer) {
-    this.directory = directory;
-    this.deployment = deployment;
-    this.site = site;
-    this.peer = peer;
-  }
 
   private Path file() {
     return directory.resolve(FILE);
@@ -99,75 +84,52 @@ public final class PairStorage {
     if (sum != crc(content)) {
       throw damaged("its checksum is wrong");
     }
+
     try {
-      PairFile found = PairCodec.file(content);
+      PairFile found = PairFile.parseFrom(content);
       requireOwn(found);
       return PairCodec.stored(found);
+    } catch (InvalidProtocolBufferException e) {
+      throw damaged("the ledger's file is damaged: " + e.getMessage());
+    } catch (IllegalArgumentException e) {
+      throw damaged("the ledger's file is invalid: " + e.getMessage());
     } catch (UnreadableLedgerException e) {
       throw damaged(String.valueOf(e.getMessage()));
     }
   }
 
   private LedgerStartException damaged(String why) {
+    String remedy =
+        peer.isEmpty()
+            ? "Restore it from a backup of the data directory; an older one would let epochs repeat, so raise no server by hand meanwhile."
+            : "If the other site is well: move the file away and start once with --bootstrap; this site then learns everything from the other.";
     return new LedgerStartException(
-        ("%s is not a ledger that this version can read: %s. %s")
-            .formatted(
-                file(),
-                why,
-                peer.isEmpty()
-                    ? "Restore it from a backup of the data directory; an older one would let epochs"
-                        + " repeat, so raise no server by hand meanwhile."
-                    : "If the other site is well: move the file away and start once with"
-                        + " --bootstrap; this site then learns everything from the other."));
+        "%s is not a ledger that this version can read: %s. %s".formatted(file(), why, remedy));
   }
 
-  private void requireOwn(PairFile found) {
-    boolean grown = found.getPeer().isEmpty();
-    if (found.getDeployment().equals(deployment)
-        && found.getSite().equals(site.name())
-        && (found.getPeer().equals(peer) || grown)) {
+  /** A site that was alone may become one of a pair, not the other way round. */
+  private void requireOwn(PairFile f) {
+    boolean own = f.getDeployment().equals(deployment) && f.getSite().equals(site.name());
+    if (own && (f.getPeer().equals(peer) || f.getPeer().isEmpty())) {
       return;
     }
-    boolean shrunk =
-        peer.isEmpty()
-            && found.getDeployment().equals(deployment)
-            && found.getSite().equals(site.name());
     throw new LedgerStartException(
-        shrunk
-            ? ("%s says that %s was one of a pair with %s, which may still hold the role. When that"
-                    + " site is gone for good: move the file away and start once with --bootstrap.")
-                .formatted(file(), site, found.getPeer())
-            : ("%s belongs to another member (deployment %s, site %s, pair with %s; expected %s, %s,"
-                    + " %s). Configure this site's own data directory; never share or copy one.")
+        own && peer.isEmpty()
+            ? "%s says that %s was one of a pair with %s, which may still hold the role. When that site is gone for good: move the file away and start once with --bootstrap."
+                .formatted(file(), site, f.getPeer())
+            : "%s belongs to another member (deployment %s, site %s, pair with %s; expected %s, %s, %s). Configure this site's own data directory; never share or copy one."
                 .formatted(
-                    file(),
-                    found.getDeployment(),
-                    found.getSite(),
-                    found.getPeer(),
-                    deployment,
-                    site,
-                    peer));
+                    file(), f.getDeployment(), f.getSite(), f.getPeer(), deployment, site, peer));
   }
 
   /** Returns when it is on disk. One call at a time. */
   public void write(PairStored stored) throws IOException {
-    byte[] content = PairCodec.encode(deployment, site, peer, stored);
+    PairFile.Builder own = PairCodec.encode(stored).setDeployment(deployment);
+    byte[] content = own.setSite(site.name()).setPeer(peer).build().toByteArray();
     ByteBuffer bytes = ByteBuffer.allocate(HEADER + content.length);
-    bytes.putLong(MAGIC).putLong(crc(content)).put(content).flip();
-    Path tmp = directory.resolve(FILE + ".new");
-    try (FileChannel channel =
-        FileChannel.open(
-            tmp,
-            StandardOpenOption.CREATE,
-            StandardOpenOption.WRITE,
-            StandardOpenOption.TRUNCATE_EXISTING)) {
-      while (bytes.hasRemaining()) {
-        channel.write(bytes);
-      }
-      channel.force(true);
-    }
-    Files.move(tmp, file(), StandardCopyOption.ATOMIC_MOVE);
-    LedgerStorage.force(directory);
+    bytes.putLong(MAGIC).putLong(crc(content)).put(content);
+    Path tmp = LedgerStorage.write(directory.resolve(FILE + ".new"), bytes.array());
+    LedgerStorage.rename(tmp, file());
   }
 
   private static long crc(byte[] content) {

@@ -25,19 +25,17 @@ import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
-import io.grpc.stub.ClientResponseObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -68,7 +66,7 @@ public final class PairAgreement implements Agreement {
   private final Lookout lookout;
   private final Consumer<String> onFatal;
   private final PairStorage storage;
-  private final ScheduledThreadPoolExecutor thread;
+  private final ScheduledThreadPoolExecutor thread = GrpcTransport.thread("ledger");
   private final List<Way> ways;
   private final Map<Long, CompletableFuture<LedgerOutcome>> proposals = new HashMap<>();
   private volatile PairSnapshot snapshot = new PairSnapshot(false, false, false, Map.of());
@@ -137,18 +135,8 @@ public final class PairAgreement implements Agreement {
     this.events = events;
     this.lookout = lookout;
     this.onFatal = onFatal;
-    this.storage =
-        new PairStorage(
-            settings.storage(),
-            settings.deployment(),
-            config.self(),
-            config.solo() ? "" : config.peer().name());
-    this.thread =
-        new ScheduledThreadPoolExecutor(
-            1,
-            Thread.ofPlatform().daemon().name("ledger").factory(),
-            // gRPC may still hand in callbacks of calls that close() has cancelled.
-            new ThreadPoolExecutor.DiscardPolicy());
+    String other = config.solo() ? "" : config.peer().name();
+    this.storage = new PairStorage(settings.storage(), settings.deployment(), config.self(), other);
     this.peer = PeerRule.site(settings.deployment(), config.peer().name());
     this.ways = settings.paths().stream().map(Way::new).toList();
   }
@@ -156,36 +144,26 @@ public final class PairAgreement implements Agreement {
   @Override
   public void start() {
     PairStored stored = storage.open(settings.bootstrap());
-    PairLedger l = new PairLedger(config, stored, nanos.getAsLong());
-    ledger = l;
-    events.restored(l.view());
+    ledger = new PairLedger(config, stored, nanos.getAsLong());
+    events.restored(ledger.view());
     if (!config.solo()) {
       listen();
     }
     in(new PairInput.Reaches(reaches));
     var unused =
         thread.scheduleAtFixedRate(guarded(this::tick), 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
-    LOG.info(
-        "Ledger: {}, storage {}, {} way(s)",
-        config.solo()
-            ? config.self() + " is alone"
-            : config.self() + " and " + config.peer() + " are a pair",
-        settings.storage(),
-        ways.size());
+    String who =
+        config.self() + (config.solo() ? " is alone" : " and " + config.peer() + " are a pair");
+    LOG.info("Ledger: {}, storage {}, {} way(s)", who, settings.storage(), ways.size());
   }
 
   private void listen() {
     try {
-      server =
-          transport
-              .server(settings.bind(), "ledger", peer)
-              .addService(transport.service("ledger", new Inbound()))
-              .build()
-              .start();
+      var builder = transport.server(settings.bind(), "ledger", peer);
+      server = builder.addService(transport.service("ledger", new Inbound())).build().start();
     } catch (IOException e) {
       throw new LedgerStartException(
-          ("%s cannot listen on %s for the ledger (%s). Stop the other process, or correct the"
-                  + " site's address or port.")
+          "%s cannot listen on %s for the ledger (%s). Stop the other process, or correct the site's address or port."
               .formatted(config.self(), settings.bind(), e.getMessage()),
           e);
     }
@@ -221,12 +199,8 @@ public final class PairAgreement implements Agreement {
   }
 
   private void handle(PairInput input) {
-    PairLedger l = ledger;
-    if (l == null || closed) {
-      return;
-    }
-    for (PairOutput output : l.on(input, nanos.getAsLong())) {
-      perform(output);
+    if (ledger != null && !closed) {
+      ledger.on(input, nanos.getAsLong()).forEach(this::perform);
     }
   }
 
@@ -241,18 +215,13 @@ public final class PairAgreement implements Agreement {
       case PairOutput.Applied a -> {
         applied++;
         events.applied(a.command(), a.outcome(), a.after(), 0);
-        CompletableFuture<LedgerOutcome> f =
-            a.own() ? proposals.remove(a.command().origin().sequence()) : null;
-        if (f != null) {
-          f.complete(a.outcome());
+        if (a.own()) {
+          answered(a.command().origin().sequence()).ifPresent(f -> f.complete(a.outcome()));
         }
       }
-      case PairOutput.GivenUp g -> {
-        CompletableFuture<LedgerOutcome> f = proposals.remove(g.sequence());
-        if (f != null) {
-          f.completeExceptionally(new IOException(g.reason()));
-        }
-      }
+      case PairOutput.GivenUp g ->
+          answered(g.sequence())
+              .ifPresent(f -> f.completeExceptionally(new IOException(g.reason())));
       case PairOutput.Look l -> Thread.ofVirtual().name("ledger-look").start(() -> look(l.fence()));
       case PairOutput.Overlap o -> events.overlap(o);
       case PairOutput.Snapshot p -> {
@@ -260,6 +229,10 @@ public final class PairAgreement implements Agreement {
         events.snapshot(p.snapshot());
       }
     }
+  }
+
+  private Optional<CompletableFuture<LedgerOutcome>> answered(long sequence) {
+    return Optional.ofNullable(proposals.remove(sequence));
   }
 
   /** A disk that refuses for seconds ends the process: its silence frees the peer. */
@@ -298,11 +271,10 @@ public final class PairAgreement implements Agreement {
 
   @Override
   public CompletableFuture<LedgerOutcome> propose(LedgerCommand command) {
-    CompletableFuture<LedgerOutcome> result = new CompletableFuture<>();
     if (ledger == null || closed) {
-      result.completeExceptionally(new IOException("the ledger is not running"));
-      return result;
+      return CompletableFuture.failedFuture(new IOException("the ledger is not running"));
     }
+    CompletableFuture<LedgerOutcome> result = new CompletableFuture<>();
     thread.execute(
         () -> {
           proposals.put(command.origin().sequence(), result);
@@ -341,16 +313,15 @@ public final class PairAgreement implements Agreement {
   @Override
   public void close() {
     closed = true;
-    Server s = server;
-    if (s != null) {
-      s.shutdownNow();
+    if (server != null) {
+      server.shutdownNow();
     }
     thread.execute(
         () -> {
           ways.forEach(Way::close);
-          List<CompletableFuture<LedgerOutcome>> open = new ArrayList<>(proposals.values());
+          IOException why = new IOException("the ledger is closed");
+          proposals.values().forEach(f -> f.completeExceptionally(why));
           proposals.clear();
-          open.forEach(f -> f.completeExceptionally(new IOException("the ledger is closed")));
         });
     thread.shutdown();
     try {
@@ -380,11 +351,11 @@ public final class PairAgreement implements Agreement {
           }
           if (!e.getDeployment().equals(settings.deployment())
               || !e.getFrom().equals(config.peer().name())) {
+            String own =
+                "this is deployment " + settings.deployment() + " and its peer is " + config.peer();
             refuse(
                 Status.PERMISSION_DENIED,
-                "this is deployment %s and its peer is %s, not %s of %s"
-                    .formatted(
-                        settings.deployment(), config.peer(), e.getFrom(), e.getDeployment()));
+                own + ", not " + e.getFrom() + " of " + e.getDeployment());
             return;
           }
           try {
@@ -423,23 +394,23 @@ public final class PairAgreement implements Agreement {
    */
   private final class Way {
     private final InetSocketAddress address;
-    private @Nullable ManagedChannel channel;
     private @Nullable Stream stream;
-    private boolean up;
-    private boolean told;
+
+    /** As it was logged last; null before. */
+    private @Nullable Boolean up;
 
     /** One stream; callbacks of a former one are recognised by it. */
-    private final class Stream implements ClientResponseObserver<PairEnvelope, PairReceipt> {
-      private @Nullable ClientCallStreamObserver<PairEnvelope> call;
+    private final class Stream implements StreamObserver<PairReceipt> {
+      private final ManagedChannel channel;
+      private final ClientCallStreamObserver<PairEnvelope> call;
       private long heardAt;
 
       Stream(long now) {
         heardAt = now;
-      }
-
-      @Override
-      public void beforeStart(ClientCallStreamObserver<PairEnvelope> started) {
-        call = started;
+        var builder = transport.channel(address.getHostString(), address.getPort(), peer);
+        channel = builder.executor(thread).build();
+        call =
+            (ClientCallStreamObserver<PairEnvelope>) PairLedgerGrpc.newStub(channel).deliver(this);
       }
 
       @Override
@@ -465,28 +436,17 @@ public final class PairAgreement implements Agreement {
 
     /** Opens the stream if there is none, replaces it if it is silent. */
     void tend(long now) {
-      Stream s = stream;
-      if (s != null && now - s.heardAt > STREAM_SILENCE) {
-        ended(s, "nothing came back");
+      if (stream != null && now - stream.heardAt > STREAM_SILENCE) {
+        ended(stream, "nothing came back");
       }
       if (stream == null) {
-        Stream fresh = new Stream(now);
-        ManagedChannel c =
-            transport
-                .channel(address.getHostString(), address.getPort(), peer)
-                .executor(thread)
-                .build();
-        channel = c;
-        stream = fresh;
-        var unused = PairLedgerGrpc.newStub(c).deliver(fresh);
+        stream = new Stream(now);
       }
     }
 
     void send(PairEnvelope message) {
-      Stream s = stream;
-      ClientCallStreamObserver<PairEnvelope> call = s == null ? null : s.call;
-      if (call != null && call.isReady()) {
-        call.onNext(message);
+      if (stream != null && stream.call.isReady()) {
+        stream.call.onNext(message);
       }
     }
 
@@ -498,19 +458,16 @@ public final class PairAgreement implements Agreement {
     }
 
     private void state(boolean now, String why) {
-      if (up != now || !told) {
+      if (up == null || up != now) {
         up = now;
-        told = true;
         LOG.info("Ledger: the way to {} {}", address, now ? "is up" : "is down: " + why);
       }
     }
 
     void close() {
-      stream = null;
-      ManagedChannel c = channel;
-      channel = null;
-      if (c != null) {
-        c.shutdownNow();
+      if (stream != null) {
+        stream.channel.shutdownNow();
+        stream = null;
       }
     }
   }

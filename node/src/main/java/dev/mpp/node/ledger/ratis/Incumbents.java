@@ -12,11 +12,11 @@ import dev.mpp.node.ledger.MemberId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
@@ -57,7 +57,7 @@ final class Incumbents {
   private final LedgerConfig config;
   private final Duration silence;
   private final long lease;
-  private final LongSupplier nanos;
+
   private final Map<ServiceName, Renewal> renewals = new ConcurrentHashMap<>();
   private final Map<String, Integer> streams = new ConcurrentHashMap<>();
   private final Map<String, Long> spoken = new ConcurrentHashMap<>();
@@ -71,12 +71,11 @@ final class Incumbents {
 
   private record Invitation(SiteId site, long until) {}
 
-  Incumbents(LedgerConfig config, LongSupplier nanos) {
+  Incumbents(LedgerConfig config) {
     this.config = config;
     this.silence = config.timings().electionMin();
     // A tenth for a leader that applies later than the claimant.
     this.lease = config.timings().lease().toNanos() / 10 * 9;
-    this.nanos = nanos;
   }
 
   /** Nothing is answered before. */
@@ -86,6 +85,11 @@ final class Incumbents {
 
   boolean known() {
     return division != null;
+  }
+
+  /** Only once it is {@link #known}. */
+  private DivisionInfo info() {
+    return Objects.requireNonNull(division).getInfo();
   }
 
   void restored(LedgerState loaded) {
@@ -101,14 +105,14 @@ final class Incumbents {
     boolean renews =
         command instanceof LedgerCommand.Renew || command instanceof LedgerCommand.Claim;
     if (renews && outcome instanceof LedgerOutcome.Accepted(List<ServiceName> services)) {
-      Renewal now = new Renewal(term, nanos.getAsLong());
+      Renewal now = new Renewal(term, System.nanoTime());
       services.forEach(s -> renewals.put(s, now));
     }
   }
 
   /** A member sent entries or a sign of life as the leader. */
   void spoke(String speaker) {
-    spoken.put(speaker, nanos.getAsLong());
+    spoken.put(speaker, System.nanoTime());
   }
 
   /** A member sends entries from here on. */
@@ -125,7 +129,7 @@ final class Incumbents {
 
   /** This member, as the leader, wants that site to lead. */
   void invite(SiteId site) {
-    invited = new Invitation(site, nanos.getAsLong() + 3 * silence.toNanos());
+    invited = new Invitation(site, System.nanoTime() + 3 * silence.toNanos());
   }
 
   /**
@@ -137,11 +141,7 @@ final class Incumbents {
    *     have come to, and votes step by step
    */
   Optional<String> contest(String speaker, long term, long most) {
-    RaftServer.Division d = division;
-    if (d == null) {
-      return Optional.of("this member is only starting");
-    }
-    DivisionInfo info = d.getInfo();
+    DivisionInfo info = info();
     long current = info.getCurrentTerm();
     if (term <= current) {
       return Optional.empty(); // the library judges it
@@ -167,24 +167,18 @@ final class Incumbents {
    * whom it then answers that he does not lead.
    */
   Optional<String> snapshot(String speaker, long term) {
-    RaftServer.Division d = division;
-    long current = d == null ? 0 : d.getInfo().getCurrentTerm();
-    RaftPeerId leader = d == null ? null : d.getInfo().getLeaderId();
-    return term < current || (term == current && leader != null)
-        ? order(speaker).or(() -> stale(term, current))
-        : contest(speaker, term, LARGEST);
-  }
-
-  private static Optional<String> stale(long term, long current) {
-    return term < current
-        ? Optional.of("term %d is over, this is %d".formatted(term, current))
-        : Optional.empty();
+    long current = info().getCurrentTerm();
+    if (term < current) {
+      return order(speaker)
+          .or(() -> Optional.of("term %d is over, this is %d".formatted(term, current)));
+    }
+    boolean led = term == current && info().getLeaderId() != null;
+    return led ? order(speaker) : contest(speaker, term, LARGEST);
   }
 
   /** Why a member is refused that calls itself the present leader and gives orders as such. */
   Optional<String> order(String speaker) {
-    RaftServer.Division d = division;
-    RaftPeerId leader = d == null ? null : d.getInfo().getLeaderId();
+    RaftPeerId leader = info().getLeaderId();
     return leader != null && leader.toString().equals(speaker)
         ? Optional.empty()
         : Optional.of(printable(MemberId.site(speaker)) + " does not lead the ledger");
@@ -203,24 +197,19 @@ final class Incumbents {
 
   /** Who holds a role needs the ledger most; while nobody does, nothing can be taken. */
   boolean mayLead(String site) {
-    boolean held = false;
-    for (LeaseEntry g : state.entries().values()) {
-      SiteId holder = g.holder().orElse(null);
-      if (holder != null && holder.name().equals(site)) {
-        return true;
-      }
-      held |= holder != null;
-    }
-    return !held;
+    List<String> holders = holders().toList();
+    return holders.isEmpty() || holders.contains(site);
+  }
+
+  private Stream<String> holders() {
+    return state.entries().values().stream().flatMap(g -> g.holder().stream()).map(SiteId::name);
   }
 
   /** Entries came here, to be applied when they are committed. */
   void came(List<LogEntryProto> entries) {
     for (LogEntryProto e : entries) {
-      arrivals.merge(
-          e.getIndex(),
-          new Renewal(e.getTerm(), nanos.getAsLong()),
-          (first, again) -> first.term() == again.term() ? first : again);
+      Renewal now = new Renewal(e.getTerm(), System.nanoTime());
+      arrivals.merge(e.getIndex(), now, (first, again) -> first.term() == now.term() ? first : now);
     }
     while (arrivals.size() > MOST_WAITING) {
       arrivals.pollFirstEntry();
@@ -234,7 +223,7 @@ final class Incumbents {
   long waited(long term, long index) {
     Renewal came = arrivals.get(index);
     arrivals.headMap(index, true).clear();
-    return came == null || came.term() != term ? 0 : nanos.getAsLong() - came.at();
+    return came == null || came.term() != term ? 0 : System.nanoTime() - came.at();
   }
 
   /** Why every member would refuse the proposal. */
@@ -249,9 +238,7 @@ final class Incumbents {
    */
   Optional<String> proposal(LedgerCommand command, int bytes) {
     SiteId by = command.origin().site();
-    boolean holds =
-        state.entries().values().stream().anyMatch(g -> g.holder().equals(Optional.of(by)));
-    if (bytes > (holds ? LARGEST_ENTRY : SMALL)) {
+    if (bytes > (holders().anyMatch(by.name()::equals) ? LARGEST_ENTRY : SMALL)) {
       return Optional.of("%,d bytes are too much of %s".formatted(bytes, by));
     }
     return bounds(command).or(() -> unknown(command));
@@ -267,12 +254,10 @@ final class Incumbents {
       if (having == null && !state.entries().containsKey(s.service())) {
         return Optional.of(s.service() + " is no service in the leader's mpp.yml");
       }
-      if (having != null
-          && command instanceof LedgerCommand.Claim c
-          && !having.contains(c.origin().site())) {
+      SiteId by = command.origin().site();
+      if (having != null && command instanceof LedgerCommand.Claim && !having.contains(by)) {
         return Optional.of(
-            "%s has no pool of %s in the leader's mpp.yml"
-                .formatted(c.origin().site(), s.service()));
+            "%s has no pool of %s in the leader's mpp.yml".formatted(by, s.service()));
       }
     }
     Stream<SiteId> named =
@@ -292,7 +277,7 @@ final class Incumbents {
 
   private boolean isInvited(String site) {
     Invitation i = invited;
-    return i != null && i.site().name().equals(site) && nanos.getAsLong() - i.until() < 0;
+    return i != null && i.site().name().equals(site) && System.nanoTime() - i.until() < 0;
   }
 
   /**
@@ -304,52 +289,38 @@ final class Incumbents {
     LeaseEntry entry = state.entry(claim.service());
     SiteId holder = entry.holder().orElse(null);
     Renewal last = renewals.get(claim.service());
-    RaftServer.Division d = division;
+    SiteId by = claim.origin().site();
     // An honest site may come too late with what it saw; the ledger refuses that by itself.
     boolean late =
         claim.expectedEpoch() < entry.epoch()
             || (claim.expectedEpoch() == entry.epoch()
                 && claim.expectedRenewal() < entry.renewal());
-    if (late
-        || holder == null
-        || last == null
-        || d == null
-        || holder.equals(claim.origin().site())) {
+    if (late || holder == null || last == null || holder.equals(by)) {
       return Optional.empty();
     }
-    boolean runs =
-        last.term() == d.getInfo().getCurrentTerm() && nanos.getAsLong() - last.at() < lease;
+    boolean runs = last.term() == info().getCurrentTerm() && System.nanoTime() - last.at() < lease;
     return runs
         ? Optional.of(
-            "%s claims %s, whose lease %s has just renewed"
-                .formatted(claim.origin().site(), claim.service(), holder))
+            "%s claims %s, whose lease %s has just renewed".formatted(by, claim.service(), holder))
         : Optional.empty();
   }
 
   /** Whether the leader is there: for a follower that it spoke, for itself that a majority does. */
   private boolean heard(String leader, RoleInfoProto role) {
-    return switch (role.getPeerInfoCase()) {
+    if (role.hasFollowerInfo()) {
       // Not the library's own time: that begins anew with every vote which this member promises.
-      case FOLLOWERINFO -> {
-        Long last = spoken.get(leader);
-        yield streams.containsKey(leader)
-            && last != null
-            && nanos.getAsLong() - last < silence.toNanos();
-      }
-      case LEADERINFO -> {
-        List<ServerRpcProto> others =
-            role.getLeaderInfo().getFollowerInfoList().stream()
-                .filter(f -> MemberId.votes(f.getId().getId().toStringUtf8()))
-                .toList();
-        long here = 1 + others.stream().filter(this::answered).count();
-        yield 2 * here > others.size() + 1;
-      }
-      case CANDIDATEINFO, PEERINFO_NOT_SET -> false;
-    };
-  }
-
-  private boolean answered(ServerRpcProto other) {
-    return other.getLastRpcElapsedTimeMs() < silence.toMillis();
+      Long last = spoken.get(leader);
+      return streams.containsKey(leader)
+          && last != null
+          && System.nanoTime() - last < silence.toNanos();
+    }
+    List<ServerRpcProto> others =
+        role.getLeaderInfo().getFollowerInfoList().stream()
+            .filter(f -> MemberId.votes(f.getId().getId().toStringUtf8()))
+            .toList();
+    long answer =
+        others.stream().filter(f -> f.getLastRpcElapsedTimeMs() < silence.toMillis()).count();
+    return role.hasLeaderInfo() && 2 * (1 + answer) > others.size() + 1;
   }
 
   static String printable(String name) {

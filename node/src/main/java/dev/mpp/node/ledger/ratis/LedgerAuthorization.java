@@ -7,7 +7,6 @@ import dev.mpp.node.ledger.UnreadableLedgerException;
 import dev.mpp.tls.Identity;
 import dev.mpp.tls.MutualTls;
 import dev.mpp.tls.SiteTls;
-import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -80,16 +79,15 @@ final class LedgerAuthorization implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+
     String source =
-        call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress from
-            ? from.getAddress().getHostAddress()
-            : "unknown";
+        LedgerListener.address(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
     Optional<Identity> shown = shown(call.getAttributes());
     if (shown.isEmpty() && tls.isPresent()) {
       refuse(call, source, "it showed no certificate", true);
       return new ServerCall.Listener<>() {};
     }
-    return new Checked<>(next.startCall(call, headers), call, source, shown);
+    return new Checked<>(next.startCall(call, headers), call, source, shown.orElse(null));
   }
 
   /** Whose certificate a call came with. */
@@ -130,7 +128,10 @@ final class LedgerAuthorization implements ServerInterceptor {
   private final class Checked<Q> extends SimpleForwardingServerCallListener<Q> {
     private final ServerCall<Q, ?> call;
     private final String source;
-    private final Optional<Identity> shown;
+
+    /** Whose certificate it came with; null without TLS. */
+    private final @Nullable Identity shown;
+
     private boolean refused;
 
     /** Something was meant for another storage. */
@@ -143,7 +144,7 @@ final class LedgerAuthorization implements ServerInterceptor {
         ServerCall.Listener<Q> next,
         ServerCall<Q, ?> call,
         String source,
-        Optional<Identity> shown) {
+        @Nullable Identity shown) {
       super(next);
       this.call = call;
       this.source = source;
@@ -152,32 +153,97 @@ final class LedgerAuthorization implements ServerInterceptor {
 
     @Override
     public void onMessage(Q request) {
-      if (!refused && !incumbents.known()) {
-        refused = true; // whoever asks tries again: no attempt that anybody has to know of
-        call.close(Status.UNAVAILABLE.withDescription("it is starting"), new Metadata());
-        return;
-      }
-      Optional<String> why = refused ? Optional.empty() : refusal(request, shown);
-      Optional<String> contest = refused || why.isPresent() ? why : taking(request, source);
-      if (contest.isPresent()) {
-        refused = true;
-        refuse(call, source, contest.get(), why.isPresent() || persistent());
-      }
+
+      refused = refused || !admits(request);
       if (refused) {
         ended();
         return;
       }
-      if (leading.isEmpty() && request instanceof AppendEntriesRequestProto r) {
-        leading = name(r.getServerRequest());
-        incumbents.opened(leading);
-      }
-      if (!leading.isEmpty()) {
-        incumbents.spoke(leading);
-      }
       if (request instanceof AppendEntriesRequestProto r) {
+        if (leading.isEmpty()) {
+          leading = name(r.getServerRequest());
+          incumbents.opened(leading);
+        }
+        if (!leading.isEmpty()) {
+          incumbents.spoke(leading);
+        }
         incumbents.came(r.getEntriesList());
       }
       deliver(request);
+    }
+
+    /** Ends the call if not. */
+    private boolean admits(Q request) {
+      if (!incumbents.known()) {
+        // Whoever asks tries again: no attempt that anybody has to know of.
+        call.close(Status.UNAVAILABLE.withDescription("it is starting"), new Metadata());
+        return false;
+      }
+      LedgerCommand proposed = proposed(request);
+      Optional<String> improper = improper(request, proposed);
+      Optional<String> why = improper.or(() -> taking(request, proposed));
+      why.ifPresent(said -> refuse(call, source, said, improper.isPresent() || persistent()));
+      return why.isEmpty();
+    }
+
+    /** Why no member may ask that, or not the one whose certificate this is. */
+    private Optional<String> improper(Q request, @Nullable LedgerCommand proposed) {
+      RaftRpcRequestProto header = header(request);
+      String speaker;
+      if (header != null) {
+        if (request instanceof AppendEntriesRequestProto && header.getRequestorId().size() > 255) {
+          return Optional.of("it has no proper name");
+        }
+        speaker = MemberId.site(name(header));
+      } else if (request instanceof RaftClientRequestProto r && r.hasWrite()) {
+        // What nobody can read goes on: the leader refuses it with its reason.
+        speaker = proposed == null ? null : proposed.origin().site().name();
+      } else if (request instanceof TransferLeadershipRequestProto r && r.hasNewLeader()) {
+        speaker = MemberId.site(r.getNewLeader().getId().toStringUtf8());
+      } else {
+        return Optional.of(
+            "no member asks another for that: " + request.getClass().getSimpleName());
+      }
+      return speaker == null || shown == null || speaker.equals(shown.name())
+          ? Optional.empty()
+          : Optional.of(
+              "it speaks for site %s, and its certificate is of %s"
+                  .formatted(Incumbents.printable(speaker), shown));
+    }
+
+    /**
+     * Why it is refused though the speaker is who he says: somebody else leads, or holds the role.
+     */
+    private Optional<String> taking(Q request, @Nullable LedgerCommand proposed) {
+      return switch (request) {
+        case RequestVoteRequestProto r when !r.getPreVote() ->
+            incumbents.contest(
+                name(r.getServerRequest()), r.getCandidateTerm(), Incumbents.MOST_TERMS);
+        case AppendEntriesRequestProto r ->
+            incumbents.contest(name(r.getServerRequest()), r.getLeaderTerm(), Incumbents.LARGEST);
+        case InstallSnapshotRequestProto r ->
+            SNAPSHOT.matcher(r.getSnapshotChunk().getRequestId()).matches()
+                ? incumbents.snapshot(name(r.getServerRequest()), r.getLeaderTerm())
+                : Optional.of("it sends a snapshot without a proper name");
+        case StartLeaderElectionRequestProto r -> incumbents.order(name(r.getServerRequest()));
+        case TransferLeadershipRequestProto r ->
+            incumbents.request(MemberId.site(r.getNewLeader().getId().toStringUtf8()));
+
+        case RaftClientRequestProto r when proposed != null ->
+            proposal(proposed, r.getMessage().getContent().size());
+        default -> Optional.empty();
+      };
+    }
+
+    private Optional<String> proposal(LedgerCommand command, int bytes) {
+      String by = command.origin().site().name();
+      if (tls.isPresent()) {
+        pace(by);
+      }
+      // The leader answers that itself, with the reason; here it is written who tried.
+      Optional<String> refusal = incumbents.proposal(command, bytes);
+      refusal.ifPresent(why -> tell(source, by + " proposes what is refused: " + why));
+      return command instanceof LedgerCommand.Claim c ? incumbents.claim(c) : Optional.empty();
     }
 
     /**
@@ -227,83 +293,12 @@ final class LedgerAuthorization implements ServerInterceptor {
     }
   }
 
-  /**
-   * @param shown whose certificate it was; empty without TLS
-   * @return why it is refused; empty when it is not
-   */
-  static Optional<String> refusal(Object request, Optional<Identity> shown) {
-    RaftRpcRequestProto header = header(request);
-    Optional<String> speaker;
-    switch (request) {
-      case AppendEntriesRequestProto r when r.getServerRequest().getRequestorId().size() > 255 -> {
-        return Optional.of("it has no proper name");
-      }
-      case Object r when header != null -> speaker = Optional.of(MemberId.site(name(header)));
-      case RaftClientRequestProto r when r.getTypeCase() == RaftClientRequestProto.TypeCase.WRITE ->
-          speaker = proposer(r.getMessage().getContent().toByteArray());
-      case TransferLeadershipRequestProto r when r.hasNewLeader() ->
-          speaker = Optional.of(MemberId.site(r.getNewLeader().getId().toStringUtf8()));
-      default -> {
-        return Optional.of(
-            "no member asks another for that: " + request.getClass().getSimpleName());
-      }
-    }
-    return speaker
-        .filter(name -> shown.isPresent() && !name.equals(shown.get().name()))
-        .map(
-            name ->
-                "it speaks for site %s, and its certificate is of %s"
-                    .formatted(Incumbents.printable(name), shown.orElseThrow()));
-  }
-
-  /**
-   * Why it is refused though the speaker is who he says: somebody else leads, or holds the role.
-   */
-  private Optional<String> taking(Object request, String source) {
-    return switch (request) {
-      case RequestVoteRequestProto r when !r.getPreVote() ->
-          incumbents.contest(
-              name(r.getServerRequest()), r.getCandidateTerm(), Incumbents.MOST_TERMS);
-      case AppendEntriesRequestProto r ->
-          incumbents.contest(name(r.getServerRequest()), r.getLeaderTerm(), Incumbents.LARGEST);
-      case InstallSnapshotRequestProto r ->
-          SNAPSHOT.matcher(r.getSnapshotChunk().getRequestId()).matches()
-              ? incumbents.snapshot(name(r.getServerRequest()), r.getLeaderTerm())
-              : Optional.of("it sends a snapshot without a proper name");
-      case StartLeaderElectionRequestProto r -> incumbents.order(name(r.getServerRequest()));
-      case TransferLeadershipRequestProto r ->
-          incumbents.request(MemberId.site(r.getNewLeader().getId().toStringUtf8()));
-      case RaftClientRequestProto r -> proposal(source, r.getMessage().getContent().toByteArray());
-      default -> Optional.empty();
-    };
-  }
-
-  private Optional<String> proposal(String source, byte[] bytes) {
-    try {
-      LedgerCommand command = LedgerCodec.command(bytes);
-      String by = command.origin().site().name();
-      if (tls.isPresent()) {
-        pace(by);
-      }
-      // The leader answers that itself, with the reason; here it is written who tried.
-      incumbents
-          .proposal(command, bytes.length)
-          .ifPresent(why -> tell(source, by + " proposes what is refused: " + why));
-      return command instanceof LedgerCommand.Claim claim
-          ? incumbents.claim(claim)
-          : Optional.empty();
-    } catch (UnreadableLedgerException e) {
-      return Optional.empty();
-    }
-  }
-
   /** Holds the thread that serves that site's calls and no other's. */
   private void pace(String by) {
     long now = System.nanoTime();
-    long turn =
-        turns
-            .computeIfAbsent(by, site -> new AtomicLong(now - BURST))
-            .getAndUpdate(next -> Math.max(next, now - BURST) + EACH);
+
+    AtomicLong ofSite = turns.computeIfAbsent(by, site -> new AtomicLong(now - BURST));
+    long turn = ofSite.getAndUpdate(next -> Math.max(next, now - BURST) + EACH);
     if (turn > now) {
       LockSupport.parkNanos(turn - now);
     }
@@ -325,13 +320,14 @@ final class LedgerAuthorization implements ServerInterceptor {
     };
   }
 
-  /** What nobody can read goes on: the leader refuses it with its reason. */
-  private static Optional<String> proposer(byte[] proposal) {
+  /** Null for what is no proposal, or none that can be read. */
+  private static @Nullable LedgerCommand proposed(Object request) {
     try {
-      LedgerCommand command = LedgerCodec.command(proposal);
-      return Optional.of(command.origin().site().name());
+      return request instanceof RaftClientRequestProto r && r.hasWrite()
+          ? LedgerCodec.command(r.getMessage().getContent().toByteArray())
+          : null;
     } catch (UnreadableLedgerException e) {
-      return Optional.empty();
+      return null;
     }
   }
 }

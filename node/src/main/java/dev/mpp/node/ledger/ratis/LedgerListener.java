@@ -8,6 +8,7 @@ import dev.mpp.tls.MutualTls;
 import dev.mpp.tls.Refusal;
 import dev.mpp.tls.SiteTls;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The ledger's listening socket: its own threads, a bound for strangers' connections, and with TLS
- * a watch that tells of handshakes that failed, as {@code wire.HandshakeWatch} does, for the
+ * a watch that tells of handshakes that failed, as {@code wire.GrpcTransport} does, for the
  * replication's own copy of the network library.
  */
 final class LedgerListener implements AutoCloseable {
@@ -101,9 +102,8 @@ final class LedgerListener implements AutoCloseable {
     public void inboundWireSize(long bytes) {
       own.addAndGet(bytes);
       if (ofSite.addAndGet(bytes) > MOST_BYTES) {
-        throw Status.RESOURCE_EXHAUSTED
-            .withDescription("this site has too much under way")
-            .asRuntimeException();
+        String why = "this site has too much under way";
+        throw Status.RESOURCE_EXHAUSTED.withDescription(why).asRuntimeException();
       }
     }
 
@@ -154,20 +154,15 @@ final class LedgerListener implements AutoCloseable {
     public void channelRead(ChannelHandlerContext context, Object accepted) {
       if (accepted instanceof Channel connection) {
         Channel listener = context.channel();
-        strangers.admit(connection, address(connection)).ifPresent(LedgerListener::hangUp);
+        String from = address(connection.remoteAddress());
+        strangers.admit(connection, from).ifPresent(LedgerListener::hangUp);
         if (strangers.full()) {
           listener.config().setAutoRead(false);
           resume(listener); // in case that the last one was closed in between
         }
-        var unused =
-            connection
-                .closeFuture()
-                .addListener(
-                    closed -> {
-                      strangers.forget(connection);
-                      resume(listener);
-                    });
-        connection.pipeline().addFirst(tls.isPresent() ? new FirstBytes(tls.get()) : new Preface());
+        var unused = connection.closeFuture().addListener(closed -> strangers.forget(connection));
+        unused = connection.closeFuture().addListener(closed -> resume(listener));
+        connection.pipeline().addFirst(new FirstBytes());
       }
       context.fireChannelRead(accepted);
     }
@@ -179,10 +174,9 @@ final class LedgerListener implements AutoCloseable {
     }
   }
 
-  private static String address(Channel connection) {
-    return connection.remoteAddress() instanceof InetSocketAddress from
-        ? from.getAddress().getHostAddress()
-        : "unknown";
+  /** Without the port. */
+  static String address(@Nullable SocketAddress from) {
+    return from instanceof InetSocketAddress inet ? inet.getAddress().getHostAddress() : "unknown";
   }
 
   /** At once: gRPC's own way waits for the calls of the one that is to go. */
@@ -191,77 +185,53 @@ final class LedgerListener implements AutoCloseable {
     var unused = first == null ? connection.close() : first.close();
   }
 
-  /**
-   * Without TLS nobody can show more than that he speaks HTTP/2: members must not be hung up on.
-   */
-  private final class Preface extends ChannelInboundHandlerAdapter {
+  /** gRPC installs its handlers after the accept; by the first bytes they are there. */
+  private final class FirstBytes extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object bytes) {
-      if (bytes instanceof ByteBuf text
+      Channel connection = context.channel();
+      SslHandler handler = context.pipeline().get(SslHandler.class);
+      if (handler != null) {
+        var unused =
+            handler
+                .handshakeFuture()
+                .addListener(done -> shaken(connection, handler, done.cause()));
+      } else if (tls.isEmpty()
+          && bytes instanceof ByteBuf text
           && text.isReadable(3)
           && text.toString(text.readerIndex(), 3, US_ASCII).equals("PRI")) {
-        strangers.forget(context.channel());
+        // Without TLS nobody can show more than that he speaks HTTP/2:
+        // members must not be hung up on.
+        strangers.forget(connection);
       }
       context.pipeline().remove(this);
       context.fireChannelRead(bytes);
     }
   }
 
-  private final class FirstBytes extends ChannelInboundHandlerAdapter {
-    private final MutualTls tls;
-
-    FirstBytes(MutualTls tls) {
-      this.tls = tls;
+  private void shaken(Channel connection, SslHandler handler, @Nullable Throwable failure) {
+    MutualTls own = tls.orElseThrow();
+    String from = address(connection.remoteAddress());
+    if (failure != null) {
+      own.rejections().rejected(NAME, from, Refusal.atDoor(failure));
+      return;
     }
-
-    private void shaken(Channel connection, SslHandler handler, @Nullable Throwable failure) {
-      if (failure != null) {
-        tls.rejections().rejected(NAME, address(connection), Refusal.atDoor(failure));
-        return;
-      }
-      SSLSession session = handler.engine().getSession();
-      strangers.forget(connection);
-      bound(connection, session);
-      recheck(connection, session);
-    }
-
-    private void bound(Channel connection, SSLSession session) {
-      SiteTls.shown(session)
-          .flatMap(who -> sites.admit(connection, who.name()))
-          .ifPresent(LedgerListener::hangUp);
-      var unused = connection.closeFuture().addListener(closed -> sites.forget(connection));
-    }
-
-    /** Ends it when its certificate's authority is no longer in use. */
-    private void recheck(Channel connection, SSLSession session) {
-      var looking =
-          connection
-              .eventLoop()
-              .scheduleAtFixedRate(
-                  () -> {
-                    if (!tls.site().accepts(session)) {
-                      tls.rejections().rejected(NAME, address(connection), SiteTls.WITHDRAWN);
-                      hangUp(connection);
-                    }
-                  },
-                  SiteTls.RECHECK_SECONDS,
-                  SiteTls.RECHECK_SECONDS,
-                  TimeUnit.SECONDS);
-      var unused = connection.closeFuture().addListener(closed -> looking.cancel(false));
-    }
-
-    @Override
-    public void channelRead(ChannelHandlerContext context, Object bytes) {
-      SslHandler handler = context.pipeline().get(SslHandler.class);
-      if (handler != null) {
-        Channel connection = context.channel();
-        var unused =
-            handler
-                .handshakeFuture()
-                .addListener(done -> shaken(connection, handler, done.cause()));
-      }
-      context.pipeline().remove(this);
-      context.fireChannelRead(bytes);
-    }
+    SSLSession session = handler.engine().getSession();
+    strangers.forget(connection);
+    SiteTls.shown(session)
+        .flatMap(who -> sites.admit(connection, who.name()))
+        .ifPresent(LedgerListener::hangUp);
+    var unused = connection.closeFuture().addListener(closed -> sites.forget(connection));
+    // It ends when its certificate's authority is no longer in use.
+    Runnable look =
+        () -> {
+          if (!own.site().accepts(session)) {
+            own.rejections().rejected(NAME, from, SiteTls.WITHDRAWN);
+            hangUp(connection);
+          }
+        };
+    long every = SiteTls.RECHECK_SECONDS;
+    var looking = connection.eventLoop().scheduleAtFixedRate(look, every, every, TimeUnit.SECONDS);
+    unused = connection.closeFuture().addListener(closed -> looking.cancel(false));
   }
 }

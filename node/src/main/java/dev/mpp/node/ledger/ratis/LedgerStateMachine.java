@@ -8,15 +8,12 @@ import dev.mpp.node.ledger.LedgerStorage;
 import dev.mpp.node.ledger.UnreadableLedgerException;
 import java.io.File;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import org.apache.ratis.io.MD5Hash;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
@@ -131,16 +128,16 @@ final class LedgerStateMachine extends BaseStateMachine {
   @Override
   public TransactionContext startTransaction(RaftClientRequest request) throws IOException {
     TransactionContext context = super.startTransaction(request);
+    byte[] bytes = request.getMessage().getContent().toByteArray();
+    Optional<String> refusal;
     try {
-      byte[] bytes = request.getMessage().getContent().toByteArray();
-      incumbents
-          .proposal(LedgerCodec.command(bytes), bytes.length)
-          .ifPresent(
-              why ->
-                  context.setException(new IOException("the leader refused a proposal: " + why)));
+      refusal = incumbents.proposal(LedgerCodec.command(bytes), bytes.length);
     } catch (UnreadableLedgerException e) {
-      context.setException(new IOException("the leader refused a proposal: " + e.getMessage()));
+      refusal = Optional.of(String.valueOf(e.getMessage()));
     }
+    refusal
+        .map(why -> new IOException("the leader refused a proposal: " + why))
+        .ifPresent(context::setException);
     return context;
   }
 
@@ -154,22 +151,15 @@ final class LedgerStateMachine extends BaseStateMachine {
       state = applied.state();
       updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
       incumbents.applied(entry.getTerm(), command, applied.outcome(), state);
-      listener.applied(
-          command,
-          applied.outcome(),
-          applied.state(),
-          incumbents.waited(entry.getTerm(), entry.getIndex()));
+      long waited = incumbents.waited(entry.getTerm(), entry.getIndex());
+      listener.applied(command, applied.outcome(), state, waited);
       return CompletableFuture.completedFuture(
           Message.valueOf(ByteString.copyFrom(LedgerCodec.encode(applied.outcome()))));
     } catch (RuntimeException e) {
-      fatal.accept(
-          "the ledger stopped at entry %d: %s%s"
-              .formatted(
-                  entry.getIndex(),
-                  e.getMessage(),
-                  e instanceof UnreadableLedgerException
-                      ? ". Upgrade this member to the version of the others"
-                      : ""));
+      boolean newer = e instanceof UnreadableLedgerException;
+      String why =
+          e.getMessage() + (newer ? ". Upgrade this member to the version of the others" : "");
+      fatal.accept("the ledger stopped at entry %d: %s".formatted(entry.getIndex(), why));
       // Thrown, not returned: a failed future would be logged and the entry skipped.
       throw e;
     }
@@ -189,17 +179,12 @@ final class LedgerStateMachine extends BaseStateMachine {
     Path path = target.toPath();
     if (!Files.exists(path)) {
       Path tmp = path.resolveSibling("taking." + path.getFileName());
-      Files.write(tmp, LedgerCodec.encode(state));
-      try (FileChannel channel = FileChannel.open(tmp, StandardOpenOption.WRITE)) {
-        channel.force(true);
-      }
+      LedgerStorage.write(tmp, LedgerCodec.encode(state));
       MD5FileUtil.saveMD5File(target, MD5FileUtil.computeMd5ForFile(tmp.toFile()));
-      Files.move(tmp, path, StandardCopyOption.ATOMIC_MOVE);
-      LedgerStorage.force(path.resolveSibling("."));
+      LedgerStorage.rename(tmp, path);
     }
-    MD5Hash digest = MD5FileUtil.readStoredMd5ForFile(target);
-    storage.updateLatestSnapshot(
-        new SingleFileSnapshotInfo(new FileInfo(path, digest), last.getTerm(), last.getIndex()));
+    FileInfo file = new FileInfo(path, MD5FileUtil.readStoredMd5ForFile(target));
+    storage.updateLatestSnapshot(new SingleFileSnapshotInfo(file, last.getTerm(), last.getIndex()));
     return last.getIndex();
   }
 

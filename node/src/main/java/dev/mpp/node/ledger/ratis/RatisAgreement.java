@@ -1,5 +1,7 @@
 package dev.mpp.node.ledger.ratis;
 
+import static dev.mpp.node.ledger.LedgerCodec.FORMAT;
+
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerOutcome;
 import dev.mpp.core.model.SiteId;
@@ -10,9 +12,12 @@ import dev.mpp.node.ledger.LedgerMember;
 import dev.mpp.node.ledger.LedgerStartException;
 import dev.mpp.node.ledger.LedgerStorage;
 import dev.mpp.node.ledger.MemberId;
-import dev.mpp.node.ledger.PeerChannels;
+import dev.mpp.node.ledger.UnreadableLedgerException;
 import dev.mpp.proto.v1.Health;
+import dev.mpp.tls.Refusal;
 import java.io.IOException;
+import java.net.BindException;
+import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,10 +32,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.stream.Collector;
-import java.util.stream.Collectors;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.apache.ratis.client.RaftClientRpc;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcFactory;
@@ -40,6 +43,7 @@ import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.exceptions.ChecksumException;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
@@ -85,28 +89,11 @@ public final class RatisAgreement implements Agreement {
   private final AtomicBoolean failed = new AtomicBoolean();
   private final AtomicBoolean asking = new AtomicBoolean();
   private volatile long askedNanos = Long.MIN_VALUE;
-  private volatile @Nullable Running running;
+  private volatile @Nullable RaftMember running;
   private volatile @Nullable Thread watch;
 
-  /** What exists from a successful start to the close. */
-  private record Running(
-      RaftServer server,
-      RaftServer.Division division,
-      RaftClientRpc rpc,
-      Proposals proposals,
-      PeerChannels channels) {
-    /** As agreed now. */
-    List<RaftPeer> voters() {
-      return List.copyOf(division.getRaftConf().getCurrentPeers());
-    }
-
-    List<RaftPeer> followers() {
-      return List.copyOf(division.getRaftConf().getAllPeers(RaftPeerRole.LISTENER));
-    }
-  }
-
   /** Null before the start, and from the close on. */
-  private @Nullable Running open() {
+  private @Nullable RaftMember open() {
     return closing.get() ? null : running;
   }
 
@@ -119,7 +106,7 @@ public final class RatisAgreement implements Agreement {
   public RatisAgreement(LedgerConfig config, Listener listener, Consumer<String> onFatal) {
     this.config = config;
     this.door = new LedgerListener(config.tls());
-    this.incumbents = new Incumbents(config, System::nanoTime);
+    this.incumbents = new Incumbents(config);
     this.listener = listener;
     this.onFatal = onFatal;
   }
@@ -157,14 +144,26 @@ public final class RatisAgreement implements Agreement {
               .setParameters(parameters)
               .build();
       server.start();
-      running = run(server, founders, group, properties, parameters);
+
+      RaftServer.Division division = server.getDivision(group.getGroupId());
+      if (!division.getInfo().isAlive()) {
+        throw new IOException("the replica stopped while it started");
+      }
+      incumbents.attach(division);
+      var rpc = new GrpcFactory(parameters).newRaftClientRpc(ClientId.randomId(), properties);
+      rpc.addRaftPeers(group.getPeers());
+      RaftMember r = new RaftMember(division, rpc, config.timings());
+      // What sleeps and looks wakes the processor once; a virtual thread takes three for that.
+      watch = Thread.ofPlatform().daemon().name("ledger-watch").start(() -> watch(r, founders));
+      warnIfMembersDiffer(group, r);
+      running = r;
     } catch (IOException | RuntimeException e) {
       closing.set(true);
       if (server != null) {
         closeQuietly(server);
       }
       door.close();
-      throw StartFailure.explain(config, e);
+      throw e instanceof LedgerStartException said ? said : new LedgerStartException(explain(e), e);
     }
     LOG.info(
         "Ledger: {} runs on {} with {} member(s), storage {} {}",
@@ -175,62 +174,49 @@ public final class RatisAgreement implements Agreement {
         recover ? "recovered" : "new");
   }
 
-  private Running run(
-      RaftServer server,
-      RaftGroup founders,
-      RaftGroup group,
-      RaftProperties properties,
-      Parameters parameters)
-      throws IOException {
-    RaftServer.Division division = server.getDivision(group.getGroupId());
-    if (!division.getInfo().isAlive()) {
-      throw new IOException("the replica stopped while it started");
+  /** Turns what the library threw at the start into a sentence with a remedy. */
+  private String explain(Exception thrown) {
+    List<Throwable> chain = Refusal.causes(thrown);
+    String detail =
+        chain.getLast().getClass().getSimpleName() + ": " + chain.getLast().getMessage();
+    Predicate<Class<?>> has = type -> chain.stream().anyMatch(type::isInstance);
+    Predicate<String> says =
+        text -> chain.stream().anyMatch(t -> String.valueOf(t.getMessage()).contains(text));
+    if (has.test(BindException.class) || says.test("Failed to bind to address")) {
+      return "%s cannot listen on port %d of \"%s\" (%s). Stop the other process, or correct the member's address, port or bind address."
+          .formatted(config.self(), config.own().port(), config.bindAddress(), detail);
     }
-    incumbents.attach(division);
-    RaftClientRpc rpc =
-        new GrpcFactory(parameters).newRaftClientRpc(ClientId.randomId(), properties);
-    rpc.addRaftPeers(group.getPeers());
-    Proposals proposals =
-        new Proposals(
-            server,
-            rpc,
-            group.getGroupId(),
-            () -> division.getInfo().getLeaderId(),
-            config.timings());
-    PeerChannels channels =
-        new PeerChannels(
-            server.getServerRpc(),
-            () ->
-                division.getRaftConf().getCurrentPeers().stream()
-                    .map(RaftPeer::getId)
-                    .filter(id -> !id.equals(server.getId()))
-                    .toList(),
-            config.timings().electionMax());
-    Running r = new Running(server, division, rpc, proposals, channels);
-    // What sleeps and looks wakes the processor once; a virtual thread takes three threads for
-    // that.
-    watch = Thread.ofPlatform().daemon().name("ledger-watch").start(() -> watch(r, founders));
-    warnIfMembersDiffer(group, r);
-    return r;
+    if (has.test(OverlappingFileLockException.class) || says.test("already locked")) {
+      return "the ledger storage %s is in use by another process (%s). Stop it; never share one."
+          .formatted(config.storage(), detail);
+    }
+    if (has.test(UnreadableLedgerException.class) && says.test("another version")) {
+      return "the ledger storage %s is not readable: %s. Upgrade this member to the others' version."
+          .formatted(config.storage(), detail);
+    }
+    if (has.test(ChecksumException.class)
+        || has.test(UnreadableLedgerException.class)
+        || Stream.of("Failed to initRaftLog", "MD5", "checksum").anyMatch(says)) {
+      return "the ledger's log in %s is damaged (%s). The other members have it; this one must not vote with a part of it. %s"
+          .formatted(config.storage(), detail, LedgerStorage.rejoin(config));
+    }
+    return "the ledger of %s did not start with storage %s: %s"
+        .formatted(config.self(), config.storage(), detail);
   }
 
   /** Those that a new ledger begins with. */
   private RaftGroup founders() {
-    UUID uuid =
-        UUID.nameUUIDFromBytes(
-            ("mpp-ledger:" + config.deployment()).getBytes(StandardCharsets.UTF_8));
-    List<RaftPeer> peers =
-        config.members().stream()
-            .map(
-                m ->
-                    RaftPeer.newBuilder()
-                        .setId(MemberId.first(m))
-                        .setAddress(m.endpoint())
-                        .setStartupRole(m.votes() ? RaftPeerRole.FOLLOWER : RaftPeerRole.LISTENER)
-                        .setPriority(1)
-                        .build())
-            .toList();
-    return RaftGroup.valueOf(RaftGroupId.valueOf(uuid), peers);
+    byte[] name = ("mpp-ledger:" + config.deployment()).getBytes(StandardCharsets.UTF_8);
+    List<RaftPeer> peers = new ArrayList<>();
+    for (LedgerMember m : config.members()) {
+      RaftPeerRole role = m.votes() ? RaftPeerRole.FOLLOWER : RaftPeerRole.LISTENER;
+      peers.add(peer(MemberId.first(m).toString(), m.endpoint()).setStartupRole(role).build());
+    }
+    return RaftGroup.valueOf(RaftGroupId.valueOf(UUID.nameUUIDFromBytes(name)), peers);
+  }
+
+  private static RaftPeer.Builder peer(String id, String address) {
+    return RaftPeer.newBuilder().setId(id).setAddress(address).setPriority(1);
   }
 
   /**
@@ -245,7 +231,7 @@ public final class RatisAgreement implements Agreement {
   }
 
   /** The recovered membership counts, not the configured one: addresses are part of the log. */
-  private static void warnIfMembersDiffer(RaftGroup configured, Running r) {
+  private static void warnIfMembersDiffer(RaftGroup configured, RaftMember r) {
     List<String> now = addresses(with(RaftPeerRole.FOLLOWER, configured));
     List<String> stored = addresses(r.voters());
     if (!stored.isEmpty() && !stored.equals(now)) {
@@ -260,12 +246,12 @@ public final class RatisAgreement implements Agreement {
    * A follower that the agreed membership lacks is added by the leader: it has no vote, so nothing
    * that was agreed can be lost by it. Voters are never changed here.
    */
-  private static void addFollowers(RaftGroup configured, Running r) throws IOException {
+  private static void addFollowers(RaftGroup configured, RaftMember r) throws IOException {
     List<RaftPeer> followers = with(RaftPeerRole.LISTENER, configured);
     List<RaftPeer> agreed = r.followers();
-    if (r.division().getInfo().isLeaderReady() && !addresses(followers).equals(addresses(agreed))) {
+    if (r.info().isLeaderReady() && !addresses(followers).equals(addresses(agreed))) {
       LOG.info("Ledger: followers become {} (they were {})", followers, agreed);
-      r.proposals().setFollowers(r.voters(), agreed, followers);
+      r.setFollowers(agreed, followers);
     }
   }
 
@@ -277,7 +263,7 @@ public final class RatisAgreement implements Agreement {
     return peers.stream().map(p -> p.getId() + "=" + p.getAddress()).sorted().toList();
   }
 
-  private void watch(Running r, RaftGroup founders) {
+  private void watch(RaftMember r, RaftGroup founders) {
     Duration rebuild = config.timings().electionMin();
     StuckLeader stuck = new StuckLeader(rebuild.multipliedBy(3).dividedBy(4));
     Duration tick = Duration.ofMillis(Math.min(250, rebuild.toMillis()));
@@ -290,47 +276,39 @@ public final class RatisAgreement implements Agreement {
       } catch (InterruptedException e) {
         return;
       }
-      DivisionInfo info = r.division().getInfo();
-      if (!info.isAlive() || r.server().getLifeCycleState().isClosingOrClosed()) {
+      DivisionInfo info = r.info();
+      if (!info.isAlive() || r.server.getLifeCycleState().isClosingOrClosed()) {
         fatal(
             "the ledger's replica closed itself: either this member was removed from the ledger"
                 + " (ask another node: mpp member list), or its log names the cause");
         return;
       }
       try {
-        RaftConfiguration agreed = r.division().getRaftConf();
+        RaftConfiguration agreed = r.division.getRaftConf();
         if (!agreed.equals(known) || voters.isEmpty()) {
           known = agreed;
-          r.rpc().addRaftPeers(agreed.getAllPeers());
-          voters = told(voters);
+          r.rpc.addRaftPeers(agreed.getAllPeers());
+          List<Member> now = members();
+          if (!voters.isEmpty() && !now.isEmpty() && !now.equals(voters)) {
+            listener.membersChanged(voters, now, health().leader());
+          }
+          voters = now;
         }
-        if ((info.isLeader() && r.channels().lostMajority(info.getRoleInfoProto()))
-            || stuck.stuck(
-                info.getCurrentRole(),
-                info.isLeaderReady(),
-                info.getCurrentTerm(),
-                System.nanoTime())) {
+        long term = info.getCurrentTerm();
+        if ((info.isLeader() && r.lostMajority())
+            || stuck.stuck(info.getCurrentRole(), info.isLeaderReady(), term, System.nanoTime())) {
           LOG.warn("Ledger: {} leads but cannot commit, giving the leadership up", config.self());
-          r.proposals().handLeadership(null);
+          r.handLeadership(null);
         }
         if (System.nanoTime() - rebuilt >= rebuild.toNanos()) {
           rebuilt = System.nanoTime();
-          r.channels().rebuildSilent(info.getRoleInfoProto());
+          r.rebuildSilent();
           addFollowers(founders, r);
         }
       } catch (IOException | RuntimeException e) {
         LOG.debug("Ledger: the role changed meanwhile", e);
       }
     }
-  }
-
-  /** Returns the voters of now, after the listener was told of a change. */
-  private List<Member> told(List<Member> before) {
-    List<Member> now = members();
-    if (!before.isEmpty() && !now.isEmpty() && !now.equals(before)) {
-      listener.membersChanged(before, now, health().leader());
-    }
-    return now;
   }
 
   private void fatal(String reason) {
@@ -343,19 +321,19 @@ public final class RatisAgreement implements Agreement {
   /** {@inheritDoc} Voters of older versions, and a configuration that names other members. */
   @Override
   public List<String> alarms() {
-    Running r = open();
+    RaftMember r = open();
     if (r == null) {
       return List.of();
     }
     List<String> all = new ArrayList<>();
     older(r).ifPresent(why -> all.add("newer kinds of orders wait for an upgrade: " + why));
-    Set<String> agreed =
-        members().stream().map(m -> m.site() + "=" + m.address()).collect(sorted());
-    Set<String> configured =
-        config.members().stream()
-            .filter(LedgerMember::votes)
-            .map(m -> m.site() + "=" + m.endpoint())
-            .collect(sorted());
+
+    Set<String> agreed = new TreeSet<>();
+    members().forEach(m -> agreed.add(m.site() + "=" + m.address()));
+    Set<String> configured = new TreeSet<>();
+    config.members().stream()
+        .filter(LedgerMember::votes)
+        .forEach(m -> configured.add(m.site() + "=" + m.endpoint()));
     if (!agreed.isEmpty() && !agreed.equals(configured)) {
       all.add(
           "mpp.yml lists other voters than agreed: %s, agreed are %s (mpp member --help)"
@@ -364,13 +342,9 @@ public final class RatisAgreement implements Agreement {
     return all;
   }
 
-  private static Collector<String, ?, TreeSet<String>> sorted() {
-    return Collectors.toCollection(TreeSet::new);
-  }
-
   @Override
   public List<Member> members() {
-    Running r = running;
+    RaftMember r = running;
     return r == null
         ? List.of()
         : r.voters().stream()
@@ -381,13 +355,13 @@ public final class RatisAgreement implements Agreement {
 
   @Override
   public String ownMember() {
-    Running r = running;
-    return r == null ? "" : r.server().getId().toString();
+    RaftMember r = running;
+    return r == null ? "" : r.server.getId().toString();
   }
 
   @Override
   public void changeMembers(List<Member> from, List<Member> to) throws IOException {
-    Running r = open();
+    RaftMember r = open();
     if (r == null) {
       throw new IOException("the ledger is not running");
     }
@@ -395,25 +369,17 @@ public final class RatisAgreement implements Agreement {
       throw new IOException(
           "this process does not vote, so it changes no members: ask one that does");
     }
-    if (!r.division().getInfo().isLeader() && !incumbents.mayLead(config.own().site().name())) {
+    if (!r.info().isLeader() && !incumbents.mayLead(config.own().site().name())) {
       throw new IOException(
           "only the leader of the ledger changes members: give this order to a node of %s (mpp --node HOST:PORT member …)"
               .formatted(health().leader().isEmpty() ? "the site that leads" : health().leader()));
     }
-    Set<String> wanted = to.stream().map(Member::id).collect(sorted());
-    r.proposals()
-        .change(
-            peers(from),
-            peers(to),
-            r.followers(),
-            () -> members().stream().map(Member::id).collect(sorted()).equals(wanted));
+
+    r.change(peers(from), peers(to));
   }
 
   private static List<RaftPeer> peers(List<Member> members) {
-    return members.stream()
-        .map(
-            m -> RaftPeer.newBuilder().setId(m.id()).setAddress(m.address()).setPriority(1).build())
-        .toList();
+    return members.stream().map(m -> peer(m.id(), m.address()).build()).toList();
   }
 
   @Override
@@ -422,16 +388,17 @@ public final class RatisAgreement implements Agreement {
   }
 
   /** An entry that a member cannot read would stop its replica. Names one that could not. */
-  private Optional<String> older(Running r) {
+  private Optional<String> older(RaftMember r) {
+
     return Stream.concat(
             r.voters().stream().map(p -> MemberId.site(p.getId()).name()),
             r.followers().stream().map(p -> p.getId().toString()))
-        .filter(m -> formats.getOrDefault(m, LedgerCodec.FORMAT) < LedgerCodec.FORMAT)
+        .filter(m -> formats.getOrDefault(m, FORMAT) < FORMAT)
         .findFirst()
         .map(
             m ->
                 "%s reads ledger format %d, this version writes %d: upgrade it"
-                    .formatted(m, formats.get(m), LedgerCodec.FORMAT));
+                    .formatted(m, formats.get(m), FORMAT));
   }
 
   /**
@@ -440,7 +407,7 @@ public final class RatisAgreement implements Agreement {
    */
   @Override
   public CompletableFuture<LedgerOutcome> propose(LedgerCommand command) {
-    Running r = open();
+    RaftMember r = open();
     if (r == null) {
       return CompletableFuture.failedFuture(new IOException("the ledger is not running"));
     }
@@ -452,7 +419,7 @@ public final class RatisAgreement implements Agreement {
     Optional<String> older = LedgerCodec.essential(command) ? Optional.empty() : older(r);
     return older.isPresent()
         ? CompletableFuture.failedFuture(new IOException(older.get()))
-        : r.proposals().propose(command);
+        : r.propose(command);
   }
 
   /**
@@ -460,50 +427,49 @@ public final class RatisAgreement implements Agreement {
    */
   @Override
   public void preferLeadership() {
-    Running r = open();
+    RaftMember r = open();
     long now = System.nanoTime();
     if (r == null
         || !config.own().votes()
-        || r.division().getInfo().isLeader()
+        || r.info().isLeader()
         || (askedNanos != Long.MIN_VALUE
             && now - askedNanos < config.timings().preferLeadership().toNanos())
         || !asking.compareAndSet(false, true)) {
       return;
     }
     askedNanos = now;
-    Thread.ofVirtual()
-        .name("ledger-leadership")
-        .start(
-            () -> {
-              try {
-                RaftPeerId leader = r.division().getInfo().getLeaderId();
-                if (leader != null) {
-                  r.proposals().takeLeadership(leader);
-                }
-              } catch (IOException | RuntimeException e) {
-                LOG.debug("Ledger: the leadership was not handed over", e);
-              } finally {
-                asking.set(false);
-              }
-            });
+
+    Thread.ofVirtual().name("ledger-leadership").start(() -> askForLeadership(r));
+  }
+
+  private void askForLeadership(RaftMember r) {
+    try {
+      RaftPeerId leader = r.info().getLeaderId();
+      if (leader != null) {
+        r.takeLeadership(leader);
+      }
+    } catch (IOException | RuntimeException e) {
+      LOG.debug("Ledger: the leadership was not handed over", e);
+    } finally {
+      asking.set(false);
+    }
   }
 
   /** {@inheritDoc} Does nothing unless this member leads. */
   @Override
   public void yieldLeadership(SiteId to) {
-    Running r = open();
-    if (r == null || !r.division().getInfo().isLeader()) {
+    RaftMember r = open();
+    if (r == null || !r.info().isLeader()) {
       return;
     }
     try {
-      Optional<RaftPeerId> voter =
-          r.voters().stream()
-              .map(RaftPeer::getId)
-              .filter(id -> MemberId.site(id).equals(to))
-              .findFirst();
-      if (voter.isPresent()) {
-        incumbents.invite(to);
-        r.proposals().handLeadership(voter.get());
+
+      for (RaftPeer voter : r.voters()) {
+        if (MemberId.site(voter.getId()).equals(to)) {
+          incumbents.invite(to);
+          r.handLeadership(voter.getId());
+          return;
+        }
       }
     } catch (IOException | RuntimeException e) {
       LOG.debug("Ledger: the leadership was not handed over", e);
@@ -512,11 +478,11 @@ public final class RatisAgreement implements Agreement {
 
   @Override
   public Health health() {
-    Running r = open();
+    RaftMember r = open();
     if (r == null) {
       return new Health("", "CLOSED", 0, 0);
     }
-    DivisionInfo info = r.division().getInfo();
+    DivisionInfo info = r.info();
     RaftPeerId leader = info.getLeaderId();
     return new Health(
         leader == null ? "" : MemberId.site(leader).name(),
@@ -528,28 +494,16 @@ public final class RatisAgreement implements Agreement {
   /** {@inheritDoc} Returns within 3 s; what peers that do not answer hold up ends in background. */
   @Override
   public void close() {
-    if (!closing.compareAndSet(false, true)) {
-      return;
-    }
-    Running r = running;
+
+    RaftMember r = closing.getAndSet(true) ? null : running;
     if (r == null) {
       return;
     }
     Optional.ofNullable(watch).ifPresent(Thread::interrupt);
-    r.proposals().close();
-    dropSilent(r);
-    Thread closer =
-        Thread.ofPlatform()
-            .daemon()
-            .name("ledger-close")
-            .start(
-                () -> {
-                  closeQuietly(r.rpc());
-                  closeQuietly(r.server());
-                  door.close();
-                });
+    r.stop();
+    Runnable all = () -> closeQuietly(r.rpc, r.server, door);
     try {
-      if (!closer.join(CLOSE)) {
+      if (!Thread.ofPlatform().daemon().name("ledger-close").start(all).join(CLOSE)) {
         LOG.info("Ledger: still closing connections in the background");
       }
     } catch (InterruptedException e) {
@@ -557,20 +511,13 @@ public final class RatisAgreement implements Agreement {
     }
   }
 
-  /** So that the close does not wait for peers that will not answer. */
-  private static void dropSilent(Running r) {
-    try {
-      r.channels().rebuildSilent(r.division().getInfo().getRoleInfoProto());
-    } catch (RuntimeException e) {
-      LOG.debug("Ledger: no role any more", e);
-    }
-  }
-
-  private static void closeQuietly(AutoCloseable closeable) {
-    try {
-      closeable.close();
-    } catch (Exception e) {
-      LOG.debug("Ledger: closing failed", e);
+  private static void closeQuietly(AutoCloseable... all) {
+    for (AutoCloseable each : all) {
+      try {
+        each.close();
+      } catch (Exception e) {
+        LOG.debug("Ledger: closing failed", e);
+      }
     }
   }
 }

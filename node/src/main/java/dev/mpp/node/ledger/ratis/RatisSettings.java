@@ -2,10 +2,12 @@ package dev.mpp.node.ledger.ratis;
 
 import dev.mpp.node.ledger.LedgerConfig;
 import dev.mpp.node.ledger.LedgerStorage;
+import dev.mpp.tls.Identity;
 import dev.mpp.tls.MutualTls;
 import dev.mpp.tls.PeerRule;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.client.RaftClientConfigKeys;
@@ -15,6 +17,7 @@ import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.RaftServerConfigKeys.Log;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
@@ -37,17 +40,8 @@ final class RatisSettings {
     if (!config.bindAddress().isEmpty()) {
       GrpcConfigKeys.Server.setHost(p, config.bindAddress());
     }
-    elections(p, config.timings());
-    log(p);
-    snapshots(p, config.snapshotEvery());
-    RaftClientConfigKeys.Rpc.setRequestTimeout(p, of(config.timings().propose()));
-    // Of answers; the library wants a MB more than for entries. For requests MESSAGE counts.
-    GrpcConfigKeys.setMessageSizeMax(p, SizeInBytes.valueOf(ENTRIES + (1 << 20)));
-    RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(p, SizeInBytes.valueOf(ENTRIES));
-    return p;
-  }
 
-  private static void elections(RaftProperties p, LedgerConfig.Timings timings) {
+    LedgerConfig.Timings timings = config.timings();
     RaftServerConfigKeys.Rpc.setTimeoutMin(p, of(timings.electionMin()));
     RaftServerConfigKeys.Rpc.setTimeoutMax(p, of(timings.electionMax()));
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(p, of(timings.electionMin().dividedBy(2)));
@@ -61,34 +55,35 @@ final class RatisSettings {
     RaftServerConfigKeys.setCloseThreshold(p, TimeDuration.valueOf(3650, TimeUnit.DAYS));
     // The default backs off to 5 s: a healed member would stay stale that long. Each entry that an
     // old leader must give back costs one such wait too, so the waits are short.
-    RaftServerConfigKeys.Log.Appender.setRetryPolicy(p, "20ms,20, 50ms,1000000");
-    RaftServerConfigKeys.Log.Appender.setBufferElementLimit(p, 100);
-  }
+    Log.Appender.setRetryPolicy(p, "20ms,20, 50ms,1000000");
+    Log.Appender.setBufferElementLimit(p, 100);
 
-  private static void log(RaftProperties p) {
-    RaftServerConfigKeys.Log.setCorruptionPolicy(
-        p, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
-    RaftServerConfigKeys.Log.setUnsafeFlushEnabled(p, false);
-    RaftServerConfigKeys.Log.setAsyncFlushEnabled(p, false);
+    Log.setCorruptionPolicy(p, Log.CorruptionPolicy.EXCEPTION);
+    Log.setUnsafeFlushEnabled(p, false);
+    Log.setAsyncFlushEnabled(p, false);
     // Followers learn by PromptCommits what is committed, not by an entry after each of ours.
-    RaftServerConfigKeys.Log.setLogMetadataEnabled(p, false);
-    RaftServerConfigKeys.Log.setSegmentSizeMax(p, SizeInBytes.valueOf(2 * ENTRIES));
+    Log.setLogMetadataEnabled(p, false);
+    Log.setSegmentSizeMax(p, SizeInBytes.valueOf(2 * ENTRIES));
     // Linux accounts, and some file systems write, the whole folio that a write touches, and a
     // write of 64 KiB makes folios of 64 KiB: an entry of 90 bytes must not cost more than a page.
-    RaftServerConfigKeys.Log.setPreallocatedSize(p, SizeInBytes.valueOf("4KB"));
-    RaftServerConfigKeys.Log.setWriteBufferSize(p, SizeInBytes.valueOf(ENTRIES + 64));
-    RaftServerConfigKeys.Log.setSegmentCacheNumMax(p, 1);
-    RaftServerConfigKeys.Log.Appender.setBufferByteLimit(p, SizeInBytes.valueOf(ENTRIES));
-  }
+    Log.setPreallocatedSize(p, SizeInBytes.valueOf("4KB"));
+    Log.setWriteBufferSize(p, SizeInBytes.valueOf(ENTRIES + 64));
+    Log.setSegmentCacheNumMax(p, 1);
+    Log.Appender.setBufferByteLimit(p, SizeInBytes.valueOf(ENTRIES));
 
-  private static void snapshots(RaftProperties p, long every) {
     RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(p, true);
-    RaftServerConfigKeys.Snapshot.setAutoTriggerThreshold(p, every);
+    RaftServerConfigKeys.Snapshot.setAutoTriggerThreshold(p, config.snapshotEvery());
     RaftServerConfigKeys.Snapshot.setCreationGap(p, 1);
     RaftServerConfigKeys.Snapshot.setRetentionFileNum(p, 2);
     RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(p, false);
-    RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(p, true);
-    RaftServerConfigKeys.Log.setPurgeGap(p, 1);
+    Log.setPurgeUptoSnapshotIndex(p, true);
+    Log.setPurgeGap(p, 1);
+
+    RaftClientConfigKeys.Rpc.setRequestTimeout(p, of(timings.propose()));
+    // Of answers; the library wants a MB more than for entries. For requests MESSAGE counts.
+    GrpcConfigKeys.setMessageSizeMax(p, SizeInBytes.valueOf(ENTRIES + (1 << 20)));
+    Log.Appender.setSnapshotChunkSizeMax(p, SizeInBytes.valueOf(ENTRIES));
+    return p;
   }
 
   /** What is not a string: TLS, and the keep-alive by which a server drops dead connections. */
@@ -105,47 +100,38 @@ final class RatisSettings {
           door.install(builder);
           return builder;
         });
-    config
-        .tls()
-        .ifPresent(
-            tls -> {
-              GrpcTlsConfig conf = mutual(config, tls);
-              GrpcConfigKeys.TLS.setConf(parameters, conf);
-              GrpcConfigKeys.Server.setTlsConf(parameters, conf);
-              GrpcConfigKeys.Admin.setTlsConf(parameters, conf);
-              GrpcConfigKeys.Client.setTlsConf(parameters, conf);
-            });
-    return parameters;
-  }
 
-  private static GrpcTlsConfig mutual(LedgerConfig config, MutualTls tls) {
-    GrpcTlsConfig.Builder builder = GrpcTlsConfig.newBuilder();
-    builder.setKeyManager(tls.site().keys());
-    builder.setTrustManager(tls.site().trust(rule(config)));
-    builder.setMutualTls(true);
-    builder.setSslProvider(SslProvider.JDK);
-    builder.setProtocols("TLSv1.3");
-    return builder.build();
+    MutualTls tls = config.tls().orElse(null);
+    if (tls != null) {
+      GrpcTlsConfig.Builder mutual = GrpcTlsConfig.newBuilder();
+      mutual.setKeyManager(tls.site().keys());
+      mutual.setTrustManager(
+          tls.site().trust((shown, host, port) -> refusal(config, shown, host, port)));
+      mutual.setMutualTls(true);
+      mutual.setSslProvider(SslProvider.JDK);
+      mutual.setProtocols("TLSv1.3");
+      GrpcTlsConfig conf = mutual.build();
+      GrpcConfigKeys.TLS.setConf(parameters, conf);
+      GrpcConfigKeys.Server.setTlsConf(parameters, conf);
+      GrpcConfigKeys.Admin.setTlsConf(parameters, conf);
+      GrpcConfigKeys.Client.setTlsConf(parameters, conf);
+    }
+    return parameters;
   }
 
   /**
    * A site of the deployment; behind a dialled address that is a member's, that very member. (In
    * what comes in the certificate must match what is said: {@link LedgerAuthorization}.)
    */
-  private static PeerRule rule(LedgerConfig config) {
-    PeerRule anySite = PeerRule.anySite(config.deployment());
-    return (shown, host, port) ->
-        anySite
-            .refusal(shown, host, port)
-            .or(
-                () ->
-                    config.members().stream()
-                        .filter(m -> m.address().equals(host) && m.port() == port)
-                        .findFirst()
-                        .flatMap(
-                            m ->
-                                PeerRule.site(config.deployment(), m.site().name())
-                                    .refusal(shown, host, port)));
+  private static Optional<String> refusal(
+      LedgerConfig config, Identity shown, String host, int port) {
+    Optional<PeerRule> dialled =
+        config.members().stream()
+            .filter(m -> m.address().equals(host) && m.port() == port)
+            .findFirst()
+            .map(m -> PeerRule.site(config.deployment(), m.site().name()));
+    Optional<String> stranger = PeerRule.anySite(config.deployment()).refusal(shown, host, port);
+    return stranger.or(() -> dialled.flatMap(member -> member.refusal(shown, host, port)));
   }
 
   private static TimeDuration of(Duration duration) {

@@ -28,13 +28,10 @@ final class StuckLeader {
 
   /** Returns true when the leadership should be given up now. */
   boolean stuck(RaftPeerRole role, boolean ready, long term, long nowNanos) {
-    if (role != RaftPeerRole.LEADER) {
+    boolean leads = role == RaftPeerRole.LEADER;
+    if (!leads || ready) {
       stuckTerm = -1;
-      return false;
-    }
-    if (ready) {
-      stuckTerm = -1;
-      times = 0;
+      times = leads ? 0 : times;
       return false;
     }
     if (term != stuckTerm) {

@@ -39,8 +39,7 @@ class LedgerStateMachineTest implements Agreement.Listener {
                   new SiteId("site1"),
                   List.of(new LedgerMember(new SiteId("site1"), "127.0.0.1", 1)),
                   Path.of("unused"),
-                  false),
-              System::nanoTime),
+                  false)),
           () -> {},
           fatal::add);
 

@@ -4,7 +4,6 @@ import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerOutcome;
 import dev.mpp.node.ledger.LedgerCodec;
 import dev.mpp.node.ledger.LedgerConfig;
-import dev.mpp.node.ledger.PeerChannels;
 import dev.mpp.node.ledger.UnreadableLedgerException;
 import java.io.IOException;
 import java.time.Duration;
@@ -18,9 +17,9 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.apache.ratis.client.RaftClientRpc;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -29,26 +28,34 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
+import org.apache.ratis.protocol.SetConfigurationRequest.Arguments;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.protocol.exceptions.NotLeaderException;
 import org.apache.ratis.protocol.exceptions.RaftException;
 import org.apache.ratis.protocol.exceptions.SetConfigurationException;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
+import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Carries commands to the leader, each on its own virtual thread: in process when this member
+ * This member from its start to its close: whom it knows, what it asks of the leader, and its
+ * connections to the others. Thread-safe.
+ *
+ * <p>Commands are carried to the leader each on its own virtual thread: in process when this member
  * leads, else by one call to the leader this member's replica knows. One proposal is one call id
  * however often it is sent, so a leader that saw it before answers with the first result.
  *
  * <p>The library's own client is not used: its ordered form is dead for good once its retries are
  * exhausted, its blocking form does not know what the local replica knows and asks dead leaders.
  */
-final class Proposals {
+final class RaftMember {
+  private static final Logger LOG = LoggerFactory.getLogger(RaftMember.class);
   private static final Duration PAUSE = Duration.ofMillis(20);
-  static final Duration CHANGE = Duration.ofSeconds(20);
+  private static final Duration CHANGE = Duration.ofSeconds(20);
 
   /**
    * Under way at once, besides those that are never late. Each waits for the disks of a majority: a
@@ -57,10 +64,10 @@ final class Proposals {
    */
   private static final int BESIDE_RENEWALS = 64;
 
-  private final RaftServer server;
-  private final RaftClientRpc rpc;
+  final RaftServer server;
+  final RaftServer.Division division;
+  final RaftClientRpc rpc;
   private final RaftGroupId group;
-  private final Supplier<@Nullable RaftPeerId> knownLeader;
   private final LedgerConfig.Timings timings;
   private final ClientId client = ClientId.randomId();
   private final AtomicLong calls = new AtomicLong();
@@ -69,38 +76,45 @@ final class Proposals {
   private final Semaphore besideRenewals = new Semaphore(BESIDE_RENEWALS, true);
   private volatile boolean closed;
 
-  Proposals(
-      RaftServer server,
-      RaftClientRpc rpc,
-      RaftGroupId group,
-      Supplier<@Nullable RaftPeerId> knownLeader,
-      LedgerConfig.Timings timings) {
-    this.server = server;
+  RaftMember(RaftServer.Division division, RaftClientRpc rpc, LedgerConfig.Timings timings) {
+    this.server = division.getRaftServer();
+    this.division = division;
     this.rpc = rpc;
-    this.group = group;
-    this.knownLeader = knownLeader;
+    this.group = division.getMemberId().getGroupId();
     this.timings = timings;
+  }
+
+  DivisionInfo info() {
+    return division.getInfo();
+  }
+
+  /** As agreed now. */
+  List<RaftPeer> voters() {
+    return List.copyOf(division.getRaftConf().getCurrentPeers());
+  }
+
+  List<RaftPeer> followers() {
+    return List.copyOf(division.getRaftConf().getAllPeers(RaftPeerRole.LISTENER));
   }
 
   /** Returns at once; the future completes within the propose time-out. */
   CompletableFuture<LedgerOutcome> propose(LedgerCommand command) {
     long deadline = System.nanoTime() + timings.propose().toNanos();
     CompletableFuture<LedgerOutcome> result = new CompletableFuture<>();
-    Thread.ofVirtual()
-        .name("ledger-propose")
-        .start(
-            () -> {
-              running.add(Thread.currentThread());
-              try {
-                result.complete(inTurn(command, deadline));
-              } catch (InterruptedException e) {
-                result.completeExceptionally(new IOException("the ledger was closed", e));
-              } catch (IOException | TimeoutException | RuntimeException e) {
-                result.completeExceptionally(e);
-              } finally {
-                running.remove(Thread.currentThread());
-              }
-            });
+    Runnable carrier =
+        () -> {
+          running.add(Thread.currentThread());
+          try {
+            result.complete(inTurn(command, deadline));
+          } catch (InterruptedException e) {
+            result.completeExceptionally(new IOException("the ledger was closed", e));
+          } catch (IOException | TimeoutException | RuntimeException e) {
+            result.completeExceptionally(e);
+          } finally {
+            running.remove(Thread.currentThread());
+          }
+        };
+    Thread.ofVirtual().name("ledger-propose").start(carrier);
     return result;
   }
 
@@ -142,7 +156,7 @@ final class Proposals {
             "not committed within %d ms, it may still be: %s"
                 .formatted(timings.propose().toMillis(), last));
       }
-      RaftPeerId leader = hint != null ? hint : knownLeader.get();
+      RaftPeerId leader = hint != null ? hint : info().getLeaderId();
       hint = null;
       if (leader == null) {
         Thread.sleep(PAUSE);
@@ -151,7 +165,11 @@ final class Proposals {
       try {
         // Half the time for one leader: it may be gone, and the next one known, before the end.
         long wait = Math.min(left, Math.max(50, timings.propose().toMillis() / 2));
-        RaftClientReply reply = send(request.setLeaderId(leader).setTimeoutMs(wait).build(), wait);
+        RaftClientRequest sent = request.setLeaderId(leader).setTimeoutMs(wait).build();
+        RaftClientReply reply =
+            leader.equals(server.getId())
+                ? await(server.submitClientRequestAsync(sent), wait)
+                : rpc.sendRequest(sent);
         if (reply.isSuccess()) {
           return LedgerCodec.outcome(reply.getMessage().getContent().toByteArray());
         }
@@ -159,8 +177,10 @@ final class Proposals {
         if (refusal instanceof StateMachineException) {
           throw new UnreadableLedgerException(String.valueOf(refusal.getMessage()), refusal);
         }
+
         last = leader + " answered " + refusal;
-        hint = suggested(refusal, leader);
+        RaftPeer other = refusal instanceof NotLeaderException n ? n.getSuggestedLeader() : null;
+        hint = other == null || other.getId().equals(leader) ? null : other.getId();
       } catch (IOException | TimeoutException e) {
         last = leader + " did not answer: " + e.getMessage();
         rebuild(leader);
@@ -172,24 +192,13 @@ final class Proposals {
     throw new IOException("the ledger is closed");
   }
 
-  private RaftClientReply send(RaftClientRequest request, long waitMillis)
+  private static RaftClientReply await(CompletableFuture<RaftClientReply> reply, long millis)
       throws IOException, TimeoutException, InterruptedException {
-    if (!request.getServerId().equals(server.getId())) {
-      return rpc.sendRequest(request);
-    }
     try {
-      return server.submitClientRequestAsync(request).get(waitMillis, TimeUnit.MILLISECONDS);
+      return reply.get(millis, TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
       throw e.getCause() instanceof IOException io ? io : new IOException(e.getCause());
     }
-  }
-
-  private static @Nullable RaftPeerId suggested(@Nullable RaftException refusal, RaftPeerId asked) {
-    if (refusal instanceof NotLeaderException n && n.getSuggestedLeader() != null) {
-      RaftPeerId id = n.getSuggestedLeader().getId();
-      return id.equals(asked) ? null : id;
-    }
-    return null;
   }
 
   /** A new connection to a leader that did not answer, at most one each shortest election time. */
@@ -201,7 +210,7 @@ final class Proposals {
     Long previous = rebuiltNanos.get(peer);
     if (previous == null || now - previous > timings.electionMin().toNanos()) {
       rebuiltNanos.put(peer, now);
-      PeerChannels.promptly(() -> rpc.handleException(peer, new IOException("silent"), true));
+      promptly(() -> rpc.handleException(peer, new IOException("silent"), true));
     }
   }
 
@@ -218,79 +227,6 @@ final class Proposals {
   }
 
   /**
-   * Has another membership agreed, as the leader, which this member becomes first: nobody takes
-   * that from another process ({@link LedgerAuthorization}). Blocks until it is committed, a new
-   * member has caught up included, for at most {@link #CHANGE}.
-   *
-   * @param from the voters that the asker saw: nothing is done when they are not the present ones
-   * @param followers that do not vote, and stay; when others are agreed meanwhile nothing is done
-   * @param agreed whether {@code to} is the membership that this member knows
-   * @throws IOException when the leader refused or did not answer; it may still be done later
-   */
-  void change(
-      List<RaftPeer> from, List<RaftPeer> to, List<RaftPeer> followers, BooleanSupplier agreed)
-      throws IOException {
-    SetConfigurationRequest.Arguments arguments = members(from, followers, to, followers);
-    long deadline = System.nanoTime() + CHANGE.toNanos();
-    while (true) {
-      RaftPeerId leader = knownLeader.get();
-      Exception refusal =
-          leader == null
-              ? new IOException("no leader is known: is there a majority?")
-              : changed(leader, arguments);
-      // An answer may be lost with its connection; what is agreed counts.
-      if (refusal == null || agreed.getAsBoolean()) {
-        return;
-      }
-      boolean judged = refusal instanceof SetConfigurationException;
-      if (judged || System.nanoTime() - deadline > 0) {
-        throw refusal instanceof IOException io ? io : new IOException(refusal);
-      }
-      pause();
-    }
-  }
-
-  private static void pause() throws IOException {
-    try {
-      Thread.sleep(100);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted", e);
-    }
-  }
-
-  /** Returns what the leader refused with, null when it is agreed. */
-  private @Nullable Exception changed(
-      RaftPeerId leader, SetConfigurationRequest.Arguments arguments) throws IOException {
-    try {
-      if (!leader.equals(server.getId())) {
-        takeLeadership(leader);
-        return new IOException("this member did not become the leader, which changes members");
-      }
-      return configure(arguments).get(CHANGE.toMillis(), TimeUnit.MILLISECONDS).getException();
-    } catch (ExecutionException e) {
-      return e.getCause() instanceof IOException io ? io : new IOException(e.getCause());
-    } catch (IOException | TimeoutException e) {
-      return e;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted", e);
-    }
-  }
-
-  /**
-   * Replaces the followers that do not vote; waits for no answer. Only on the leader. Nothing is
-   * done when other voters or followers are agreed meanwhile: this must not undo an operator's
-   * change.
-   *
-   * @param present those that are agreed now
-   */
-  void setFollowers(List<RaftPeer> voters, List<RaftPeer> present, List<RaftPeer> followers)
-      throws IOException {
-    var unused = configure(members(voters, present, voters, followers));
-  }
-
-  /**
    * Gives the leadership of this member up; waits for no answer.
    *
    * @param to null for whoever is elected
@@ -304,21 +240,78 @@ final class Proposals {
         client, leader, group, calls.incrementAndGet(), to, timings.electionMin().toMillis());
   }
 
+  /**
+   * Has other voters agreed, as the leader, which this member becomes first: nobody takes that from
+   * another process ({@link LedgerAuthorization}). Blocks until it is committed, a new member has
+   * caught up included, for at most {@link #CHANGE}. The followers stay; when others are agreed
+   * meanwhile nothing is done.
+   *
+   * @param from the voters that the asker saw: nothing is done when they are not the present ones
+   * @throws IOException when the leader refused or did not answer; it may still be done later
+   */
+  void change(List<RaftPeer> from, List<RaftPeer> to) throws IOException {
+    List<RaftPeer> followers = followers();
+    Arguments arguments = members(from, followers, to, followers);
+    long deadline = System.nanoTime() + CHANGE.toNanos();
+    try {
+      // An answer may be lost with its connection; what is agreed counts. Peers are equal by id.
+      Exception refusal = changed(arguments);
+      while (refusal != null && !Set.copyOf(voters()).equals(Set.copyOf(to))) {
+        if (refusal instanceof SetConfigurationException || System.nanoTime() - deadline > 0) {
+          throw refusal instanceof IOException io ? io : new IOException(refusal);
+        }
+        Thread.sleep(100);
+        refusal = changed(arguments);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted", e);
+    }
+  }
+
+  /** Returns what the leader refused with, null when it is agreed. */
+  private @Nullable Exception changed(Arguments arguments) throws InterruptedException {
+    RaftPeerId leader = info().getLeaderId();
+    try {
+      if (leader == null) {
+        return new IOException("no leader is known: is there a majority?");
+      }
+      if (!leader.equals(server.getId())) {
+        takeLeadership(leader);
+        return new IOException("this member did not become the leader, which changes members");
+      }
+      return await(configure(arguments), CHANGE.toMillis()).getException();
+    } catch (IOException | TimeoutException e) {
+      return e;
+    }
+  }
+
+  /**
+   * Replaces the followers that do not vote; waits for no answer. Only on the leader. Nothing is
+   * done when other voters or followers are agreed meanwhile: this must not undo an operator's
+   * change.
+   *
+   * @param present those that are agreed now
+   */
+  void setFollowers(List<RaftPeer> present, List<RaftPeer> followers) throws IOException {
+    List<RaftPeer> voters = voters();
+    var unused = configure(members(voters, present, voters, followers));
+  }
+
   /** Only on the leader. */
-  private CompletableFuture<RaftClientReply> configure(SetConfigurationRequest.Arguments members)
-      throws IOException {
+  private CompletableFuture<RaftClientReply> configure(Arguments members) throws IOException {
     return server.setConfigurationAsync(
         new SetConfigurationRequest(
             client, server.getId(), group, calls.incrementAndGet(), members));
   }
 
   /** Other members, if the present ones are still these. */
-  private static SetConfigurationRequest.Arguments members(
+  private static Arguments members(
       List<RaftPeer> voters,
       List<RaftPeer> followers,
       List<RaftPeer> newVoters,
       List<RaftPeer> newFollowers) {
-    return SetConfigurationRequest.Arguments.newBuilder()
+    return Arguments.newBuilder()
         .setServersInCurrentConf(voters)
         .setListenersInCurrentConf(followers)
         .setServersInNewConf(newVoters)
@@ -327,9 +320,81 @@ final class Proposals {
         .build();
   }
 
-  /** Fails what is under way. */
-  void close() {
+  /**
+   * Rebuilds the connections to silent peers; blocks for milliseconds. The library sets neither
+   * keep-alive nor TCP user time-out on them, so after a cut TCP's back-off, not the network, would
+   * decide when a peer is heard again: the kernel retries old segments and connects ever more
+   * rarely. A new connection made each election time-out finds the healed network within that time,
+   * without host settings.
+   */
+  void rebuildSilent() {
+    for (RaftPeerId peer : silent(info().getRoleInfoProto())) {
+      LOG.debug("Ledger: {} is silent, connecting anew", peer);
+      promptly(() -> server.getServerRpc().handleException(peer, new IOException("silent"), true));
+    }
+  }
+
+  /**
+   * A leader knows who answers, though a new one counts from before it asked; a candidate that
+   * found no leader for long suspects everyone. That is later than elections take which are won: a
+   * connection that is closed under a new leader's first entry makes it a {@code StuckLeader}.
+   */
+  private List<RaftPeerId> silent(RoleInfoProto role) {
+    long silence = timings.electionMax().toMillis();
+    if (role.hasLeaderInfo() && role.getRoleElapsedTimeMs() >= silence) {
+      return role.getLeaderInfo().getFollowerInfoList().stream()
+          .filter(f -> f.getLastRpcElapsedTimeMs() > silence)
+          .map(f -> RaftPeerId.valueOf(f.getId().getId()))
+          .toList();
+    }
+    boolean lonely =
+        role.hasCandidateInfo()
+            && role.getCandidateInfo().getLastLeaderElapsedTimeMs() > 4 * silence;
+    return lonely ? otherVoters() : List.of();
+  }
+
+  private List<RaftPeerId> otherVoters() {
+    return voters().stream().map(RaftPeer::getId).filter(id -> !id.equals(server.getId())).toList();
+  }
+
+  /**
+   * True when this member leads but no majority of the voters answered within the silence. The
+   * library's own check of this runs only when no proposal arrived for a while; a leader that is
+   * cut off and goes on to renew would pile up entries that the others, when the network heals,
+   * walk back one round trip each.
+   */
+  boolean lostMajority() {
+    RoleInfoProto role = info().getRoleInfoProto();
+    List<RaftPeerId> others = otherVoters();
+    long silent = silent(role).stream().filter(others::contains).count();
+    return role.hasLeaderInfo() && 2 * (others.size() - silent + 1) <= others.size() + 1;
+  }
+
+  /**
+   * Runs on a thread of its own that is already interrupted: closing a channel waits seconds for
+   * its streams to end, which on a dead connection they never do, and an interrupted closer skips
+   * that wait and fails the streams at once. Only then does the log appender open new ones.
+   */
+  private static void promptly(Runnable close) {
+    Thread.startVirtualThread(
+        () -> {
+          Thread.currentThread().interrupt();
+          try {
+            close.run();
+          } catch (RuntimeException e) {
+            LOG.debug("Ledger: closing a channel failed", e);
+          }
+        });
+  }
+
+  /** Fails what is under way, and drops peers that the close would wait for in vain. */
+  void stop() {
     closed = true;
     running.forEach(Thread::interrupt);
+    try {
+      rebuildSilent();
+    } catch (RuntimeException e) {
+      LOG.debug("Ledger: no role any more", e);
+    }
   }
 }

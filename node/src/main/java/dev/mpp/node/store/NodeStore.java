@@ -61,8 +61,8 @@ public final class NodeStore implements AutoCloseable {
   /**
    * Opens the store of a data directory and creates both if necessary.
    *
-   * @throws StoreException if another process uses the directory, or the file is damaged, of a
-   *     newer version or not writable; nothing was changed then
+   * @throws StoreException if another process uses the directory, or the file is damaged, of
+   *     another version or not writable; nothing was changed then
    */
   public static NodeStore open(Path directory, StoreListener listener) throws StoreException {
     return open(directory, listener, RETRY);

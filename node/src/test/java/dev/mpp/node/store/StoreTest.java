@@ -227,6 +227,29 @@ class StoreTest {
   }
 
   @Test
+  void aFileOfAnOlderLayoutIsRefusedWithTheRemedyAndKept() throws Exception {
+    open().close();
+    Path file = dir.resolve(NodeStore.FILE);
+    try (var connection = DriverManager.getConnection("jdbc:sqlite:" + file);
+        Statement statement = connection.createStatement()) {
+      statement.execute("ALTER TABLE journal DROP COLUMN lost");
+      statement.execute("ALTER TABLE journal DROP COLUMN since_millis");
+    }
+    byte[] before = Files.readAllBytes(file);
+
+    String said = assertThrows(StoreException.class, this::open).getMessage();
+
+    assertTrue(said.startsWith(file + " has the layout of an earlier build"), said);
+    assertTrue(said.contains("move the file away"), said);
+    assertEquals(
+        said,
+        assertThrows(StoreException.class, () -> NodeStore.verify(file, List.of())).getMessage());
+    assertArrayEquals(before, Files.readAllBytes(file));
+    Files.delete(file);
+    open().close();
+  }
+
+  @Test
   void aFullDiskIsHeardAndNothingVanishes() throws Exception {
     try (NodeStore store = NodeStore.open(dir, heard, Duration.ofMillis(20))) {
       limitPages(store, 16);

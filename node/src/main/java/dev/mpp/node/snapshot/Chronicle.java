@@ -1,6 +1,6 @@
 package dev.mpp.node.snapshot;
 
-import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteCommand.Journal;
 import dev.mpp.core.explain.Fault;
 import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.Gap;
@@ -9,12 +9,14 @@ import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts.Commits;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.core.text.Elapsed;
+import dev.mpp.node.snapshot.NodeSnapshot.Peer;
+import dev.mpp.node.snapshot.NodeSnapshot.Server;
+import dev.mpp.node.snapshot.NodeSnapshot.Service;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -118,28 +120,22 @@ public final class Chronicle {
     public String text() {
       String here = within() ? to.server().map(Object::toString).orElse("") : to.site().name();
       String there = within() ? from.server().map(Object::toString).orElse("") : from.site().name();
-      String what =
-          !moved()
-              ? "writable again at " + to.site()
-              : planned()
-                  ? "moved from " + there + " to " + here + " as planned"
-                  : here + " took over from " + there;
+      String move = planned() ? "moved from %s to %s as planned" : "%2$s took over from %1$s";
+      String what = moved() ? move.formatted(there, here) : "writable again at " + to.site();
       return what + (cause.isEmpty() ? "" : ": " + cause) + "; " + cost();
     }
 
     /** What it cost the clients. */
     public String cost() {
-      return (lasted.isEmpty()
-              ? ""
-              : Elapsed.text(lasted.getAsLong() / 1_000_000) + " without writes, ")
-          + (planned()
-              ? "nothing lost"
-              : lost.map(Gap::words)
-                  .orElse("what was lost says: mpp --node " + to.site() + " journal"));
+      String unknown = "what was lost says: mpp --node " + to.site() + " journal";
+      String loss = planned() ? "nothing lost" : lost.map(Gap::words).orElse(unknown);
+      return lasted.isEmpty()
+          ? loss
+          : Elapsed.text(lasted.getAsLong() / 1_000_000) + " without writes, " + loss;
     }
 
-    private SiteCommand.Journal entry() {
-      return new SiteCommand.Journal(
+    private Journal entry() {
+      return new Journal(
           service.name(),
           !moved() ? INTERRUPTED : planned() ? MOVED : FAILOVER,
           to.site().name(),
@@ -195,12 +191,10 @@ public final class Chronicle {
    */
   private record Since(long nanos, boolean known, Fault fault, boolean told) {}
 
-  private record Server(SiteId site, ServiceName service, NodeAddress address) {}
-
   /** How long a server has had its state. */
   private record Stay(State state, long nanos, boolean known) {}
 
-  private final Consumer<SiteCommand.Journal> journal;
+  private final Consumer<Journal> journal;
   private final Map<ServiceName, Track> tracks = new HashMap<>();
   private Map<String, Since> faults = new HashMap<>();
   private Map<Server, Stay> states = new HashMap<>();
@@ -210,7 +204,7 @@ public final class Chronicle {
   /**
    * @param journal gets what is to be written down; must return at once
    */
-  public Chronicle(Consumer<SiteCommand.Journal> journal) {
+  public Chronicle(Consumer<Journal> journal) {
     this.journal = journal;
   }
 
@@ -225,11 +219,11 @@ public final class Chronicle {
   }
 
   /** Hears of every entry of this node's journal. */
-  public synchronized void journalled(SiteCommand.Journal entry) {
+  public synchronized void journalled(Journal entry) {
     if (entry.service().isEmpty()) {
       return;
     }
-    Track t = tracks.computeIfAbsent(new ServiceName(entry.service()), s -> new Track());
+    Track t = track(new ServiceName(entry.service()));
     if (entry.kind().equals("at-risk") && entry.lost().isPresent()) {
       t.lost = entry.lost();
     } else if (entry.kind().equals("state")
@@ -243,7 +237,7 @@ public final class Chronicle {
    * @param now monotonic nanoseconds of the snapshots' clock
    */
   public void look(NodeSnapshot snapshot, long now, long wallMillis) {
-    List<SiteCommand.Journal> news = new ArrayList<>();
+    List<Journal> news = new ArrayList<>();
     synchronized (this) {
       if (!looked || now - lookedAt >= PACE) {
         lookAtFaults(snapshot, now, news);
@@ -252,9 +246,9 @@ public final class Chronicle {
       }
       // A ledger that is read from its beginning has old changes of roles.
       if (snapshot.hasQuorum(now)) {
-        for (NodeSnapshot.Service s : snapshot.services()) {
+        for (Service s : snapshot.services()) {
           if (!snapshot.observes(s)) {
-            lookAtRole(snapshot, s, now, wallMillis, news);
+            lookAtRole(snapshot, s, now, wallMillis).ifPresent(o -> news.add(o.entry()));
           }
         }
       }
@@ -266,33 +260,26 @@ public final class Chronicle {
   // ---- what is broken -----------------------------------------------------------------------
 
   /** Of one service, the worst first: also what nobody would be woken for. */
-  public static List<Fault> faults(NodeSnapshot s, NodeSnapshot.Service service, long now) {
+  public static List<Fault> faults(NodeSnapshot s, Service service, long now) {
     List<Fault> all = new ArrayList<>();
     if (!s.observes(service)) {
-      for (NodeSnapshot.SiteAddress a : service.addresses()) {
-        all.addAll(faults(s, service, a.site(), now));
-      }
+      service.addresses().forEach(a -> all.addAll(faults(s, service, a.site(), now)));
       all.sort(Comparator.comparing(Fault::what));
-      for (NodeSnapshot.Peer p : s.peers()) {
-        if (p.witness() && !p.fresh(now)) {
-          all.add(Fault.silent(p.site(), true));
-        }
-      }
+      s.peers().stream()
+          .filter(p -> p.witness() && !p.fresh(now))
+          .forEach(p -> all.add(Fault.silent(p.site(), true)));
     }
     return all;
   }
 
   /** The same of one site. */
-  public static List<Fault> faults(
-      NodeSnapshot s, NodeSnapshot.Service service, SiteId site, long now) {
+  public static List<Fault> faults(NodeSnapshot s, Service service, SiteId site, long now) {
     if (s.view(site, now).isEmpty()) {
       return List.of(Fault.silent(site, false));
     }
     boolean serves = service.active(now).filter(site::equals).isPresent();
-    List<Fault> all =
-        s.pool(site, service.name(), now)
-            .map(p -> new ArrayList<>(Fault.of(site, p, serves)))
-            .orElseGet(ArrayList::new);
+    List<Fault> all = new ArrayList<>();
+    s.pool(site, service.name(), now).ifPresent(p -> all.addAll(Fault.of(site, p, serves)));
     if (s.siteOrders().containsKey(site)) {
       all.removeIf(f -> f.what() == Fault.What.NOT_READY);
       all.add(Fault.ordered(site, s.siteOrders().get(site)));
@@ -300,9 +287,9 @@ public final class Chronicle {
     return all;
   }
 
-  private void lookAtFaults(NodeSnapshot s, long now, List<SiteCommand.Journal> news) {
+  private void lookAtFaults(NodeSnapshot s, long now, List<Journal> news) {
     Map<String, Since> next = new HashMap<>();
-    for (NodeSnapshot.Service service : s.services()) {
+    for (Service service : s.services()) {
       for (Fault f : faults(s, service, now)) {
         String key = key(service.name(), f);
         Since before = next.getOrDefault(key, faults.get(key));
@@ -315,37 +302,32 @@ public final class Chronicle {
         }
         next.putIfAbsent(key, new Since(since, known, f, told));
       }
-      unwell(s, service.name(), now, next);
+      s.sites().forEach(site -> unwell(s, site, service.name(), now, next));
     }
-    for (NodeSnapshot.Service service : s.services()) {
-      faults.forEach(
-          (key, was) -> {
-            if (was.told() && key.startsWith(service.name() + " ") && !next.containsKey(key)) {
-              String text =
-                  was.fault().who()
-                      + " works again after "
-                      + Elapsed.whole((now - was.nanos()) / 1_000_000);
-              news.add(trouble(service, was.fault(), "ENDS", text, now - was.nanos()));
-            }
-          });
+
+    for (Service service : s.services()) {
+      for (var before : faults.entrySet()) {
+        Since was = before.getValue();
+        if (was.told()
+            && before.getKey().startsWith(service.name() + " ")
+            && !next.containsKey(before.getKey())) {
+          long lasted = now - was.nanos();
+          String text =
+              was.fault().who() + " works again after " + Elapsed.whole(lasted / 1_000_000);
+          news.add(trouble(service, was.fault(), "ENDS", text, lasted));
+        }
+      }
     }
     faults = next;
   }
 
   private void lookAtStates(NodeSnapshot s, long now) {
     Map<Server, Stay> next = new HashMap<>();
-    for (SiteView view : s.views()) {
-      for (PoolView pool : view.pools()) {
-        for (NodeView n : pool.nodes()) {
-          Server server = new Server(view.site(), pool.service(), n.address());
-          Stay before = states.get(server);
-          next.put(
-              server,
-              before != null && before.state() == n.state()
-                  ? before
-                  : new Stay(n.state(), now, before != null));
-        }
-      }
+    for (var server : NodeSnapshot.serversOf(s.views()).entrySet()) {
+      State state = server.getValue().state();
+      Stay before = states.get(server.getKey());
+      boolean same = before != null && before.state() == state;
+      next.put(server.getKey(), same ? before : new Stay(state, now, before != null));
     }
     states = next;
   }
@@ -357,19 +339,12 @@ public final class Chronicle {
     return stay == null ? OptionalLong.empty() : millis(stay.known(), now - stay.nanos());
   }
 
-  private static SiteCommand.Journal trouble(
-      NodeSnapshot.Service service, Fault f, String phase, String text, long lasted) {
-    return new SiteCommand.Journal(
-        service.name().name(),
-        TROUBLE,
-        f.server().map(Object::toString).orElse(f.site().name()),
-        "",
-        phase,
-        service.entry().epoch(),
-        text,
-        "",
-        lasted,
-        Optional.empty());
+  private static Journal trouble(Service service, Fault f, String phase, String text, long lasted) {
+    String name = service.name().name();
+    String subject = f.server().map(Object::toString).orElse(f.site().name());
+    long epoch = service.entry().epoch();
+    return new Journal(
+        name, TROUBLE, subject, "", phase, epoch, text, "", lasted, Optional.empty());
   }
 
   private static boolean worthWriting(Fault f) {
@@ -385,30 +360,18 @@ public final class Chronicle {
   private static long begins(NodeSnapshot s, Fault f, long now) {
     return s.peer(f.site())
         .filter(p -> f.server().isEmpty() && !p.fresh(now) && p.heardAt() != Long.MIN_VALUE)
-        .map(NodeSnapshot.Peer::heardAt)
+        .map(Peer::heardAt)
         .orElse(now);
   }
 
   /** A server fails some polls before anybody calls it broken: that is when it began. */
-  private void unwell(NodeSnapshot s, ServiceName service, long now, Map<String, Since> next) {
-    for (SiteView view : s.views()) {
-      for (PoolView pool : view.pool(service).stream().toList()) {
-        for (NodeView n : pool.nodes()) {
-          if (n.req() > 0) {
-            Fault f =
-                new Fault(
-                    view.site(),
-                    Optional.of(n.address()),
-                    Fault.What.RETURNS,
-                    n.address().toString(),
-                    "",
-                    "");
-            String key = key(service, f);
-            Since before = faults.get(key);
-            next.putIfAbsent(key, before != null ? before : new Since(now, looked, f, false));
-          }
-        }
-      }
+  private void unwell(
+      NodeSnapshot s, SiteId site, ServiceName service, long now, Map<String, Since> next) {
+    for (NodeView n : s.lastServers(site, service).filter(n -> n.req() > 0).toList()) {
+      String who = n.address().toString();
+      Fault f = new Fault(site, Optional.of(n.address()), Fault.What.RETURNS, who, "", "");
+      String key = key(service, f);
+      next.putIfAbsent(key, faults.getOrDefault(key, new Since(now, looked, f, false)));
     }
   }
 
@@ -422,10 +385,8 @@ public final class Chronicle {
 
   /** Milliseconds since clients could write last; empty when that was before the first look. */
   public synchronized OptionalLong down(ServiceName service, long now) {
-    Track t = tracks.get(service);
-    return t == null
-        ? OptionalLong.empty()
-        : millis(t.writableAt != Long.MIN_VALUE, now - t.writableAt);
+    Track t = tracks.getOrDefault(service, new Track());
+    return millis(t.writableAt != Long.MIN_VALUE, now - t.writableAt);
   }
 
   /** The newest outage that is over. */
@@ -449,13 +410,10 @@ public final class Chronicle {
     return t != null && t.renewedAt != Long.MIN_VALUE && t.renewedAt - instant > 0;
   }
 
-  private void lookAtRole(
-      NodeSnapshot snapshot,
-      NodeSnapshot.Service service,
-      long now,
-      long wallMillis,
-      List<SiteCommand.Journal> news) {
-    Track t = tracks.computeIfAbsent(service.name(), s -> new Track());
+  /** Returns the outage that has ended since the last look. */
+  private Optional<Outage> lookAtRole(
+      NodeSnapshot snapshot, Service service, long now, long wallMillis) {
+    Track t = track(service.name());
     service.entry().switchover().ifPresent(m -> t.move = m);
     t.outages.removeIf(o -> now - o.at() > OLD);
     if (service.leaseEnd() != t.leaseEnd) {
@@ -474,28 +432,24 @@ public final class Chronicle {
     Optional<PoolView> pool = active.flatMap(a -> snapshot.pool(a, service.name(), now));
     Optional<NodeView> server = pool.flatMap(Chronicle::writable);
     boolean silent = active.isPresent() && pool.isEmpty();
-    if (server.isEmpty() && !(silent && !moved(t, active.get()))) {
-      t.down |= active.isEmpty() || pool.isPresent();
+    Place before = t.place;
+    boolean elsewhere = before != null && active.isPresent() && !before.site().equals(active.get());
+    if (server.isEmpty() && (!silent || elsewhere)) {
+      t.down |= !silent;
       blame(snapshot, service, t, now);
     }
-    if (active.isEmpty()) {
-      return;
+    if (active.isEmpty() || (elsewhere && server.isEmpty() && !silent)) {
+      return Optional.empty(); // of a new site, its next word shows the server
     }
     Place here = new Place(active.get(), service.entry().epoch(), server.map(NodeView::address));
-    Place before = t.place;
+    Optional<Outage> over = Optional.empty();
     if (before == null) {
       t.place = here;
-    } else if (!before.site().equals(here.site())) {
-      if (server.isEmpty() && pool.isPresent()) {
-        return; // its next word shows the server
-      }
-      over(t, outage(snapshot, service, t, before, here, now, wallMillis), news);
-      t.place = here;
-    } else if (here.server().isPresent()) {
+    } else if (elsewhere || server.isPresent()) {
       boolean another = before.server().isPresent() && !before.server().equals(here.server());
       boolean noticed = t.writableAt != Long.MIN_VALUE && now - t.writableAt >= NOTICED;
-      if (another || (t.down && noticed)) {
-        over(t, outage(snapshot, service, t, before, here, now, wallMillis), news);
+      if (elsewhere || another || (t.down && noticed)) {
+        over = Optional.of(outage(snapshot, service, before, here, now, wallMillis));
       }
       t.place = here;
     }
@@ -506,27 +460,14 @@ public final class Chronicle {
       t.listed = service.entry().relayLog();
       if (server.get().lastWallMillis() != t.poll || t.writableAt == Long.MIN_VALUE) {
         t.poll = server.get().lastWallMillis();
-        t.writableAt =
-            snapshot.peer(active.get()).map(NodeSnapshot.Peer::heardAt).orElse(snapshot.takenAt());
+        t.writableAt = snapshot.peer(active.get()).map(Peer::heardAt).orElse(snapshot.takenAt());
       }
     }
-  }
-
-  private static boolean moved(Track t, SiteId active) {
-    return t.place != null && !t.place.site().equals(active);
-  }
-
-  private static void over(Track t, Outage outage, List<SiteCommand.Journal> news) {
-    t.outages.addLast(outage);
-    if (t.outages.size() > KEPT) {
-      t.outages.removeFirst();
-    }
-    t.lost = Optional.empty();
-    news.add(outage.entry());
+    return over;
   }
 
   /** While it is down: the worst thing that is broken where it was writable. */
-  private void blame(NodeSnapshot s, NodeSnapshot.Service service, Track t, long now) {
+  private void blame(NodeSnapshot s, Service service, Track t, long now) {
     if (t.place != null) {
       faults(s, service, t.place.site(), now).stream()
           .findFirst()
@@ -535,22 +476,13 @@ public final class Chronicle {
     }
   }
 
-  private static Outage outage(
-      NodeSnapshot snapshot,
-      NodeSnapshot.Service service,
-      Track t,
-      Place before,
-      Place here,
-      long now,
-      long wallMillis) {
-    boolean planned =
-        !ended(service).equals(t.ended)
-            && service
-                .entry()
-                .settings()
-                .lastSwitchover()
-                .filter(m -> m.done() && m.target().equals(here.site()))
-                .isPresent();
+  /** Notes that one has ended. */
+  private Outage outage(
+      NodeSnapshot s, Service service, Place before, Place here, long now, long wallMillis) {
+    Track t = track(service.name());
+    var last = service.entry().settings().lastSwitchover();
+    boolean arrived = last.filter(m -> m.done() && m.target().equals(here.site())).isPresent();
+    boolean planned = arrived && !ended(service).equals(t.ended);
     t.ended = ended(service);
     SwitchoverEntry move = t.move;
     // Of any other server only its own site knows what it had.
@@ -559,36 +491,42 @@ public final class Chronicle {
             || before.server().equals(here.server())
             || here.server().filter(t.listed::isOf).isPresent()
             || (t.listed.server().isEmpty() && !before.site().equals(here.site()));
-    Optional<Gap> lost =
-        t.lost.or(
-            () -> Optional.of(Gap.NOTHING).filter(g -> whole && t.inSync.contains(here.site())));
-    return new Outage(
-        service.name(),
-        before,
-        here,
-        planned && move != null
-            ? move.reason()
-            : t.cause.isEmpty() ? says(snapshot, service, before) : t.cause,
-        planned ? Optional.of(move == null ? "an operator" : move.by()) : Optional.empty(),
-        t.writableAt == Long.MIN_VALUE ? OptionalLong.empty() : OptionalLong.of(now - t.writableAt),
-        lost,
-        now,
-        wallMillis);
+    String cause = t.cause.isEmpty() ? says(s, service, before.site()) : t.cause;
+    boolean seen = t.writableAt != Long.MIN_VALUE;
+    Optional<Gap> nothing =
+        Optional.of(Gap.NOTHING).filter(g -> whole && t.inSync.contains(here.site()));
+    Outage outage =
+        new Outage(
+            service.name(),
+            before,
+            here,
+            planned && move != null ? move.reason() : cause,
+            planned ? Optional.of(move == null ? "an operator" : move.by()) : Optional.empty(),
+            seen ? OptionalLong.of(now - t.writableAt) : OptionalLong.empty(),
+            t.lost.or(() -> nothing),
+            now,
+            wallMillis);
+    t.outages.addLast(outage);
+    if (t.outages.size() > KEPT) {
+      t.outages.removeFirst();
+    }
+    t.lost = Optional.empty();
+    return outage;
+  }
+
+  private Track track(ServiceName service) {
+    return tracks.computeIfAbsent(service, s -> new Track());
   }
 
   /** What the former site says itself, when nothing was seen to be broken there. */
-  private static String says(NodeSnapshot s, NodeSnapshot.Service service, Place before) {
-    return s.views().stream()
-        .filter(v -> v.site().equals(before.site()))
-        .filter(v -> service.entry().holder().filter(v.site()::equals).isEmpty())
-        .flatMap(v -> v.pool(service.name()).stream())
-        .filter(p -> !p.eligible())
-        .map(p -> before.site() + " says: " + p.reason())
-        .findFirst()
+  private static String says(NodeSnapshot s, Service service, SiteId former) {
+    return s.lastPool(former, service.name())
+        .filter(p -> !p.eligible() && !service.entry().holder().equals(Optional.of(former)))
+        .map(p -> former + " says: " + p.reason())
         .orElse("");
   }
 
-  private static Optional<String> ended(NodeSnapshot.Service service) {
+  private static Optional<String> ended(Service service) {
     return service.entry().settings().lastSwitchover().map(SwitchoverEntry.Outcome::id);
   }
 
@@ -596,22 +534,16 @@ public final class Chronicle {
   private static Optional<NodeView> writable(PoolView pool) {
     return pool.nodes().stream()
         .filter(n -> n.state() == State.ACTIVE)
-        .filter(
-            n ->
-                n.vouched()
-                    || (n.req() == 0
-                        && !n.measured().atLeast(Status.OK_CRITICAL)
-                        && takesCommits(n)))
+        .filter(n -> n.vouched() || (n.req() == 0 && !failing(n)))
         .findFirst();
   }
 
-  /** By MPP's own last commit there. */
-  static boolean takesCommits(NodeView n) {
-    return switch (n.facts()
-        .map(f -> f.vitals().commits().outcome())
-        .orElse(Commits.Outcome.UNKNOWN)) {
-      case STALLED, FAILED -> false;
-      case UNKNOWN, DONE, WAITS_FOR_REPLICA -> true;
+  /** By its polls, or by MPP's own last commit there. */
+  static boolean failing(NodeView n) {
+    var commit = n.facts().map(f -> f.vitals().commits().outcome());
+    return switch (commit.orElse(Commits.Outcome.UNKNOWN)) {
+      case STALLED, FAILED -> true;
+      case UNKNOWN, DONE, WAITS_FOR_REPLICA -> n.measured().atLeast(Status.OK_CRITICAL);
     };
   }
 

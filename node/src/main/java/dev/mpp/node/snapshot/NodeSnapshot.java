@@ -8,12 +8,14 @@ import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
+import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.core.ready.Standby;
 import dev.mpp.node.ledger.Agreement;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
@@ -90,18 +92,11 @@ public record NodeSnapshot(
    * server lets MPP look, and when MPP was never let act there.
    */
   public Optional<Management> released(Service service) {
-    return service
-        .entry()
-        .settings()
-        .management()
+    Stream<NodeView> all = sites().stream().flatMap(site -> lastServers(site, service.name()));
+    Optional<Management> management = service.entry().settings().management();
+    return management
         .filter(m -> m.mode() == Management.Mode.OBSERVED && !m.reason().equals(CONFIGURED))
-        .filter(m -> views().stream().noneMatch(v -> sees(v, service.name())));
-  }
-
-  private static boolean sees(SiteView view, ServiceName service) {
-    return view.pool(service).stream()
-        .flatMap(p -> p.nodes().stream())
-        .anyMatch(n -> n.facts().isPresent() && n.req() == 0);
+        .filter(m -> all.noneMatch(n -> n.facts().isPresent() && n.req() == 0));
   }
 
   /**
@@ -134,8 +129,33 @@ public record NodeSnapshot(
   }
 
   /** The servers of that pool. */
-  public Stream<SiteView.NodeView> servers(SiteId site, ServiceName service, long now) {
+  public Stream<NodeView> servers(SiteId site, ServiceName service, long now) {
     return pool(site, service, now).stream().flatMap(p -> p.nodes().stream());
+  }
+
+  /** A service's pool as its site showed it last, however long ago that was. */
+  public Optional<PoolView> lastPool(SiteId site, ServiceName service) {
+    var last = site.equals(local.site()) ? Optional.of(local) : peer(site).flatMap(Peer::view);
+    return last.flatMap(v -> v.pool(service));
+  }
+
+  /** The servers of that pool. */
+  public Stream<NodeView> lastServers(SiteId site, ServiceName service) {
+    return lastPool(site, service).stream().flatMap(p -> p.nodes().stream());
+  }
+
+  /** A server in the pool that a service has at a site. */
+  public record Server(SiteId site, ServiceName service, NodeAddress address) {}
+
+  /** Every server that these views show, in their order. */
+  public static Map<Server, NodeView> serversOf(List<SiteView> views) {
+    Map<Server, NodeView> all = new LinkedHashMap<>();
+    for (SiteView view : views) {
+      for (PoolView pool : view.pools()) {
+        pool.nodes().forEach(n -> all.put(new Server(view.site(), pool.service(), n.address()), n));
+      }
+    }
+    return all;
   }
 
   /** What every site said of itself last. */
@@ -145,12 +165,8 @@ public record NodeSnapshot(
 
   /** The service's ACTIVE server, as its site said last. */
   public Optional<Standby.Active> activeServer(ServiceName service, long now) {
-    Optional<SiteId> holder =
-        services.stream()
-            .filter(s -> s.name().equals(service))
-            .findFirst()
-            .flatMap(s -> s.active(now));
-    return Standby.active(service, views(), holder);
+    Optional<Service> known = services.stream().filter(s -> s.name().equals(service)).findFirst();
+    return Standby.active(service, views(), known.flatMap(s -> s.active(now)));
   }
 
   /**
@@ -172,11 +188,7 @@ public record NodeSnapshot(
       return Optional.empty();
     }
     // Where nobody has to acknowledge, a site takes over without being listed.
-    boolean ready =
-        service.addresses().stream()
-            .filter(at -> !at.site().equals(active.get()))
-            .anyMatch(
-                at -> pool(at.site(), service.name(), now).filter(PoolView::eligible).isPresent());
+    boolean ready = !eligible(service, active, now).isEmpty();
     if (service.alone() && !ready) {
       return Optional.of(
           "only " + service.entry().inSync().iterator().next() + " has every acknowledged write");
@@ -186,13 +198,18 @@ public record NodeSnapshot(
       return outvoted;
     }
     List<String> reasons = new ArrayList<>();
-    for (SiteAddress site : service.addresses()) {
-      if (!site.site().equals(active.get())) {
-        Optional<PoolView> pool = pool(site.site(), service.name(), now);
-        reasons.add(site.site() + ": " + pool.map(PoolView::reason).orElse("it is not heard"));
-      }
+    for (SiteId site : service.sitesBeside(active)) {
+      Optional<PoolView> pool = pool(site, service.name(), now);
+      reasons.add(site + ": " + pool.map(PoolView::reason).orElse("it is not heard"));
     }
     return Optional.of(String.join("; ", reasons));
+  }
+
+  /** The sites, other than that one, that are heard and say that they could take the role. */
+  List<SiteId> eligible(Service service, Optional<SiteId> active, long now) {
+    return service.sitesBeside(active).stream()
+        .filter(site -> pool(site, service.name(), now).filter(PoolView::eligible).isPresent())
+        .toList();
   }
 
   /**
@@ -269,18 +286,12 @@ public record NodeSnapshot(
       return Optional.empty();
     }
     int voters = peers.size() + 1;
-    List<String> mute =
-        peers.stream()
-            .filter(p -> !p.site().equals(lost))
-            .flatMap(p -> mute(p, now).stream())
-            .toList();
+    Stream<Peer> others = peers.stream().filter(p -> !p.site().equals(lost));
+    List<String> mute = others.flatMap(p -> mute(p, now).stream()).toList();
     int left = voters - 1 - mute.size();
-    return left > voters / 2
-        ? Optional.empty()
-        : Optional.of(
-            "without %s only %d of %d sites could vote%s"
-                .formatted(
-                    lost, left, voters, mute.isEmpty() ? "" : ": " + String.join(", ", mute)));
+    String why = mute.isEmpty() ? "" : ": " + String.join(", ", mute);
+    String text = "without %s only %d of %d sites could vote%s".formatted(lost, left, voters, why);
+    return left > voters / 2 ? Optional.empty() : Optional.of(text);
   }
 
   /** Why it could not vote; a site that came back without its ledger is heard, and does not. */
@@ -296,10 +307,9 @@ public record NodeSnapshot(
 
   /** The service's servers of this site that are ACTIVE. */
   public List<NodeAddress> ownActive(ServiceName service) {
-    return local.pool(service).stream()
-        .flatMap(p -> p.nodes().stream())
+    return lastServers(local.site(), service)
         .filter(n -> n.state() == State.ACTIVE)
-        .map(SiteView.NodeView::address)
+        .map(NodeView::address)
         .toList();
   }
 
@@ -387,6 +397,13 @@ public record NodeSnapshot(
      */
     public SiteAddress at(SiteId site) {
       return addresses.stream().filter(a -> a.site().equals(site)).findFirst().orElseThrow();
+    }
+
+    private List<SiteId> sitesBeside(Optional<SiteId> one) {
+      return addresses.stream()
+          .map(SiteAddress::site)
+          .filter(s -> !one.equals(Optional.of(s)))
+          .toList();
     }
 
     /** The site that is ACTIVE keeps the role while its process is restarted. */

@@ -1,22 +1,13 @@
 package dev.mpp.node.snapshot;
 
-import dev.mpp.core.model.NodeAddress;
-import dev.mpp.core.model.ServerFacts.Replication;
-import dev.mpp.core.model.ServerFacts.Vitals;
-import dev.mpp.core.model.ServiceName;
-import dev.mpp.core.model.SiteId;
-import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.NodeView;
-import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.State;
+import dev.mpp.node.snapshot.NodeSnapshot.Server;
 import dev.mpp.proto.v1.History;
 import dev.mpp.proto.v1.ServerPast;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.stream.IntStream;
 
 /**
  * What every server was like over the last six hours, a minute a step, for people to look at. It is
@@ -34,9 +25,7 @@ public final class ServerHistory {
 
   private static final String LETTERS = "-SAUF";
 
-  private record Place(SiteId site, ServiceName service, NodeAddress server) {}
-
-  private final Map<Place, Track> tracks = new LinkedHashMap<>();
+  private final Map<Server, Track> tracks = new LinkedHashMap<>();
   private final ReentrantLock lock = new ReentrantLock();
   private long looked = Long.MIN_VALUE;
 
@@ -59,16 +48,11 @@ public final class ServerHistory {
       return;
     }
     looked = s.takenAt();
-    s.present(looked).forEach(view -> add(view, looked));
-  }
-
-  private void add(SiteView view, long now) {
-    for (PoolView pool : view.pools()) {
-      for (NodeView node : pool.nodes()) {
-        Place place = new Place(view.site(), pool.service(), node.address());
-        if (tracks.size() < MOST || tracks.containsKey(place)) {
-          tracks.computeIfAbsent(place, p -> new Track()).add(step(now), node);
-        }
+    for (var server : NodeSnapshot.serversOf(s.present(looked)).entrySet()) {
+      if (tracks.size() < MOST || tracks.containsKey(server.getKey())) {
+        tracks
+            .computeIfAbsent(server.getKey(), p -> new Track())
+            .add(step(looked), server.getValue());
       }
     }
   }
@@ -109,16 +93,11 @@ public final class ServerHistory {
       forward(step);
       int at = Math.floorMod(step, STEPS);
       states[at] = (byte) Math.max(states[at], weight(node.state()));
-      if (node.req() == 0) { // otherwise the facts are old
-        node.facts()
-            .ifPresent(
-                facts -> {
-                  OptionalLong behind =
-                      facts.replication().map(Replication::lagSeconds).orElse(OptionalLong.empty());
-                  Vitals vitals = facts.vitals();
-                  lag[at] = Math.max(lag[at], (int) Math.min(behind.orElse(-1), 1_000_000));
-                  connections[at] = Math.max(connections[at], vitals.connections());
-                });
+      if (node.req() == 0 && node.facts().isPresent()) { // otherwise the facts are old
+        var facts = node.facts().get();
+        long behind = facts.replication().map(r -> r.lagSeconds().orElse(-1)).orElse(-1L);
+        lag[at] = Math.max(lag[at], (int) Math.min(behind, 1_000_000));
+        connections[at] = Math.max(connections[at], facts.vitals().connections());
       }
     }
 
@@ -143,25 +122,19 @@ public final class ServerHistory {
       };
     }
 
-    ServerPast.Builder past(Place place, long step) {
+    ServerPast.Builder past(Server place, long step) {
       forward(step);
+      ServerPast.Builder past = ServerPast.newBuilder();
       StringBuilder letters = new StringBuilder();
-      steps(step).forEach(at -> letters.append(LETTERS.charAt(states[at])));
-      return ServerPast.newBuilder()
-          .setSite(place.site().name())
+      for (int i = 1; i <= STEPS; i++) {
+        int at = Math.floorMod(step + i, STEPS);
+        letters.append(LETTERS.charAt(states[at]));
+        past.addLagSeconds(lag[at]).addConnections(connections[at]);
+      }
+      return past.setSite(place.site().name())
           .setService(place.service().name())
-          .setServer(place.server().toString())
-          .setStates(letters.toString())
-          .addAllLagSeconds(values(lag, step))
-          .addAllConnections(values(connections, step));
-    }
-
-    private static List<Integer> values(int[] ring, long step) {
-      return steps(step).mapToObj(at -> ring[at]).toList();
-    }
-
-    private static IntStream steps(long last) {
-      return IntStream.rangeClosed(1, STEPS).map(i -> Math.floorMod(last + i, STEPS));
+          .setServer(place.address().toString())
+          .setStates(letters.toString());
     }
   }
 }

@@ -7,13 +7,11 @@ import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.NodeView;
-import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.State;
-import dev.mpp.core.model.Status;
 import dev.mpp.core.ready.Standby;
 import dev.mpp.core.text.Elapsed;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -88,7 +86,7 @@ public record ServiceVerdict(
       if (snapshot.observes(service)) {
         return observed();
       }
-      Optional<String> writer = unadopted();
+      Optional<NodeAddress> writer = unadopted();
       if (writer.isPresent()) {
         return degraded(
             writer.get() + " takes the writes; nobody would take over until MPP has adopted it",
@@ -99,16 +97,14 @@ public record ServiceVerdict(
         return nobody(here);
       }
       if (!service.entry().serving()) {
-        return down(stopped() + active.get() + " takes over" + because(), "");
+        String because = faults().stream().findFirst().map(f -> "; " + text(f)).orElse("");
+        return down(stopped() + active.get() + " takes over" + because, "");
       }
       if (snapshot.view(active.get(), now).isEmpty()) {
         return silent(active.get());
       }
-      Optional<NodeView> failing = failing(active.get());
-      if (failing.isPresent() || opensAnother(active.get())) {
-        return broken(active.get());
-      }
-      return writable(active.get());
+      boolean broken = failing(active.get()) || opensAnother(active.get());
+      return broken ? broken(active.get()) : writable(active.get());
     }
 
     private ServiceVerdict down(String what, String remedy) {
@@ -124,19 +120,20 @@ public record ServiceVerdict(
 
     private ServiceVerdict observed() {
       String only = "; MPP only observes and changes nothing";
-      Optional<Standby.Active> server = snapshot.activeServer(service.name(), now);
       Optional<String> well =
-          server
+          snapshot
+              .activeServer(service.name(), now)
               .filter(a -> snapshot.view(a.site(), now).isPresent())
-              .map(a -> at("primary", a.site(), server) + only)
-              .or(this::released);
+              .map(a -> "primary" + at(a.site(), Optional.of(a.server())) + only)
+              // MPP's account went with a release: that it finds no primary says nothing.
+              .or(() -> snapshot.released(service).map(this::released));
       return well.isPresent()
           ? new ServiceVerdict(service.name(), Level.OK, well.get(), OptionalLong.empty(), "", "")
           : down("no primary found" + only, "mpp status --all shows each server");
     }
 
     /** The one server that takes writes while none was ever opened or adopted. */
-    private Optional<String> unadopted() {
+    private Optional<NodeAddress> unadopted() {
       if (service.entry().serving() || service.entry().servedBy().isPresent()) {
         return Optional.empty();
       }
@@ -147,19 +144,12 @@ public record ServiceVerdict(
               .filter(n -> n.facts().filter(f -> !f.readOnly()).isPresent())
               .map(NodeView::address)
               .toList();
-      return writers.size() == 1 ? Optional.of(writers.getFirst().toString()) : Optional.empty();
+      return writers.size() == 1 ? Optional.of(writers.getFirst()) : Optional.empty();
     }
 
-    /** MPP's account went with the release: that it finds no primary says nothing. */
-    private Optional<String> released() {
-      return snapshot
-          .released(service)
-          .map(
-              m ->
-                  "not managed by MPP since %s released it%s"
-                      .formatted(
-                          m.by(),
-                          m.primary().map(s -> "; " + at("its primary was left", s)).orElse("")));
+    private String released(Management m) {
+      String left = m.primary().map(site -> "; its primary was left" + at(site)).orElse("");
+      return "not managed by MPP since " + m.by() + " released it" + left;
     }
 
     // ---- down ---------------------------------------------------------------------------------
@@ -178,11 +168,11 @@ public record ServiceVerdict(
     }
 
     private String text(Fault f) {
-      return f.text(chronicle.lasts(service.name(), f, now));
+      return f.text(lasts(f));
     }
 
-    private String because() {
-      return faults().stream().findFirst().map(f -> "; " + text(f)).orElse("");
+    private OptionalLong lasts(Fault f) {
+      return chronicle.lasts(service.name(), f, now);
     }
 
     private ServiceVerdict nobody(String here) {
@@ -193,11 +183,9 @@ public record ServiceVerdict(
                 .filter(p -> !p.fresh(now))
                 .map(p -> p.site().name())
                 .collect(Collectors.joining(" and "));
+        String as = mute.isEmpty() ? "" : ", as " + mute + " cannot be heard";
         return down(
-            "not writable as far as "
-                + here
-                + " knows: it has lost quorum"
-                + (mute.isEmpty() ? "" : ", as " + mute + " cannot be heard"),
+            "not writable as far as " + here + " knows: it has lost quorum" + as,
             "ask another site; if there is none, start MPP there");
       }
       boolean heard =
@@ -218,10 +206,9 @@ public record ServiceVerdict(
           last().map(s -> "no site is ACTIVE (last: " + s + ")").orElse("no site was ever ACTIVE");
       String broken = faults.isEmpty() ? none : String.join(", ", worst.values());
       String next = ready(Optional.empty());
-      if (!next.isEmpty()) {
-        return down(stopped() + broken + takesOver(next), "");
-      }
-      return waits(stopped() + broken, faults);
+      return next.isEmpty()
+          ? waits(stopped() + broken, faults)
+          : down(stopped() + broken + takesOver(next), "");
     }
 
     /**
@@ -272,31 +259,23 @@ public record ServiceVerdict(
           renews
               ? "; other sites hear it, and it serves"
               : next.isEmpty() ? "; nobody can take over" : takesOver(next) + " in " + left + " s";
+      String remedy = renews || next.isEmpty() ? fault.remedy() : "";
       return new ServiceVerdict(
-          service.name(),
-          Level.DEGRADED,
-          text(fault) + goesOn,
-          chronicle.lasts(service.name(), fault, now),
-          "",
-          renews || next.isEmpty() ? fault.remedy() : "");
+          service.name(), Level.DEGRADED, text(fault) + goesOn, lasts(fault), "", remedy);
     }
 
     /**
      * A pause or an override keeps a server ACTIVE that does not answer; a failover needs a while.
      */
-    private Optional<NodeView> failing(SiteId site) {
+    private boolean failing(SiteId site) {
       return servers(site)
-          .filter(n -> n.state() == State.ACTIVE && !n.vouched())
-          .filter(n -> n.measured().atLeast(Status.OK_CRITICAL) || !Chronicle.takesCommits(n))
-          .findFirst();
+          .anyMatch(n -> n.state() == State.ACTIVE && !n.vouched() && Chronicle.failing(n));
     }
 
     /** A failover inside the site that has the role. */
     private boolean opensAnother(SiteId site) {
-      return snapshot
-          .pool(site, service.name(), now)
-          .filter(p -> p.nodes().stream().noneMatch(n -> n.state() == State.ACTIVE))
-          .isPresent();
+      return snapshot.pool(site, service.name(), now).isPresent()
+          && servers(site).noneMatch(n -> n.state() == State.ACTIVE);
     }
 
     /** The site has the role, and no server there takes writes. */
@@ -305,7 +284,7 @@ public record ServiceVerdict(
           writerFirst(Chronicle.faults(snapshot, service, active, now)).stream().findFirst();
       String broken = fault.map(this::text).orElse(active + " opens another of its servers");
       Optional<NodeView> sibling = standbys(active).findFirst();
-      if (fault.isPresent() && sibling.isPresent() && failing(active).isEmpty()) {
+      if (fault.isPresent() && sibling.isPresent() && !failing(active)) {
         return down(stopped() + broken + "; " + active + " opens " + sibling.get().address(), "");
       }
       Optional<Order> order = order();
@@ -324,7 +303,7 @@ public record ServiceVerdict(
     // ---- writable -----------------------------------------------------------------------------
 
     private ServiceVerdict writable(SiteId active) {
-      String serves = at("writable", active);
+      String serves = "writable" + at(active);
       String ready = ready(Optional.of(active));
       Optional<Order> order = order();
       List<Fault> faults =
@@ -347,16 +326,12 @@ public record ServiceVerdict(
       if (!faults.isEmpty()) {
         Fault worst = faults.getFirst();
         boolean blind = nobody.isPresent() && !ready.isEmpty();
-        return verdict(
-            Level.DEGRADED,
-            text(worst)
-                + "; "
-                + (blind
-                    ? serves + ", and if " + active + " fails nobody takes over"
-                    : serves + (nobody.isPresent() ? " " : "; ") + standby)
-                + more(faults, 1),
-            chronicle.lasts(service.name(), worst, now),
-            worst.remedy());
+        String risk =
+            blind
+                ? ", and if " + active + " fails nobody takes over"
+                : (nobody.isPresent() ? " " : "; ") + standby;
+        String what = text(worst) + "; " + serves + risk + more(faults, 1);
+        return verdict(Level.DEGRADED, what, lasts(worst), worst.remedy());
       }
       if (nobody.isEmpty()) {
         return verdict(Level.OK, serves + "; " + standby, OptionalLong.empty(), "");
@@ -380,20 +355,21 @@ public record ServiceVerdict(
     }
 
     private ServiceVerdict verdict(Level level, String what, OptionalLong lasts, String remedy) {
-      String only = service.alone() ? secondLoss() : "";
-      String outage =
-          chronicle
-              .last(service.name())
-              .filter(o -> now - o.at() < (o.moved() ? RECENT : BRIEF))
-              .map(
-                  o ->
-                      (o.moved() ? "taken over " : "back ")
-                          + Elapsed.whole((now - o.at()) / 1_000_000)
-                          + " ago after "
-                          + o.cost())
-              .orElse("");
-      String data = only + (only.isEmpty() || outage.isEmpty() ? "" : "; ") + outage;
-      return new ServiceVerdict(service.name(), level, what, lasts, data, remedy);
+      List<String> data = new ArrayList<>();
+      if (service.alone()) {
+        data.add(secondLoss());
+      }
+      chronicle
+          .last(service.name())
+          .filter(o -> now - o.at() < (o.moved() ? RECENT : BRIEF))
+          .ifPresent(o -> data.add(recent(o)));
+      return new ServiceVerdict(
+          service.name(), level, what, lasts, String.join("; ", data), remedy);
+    }
+
+    private String recent(Chronicle.Outage o) {
+      String ago = Elapsed.whole((now - o.at()) / 1_000_000);
+      return (o.moved() ? "taken over " : "back ") + ago + " ago after " + o.cost();
     }
 
     /** What the next failure would cost while no other site has every confirmed write. */
@@ -413,11 +389,9 @@ public record ServiceVerdict(
       if (orders.paused().isPresent()) {
         var p = orders.paused().get();
 
+        String by = "paused by " + p.by() + " (" + p.reason() + ")";
         return Optional.of(
-            new Order(
-                "paused by %s (%s): nobody takes over, whatever fails"
-                    .formatted(p.by(), p.reason()),
-                "mpp resume " + service.name()));
+            new Order(by + ": nobody takes over, whatever fails", "mpp resume " + service.name()));
       }
       if (orders.is(Management.Mode.RELEASING)) {
         return Optional.of(new Order("being released: nobody takes over", ""));
@@ -451,41 +425,23 @@ public record ServiceVerdict(
 
     /** Sites that would take over; with one site, its servers that would. */
     private String ready(Optional<SiteId> active) {
-      if (oneSite() && active.isPresent()) {
-        return standbys(active.get())
-            .map(n -> n.address().host())
-            .collect(Collectors.joining(", "));
-      }
-      return service.addresses().stream()
-          .map(NodeSnapshot.SiteAddress::site)
-          .filter(site -> !active.equals(Optional.of(site)))
-          .filter(
-              site ->
-                  snapshot.pool(site, service.name(), now).filter(PoolView::eligible).isPresent())
-          .map(SiteId::name)
-          .collect(Collectors.joining(", "));
+      Stream<String> all =
+          oneSite() && active.isPresent()
+              ? standbys(active.get()).map(n -> n.address().host())
+              : snapshot.eligible(service, active, now).stream().map(SiteId::name);
+      return all.collect(Collectors.joining(", "));
     }
 
     /** With the server, where the site has one only. */
-    private String at(String what, SiteId site) {
-      List<NodeView> nodes =
-          snapshot.views().stream()
-              .filter(v -> v.site().equals(site))
-              .map((SiteView v) -> v.pool(service.name()))
-              .flatMap(Optional::stream)
-              .flatMap(p -> p.nodes().stream())
-              .toList();
-      Optional<Standby.Active> server = snapshot.activeServer(service.name(), now);
-      return at(
-          what,
-          site,
-          server.isPresent() || nodes.size() != 1
-              ? server
-              : Optional.of(new Standby.Active(site, nodes.getFirst().address())));
+    private String at(SiteId site) {
+      List<NodeView> nodes = snapshot.lastServers(site, service.name()).toList();
+      var server = snapshot.activeServer(service.name(), now).map(Standby.Active::server);
+      boolean only = server.isEmpty() && nodes.size() == 1;
+      return at(site, only ? Optional.of(nodes.getFirst().address()) : server);
     }
 
-    private static String at(String what, SiteId site, Optional<Standby.Active> server) {
-      return what + " at " + site + server.map(a -> " (" + a.server().host() + ")").orElse("");
+    private static String at(SiteId site, Optional<NodeAddress> server) {
+      return " at " + site + server.map(a -> " (" + a.host() + ")").orElse("");
     }
   }
 }

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 
 /** Which sites could have a role, and whether operators left any to take one over. */
 public record FailoverTargets(NodeSnapshot snapshot) {
@@ -20,12 +19,6 @@ public record FailoverTargets(NodeSnapshot snapshot) {
       all.add(snapshot.local().site());
     }
     snapshot.peers().stream().filter(NodeSnapshot.Peer::witness).forEach(p -> all.add(p.site()));
-    return all;
-  }
-
-  private Set<SiteId> withServers() {
-    Set<SiteId> all = new TreeSet<>(snapshot.sites());
-    all.removeAll(witnesses());
     return all;
   }
 
@@ -45,24 +38,20 @@ public record FailoverTargets(NodeSnapshot snapshot) {
 
   /** The same if these were ordered aside. */
   Optional<String> nobodyElse(Set<SiteId> ordered) {
-    Set<SiteId> data = withServers();
-    Set<SiteId> left = new TreeSet<>(data);
-    left.removeAll(ordered);
-    if (data.size() < 2 || left.size() > 1 || left.size() == data.size()) {
+    Set<SiteId> data = new TreeSet<>(snapshot.sites());
+    data.removeAll(witnesses());
+    List<SiteId> left = data.stream().filter(s -> !ordered.contains(s)).toList();
+    if (data.size() < 2 || left.size() > 1) {
       return Optional.empty();
     }
     String aside =
-        data.stream()
-            .filter(s -> !left.contains(s))
-            .map(SiteId::name)
-            .collect(Collectors.joining(", "));
-    return Optional.of(
-        (left.isEmpty()
-                    ? "no site may take any role: all are ordered aside (%s)"
-                    : "no site to fail over to: only "
-                        + left.iterator().next()
-                        + " may take roles (ordered aside: %s)")
-                .formatted(aside)
-            + "; mpp site return SITE ends that");
+        String.join(", ", data.stream().filter(ordered::contains).map(SiteId::name).toList());
+    String what =
+        left.isEmpty()
+            ? "no site may take any role: all are ordered aside ("
+            : "no site to fail over to: only "
+                + left.getFirst()
+                + " may take roles (ordered aside: ";
+    return Optional.of(what + aside + "); mpp site return SITE ends that");
   }
 }

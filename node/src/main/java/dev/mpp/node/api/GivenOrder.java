@@ -1,5 +1,7 @@
 package dev.mpp.node.api;
 
+import static dev.mpp.node.api.Targets.refuseIf;
+
 import dev.mpp.access.OrderKind;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.Management;
@@ -11,11 +13,11 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.ready.Standby;
+import dev.mpp.core.text.Elapsed;
 import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.api.control.NodeControl.MemberChange;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.wire.OverrideCodec;
-import dev.mpp.proto.v1.ConfiguredPool;
 import dev.mpp.proto.v1.Order;
 import dev.mpp.proto.v1.OrderAnswer;
 import dev.mpp.proto.v1.OrderAnswer.Outcome;
@@ -26,8 +28,6 @@ import dev.mpp.proto.v1.SwitchoverRequest;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -116,14 +116,11 @@ final class GivenOrder {
    */
   OrderReply answer() {
     OrderKind kind = OrderKind.of(order);
-    if (dry && !kind.hasDryRun()) {
-      throw new IllegalArgumentException("there is no dry run of " + kind);
-    }
+    refuseIf(dry && !kind.hasDryRun(), "there is no dry run of " + kind);
     if (!dry) {
-      if (kind.needsReason() && reason.isEmpty()) {
-        throw new IllegalArgumentException(
-            kind + " needs a reason: the next one on duty will want to know why");
-      }
+      refuseIf(
+          kind.needsReason() && reason.isEmpty(),
+          kind + " needs a reason: the next one on duty will want to know why");
       LOG.info(
           "{} asked by {}: {} [{}]",
           kind,
@@ -147,21 +144,12 @@ final class GivenOrder {
       case PAUSE -> pause(order.getPause(), true);
       case RESUME -> pause(order.getResume(), false);
       case RECOVER -> decided(recover(order.getRecover()));
-      case ACTIVATE_PRIMARY ->
-          decided(
-              new SiteEvent.OperatorActivate(
-                  targets.pool(order.getActivatePrimary().getPool()).service(),
-                  Optional.empty(),
-                  by,
-                  reason));
-      case PREFER -> prefer(order.getPrefer());
-      case DRAIN -> {
-        Order.Drain what = order.getDrain();
-        List<Answer> stranded = what.getForce() ? List.of() : stranded(what.getSite());
-        yield stranded.isEmpty()
-            ? site(what.getSite(), Optional.of(SiteOrder.Mode.DRAIN))
-            : stranded;
+      case ACTIVATE_PRIMARY -> {
+        ServiceName service = targets.pool(order.getActivatePrimary().getPool()).service();
+        yield decided(new SiteEvent.OperatorActivate(service, Optional.empty(), by, reason));
       }
+      case PREFER -> prefer(order.getPrefer());
+      case DRAIN -> drain(order.getDrain());
       case MAINTENANCE ->
           site(order.getMaintenance().getSite(), Optional.of(SiteOrder.Mode.MAINTENANCE));
       case RETURN -> site(order.getReturn().getSite(), Optional.empty());
@@ -172,31 +160,24 @@ final class GivenOrder {
         Targets.Node node = targets.node(what.getServer(), what.getPool());
         yield decided(new SiteEvent.OperatorLift(node.service(), node.address(), by, reason));
       }
-      case MANAGE -> manage(targets.service(order.getManage().getService()), true, false);
-      case RELEASE ->
-          manage(
-              targets.service(order.getRelease().getService()),
-              false,
-              order.getRelease().getForce());
+      case MANAGE -> manage(order.getManage().getService(), true, false);
+      case RELEASE -> manage(order.getRelease().getService(), false, order.getRelease().getForce());
       case HAND_OVER -> decided(new SiteEvent.OperatorTwin(by, reason));
       case RESTART_NODE ->
           decided(new SiteEvent.OperatorRestart(0, order.getRestartNode().getForce(), by, reason));
       case STOP_NODE -> stop();
       case ADD_MEMBER -> member(MemberChange.Kind.ADD, order.getAddMember().getSite(), false);
-      case REMOVE_MEMBER ->
-          member(
-              MemberChange.Kind.REMOVE,
-              order.getRemoveMember().getSite(),
-              order.getRemoveMember().getForce());
+      case REMOVE_MEMBER -> {
+        var what = order.getRemoveMember();
+        yield member(MemberChange.Kind.REMOVE, what.getSite(), what.getForce());
+      }
       case REPLACE_MEMBER ->
           member(MemberChange.Kind.REPLACE, order.getReplaceMember().getSite(), false);
       case DELETE_POOL -> forget(order.getDeletePool().getPool());
       case ANNOUNCE_DRILL -> {
+        var what = order.getAnnounceDrill();
         control.announceDrill(
-            targets.service(order.getAnnounceDrill().getService()),
-            Targets.clean(order.getAnnounceDrill().getText()),
-            reason,
-            by);
+            targets.service(what.getService()), Targets.clean(what.getText()), reason, by);
         yield List.of(Answer.done("it is announced"));
       }
       case TEST_NOTIFY -> control.testNotify(Targets.clean(order.getTestNotify().getTarget()), by);
@@ -209,16 +190,14 @@ final class GivenOrder {
   /** By the controller, at once. */
   private List<Answer> decided(SiteEvent event) {
     List<Answer> answers = await(control.order(dry ? new SiteEvent.DryRun(event) : event));
-    return event instanceof SiteEvent.OperatorPrefer e ? begun(answers, e) : answers;
-  }
-
-  /** What the controller calls done is only proposed, unless it was so before. */
-  private List<Answer> begun(List<Answer> answers, SiteEvent.OperatorPrefer e) {
-    return snapshot.service(e.service()).entry().settings().preferred().equals(e.site())
-        ? answers
-        : answers.stream()
-            .map(a -> a instanceof Answer.Done done ? Answer.begun(done.what()) : a)
-            .toList();
+    // What the controller calls done is only proposed, unless it was so before.
+    if (event instanceof SiteEvent.OperatorPrefer e
+        && !snapshot.service(e.service()).entry().settings().preferred().equals(e.site())) {
+      return answers.stream()
+          .map(a -> a instanceof Answer.Done done ? Answer.begun(done.what()) : a)
+          .toList();
+    }
+    return answers;
   }
 
   /**
@@ -266,16 +245,13 @@ final class GivenOrder {
       }
       return answers; // without one it is refused, or in force already
     } catch (TimeoutException e) {
-      String why =
-          String.format(Locale.ROOT, "the ledger did not confirm it within %.1f s", within / 1e9);
-      return List.of(
-          Answer.refused(
-              why + ": no majority? It may still come into force", "look at mpp status"));
+      String why = "the ledger did not confirm it within " + Elapsed.seconds(within);
+      return refused(why + ": no majority? It may still come into force", "look at mpp status");
     } catch (ExecutionException e) {
       throw new IllegalStateException(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return List.of(Answer.refused("interrupted", "look at mpp status"));
+      return refused("interrupted", "look at mpp status");
     }
   }
 
@@ -306,7 +282,9 @@ final class GivenOrder {
     };
   }
 
-  // ---- what it is about ---------------------------------------------------------------------
+  private static List<Answer> refused(String why, String remedy) {
+    return List.of(Answer.refused(why, remedy));
+  }
 
   private Stream<NodeSnapshot.Service> activeAt(SiteId site) {
     return snapshot.services().stream().filter(s -> s.active(begun).equals(Optional.of(site)));
@@ -320,36 +298,24 @@ final class GivenOrder {
       return new SiteEvent.OperatorRecover(
           node.service(), Optional.of(node.address()), what.getForce(), by, reason);
     }
-    if (what.getPool().isEmpty()) {
-      throw new IllegalArgumentException("name a server (HOST:PORT), or a pool with --pool");
-    }
+    refuseIf(what.getPool().isEmpty(), "name a server (HOST:PORT), or a pool with --pool");
     return new SiteEvent.OperatorRecover(
         targets.pool(what.getPool()).service(), Optional.empty(), what.getForce(), by, reason);
   }
 
   private SiteEvent override(Order.SetServer what) {
     NodeOverride parts = OverrideCodec.decode(what.getWhat()).what();
-    if (parts.isNone()) {
-      throw new IllegalArgumentException(
-          "nothing is set: give --state, --status, --type or --weight");
-    }
+    refuseIf(parts.isNone(), "nothing is set: give --state, --status, --type or --weight");
     long seconds = what.getForSeconds();
-    if (seconds < 0 || seconds > LONGEST_SECONDS) {
-      throw new IllegalArgumentException(
-          "--for "
-              + seconds
-              + "s is outside 1s to 30d; without --for it stands until mpp server unset");
-    }
+    refuseIf(
+        seconds < 0 || seconds > LONGEST_SECONDS,
+        "--for %ss is outside 1s to 30d; without --for it stands until mpp server unset"
+            .formatted(seconds));
     Targets.Node node = targets.node(what.getServer(), what.getPool());
     long until = seconds == 0 ? 0 : wallMillis + TimeUnit.SECONDS.toMillis(seconds);
+    long lasts = TimeUnit.SECONDS.toNanos(seconds);
     return new SiteEvent.OperatorOverride(
-        node.service(),
-        node.address(),
-        parts,
-        TimeUnit.SECONDS.toNanos(seconds),
-        until,
-        by,
-        reason);
+        node.service(), node.address(), parts, lasts, until, by, reason);
   }
 
   /** Forgets what is kept of a pool; what is configured is never touched. */
@@ -358,7 +324,7 @@ final class GivenOrder {
         control.stored().stream()
             .filter(s -> s.pool().equals(pool) || s.service().name().equals(pool))
             .toList();
-    Optional<ConfiguredPool> configured =
+    var configured =
         control.pools().stream()
             .filter(p -> p.getName().equals(pool) || p.getService().equals(pool))
             .findFirst();
@@ -367,10 +333,8 @@ final class GivenOrder {
           "pool %s is configured at %s: take it out of mpp.yml first and restart that site's MPP"
               .formatted(configured.get().getName(), configured.get().getSite()));
     }
-    if (gone.isEmpty()) {
-      throw new IllegalArgumentException(
-          "nothing is kept of a pool " + Targets.clean(pool) + " here (mpp list)");
-    }
+    refuseIf(
+        gone.isEmpty(), "nothing is kept of a pool " + Targets.clean(pool) + " here (mpp list)");
     String nodes = gone.stream().map(s -> s.node().toString()).collect(Collectors.joining(", "));
     if (dry) {
       return List.of(
@@ -421,27 +385,23 @@ final class GivenOrder {
   }
 
   /** Refused with everything that is in the way, so that all can be repaired in one go. */
-  private List<Answer> manage(ServiceName service, boolean act, boolean force) {
-    List<Answer> missing = new ArrayList<>();
+  private List<Answer> manage(String name, boolean act, boolean force) {
+    ServiceName service = targets.service(name);
     if (act && observed(snapshot, service)) {
-      await(control.order(new SiteEvent.OperatorManage(service, true, force, true, by, reason)))
-          .stream()
-          .filter(a -> !a.accepted())
-          .forEach(missing::add);
+      SiteEvent look = new SiteEvent.OperatorManage(service, true, force, true, by, reason);
+      List<Answer> missing = new ArrayList<>(await(control.order(look)));
+      missing.removeIf(Answer::accepted);
       control.unready(service).forEach(why -> missing.add(Answer.refused(why)));
-    }
-    if (!missing.isEmpty()) {
-      return missing;
+      if (!missing.isEmpty()) {
+        return missing;
+      }
     }
     SiteEvent event = new SiteEvent.OperatorManage(service, act, force, dry, by, reason);
+    Predicate<NodeSnapshot> released =
+        next -> next.service(service).entry().settings().is(Management.Mode.OBSERVED);
     return dry
         ? await(control.order(event))
-        : agreed(
-            event,
-            next ->
-                act
-                    ? !observed(next, service)
-                    : next.service(service).entry().settings().is(Management.Mode.OBSERVED));
+        : agreed(event, act ? next -> !observed(next, service) : released);
   }
 
   private static boolean observed(NodeSnapshot snapshot, ServiceName service) {
@@ -450,14 +410,8 @@ final class GivenOrder {
 
   private List<Answer> switchover(Order.Switchover what) {
     List<Answer> answers = new ArrayList<>();
-    SwitchoverRequest request =
-        SwitchoverRequest.newBuilder()
-            .setWhat(what)
-            .setDryRun(dry)
-            .setId(UUID.randomUUID().toString())
-            .setReason(reason)
-            .setUser(by)
-            .build();
+    var request = SwitchoverRequest.newBuilder().setWhat(what).setDryRun(dry);
+    request.setId(UUID.randomUUID().toString()).setReason(reason).setUser(by);
     Consumer<SwitchoverEvent> told =
         event -> {
           if (dry && event.hasPhase()) {
@@ -465,7 +419,7 @@ final class GivenOrder {
           }
         };
     BooleanSupplier late = () -> nanos.getAsLong() - begun >= FOLLOWED;
-    SwitchoverEnd end = new SwitchoverFollower(control, request, nanos, told, late).run();
+    SwitchoverEnd end = new SwitchoverFollower(control, request.build(), nanos, told, late).run();
     if (end.getPauseMillis() > 0) {
       reply.setPauseMillis(end.getPauseMillis());
     }
@@ -477,11 +431,9 @@ final class GivenOrder {
               Answer.refused(end.getText());
         });
     if (end.getResult() == SwitchoverEnd.Result.POSSIBLE) {
-      answers.add(
-          1,
-          Answer.begun(
-              "writes pause for a moment and nothing is lost; if it cannot be finished, the role"
-                  + " stays"));
+      String cost =
+          "writes pause for a moment and nothing is lost; if it cannot be finished, the role stays";
+      answers.add(1, Answer.begun(cost));
     }
     return answers;
   }
@@ -489,33 +441,27 @@ final class GivenOrder {
   private List<Answer> takeover(Order.Takeover what) {
     ServiceName service = targets.service(what.getService());
     SiteId here = snapshot.local().site();
-    if (!dry && !what.getConfirm().equals(service.name())) {
-      throw new IllegalArgumentException("not confirmed: the service is " + service);
-    }
-    if (!what.getSite().equals(here.name())) {
-      throw new IllegalArgumentException(
-          "this is %s, and the takeover was confirmed for %s: ask that one"
-              .formatted(
-                  here, what.getSite().isEmpty() ? "no site" : Targets.clean(what.getSite())));
-    }
+    refuseIf(
+        !dry && !what.getConfirm().equals(service.name()),
+        "not confirmed: the service is " + service);
+    String meant = what.getSite().isEmpty() ? "no site" : Targets.clean(what.getSite());
+    refuseIf(
+        !what.getSite().equals(here.name()),
+        "this is %s, and the takeover was confirmed for %s: ask that one".formatted(here, meant));
     if (!snapshot.hasQuorum(begun, control.failover(service).timing().duration())) {
-      return List.of(
-          Answer.refused(
-              here + " hears no majority of the sites and witnesses: nobody can be given a role",
-              "restore one of them (mpp list site); if most are gone for good: docs/repair.md, A"
-                  + " ledger founded anew"));
+      return refused(
+          here + " hears no majority of the sites and witnesses: nobody can be given a role",
+          "restore one of them (mpp list site); if most are gone for good: docs/repair.md, A"
+              + " ledger founded anew");
     }
     List<Answer> answers =
         new ArrayList<>(decided(new SiteEvent.OperatorTakeover(service, by, reason)));
     if (dry && !Answer.noneAccepted(answers)) {
       snapshot.local().pool(service).map(PoolView::guards).orElse(List.of()).stream()
           .filter(g -> FORCED.contains(g.kind()))
-          .map(g -> Answer.begun("although " + g.what()))
-          .forEach(answers::add);
-      answers.add(
-          Answer.begun(
-              "writes that did not reach %s are lost; if another site still serves, both take writes"
-                  .formatted(here)));
+          .forEach(g -> answers.add(Answer.begun("although " + g.what())));
+      String risk = "writes that did not reach " + here + " are lost";
+      answers.add(Answer.begun(risk + "; if another site still serves, both take writes"));
     }
     return answers;
   }
@@ -528,10 +474,9 @@ final class GivenOrder {
   private List<Answer> site(String name, Optional<SiteOrder.Mode> mode) {
     SiteId site = targets.site(name);
     FailoverTargets others = new FailoverTargets(snapshot);
-    if (mode.isPresent() && others.witnesses().contains(site)) {
-      throw new IllegalArgumentException(
-          site + " is a witness: it votes, and never has a role to stand aside from");
-    }
+    refuseIf(
+        mode.isPresent() && others.witnesses().contains(site),
+        site + " is a witness: it votes, and never has a role to stand aside from");
     List<Answer> answers =
         agreed(
             new SiteEvent.OperatorSite(site, mode, by, reason),
@@ -552,32 +497,30 @@ final class GivenOrder {
     return Stream.concat(roles.map(Answer::begun), answers.stream()).toList();
   }
 
-  /** Services that would move to where the server that is ACTIVE now could not follow. */
-  private List<Answer> stranded(String name) {
-    SiteId site = targets.site(name);
-    List<Answer> all = new ArrayList<>();
-    for (NodeSnapshot.Service s : activeAt(site).toList()) {
-      Map<SiteId, String> strands =
-          Standby.strands(snapshot.standbys(s.name(), begun, control.traits()));
+  /** Refused for services that would move to where the server that is ACTIVE could not follow. */
+  private List<Answer> drain(Order.Drain what) {
+    SiteId site = targets.site(what.getSite());
+    List<Answer> stranded = new ArrayList<>();
+    List<NodeSnapshot.Service> judged = what.getForce() ? List.of() : activeAt(site).toList();
+    for (NodeSnapshot.Service s : judged) {
+      var strands = Standby.strands(snapshot.standbys(s.name(), begun, control.traits()));
       List<SiteId> takers = new FailoverTargets(snapshot).ready(s.name(), site);
       if (!takers.isEmpty() && strands.keySet().containsAll(takers)) {
-        all.add(
-            Answer.refused(
-                "%s would move to %s, which %s could not follow: %s"
-                    .formatted(s.name(), takers.getFirst(), site, strands.get(takers.getFirst())),
-                "--force drains it all the same"));
+        String why =
+            "%s would move to %s, which %s could not follow: %s"
+                .formatted(s.name(), takers.getFirst(), site, strands.get(takers.getFirst()));
+        stranded.add(Answer.refused(why, "--force drains it all the same"));
       }
     }
-    return all;
+    return stranded.isEmpty() ? site(what.getSite(), Optional.of(SiteOrder.Mode.DRAIN)) : stranded;
   }
 
   private String drained(NodeSnapshot.Service s, SiteId site) {
     if (s.entry().paused().isPresent()) {
       return s.name() + " stays there: it is paused";
     }
-    String others =
-        new FailoverTargets(snapshot)
-            .ready(s.name(), site).stream().map(SiteId::name).collect(Collectors.joining(" or "));
+    List<SiteId> takers = new FailoverTargets(snapshot).ready(s.name(), site);
+    String others = takers.stream().map(SiteId::name).collect(Collectors.joining(" or "));
     return others.isEmpty()
         ? "%s stays there until another site could take it%s"
             .formatted(s.name(), snapshot.nobodyElse(s, begun).map(w -> " (" + w + ")").orElse(""))

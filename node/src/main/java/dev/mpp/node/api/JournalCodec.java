@@ -3,48 +3,33 @@ package dev.mpp.node.api;
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalQuery;
 import dev.mpp.core.journal.JournalReport;
-import dev.mpp.core.model.SiteId;
 import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.wire.ViewCodec;
-import dev.mpp.proto.v1.JournalEntry;
 import dev.mpp.proto.v1.JournalFaultKind;
 import dev.mpp.proto.v1.JournalPage;
-import dev.mpp.proto.v1.JournalRequest;
 import dev.mpp.proto.v1.VerifyJournalReply;
-import java.util.List;
 
-/** Questions about the journal, and the answers. */
+/** Answers about the journal. */
 public final class JournalCodec {
-  private static final int DEFAULT_PAGE = 100;
-  private static final int MAX_PAGE = 1_000;
 
   private JournalCodec() {}
 
-  static JournalQuery query(JournalRequest r, long wallMillis) {
-    long since =
-        r.getSinceAgeMillis() > 0 ? wallMillis - r.getSinceAgeMillis() : r.getSinceWallMillis();
-    int max = r.getMax() <= 0 ? DEFAULT_PAGE : Math.min(r.getMax(), MAX_PAGE);
-    return new JournalQuery(r.getAfter(), since, r.getService(), r.getKind(), max, r.getNewest());
-  }
-
   /**
-   * @param head as it was before the entries were read
+   * Reads the entries that are asked for.
+   *
+   * @param head as it was before that
    */
-  static JournalPage page(
-      SiteId site, JournalHead head, JournalQuery query, List<JournalEntry> entries) {
-    return JournalPage.newBuilder()
-        .setSite(site.name())
-        .setHead(ViewCodec.encode(head))
-        .setThrough(through(head, query, entries))
-        .addAllEntries(entries)
-        .build();
-  }
-
-  /** What does not match, up to the head, was looked at too, unless the page was full before. */
-  private static long through(JournalHead head, JournalQuery query, List<JournalEntry> entries) {
+  static JournalPage page(NodeControl control, JournalHead head, JournalQuery query) {
+    var entries = control.journal(query);
+    // What does not match, up to the head, was looked at too, unless the page was full before.
     boolean all = query.newest() || entries.size() < query.max();
     long last = entries.isEmpty() ? query.after() : entries.getLast().getSequence();
-    return all ? Math.max(last, head.sequence()) : last;
+    return JournalPage.newBuilder()
+        .setSite(control.snapshot().local().site().name())
+        .setHead(ViewCodec.encode(head))
+        .setThrough(all ? Math.max(last, head.sequence()) : last)
+        .addAllEntries(entries)
+        .build();
   }
 
   /**

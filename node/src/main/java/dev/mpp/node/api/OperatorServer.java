@@ -70,32 +70,22 @@ public final class OperatorServer implements AutoCloseable {
    * becomes the operator of the certificate, whatever was typed. Without a certificate it stays.
    */
   private static final class CertifiedUser implements ServerInterceptor {
-    private static final String FIELD = "user";
-
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-      return Caller.of(call.getAttributes())
-          .certified()
-          .map(who -> named(who.name(), next.startCall(call, headers)))
-          .orElseGet(() -> next.startCall(call, headers));
-    }
-
-    private static <Q> ServerCall.Listener<Q> named(String name, ServerCall.Listener<Q> listener) {
-      return new SimpleForwardingServerCallListener<>(listener) {
+      var operator = Caller.of(call.getAttributes()).certified();
+      return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
         @Override
         public void onMessage(Q request) {
-          super.onMessage(signed(request, name));
+          super.onMessage(operator.isEmpty() ? request : signed(request, operator.get().name()));
         }
       };
     }
 
     @SuppressWarnings("unchecked")
     private static <Q> Q signed(Q request, String name) {
-      if (!(request instanceof Message message)) {
-        return request;
-      }
-      FieldDescriptor user = message.getDescriptorForType().findFieldByName(FIELD);
+      Message message = (Message) request;
+      FieldDescriptor user = message.getDescriptorForType().findFieldByName("user");
       return user == null || user.getJavaType() != FieldDescriptor.JavaType.STRING
           ? request
           : (Q) message.toBuilder().setField(user, name).build();

@@ -1,10 +1,13 @@
 package dev.mpp.node.api;
 
+import static dev.mpp.node.api.Targets.refuseIf;
+
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -15,11 +18,9 @@ import dev.mpp.core.ready.Standby;
 import dev.mpp.core.switchover.SwitchoverGate;
 import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.snapshot.NodeSnapshot;
-import dev.mpp.proto.v1.MeasuredTime;
 import dev.mpp.proto.v1.SwitchoverEnd;
 import dev.mpp.proto.v1.SwitchoverEnd.Result;
 import dev.mpp.proto.v1.SwitchoverEvent;
-import dev.mpp.proto.v1.SwitchoverPhase;
 import dev.mpp.proto.v1.SwitchoverRequest;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -33,7 +34,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One asker's view of one switchover: gives the order, or joins the one that is under way, and
@@ -57,6 +57,8 @@ final class SwitchoverFollower implements NodeControl.Watcher {
   private final SwitchoverRequest request;
   private final ServiceName service;
   private final SiteId target;
+  private final String by;
+  private final String reason;
 
   /** That shall be ACTIVE at the target; empty: the one that the target opens first. */
   private final Optional<NodeAddress> server;
@@ -97,6 +99,8 @@ final class SwitchoverFollower implements NodeControl.Watcher {
       BooleanSupplier gone) {
     this.control = control;
     this.request = request;
+    this.by = Targets.clean(request.getUser());
+    this.reason = Targets.clean(request.getReason());
     this.nanos = nanos;
     this.out = out;
     this.gone = gone;
@@ -112,13 +116,11 @@ final class SwitchoverFollower implements NodeControl.Watcher {
     this.target = named ? now.local().site() : new Targets(now).site(to);
     long millis = request.getWhat().getTimeoutMillis();
     this.budget = millis == 0 ? DEFAULT_BUDGET : TimeUnit.MILLISECONDS.toNanos(millis);
-    if (millis < 0 || budget > LONGEST_BUDGET) {
-      throw new IllegalArgumentException("the time to catch up must be 1 s to 30 min");
-    }
+    refuseIf(millis < 0 || budget > LONGEST_BUDGET, "the time to catch up must be 1 s to 30 min");
     this.followed = request.getId();
-    if (request.getId().isBlank() || request.getId().length() > 64) {
-      throw new IllegalArgumentException("a switchover needs an id of 1 to 64 characters");
-    }
+    refuseIf(
+        followed.isBlank() || followed.length() > 64,
+        "a switchover needs an id of 1 to 64 characters");
   }
 
   /** Runs to the end and tells it. */
@@ -138,14 +140,15 @@ final class SwitchoverFollower implements NodeControl.Watcher {
       seen = true;
       return Optional.empty(); // asked again after it ended
     }
+    boolean serves = g.serving() && g.holder().equals(Optional.of(target));
     if (server.isPresent()) {
-      inside = g.serving() && g.holder().equals(Optional.of(target));
+      inside = serves;
       Optional<SwitchoverEnd> end = inside ? beginInside() : notFirst(snapshot);
       if (inside || end.isPresent()) {
         return end;
       }
     }
-    if (g.switchover().isEmpty() && g.serving() && g.holder().equals(Optional.of(target))) {
+    if (g.switchover().isEmpty() && serves) {
       return end(
           Result.NOTHING_TO_DO, "%s is ACTIVE already, in epoch %d".formatted(target, g.epoch()));
     }
@@ -155,9 +158,7 @@ final class SwitchoverFollower implements NodeControl.Watcher {
       phase("JOIN", target, "it was ordered before by %s: %s".formatted(m.by(), m.reason()));
       return Optional.empty();
     }
-    List<SwitchoverGate> gates =
-        new ArrayList<>(
-            SwitchoverGate.judge(sight(snapshot), target, request.getWhat().getIgnoreSilent()));
+    List<SwitchoverGate> gates = new ArrayList<>(gates(snapshot));
     gates.add(follows(snapshot));
     gates.forEach(this::tell);
     Optional<String> obstacle = SwitchoverGate.obstacle(gates);
@@ -174,8 +175,7 @@ final class SwitchoverFollower implements NodeControl.Watcher {
   // ---- from one server of a site to another one of it ----------------------------------------
 
   private SiteEvent.OperatorActivate activation() {
-    return new SiteEvent.OperatorActivate(
-        service, server, Targets.clean(request.getUser()), Targets.clean(request.getReason()));
+    return new SiteEvent.OperatorActivate(service, server, by, reason);
   }
 
   /** The site decides alone, and judges the order itself. */
@@ -199,20 +199,14 @@ final class SwitchoverFollower implements NodeControl.Watcher {
    */
   private Optional<SwitchoverEnd> notFirst(NodeSnapshot snapshot) {
     boolean zero = control.failover(service).rpoZero();
-    return first(
-            snapshot, n -> zero && n.promotable() && entry(snapshot).relayLog().isOf(n.address()))
-        .or(
-            () ->
-                first(
-                    snapshot,
-                    n -> n.state() == State.STANDBY && n.promotable() && n.facts().isPresent()))
+    RelayLog listed = entry(snapshot).relayLog();
+    Predicate<NodeView> standby = n -> n.state() == State.STANDBY && n.facts().isPresent();
+
+    return first(snapshot, n -> n.promotable() && zero && listed.isOf(n.address()))
+        .or(() -> first(snapshot, standby.and(NodeView::promotable)))
         .filter(first -> !server.equals(Optional.of(first)))
-        .flatMap(
-            first ->
-                end(
-                    Result.REFUSED,
-                    "%s would open %s first: switch over to %2$s, and then to %s"
-                        .formatted(target, first, server.orElseThrow())));
+        .map(first -> "%s would open %s first: switch over to %2$s".formatted(target, first))
+        .flatMap(text -> end(Result.REFUSED, text + ", and then to " + server.orElseThrow()));
   }
 
   /** Its site shows who is ACTIVE. */
@@ -231,11 +225,8 @@ final class SwitchoverFollower implements NodeControl.Watcher {
     if (fencedAt == Long.MIN_VALUE && holds) {
       return Optional.empty();
     }
-    return end(
-        Result.ROLLED_BACK,
-        active
-            .map(a -> a + " is ACTIVE; mpp journal says why")
-            .orElse(target + " has lost the role"));
+    Optional<String> other = active.map(a -> a + " is ACTIVE; mpp journal says why");
+    return end(Result.ROLLED_BACK, other.orElse(target + " has lost the role"));
   }
 
   // ---- between sites --------------------------------------------------------------------------
@@ -260,20 +251,15 @@ final class SwitchoverFollower implements NodeControl.Watcher {
   private long lastPause() {
     return control.times().getTimesList().stream()
         .filter(t -> t.getService().equals(service.name()) && t.getStage().equals("switchover"))
-        .mapToLong(MeasuredTime::getMillis)
+        .mapToLong(t -> t.getMillis())
         .findFirst()
         .orElse(0);
   }
 
   private SiteEvent.OperatorSwitchover planned() {
+    boolean ignoreSilent = request.getWhat().getIgnoreSilent();
     return new SiteEvent.OperatorSwitchover(
-        service,
-        request.getId(),
-        target,
-        budget,
-        request.getWhat().getIgnoreSilent(),
-        Targets.clean(request.getUser()),
-        Targets.clean(request.getReason()));
+        service, request.getId(), target, budget, ignoreSilent, by, reason);
   }
 
   private Optional<SwitchoverEnd> order(SiteEvent order) {
@@ -329,14 +315,12 @@ final class SwitchoverFollower implements NodeControl.Watcher {
     Optional<SwitchoverEntry> move = g.switchover().filter(m -> m.target().equals(target));
     if (move.isPresent()) {
       seen = true;
-      if (!followed.equals(move.get().id())) {
-        followed = move.get().id(); // another order for the same target came first
-        phase(
-            "JOIN",
-            target,
-            "it was ordered by %s: %s".formatted(move.get().by(), move.get().reason()));
+      SwitchoverEntry m = move.get();
+      if (!followed.equals(m.id())) {
+        followed = m.id(); // another order for the same target came first
+        phase("JOIN", target, "it was ordered by %s: %s".formatted(m.by(), m.reason()));
       }
-      phases(snapshot, g, move.get());
+      phases(snapshot, g, m);
       return Optional.empty();
     }
     if (!seen) {
@@ -358,25 +342,19 @@ final class SwitchoverFollower implements NodeControl.Watcher {
     }
     seen = true;
     if (!ended.get().done()) {
-      String role =
-          g.holder()
-              .map(h -> h + " has the role, epoch " + g.epoch())
-              .orElse("nobody has the role at this moment");
-      return end(Result.ROLLED_BACK, ended.get().reason() + "; " + role);
+      Optional<String> role = g.holder().map(h -> h + " has the role, epoch " + g.epoch());
+      return end(
+          Result.ROLLED_BACK,
+          ended.get().reason() + "; " + role.orElse("nobody has the role at this moment"));
     }
     return acknowledged(snapshot, g);
   }
 
   private void phases(NodeSnapshot snapshot, LeaseEntry g, SwitchoverEntry move) {
     SiteId where = move.position().isPresent() ? target : g.holder().orElse(target);
-    String name =
-        move.position().isPresent()
-            ? "TAKE_OVER"
-            : snapshot
-                .pool(where, service, snapshot.takenAt())
-                .map(PoolView::phase)
-                .filter(p -> !p.isEmpty())
-                .orElse("ORDERED");
+    String shown =
+        snapshot.pool(where, service, snapshot.takenAt()).map(PoolView::phase).orElse("");
+    String name = move.position().isPresent() ? "TAKE_OVER" : shown.isEmpty() ? "ORDERED" : shown;
     if (!name.equals("CATCH_UP") && !name.equals("ORDERED") && fencedAt == Long.MIN_VALUE) {
       fencedAt = nanos.getAsLong();
     }
@@ -429,21 +407,19 @@ final class SwitchoverFollower implements NodeControl.Watcher {
 
   /** The first such server at the target. */
   private Optional<NodeAddress> first(NodeSnapshot snapshot, Predicate<NodeView> wanted) {
-    return snapshot
-        .servers(target, service, snapshot.takenAt())
-        .filter(wanted)
-        .map(NodeView::address)
-        .findFirst();
+    var servers = snapshot.servers(target, service, snapshot.takenAt());
+    return servers.filter(wanted).map(NodeView::address).findFirst();
   }
 
-  private SwitchoverGate.Sight sight(NodeSnapshot snapshot) {
+  private List<SwitchoverGate> gates(NodeSnapshot snapshot) {
     Map<SiteId, PoolView> pools = new HashMap<>();
     TreeSet<SiteId> silent = new TreeSet<>(snapshot.sites());
     for (SiteView v : snapshot.present(snapshot.takenAt())) {
       silent.remove(v.site());
       v.pool(service).ifPresent(p -> pools.put(v.site(), p));
     }
-    return new SwitchoverGate.Sight(entry(snapshot), pools, silent, snapshot.siteOrders());
+    var sight = new SwitchoverGate.Sight(entry(snapshot), pools, silent, snapshot.siteOrders());
+    return SwitchoverGate.judge(sight, target, request.getWhat().getIgnoreSilent());
   }
 
   private LeaseEntry entry(NodeSnapshot snapshot) {
@@ -459,8 +435,9 @@ final class SwitchoverFollower implements NodeControl.Watcher {
   private void phase(String name, SiteId where, String text) {
     if (!said.equals(name)) {
       said = name;
-      var phase = SwitchoverPhase.newBuilder().setName(name).setSite(where.name()).setText(text);
-      out.accept(event().setPhase(phase).build());
+      SwitchoverEvent.Builder event = event();
+      event.getPhaseBuilder().setName(name).setSite(where.name()).setText(text);
+      out.accept(event.build());
     }
   }
 
@@ -469,12 +446,8 @@ final class SwitchoverFollower implements NodeControl.Watcher {
   }
 
   private static Optional<SwitchoverEnd> end(Result result, String text, long pauseMillis) {
-    return Optional.of(
-        SwitchoverEnd.newBuilder()
-            .setResult(result)
-            .setText(text)
-            .setPauseMillis(pauseMillis)
-            .build());
+    var end = SwitchoverEnd.newBuilder().setResult(result).setText(text);
+    return Optional.of(end.setPauseMillis(pauseMillis).build());
   }
 
   /** The end of a dry run. */
@@ -490,8 +463,7 @@ final class SwitchoverFollower implements NodeControl.Watcher {
 
   @Override
   public void snapshot(NodeSnapshot snapshot) {
-    @Nullable NodeSnapshot dropped = snapshots.offer(snapshot) ? null : snapshots.poll();
-    if (dropped != null) {
+    if (!snapshots.offer(snapshot) && snapshots.poll() != null) { // the oldest makes room
       boolean unused = snapshots.offer(snapshot);
     }
   }

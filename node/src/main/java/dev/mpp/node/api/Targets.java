@@ -3,7 +3,6 @@ package dev.mpp.node.api;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.snapshot.NodeSnapshot;
@@ -27,14 +26,23 @@ record Targets(NodeSnapshot snapshot) {
     return PlainText.line(text, LONGEST);
   }
 
+  /**
+   * Refuses an order.
+   *
+   * @throws IllegalArgumentException which the operator reads
+   */
+  static void refuseIf(boolean wrong, String why) {
+    if (wrong) {
+      throw new IllegalArgumentException(why);
+    }
+  }
+
   /** The site of that name. */
   SiteId site(String name) {
     List<String> known = snapshot.sites().stream().map(SiteId::name).sorted().toList();
     String wanted = name.toLowerCase(Locale.ROOT);
-    if (!known.contains(wanted)) {
-      throw new IllegalArgumentException(
-          "there is no site " + clean(name) + "; there is " + String.join(", ", known));
-    }
+    String all = String.join(", ", known);
+    refuseIf(!known.contains(wanted), "there is no site " + clean(name) + "; there is " + all);
     return new SiteId(wanted);
   }
 
@@ -45,8 +53,8 @@ record Targets(NodeSnapshot snapshot) {
     return services(text, false).getFirst();
   }
 
-  /** A node of this site and its pool. */
-  record Node(ServiceName service, String pool, NodeAddress address) {}
+  /** A node of this site and its service. */
+  record Node(ServiceName service, NodeAddress address) {}
 
   /**
    * @param pool name of the pool or the service; empty when the node is in one pool only
@@ -56,24 +64,18 @@ record Targets(NodeSnapshot snapshot) {
     try {
       address = NodeAddress.parse(text);
     } catch (IllegalArgumentException e) {
-      throw Status.INVALID_ARGUMENT
-          .withDescription(e.getMessage() + "; write HOST:PORT as mpp list prints it")
-          .asRuntimeException();
+      String why = e.getMessage() + "; write HOST:PORT as mpp list prints it";
+      throw Status.INVALID_ARGUMENT.withDescription(why).asRuntimeException();
     }
     List<PoolView> having = snapshot.local().pools().stream().filter(p -> has(p, address)).toList();
     if (having.isEmpty()) {
       throw notHere(address.toString(), "a server", p -> has(p, address));
     }
     List<PoolView> meant = having.stream().filter(p -> pool.isEmpty() || named(p, pool)).toList();
-    if (meant.isEmpty()) {
-      throw new IllegalArgumentException(
-          "%s is not a server of pool %s; it is in %s".formatted(address, pool, names(having)));
-    }
-    if (meant.size() > 1) {
-      throw new IllegalArgumentException(
-          "%s is in several pools; say which: --pool %s".formatted(address, names(meant)));
-    }
-    return new Node(meant.getFirst().service(), meant.getFirst().name(), address);
+    String in = names(having);
+    refuseIf(meant.isEmpty(), address + " is not a server of pool " + pool + "; it is in " + in);
+    refuseIf(meant.size() > 1, address + " is in several pools; say which: --pool " + names(meant));
+    return new Node(meant.getFirst().service(), address);
   }
 
   /**
@@ -85,15 +87,12 @@ record Targets(NodeSnapshot snapshot) {
     if (meant.size() == 1) {
       return meant.getFirst();
     }
-    if (meant.size() > 1) {
-      throw new IllegalArgumentException(
-          snapshot.local().site() + " has several pools; name one: " + names(meant));
-    }
+    refuseIf(
+        meant.size() > 1,
+        snapshot.local().site() + " has several pools; name one: " + names(meant));
     if (text.isEmpty()) {
-      throw Status.NOT_FOUND
-          .withDescription(
-              snapshot.local().site() + " has no pool; ask a node of another site (--node)")
-          .asRuntimeException();
+      String why = snapshot.local().site() + " has no pool; ask a node of another site (--node)";
+      throw Status.NOT_FOUND.withDescription(why).asRuntimeException();
     }
     throw notHere(text, "a pool or service", p -> named(p, text));
   }
@@ -102,41 +101,31 @@ record Targets(NodeSnapshot snapshot) {
   List<ServiceName> services(String text, boolean all) {
     List<ServiceName> known = snapshot.services().stream().map(NodeSnapshot.Service::name).toList();
     String list = known.stream().map(ServiceName::name).collect(Collectors.joining(", "));
-    if (all && !text.isEmpty()) {
-      throw new IllegalArgumentException("--all and the service " + text + " exclude each other");
-    }
+    refuseIf(all && !text.isEmpty(), "--all and the service " + text + " exclude each other");
     if (all) {
       return known;
     }
-    if (text.isEmpty() && known.size() != 1) {
-      throw new IllegalArgumentException("there are several services; name one: " + list);
-    }
-    List<ServiceName> meant =
-        known.stream()
-            .filter(s -> text.isEmpty() || s.name().equals(text.toLowerCase(Locale.ROOT)))
-            .toList();
-    if (meant.isEmpty()) {
-      throw new IllegalArgumentException("there is no service " + text + "; there is " + list);
-    }
+    refuseIf(text.isEmpty() && known.size() != 1, "there are several services; name one: " + list);
+    String wanted = text.toLowerCase(Locale.ROOT);
+    var meant = known.stream().filter(s -> text.isEmpty() || s.name().equals(wanted)).toList();
+    refuseIf(meant.isEmpty(), "there is no service " + text + "; there is " + list);
     return meant;
   }
 
   private StatusRuntimeException notHere(String what, String kind, Predicate<PoolView> has) {
     String owner =
         snapshot.peers().stream()
-            .filter(p -> p.view().isPresent())
-            .filter(p -> p.view().get().pools().stream().anyMatch(has))
+            .filter(p -> p.view().stream().anyMatch(v -> v.pools().stream().anyMatch(has)))
             .map(
                 p -> "; it is %s of %s: ask a node of that site (--node)".formatted(kind, p.site()))
             .findFirst()
             .orElse("; no site lists it (mpp list)");
-    return Status.NOT_FOUND
-        .withDescription(what + " is not " + kind + " of " + snapshot.local().site() + owner)
-        .asRuntimeException();
+    String why = what + " is not " + kind + " of " + snapshot.local().site() + owner;
+    return Status.NOT_FOUND.withDescription(why).asRuntimeException();
   }
 
   private static boolean has(PoolView pool, NodeAddress node) {
-    return pool.nodes().stream().map(SiteView.NodeView::address).anyMatch(node::equals);
+    return pool.nodes().stream().anyMatch(n -> n.address().equals(node));
   }
 
   private static boolean named(PoolView pool, String text) {

@@ -63,7 +63,7 @@ public record Admission(boolean onHost, Logins logins) {
       return; // another name for this host would need a certificate
     }
     if (!onHost) {
-      throw Refusal.of(HttpStatus.NOT_FOUND, "there is nothing here");
+      throw Refusal.nothing();
     }
     InetAddress from = request.getRemoteAddress().getAddress();
     InetAddress own = request.getServerAddress().getAddress();
@@ -145,9 +145,8 @@ public record Admission(boolean onHost, Logins logins) {
     ownPage(request);
     String origin = request.getHeaders().get(HttpHeaders.ORIGIN);
     String host = request.getHeaders().get(HttpHeaders.HOST);
-    if (origin != null
-        && (host == null
-            || !origin.toLowerCase(Locale.ROOT).endsWith("://" + host.toLowerCase(Locale.ROOT)))) {
+    String own = "://" + String.valueOf(host).toLowerCase(Locale.ROOT);
+    if (origin != null && (host == null || !origin.toLowerCase(Locale.ROOT).endsWith(own))) {
       throw foreign();
     }
   }
@@ -157,9 +156,7 @@ public record Admission(boolean onHost, Logins logins) {
     change(request);
     Person person = person(request);
     if (!person.role().allows(needed)) {
-      throw Refusal.of(
-          HttpStatus.FORBIDDEN,
-          "%s is %s, and this needs %s".formatted(person.name(), person.role(), needed));
+      throw refused("%s is %s, and this needs %s".formatted(person.name(), person.role(), needed));
     }
     return person;
   }
@@ -185,11 +182,7 @@ public record Admission(boolean onHost, Logins logins) {
 
   /** Empty when the browser has none, or one without a value: neither is a secret. */
   static Optional<String> cookie(HttpRequest<?> request, String name) {
-    return request
-        .getCookies()
-        .findCookie(name)
-        .map(Cookie::getValue)
-        .filter(value -> !value.isBlank());
+    return request.getCookies().findCookie(name).map(Cookie::getValue).filter(v -> !v.isBlank());
   }
 
   /** Browsers add the cookie by themselves; only the page knows this. */

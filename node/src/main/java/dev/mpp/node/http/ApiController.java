@@ -2,21 +2,16 @@ package dev.mpp.node.http;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import dev.mpp.json.JsonText;
 import dev.mpp.json.News;
 import dev.mpp.node.http.login.Refusal;
-import dev.mpp.proto.v1.Dashboard;
 import dev.mpp.proto.v1.Dashboards;
 import dev.mpp.proto.v1.History;
-import dev.mpp.proto.v1.JournalPage;
 import dev.mpp.proto.v1.JournalRequest;
 import dev.mpp.proto.v1.NameServers;
 import dev.mpp.proto.v1.OperatorGrpc;
-import dev.mpp.proto.v1.OperatorGrpc.OperatorImplBase;
 import dev.mpp.proto.v1.StatusRequest;
 import dev.mpp.proto.v1.Timeline;
 import io.grpc.MethodDescriptor;
-import io.grpc.StatusRuntimeException;
 import io.micronaut.context.annotation.Requires;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
@@ -33,7 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.reactivestreams.Publisher;
 
@@ -60,7 +54,7 @@ final class ApiController {
       for (Map.Entry<String, List<String>> given : request.getParameters()) {
         FieldDescriptor field = asked.getDescriptorForType().findFieldByName(given.getKey());
         if (field == null) {
-          throw Refusal.of(HttpStatus.BAD_REQUEST, "the parameters are: " + parameters());
+          throw Refusal.badRequest("the parameters are: " + parameters());
         }
         asking.setField(field, value(field, String.join(",", given.getValue())));
       }
@@ -86,58 +80,36 @@ final class ApiController {
               field.isRepeated() ? text.isEmpty() ? List.of() : List.of(text.split(",")) : text;
         };
       } catch (NumberFormatException e) {
-        throw Refusal.of(
-            HttpStatus.BAD_REQUEST, field.getName() + " has to be a whole number of its size");
+        throw Refusal.badRequest(field.getName() + " has to be a whole number of its size");
       }
     }
   }
 
   private final Operators operators;
   private final Admission admission;
-  private final Events.Newest newest;
+  private final Events events;
   private final Map<String, Question<?>> questions = new LinkedHashMap<>();
 
   ApiController(Operators operators, Admission admission, Surroundings around) {
     this.admission = admission;
     this.operators = operators;
-    this.newest = new Events.Newest(operators);
-    call(
-        "status",
-        "Everything that the node knows now",
-        OperatorGrpc.getStatusMethod(),
-        OperatorImplBase::status);
+    this.events = new Events(operators);
+    call("status", "Everything that the node knows now", OperatorGrpc.getStatusMethod());
     call(
         "why-not",
         "Everything that keeps a site from being ACTIVE",
-        OperatorGrpc.getWhyNotMethod(),
-        OperatorImplBase::whyNot);
-    call(
-        "plan",
-        "What would happen if sites were lost now",
-        OperatorGrpc.getPlanFailoverMethod(),
-        OperatorImplBase::planFailover);
-    call(
-        "ready",
-        "Whether a failover would work now",
-        OperatorGrpc.getReadyMethod(),
-        OperatorImplBase::ready);
-    call(
-        "checkpoints",
-        "What this site can reach",
-        OperatorGrpc.getCheckpointsMethod(),
-        OperatorImplBase::checkpoints);
-    call(
-        "journal",
-        "What happened, as this node wrote it down",
-        OperatorGrpc.getJournalMethod(),
-        OperatorImplBase::journal);
+        OperatorGrpc.getWhyNotMethod());
+    call("plan", "What would happen if sites were lost now", OperatorGrpc.getPlanFailoverMethod());
+    call("ready", "Whether a failover would work now", OperatorGrpc.getReadyMethod());
+    call("checkpoints", "What this site can reach", OperatorGrpc.getCheckpointsMethod());
+    call("journal", "What happened, as this node wrote it down", OperatorGrpc.getJournalMethod());
     questions.put(
         "timeline",
         new Question<>(
             "What happened lately, for people",
             JournalRequest.newBuilder().setNewest(true).setMax(1000).build(),
             Timeline.getDefaultInstance(),
-            (asked, http) -> timeline(operators.ask(asked, OperatorImplBase::journal))));
+            (asked, http) -> timeline(asked)));
     look(
         "history",
         "What each server was like over the last hours",
@@ -156,24 +128,23 @@ final class ApiController {
   }
 
   private <Q extends Message, R extends Message> void call(
-      String path, String summary, MethodDescriptor<Q, R> method, Operators.Question<Q, R> call) {
+      String path, String summary, MethodDescriptor<Q, R> call) {
     // No bytes are a message without anything in it.
-    Q asked = method.parseRequest(InputStream.nullInputStream());
-    R answer = method.parseResponse(InputStream.nullInputStream());
+    Q asked = call.parseRequest(InputStream.nullInputStream());
+    R answer = call.parseResponse(InputStream.nullInputStream());
     questions.put(
-        path, new Question<>(summary, asked, answer, (q, http) -> operators.ask(q, call)));
+        path, new Question<>(summary, asked, answer, (q, http) -> operators.ask(call, q)));
   }
 
   /** What takes no parameters. */
   private void look(
       String path, String summary, Message answer, Function<HttpRequest<?>, Message> look) {
-    questions.put(
-        path,
-        new Question<>(
-            summary, StatusRequest.getDefaultInstance(), answer, (q, http) -> look.apply(http)));
+    Message none = StatusRequest.getDefaultInstance();
+    questions.put(path, new Question<>(summary, none, answer, (q, http) -> look.apply(http)));
   }
 
-  private static Timeline timeline(JournalPage page) {
+  private Timeline timeline(JournalRequest asked) {
+    var page = operators.ask(OperatorGrpc.getJournalMethod(), asked);
     Timeline.Builder all = Timeline.newBuilder().setSite(page.getSite());
     for (News n : News.of(page.getEntriesList())) {
       all.addEventsBuilder()
@@ -191,8 +162,7 @@ final class ApiController {
 
   private static Dashboards dashboards(Map<String, String> urls) {
     Dashboards.Builder all = Dashboards.newBuilder();
-    urls.forEach(
-        (site, url) -> all.addDashboards(Dashboard.newBuilder().setSite(site).setUrl(url + "/")));
+    urls.forEach((site, url) -> all.addDashboardsBuilder().setSite(site).setUrl(url + "/"));
     return all.build();
   }
 
@@ -201,23 +171,20 @@ final class ApiController {
    */
   @Get("/{question}")
   HttpResponse<String> ask(HttpRequest<?> request, String question) {
-    return answer(
-        request,
-        () -> {
-          Question<?> known = questions.get(question);
-          if (known == null) {
-            throw Refusal.of(
-                HttpStatus.NOT_FOUND,
-                "there is no such question; there is " + String.join(", ", questions.keySet()));
-          }
-          return known.of(request);
-        });
+    admission.read(request);
+    Question<?> known = questions.get(question);
+    if (known == null) {
+      String all = String.join(", ", questions.keySet());
+      throw Refusal.of(HttpStatus.NOT_FOUND, "there is no such question; there is " + all);
+    }
+    return OrderController.json(known.of(request));
   }
 
   /** The description of all this. */
   @Get("/openapi.json")
   HttpResponse<String> description(HttpRequest<?> request) {
-    return answer(request, () -> OpenApi.of("/api/v1", questions));
+    admission.read(request);
+    return OrderController.json(OpenApi.of("/api/v1", questions));
   }
 
   /**
@@ -228,15 +195,6 @@ final class ApiController {
   @Get(value = "/events", produces = MediaType.TEXT_EVENT_STREAM)
   Publisher<String> events(
       HttpRequest<?> request, @Header(name = "Last-Event-ID", defaultValue = "-1") long seen) {
-    return new Events(operators, newest, admission.follow(request), seen).publisher();
-  }
-
-  private HttpResponse<String> answer(HttpRequest<?> request, Supplier<Object> work) {
-    admission.read(request);
-    try {
-      return HttpResponse.ok(JsonText.of(work.get())).contentType(MediaType.APPLICATION_JSON);
-    } catch (StatusRuntimeException e) {
-      throw Operators.refusal(e);
-    }
+    return events.follow(admission.follow(request), seen);
   }
 }

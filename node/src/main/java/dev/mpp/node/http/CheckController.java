@@ -1,5 +1,9 @@
 package dev.mpp.node.http;
 
+import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.ServiceName;
+import dev.mpp.node.http.LoadBalancerCheck.Kind;
+import dev.mpp.node.http.LoadBalancerCheck.Verdict;
 import io.micronaut.context.annotation.Requires;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
@@ -33,10 +37,40 @@ final class CheckController {
     return answer(request, kind, Optional.of(service), node);
   }
 
+  /** Judges what a path asks for; what cannot be understood is not found. */
   private MutableHttpResponse<String> answer(
       HttpRequest<?> request, String kind, Optional<String> service, String node) {
     Admission.check(request);
-    CheckAnswers.Answer answer = source.answer(kind, service, node);
-    return HttpResponse.<String>status(HttpStatus.valueOf(answer.status())).body(answer.body());
+    Verdict verdict;
+    try {
+      verdict = source.judge(kind(kind), address(node), service.map(ServiceName::new));
+    } catch (IllegalArgumentException e) {
+      return HttpResponse.notFound("DOWN " + e.getMessage() + "\n");
+    }
+    HttpStatus status =
+        switch (verdict.answer()) {
+          case UP -> HttpStatus.OK;
+          case DOWN, UNKNOWN -> HttpStatus.SERVICE_UNAVAILABLE;
+          case NO_SUCH_NODE -> HttpStatus.NOT_FOUND;
+        };
+    return HttpResponse.<String>status(status).body(verdict.line() + "\n");
+  }
+
+  /** The names of HAProxy's servers have no brackets, and an IPv6 literal with a port is one. */
+  private static NodeAddress address(String text) {
+    int port = text.lastIndexOf(':');
+    return port > text.indexOf(':') && text.indexOf('[') < 0
+        ? NodeAddress.parse("[" + text.substring(0, port) + "]" + text.substring(port))
+        : NodeAddress.parse(text);
+  }
+
+  private static Kind kind(String text) {
+    return switch (text) {
+      case "rw" -> Kind.RW;
+      case "ro" -> Kind.RO;
+      case "local" -> Kind.LOCAL;
+      default ->
+          throw new IllegalArgumentException("no check \"" + text + "\": rw, ro and local exist");
+    };
   }
 }

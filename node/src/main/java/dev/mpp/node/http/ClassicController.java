@@ -6,20 +6,16 @@ import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.text.ClassicTable;
 import dev.mpp.core.text.PlainText;
-import dev.mpp.node.http.LoadBalancerCheck.Answer;
 import dev.mpp.node.http.LoadBalancerCheck.Kind;
+import dev.mpp.node.http.login.Refusal;
 import io.micronaut.context.annotation.Requires;
-import io.micronaut.http.HttpParameters;
 import io.micronaut.http.HttpRequest;
-import io.micronaut.http.HttpStatus;
 import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Produces;
-import io.micronaut.http.exceptions.HttpStatusException;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -46,38 +42,32 @@ final class ClassicController {
   @Get("/{cache}/{pool}")
   String answer(HttpRequest<?> request, String cache, String pool) {
     Admission.check(request);
-    HttpParameters asked = request.getParameters();
+    var asked = request.getParameters();
     SiteView site = source.snapshot().get().local();
-    Optional<PoolView> found =
+    PoolView found =
         site.pools().stream()
             .filter(p -> p.name().equals(pool) || p.service().name().equals(pool))
-            .findFirst();
-    if (found.isPresent() && asked.contains("is-active")) {
-      return isActive(found.get(), asked.get("is-active", String.class, ""));
+            .findFirst()
+            .orElseThrow(Refusal::nothing);
+    if (asked.contains("is-active")) {
+      NodeAddress node = node(found, asked.get("is-active", String.class, "")).address();
+      var verdict = source.judge(Kind.RW, node, Optional.of(found.service()));
+      return verdict.answer() == LoadBalancerCheck.Answer.UP ? "OK\n" : "NO\n";
     }
-    if (found.isPresent() && asked.contains("report")) {
-      return report(node(found.get(), asked.get("report", String.class, "")));
+    if (asked.contains("report")) {
+      return report(node(found, asked.get("report", String.class, "")));
     }
-    if (found.isPresent() && (asked.contains("list") || asked.contains("list-pool"))) {
-      return list(site, found.get());
+    if (asked.contains("list") || asked.contains("list-pool")) {
+      return list(site, found);
     }
-    throw nothing();
-  }
-
-  private String isActive(PoolView pool, String address) {
-    NodeAddress node = node(pool, address).address();
-    boolean active = source.judge(Kind.RW, node, Optional.of(pool.service())).answer() == Answer.UP;
-    return active ? "OK\n" : "NO\n";
+    throw Refusal.nothing();
   }
 
   private static String report(NodeView n) {
+    String level = n.measured().name().replace('_', ' ');
+    String message = PlainText.line(n.message());
     return "%s/%d: (%s/%s) %s%n"
-        .formatted(
-            n.measured().name().replace('_', ' '),
-            Math.max(n.req(), 0),
-            n.status().classic(),
-            n.state(),
-            PlainText.line(n.message()));
+        .formatted(level, Math.max(n.req(), 0), n.status().classic(), n.state(), message);
   }
 
   private static String list(SiteView site, PoolView pool) {
@@ -109,17 +99,10 @@ final class ClassicController {
   private static NodeView node(PoolView pool, String address) {
     try {
       NodeAddress wanted = NodeAddress.parse(address);
-      List<NodeView> nodes = pool.nodes();
-      return nodes.stream()
-          .filter(n -> n.address().equals(wanted))
-          .findFirst()
-          .orElseThrow(ClassicController::nothing);
+      var same = pool.nodes().stream().filter(n -> n.address().equals(wanted));
+      return same.findFirst().orElseThrow(Refusal::nothing);
     } catch (IllegalArgumentException e) {
-      throw nothing();
+      throw Refusal.nothing();
     }
-  }
-
-  private static HttpStatusException nothing() {
-    return new HttpStatusException(HttpStatus.NOT_FOUND, "there is nothing here");
   }
 }

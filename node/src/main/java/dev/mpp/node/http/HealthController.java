@@ -22,9 +22,8 @@ final class HealthController {
   @Get
   MutableHttpResponse<String> health(HttpRequest<?> request) {
     Admission.check(request);
-    HealthSource.Health health = source.judge();
-    return HttpResponse.<String>status(
-            health.problems().isEmpty() ? HttpStatus.OK : HttpStatus.SERVICE_UNAVAILABLE)
-        .body(JsonText.of(health));
+    var health = source.judge();
+    var status = "UP".equals(health.get("status")) ? HttpStatus.OK : HttpStatus.SERVICE_UNAVAILABLE;
+    return HttpResponse.<String>status(status).body(JsonText.of(health));
   }
 }

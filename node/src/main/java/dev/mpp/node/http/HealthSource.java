@@ -1,14 +1,15 @@
 package dev.mpp.node.http;
 
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.model.SiteView;
+import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -23,37 +24,11 @@ import org.jspecify.annotations.Nullable;
 public record HealthSource(Supplier<NodeSnapshot> snapshot, LongSupplier nanos, Duration lease) {
 
   /**
-   * As it goes out; public for whoever writes it.
-   *
-   * @param instance which of the site's two this is; empty where there is one
-   * @param acts by its own evidence; the other one follows and touches nothing
-   * @param problems why it is not healthy, one sentence each; empty when it is
-   * @param warnings what may become a problem; healthy all the same
-   * @param ledgerAgeMs null before the first applied command
+   * As it goes out. {@code problems} says why it is not healthy, one sentence each, and {@code
+   * warnings} what may become a problem. Of a site's two instances {@code acts} says, by its own
+   * evidence, whether this one does; the other one follows and touches nothing.
    */
-  public record Health(
-      String status,
-      String site,
-      Optional<String> instance,
-      Optional<Boolean> acts,
-      List<String> problems,
-      List<String> warnings,
-      long loopAgeMs,
-      @Nullable Long ledgerAgeMs,
-      boolean insecure,
-      List<Service> services) {}
-
-  /** As above. */
-  public record Service(
-      String service,
-      long epoch,
-      String active,
-      boolean lapsed,
-      boolean serving,
-      boolean holding,
-      String sentence) {}
-
-  Health judge() {
+  Map<String, @Nullable Object> judge() {
     NodeSnapshot s = snapshot.get();
     long now = nanos.getAsLong();
     long loopAge = (now - s.takenAt()) / 1_000_000;
@@ -68,78 +43,59 @@ public record HealthSource(Supplier<NodeSnapshot> snapshot, LongSupplier nanos, 
     } else if (ledgerAge > lease.toMillis()) {
       problems.add("the ledger is " + ledgerAge + " ms old: no majority, or cut off from it");
     }
-    dying(s.local(), problems);
+    // A pause or an override keeps a node ACTIVE that does not answer: nobody else says so.
+    for (var server : NodeSnapshot.serversOf(List.of(s.local())).entrySet()) {
+      NodeView n = server.getValue();
+      if (n.state() == State.ACTIVE && n.measured().atLeast(Status.OK_CRITICAL)) {
+        String who = server.getKey().service() + ": ACTIVE " + n.address();
+        problems.add(who + " failed its last " + n.req() + " polls: " + n.message());
+      }
+    }
     List<String> warnings = new ArrayList<>();
     s.twin()
         .filter(t -> !t.up())
         .ifPresent(t -> warnings.add("the site's other instance is not there: " + t.sentence()));
     for (NodeSnapshot.Service v : s.services()) {
-      if (s.observes(v)) {
-        warnings.add(
-            v.name().name()
-                + (s.released(v).isPresent()
-                    ? ": it was released, and MPP does nothing for it"
-                    : ": MPP only observes it and would not fail over"));
+      if (s.released(v).isPresent()) {
+        warnings.add(v.name() + ": it was released, and MPP does nothing for it");
+      } else if (s.observes(v)) {
+        warnings.add(v.name() + ": MPP only observes it and would not fail over");
       } else if (v.active(now).isEmpty()) {
-        problems.add(v.name().name() + ": nobody is ACTIVE" + last(v));
+        var last = v.entry().holder().map(site -> ": no lease of " + site + " is known to be left");
+        problems.add(v.name() + ": nobody is ACTIVE" + last.orElse(""));
       }
-
-      v.entry()
-          .paused()
-          .ifPresent(
-              p ->
-                  warnings.add(
-                      "%s: paused by %s (%s): nobody takes over, whatever fails"
-                          .formatted(v.name(), p.by(), p.reason())));
-      s.local().pool(v.name()).stream()
-          .flatMap(p -> p.nodes().stream())
-          .filter(SiteView.NodeView::unguarded)
+      var paused =
+          v.entry().paused().map(p -> v.name() + ": paused by " + p.by() + " (" + p.reason() + ")");
+      paused.ifPresent(by -> warnings.add(by + ": nobody takes over, whatever fails"));
+      s.lastServers(s.local().site(), v.name())
+          .filter(NodeView::unguarded)
           .forEach(n -> warnings.add(n.address() + " is ACTIVE without a working dead-man"));
       s.nobodyElse(v, now)
-          .ifPresent(why -> warnings.add(v.name().name() + ": no site to fail over to: " + why));
+          .ifPresent(why -> warnings.add(v.name() + ": no site to fail over to: " + why));
     }
-    return new Health(
-        problems.isEmpty() ? "UP" : "DOWN",
-        s.local().site().name(),
-        s.twin().map(t -> s.local().instance()),
-        s.twin().map(t -> !s.local().passive()),
-        problems,
-        warnings,
-        loopAge,
-        ledgerAge < 0 ? null : ledgerAge,
-        s.insecure(),
-        s.services().stream().map(v -> service(v, now)).toList());
+    Map<String, @Nullable Object> health = new LinkedHashMap<>();
+    health.put("status", problems.isEmpty() ? "UP" : "DOWN");
+    health.put("site", s.local().site().name());
+    health.put("instance", s.twin().map(t -> s.local().instance()));
+    health.put("acts", s.twin().map(t -> !s.local().passive()));
+    health.put("problems", problems);
+    health.put("warnings", warnings);
+    health.put("loop_age_ms", loopAge);
+    health.put("ledger_age_ms", ledgerAge < 0 ? null : ledgerAge);
+    health.put("insecure", s.insecure());
+    health.put("services", s.services().stream().map(v -> service(v, now)).toList());
+    return health;
   }
 
-  /** A pause or an override keeps a node ACTIVE that does not answer: nobody else says so. */
-  private static void dying(SiteView view, List<String> problems) {
-    for (SiteView.PoolView pool : view.pools()) {
-      for (SiteView.NodeView n : pool.nodes()) {
-        if (n.state() == State.ACTIVE && n.measured().atLeast(Status.OK_CRITICAL)) {
-          problems.add(
-              "%s: ACTIVE %s failed its last %d polls: %s"
-                  .formatted(pool.service().name(), n.address(), n.req(), n.message()));
-        }
-      }
-    }
-  }
-
-  private static String last(NodeSnapshot.Service v) {
-    return v.entry()
-        .holder()
-        .map(site -> ": no lease of " + site + " is known to be left")
-        .orElse("");
-  }
-
-  private static Service service(NodeSnapshot.Service v, long now) {
-    String holder = v.entry().holder().map(SiteId::name).orElse("");
-    return new Service(
-        v.name().name(),
-        v.entry().epoch(),
-        holder,
-        v.lapsed(now),
-        v.entry().serving(),
-        v.holding(),
-        v.sentence());
+  private static Map<String, Object> service(NodeSnapshot.Service v, long now) {
+    Map<String, Object> service = new LinkedHashMap<>();
+    service.put("service", v.name().name());
+    service.put("epoch", v.entry().epoch());
+    service.put("active", v.entry().holder().map(SiteId::name).orElse(""));
+    service.put("lapsed", v.lapsed(now));
+    service.put("serving", v.entry().serving());
+    service.put("holding", v.holding());
+    service.put("sentence", v.sentence());
+    return service;
   }
 }

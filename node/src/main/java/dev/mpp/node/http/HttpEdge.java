@@ -42,50 +42,35 @@ public final class HttpEdge implements AutoCloseable {
   private final ApplicationContext context;
   private final NettyEmbeddedServer server;
   private final NewestConnections connections;
-  private final ExecutorService threads;
-  private final Duration startup;
-
-  private HttpEdge(
-      ApplicationContext context,
-      NettyEmbeddedServer server,
-      NewestConnections connections,
-      ExecutorService threads,
-      Duration startup) {
-    this.context = context;
-    this.server = server;
-    this.connections = connections;
-    this.threads = threads;
-    this.startup = startup;
-  }
+  private final ExecutorService threads =
+      Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("http-", 0).factory());
 
   /**
    * Starts to listen.
    *
    * @param bind a resolved address; port 0 takes any free one
+   * @param tls listens at the same address
    * @param beans what the routes answer from
    * @throws RuntimeException if the address cannot be bound
    */
-  public static HttpEdge start(InetSocketAddress bind, Object... beans) {
-    return start(bind, Optional.empty(), beans);
+  public static HttpEdge start(InetSocketAddress bind, Optional<TlsListener> tls, Object... beans) {
+    return new HttpEdge(bind, tls, beans);
   }
 
-  /**
-   * As above.
-   *
-   * @param tls listens at the same address
-   */
-  public static HttpEdge start(InetSocketAddress bind, Optional<TlsListener> tls, Object... beans) {
+  private HttpEdge(InetSocketAddress bind, Optional<TlsListener> tls, Object... beans) {
     long begin = System.nanoTime();
+    String host = bind.getAddress().getHostAddress();
+    int port = bind.getPort() == 0 ? -1 : bind.getPort();
     Map<String, Object> properties = new HashMap<>();
     properties.put("micronaut.application.name", "mpp");
-    properties.put("micronaut.server.host", bind.getAddress().getHostAddress());
-    properties.put("micronaut.server.port", bind.getPort() == 0 ? -1 : bind.getPort());
+    properties.put("micronaut.server.host", host);
+    properties.put("micronaut.server.port", port);
     properties.put("micronaut.server.max-request-size", "64KB");
     properties.put("micronaut.server.date-header", false);
     properties.put("micronaut.server.idle-timeout", "30s");
     properties.put("jackson.serialization-inclusion", "ALWAYS");
     properties.put("micronaut.netty.event-loops.default.num-threads", 2);
-    ApplicationContext context =
+    context =
         SmallContext.builder()
             .banner(false)
             .deduceEnvironment(false)
@@ -97,22 +82,25 @@ public final class HttpEdge implements AutoCloseable {
             .singletons(beans)
             .singletons(new ProblemResponse())
             .build();
-    ExecutorService threads =
-        Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("http-", 0).factory());
     context.registerSingleton(
         ExecutorService.class, threads, Qualifiers.byName(TaskExecutors.BLOCKING));
     try {
       context.start();
-      tls.ifPresent(t -> listen(context, bind, t.port()));
-      NettyEmbeddedServer server = context.getBean(NettyEmbeddedServer.class);
-      NewestConnections connections = new NewestConnections(tls, threads);
+      if (tls.isPresent()) {
+        // Both without TLS as Micronaut sees it: NewestConnections adds it to the second.
+        var plain = NettyListenerConfiguration.createTcp(host, port, false, null, null);
+        var second =
+            NettyListenerConfiguration.createTcp(host, tls.get().port(), false, null, null);
+        context.getBean(NettyHttpServerConfiguration.class).setListeners(List.of(plain, second));
+      }
+      server = context.getBean(NettyEmbeddedServer.class);
+      connections = new NewestConnections(tls, threads);
       server.register(connections);
       server.start();
-      Duration startup = Duration.ofNanos(System.nanoTime() - begin);
-      LOG.info(
-          "HTTP on {}:{} after {} ms", bind.getHostString(), server.getPort(), startup.toMillis());
+      long millis = (System.nanoTime() - begin) / 1_000_000;
+      LOG.info("HTTP on {}:{} after {} ms", bind.getHostString(), server.getPort(), millis);
       tls.ifPresent(t -> LOG.info("HTTPS on {}:{}", bind.getHostString(), t.port()));
-      return new HttpEdge(context, server, connections, threads, startup);
+
     } catch (RuntimeException e) {
       context.close();
       threads.close();
@@ -120,25 +108,8 @@ public final class HttpEdge implements AutoCloseable {
     }
   }
 
-  /** Both without TLS as Micronaut sees it: {@link NewestConnections} adds it to the second. */
-  private static void listen(ApplicationContext context, InetSocketAddress bind, int second) {
-    String host = bind.getAddress().getHostAddress();
-    int first = bind.getPort() == 0 ? -1 : bind.getPort();
-    context
-        .getBean(NettyHttpServerConfiguration.class)
-        .setListeners(
-            List.of(
-                NettyListenerConfiguration.createTcp(host, first, false, null, null),
-                NettyListenerConfiguration.createTcp(host, second, false, null, null)));
-  }
-
   public int port() {
     return server.getPort();
-  }
-
-  /** How long the start took. */
-  public Duration startup() {
-    return startup;
   }
 
   @Override
@@ -179,27 +150,15 @@ public final class HttpEdge implements AutoCloseable {
               : context.getErrors().stream()
                   .map(Error::getMessage)
                   .collect(Collectors.joining("; "));
-      if (context.getRootCause().orElse(null) instanceof Refusal refusal) {
-        refusal.headers().forEach(response::header);
-        return of(response, status, detail, refusal.remedy());
-      }
-      return of(response, status, detail, "");
-    }
-
-    /**
-     * @param detail one sentence for whoever asked; may be empty
-     * @param remedy what to do about it; may be empty
-     */
-    private static MutableHttpResponse<String> of(
-        MutableHttpResponse<?> response, HttpStatus status, String detail, String remedy) {
       Map<String, Object> problem = new LinkedHashMap<>();
       problem.put("title", status.getReason());
       problem.put("status", status.getCode());
       if (!detail.isEmpty()) {
         problem.put("detail", detail);
       }
-      if (!remedy.isEmpty()) {
-        problem.put("remedy", remedy);
+      if (context.getRootCause().orElse(null) instanceof Refusal refusal) {
+        refusal.headers().forEach(response::header);
+        problem.put("remedy", Optional.of(refusal.remedy()).filter(r -> !r.isEmpty()));
       }
       return response
           .status(status)

@@ -11,10 +11,8 @@ import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.NodeSnapshot.SiteAddress;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Whether a load balancer may send clients to a server, of whichever site: every node answers for
@@ -39,9 +37,6 @@ import java.util.Set;
  */
 public record LoadBalancerCheck(boolean criticalIsUp, Duration lease) {
 
-  private static final Set<State> NOT_FAILED =
-      EnumSet.of(State.UNKNOWN, State.STANDBY, State.ACTIVE);
-
   /** What a check asks. */
   public enum Kind {
     RW,
@@ -63,11 +58,7 @@ public record LoadBalancerCheck(boolean criticalIsUp, Duration lease) {
   public record Verdict(Answer answer, String reason) {
     /** The line for the response body, for example {@code DOWN 10.0.0.1:3306 STANDBY/OK}. */
     public String line() {
-      return switch (answer) {
-        case UP -> "UP " + reason;
-        case UNKNOWN -> "UNKNOWN " + reason;
-        case DOWN, NO_SUCH_NODE -> "DOWN " + reason;
-      };
+      return (answer == Answer.NO_SUCH_NODE ? Answer.DOWN : answer) + " " + reason;
     }
   }
 
@@ -85,10 +76,8 @@ public record LoadBalancerCheck(boolean criticalIsUp, Duration lease) {
       Optional<String> silent) {
 
     Optional<NodeView> view() {
-      return pool.stream()
-          .flatMap(p -> p.nodes().stream())
-          .filter(n -> n.address().equals(server))
-          .findFirst();
+      var nodes = pool.map(PoolView::nodes).orElse(List.of());
+      return nodes.stream().filter(n -> n.address().equals(server)).findFirst();
     }
 
     boolean exists() {
@@ -96,16 +85,10 @@ public record LoadBalancerCheck(boolean criticalIsUp, Duration lease) {
     }
 
     String what() {
-      return view()
-          .map(
-              n ->
-                  server
-                      + " "
-                      + n.state()
-                      + "/"
-                      + n.status()
-                      + n.override().map(o -> " (override: " + o.what() + ")").orElse(""))
-          .orElse(server.toString());
+      var set = view().flatMap(NodeView::override).map(o -> " (override: " + o.what() + ")");
+      return server
+          + view().map(n -> " " + n.state() + "/" + n.status()).orElse("")
+          + set.orElse("");
     }
   }
 
@@ -120,48 +103,34 @@ public record LoadBalancerCheck(boolean criticalIsUp, Duration lease) {
     List<Place> places = new ArrayList<>();
     for (NodeSnapshot.Service v : s.services()) {
       if (service.isEmpty() || v.name().equals(service.get())) {
-        v.addresses().stream()
-            .map(at -> place(node, v, at, s, now))
-            .filter(Place::exists)
-            .forEach(places::add);
+        v.addresses().forEach(at -> places.add(place(node, v, at, s, now)));
       }
     }
+    places.removeIf(p -> !p.exists());
     if (places.isEmpty()) {
-      return new Verdict(
-          Answer.NO_SUCH_NODE,
-          node + " is not a server of any site" + service.map(n -> " for " + n).orElse(""));
+      String of = service.map(n -> " for " + n).orElse("");
+      return new Verdict(Answer.NO_SUCH_NODE, node + " is not a server of any site" + of);
     }
     long age = now - s.takenAt();
     if (age > lease.toNanos()) {
       return unknown(
           node + ": nothing was decided here for " + age / 1_000_000 + " ms, the loop is stuck");
     }
-    Verdict verdict = down("");
-    for (Place place : places) {
-      verdict = kind == Kind.RW ? readWrite(place, s, now) : reads(kind, place);
-      if (verdict.answer() != Answer.UP) {
-        return verdict;
-      }
-    }
-    return verdict;
+    List<Verdict> all =
+        places.stream().map(p -> kind == Kind.RW ? readWrite(p, s, now) : reads(kind, p)).toList();
+    return all.stream().filter(v -> v.answer() != Answer.UP).findFirst().orElse(all.getLast());
   }
 
   private static Place place(
       NodeAddress node, NodeSnapshot.Service v, SiteAddress at, NodeSnapshot s, long now) {
-    if (at.site().equals(s.local().site())) {
-      return new Place(node, v, at, s.local().pool(v.name()), Optional.empty());
-    }
     Optional<NodeSnapshot.Peer> peer = s.peer(at.site());
     boolean kept = v.restarting() && v.entry().named().equals(Optional.of(at.site()));
-    Optional<String> silent =
-        kept || peer.filter(p -> p.fresh(now)).isPresent()
-            ? Optional.empty()
-            : Optional.of(
-                peer.filter(p -> p.heardAt() != Long.MIN_VALUE)
-                    .map(p -> "not heard for " + (now - p.heardAt()) / 1_000_000 + " ms")
-                    .orElse("not heard yet"));
-    Optional<PoolView> pool = peer.flatMap(p -> p.view()).flatMap(view -> view.pool(v.name()));
-    return new Place(node, v, at, pool, silent);
+    boolean present =
+        at.site().equals(s.local().site()) || kept || peer.filter(p -> p.fresh(now)).isPresent();
+    long heardAt = peer.map(NodeSnapshot.Peer::heardAt).orElse(Long.MIN_VALUE);
+    String since = heardAt == Long.MIN_VALUE ? "yet" : "for " + (now - heardAt) / 1_000_000 + " ms";
+    Optional<String> silent = present ? Optional.empty() : Optional.of("not heard " + since);
+    return new Place(node, v, at, s.lastPool(at.site(), v.name()), silent);
   }
 
   private Verdict readWrite(Place p, NodeSnapshot s, long now) {
@@ -184,11 +153,9 @@ public record LoadBalancerCheck(boolean criticalIsUp, Duration lease) {
     }
     boolean observed = v.entry().settings().is(Management.Mode.OBSERVED);
     if (!v.entry().named().equals(Optional.of(p.at().site()))) {
-      return down(
-          p.what()
-              + (observed
-                  ? ", observed, and the sites do not agree that this one takes writes"
-                  : ", but " + p.at().site() + " does not hold the lease"));
+      return observed
+          ? down(p.what() + ", observed, and the sites do not agree that this one takes writes")
+          : down(p.what() + ", but " + p.at().site() + " does not hold the lease");
     }
     if (own && !observed && !v.holding()) {
       return v.restarting()
@@ -202,11 +169,9 @@ public record LoadBalancerCheck(boolean criticalIsUp, Duration lease) {
     }
     long end = serving.get().leaseEnd();
     if ((own && !observed && v.validUntil() - now <= 0) || end - now <= 0) {
-      return down(
-          p.what()
-              + (serving.get().agreed() || observed
-                  ? ", but the lease has run out"
-                  : ", but the sites have not agreed yet that it takes writes"));
+      return serving.get().agreed() || observed
+          ? down(p.what() + ", but the lease has run out")
+          : down(p.what() + ", but the sites have not agreed yet that it takes writes");
     }
     return up(
         (told ? p.what() : p.server() + " by the ledger")
@@ -227,12 +192,8 @@ public record LoadBalancerCheck(boolean criticalIsUp, Duration lease) {
   /** Whether it is this one of the site's servers: only the site itself can tell, and lately. */
   private static boolean confirmed(Place p, NodeSnapshot.Serving serving, boolean own) {
     boolean one = p.at().pool().size() == 1 && p.at().pool().contains(p.server());
-    return one
-        || own
-        || (!serving.unheard()
-            && p.silent().isEmpty()
-            && p.at().told()
-            && p.at().active().contains(p.server()));
+    boolean said = p.at().told() && p.at().active().contains(p.server());
+    return one || own || (said && !serving.unheard() && p.silent().isEmpty());
   }
 
   private Verdict reads(Kind kind, Place p) {
@@ -251,8 +212,7 @@ public record LoadBalancerCheck(boolean criticalIsUp, Duration lease) {
       return down(p.what() + ", pool " + pool.name() + " is FAIL");
     }
     if (kind == Kind.LOCAL) {
-      boolean well = NOT_FAILED.contains(node.state()) && takesTraffic(node.status());
-      return well ? up(p.what()) : down(p.what());
+      return node.state().failed() || node.status() == Status.FAIL ? down(p.what()) : up(p.what());
     }
     if (standbyAndOk(node)) {
       return up(p.what());
@@ -266,23 +226,12 @@ public record LoadBalancerCheck(boolean criticalIsUp, Duration lease) {
   }
 
   private boolean activeAndFit(NodeView node) {
-    return node.state() == State.ACTIVE
-        && switch (node.status()) {
-          case OK, OK_INFO, OK_WARN -> true;
-          case OK_CRITICAL -> criticalIsUp;
-          case FAIL -> false;
-        };
+    Status unfit = criticalIsUp ? Status.FAIL : Status.OK_CRITICAL;
+    return node.state() == State.ACTIVE && !node.status().atLeast(unfit);
   }
 
   private static boolean standbyAndOk(NodeView node) {
     return node.state() == State.STANDBY && node.status() == Status.OK && node.req() >= 0;
-  }
-
-  private static boolean takesTraffic(Status status) {
-    return switch (status) {
-      case OK, OK_INFO, OK_WARN, OK_CRITICAL -> true;
-      case FAIL -> false;
-    };
   }
 
   private static Verdict up(String reason) {

@@ -42,30 +42,17 @@ final class OpenApi {
     OrderController.orders()
         .forEach(order -> paths.put(root + "/orders/" + order, Map.of("post", api.order(order))));
     Map<String, Object> token = object(Map.of("token", TEXT), List.of("token"));
+    var loggedOut = Map.of("204", Map.of("description", "done"));
     paths.put(
         root + "/session",
         Map.of(
             "get", call("Who is logged in with this browser", reference("Session")),
             "post", with(token, call("Logs a browser in, by a cookie", reference("Session"))),
-            "delete",
-                Map.of(
-                    "summary",
-                    "Logs it out",
-                    "responses",
-                    Map.of("204", Map.of("description", "done")))));
-    return Map.of(
-        "openapi",
-        "3.1.0",
-        "info",
-        Map.of("title", "MPP", "version", "1"),
-        "paths",
-        paths,
-        "components",
-        Map.of(
-            "schemas",
-            api.schemas,
-            "securitySchemes",
-            Map.of("token", Map.of("type", "http", "scheme", "bearer"))));
+            "delete", Map.of("summary", "Logs it out", "responses", loggedOut)));
+    var info = Map.of("title", "MPP", "version", "1");
+    var schemes = Map.of("token", Map.of("type", "http", "scheme", "bearer"));
+    var components = Map.of("schemas", api.schemas, "securitySchemes", schemes);
+    return Map.of("openapi", "3.1.0", "info", info, "paths", paths, "components", components);
   }
 
   private Map<String, Object> question(ApiController.Question<?> q) {
@@ -80,38 +67,28 @@ final class OpenApi {
 
   private Map<String, Object> order(OrderKind order) {
     Map<String, Object> arguments = new LinkedHashMap<>();
-    order.field().getMessageType().getFields().forEach(f -> arguments.put(f.getName(), type(f)));
-    order.arguments().stream()
-        .filter(a -> !a.field().isEmpty())
-        .forEach(a -> arguments.computeIfPresent(a.field(), (f, type) -> described(type, a)));
+    for (FieldDescriptor field : order.field().getMessageType().getFields()) {
+      Map<String, Object> schema = new LinkedHashMap<>(type(field));
+      order.arguments().stream()
+          .filter(a -> a.field().equals(field.getName()))
+          .forEach(a -> schema.put("description", a.help()));
+      arguments.put(field.getName(), schema);
+    }
     arguments.put("reason", TEXT);
     arguments.put("dry_run", TRUTH);
-    Map<String, Object> call =
-        with(
-            object(arguments, List.of()),
-            call(
-                order.help().getFirst() + order.role().map(role -> " (" + role + ")").orElse(""),
-                message(OrderReply.getDescriptor())));
+    String summary = order.help().getFirst() + order.role().map(r -> " (" + r + ")").orElse("");
+    var call =
+        with(object(arguments, List.of()), call(summary, message(OrderReply.getDescriptor())));
     call.put("security", List.of(Map.of("token", List.of())));
     return call;
-  }
-
-  private static Map<String, Object> described(Object type, OrderKind.Argument argument) {
-    Map<String, Object> all = new LinkedHashMap<>();
-    ((Map<?, ?>) type).forEach((key, value) -> all.put(String.valueOf(key), value));
-    all.put("description", argument.help());
-    return all;
   }
 
   private static Map<String, Object> call(String summary, Map<String, Object> answer) {
     Map<String, Object> call = new LinkedHashMap<>();
     call.put("summary", summary);
-    call.put(
-        "responses",
-        Map.of(
-            "200", content("the answer", "application/json", answer),
-            "default",
-                content("why there is none", "application/problem+json", reference("Problem"))));
+    var good = content("the answer", "application/json", answer);
+    var bad = content("why there is none", "application/problem+json", reference("Problem"));
+    call.put("responses", Map.of("200", good, "default", bad));
     return call;
   }
 
@@ -155,12 +132,10 @@ final class OpenApi {
           case INT, LONG -> NUMBER;
           case FLOAT, DOUBLE -> Map.of("type", "number");
           case MESSAGE -> message(field.getMessageType());
-          case ENUM ->
-              Map.of(
-                  "type",
-                  "string",
-                  "enum",
-                  field.getEnumType().getValues().stream().map(JsonText::word).toList());
+          case ENUM -> {
+            var words = field.getEnumType().getValues().stream().map(JsonText::word).toList();
+            yield Map.of("type", "string", "enum", words);
+          }
         };
     return field.isRepeated() ? Map.of("type", "array", "items", one) : one;
   }

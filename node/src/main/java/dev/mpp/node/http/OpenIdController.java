@@ -75,7 +75,7 @@ final class OpenIdController {
     } catch (IllegalArgumentException e) {
       // It names none.
     }
-    throw Refusal.of(HttpStatus.BAD_REQUEST, "the request names no host");
+    throw Refusal.badRequest("the request names no host");
   }
 
   /** Other than a session's it is sent when the provider leads back here. */

@@ -13,12 +13,10 @@ import dev.mpp.node.http.login.Logins;
 import dev.mpp.node.http.login.Person;
 import dev.mpp.node.http.login.Refusal;
 import dev.mpp.node.http.login.Session;
-import dev.mpp.proto.v1.OperatorGrpc.OperatorImplBase;
+import dev.mpp.proto.v1.OperatorGrpc;
 import dev.mpp.proto.v1.Order;
 import dev.mpp.proto.v1.OrderAnswer;
-import dev.mpp.proto.v1.OrderAnswer.Outcome;
 import dev.mpp.proto.v1.OrderReply;
-import io.grpc.StatusRuntimeException;
 import io.micronaut.context.annotation.Requires;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
@@ -77,49 +75,38 @@ final class OrderController {
     Optional<OrderKind> kind = orders().filter(k -> k.toString().equals(name)).findFirst();
     Person person = admission.order(request, kind.flatMap(OrderKind::role).orElse(Role.VIEWER));
     if (kind.isEmpty()) {
-      throw Refusal.of(
-          HttpStatus.NOT_FOUND,
-          "there is no such order; there is "
-              + orders().map(OrderKind::toString).collect(Collectors.joining(", ")));
+      String all = orders().map(OrderKind::toString).collect(Collectors.joining(", "));
+      throw Refusal.of(HttpStatus.NOT_FOUND, "there is no such order; there is " + all);
     }
     Map<String, Object> given = arguments(request, body);
     boolean dryRun = dryRun(request, given);
     Order order = order(kind.get(), given, person.name());
-    try {
-      OrderReply reply =
-          operators.ask(order, dryRun ? OperatorImplBase::preview : OperatorImplBase::give);
-      if (!dryRun) {
-        unlessRefused(reply);
-      }
-      return json(reply);
-    } catch (StatusRuntimeException e) {
-      throw Operators.refusal(e);
+    var call = dryRun ? OperatorGrpc.getPreviewMethod() : OperatorGrpc.getGiveMethod();
+    OrderReply reply = operators.ask(call, order);
+    if (!dryRun) {
+      unlessRefused(reply.getAnswersList());
     }
+    return json(reply);
   }
 
   private static Order order(OrderKind kind, Map<String, Object> given, String user) {
     Order.Builder order = Order.newBuilder().setUser(user);
     Message.Builder what = order.newBuilderForField(kind.field());
-    given.forEach(
-        (name, value) -> {
-          Message.Builder in = name.equals("reason") ? order : what;
-          FieldDescriptor field = in.getDescriptorForType().findFieldByName(name);
-          if (field == null) {
-            throw Refusal.of(
-                HttpStatus.BAD_REQUEST,
-                "%s takes %sreason and dry_run; the body has another one"
-                    .formatted(
-                        kind,
-                        kind.field().getMessageType().getFields().stream()
-                            .map(f -> f.getName() + ", ")
-                            .collect(Collectors.joining())));
-          }
-          String form = form(field, value);
-          if (!form.isEmpty()) {
-            throw Refusal.of(HttpStatus.BAD_REQUEST, "\"%s\" has to be %s".formatted(name, form));
-          }
-          in.setField(field, value);
-        });
+    for (var argument : given.entrySet()) {
+      String name = argument.getKey();
+      Message.Builder in = name.equals("reason") ? order : what;
+      FieldDescriptor field = in.getDescriptorForType().findFieldByName(name);
+      if (field == null) {
+        var names = what.getDescriptorForType().getFields().stream().map(f -> f.getName() + ", ");
+        String takes = kind + " takes " + names.collect(Collectors.joining());
+        throw Refusal.badRequest(takes + "reason and dry_run; the body has another one");
+      }
+      String form = form(field, argument.getValue());
+      if (!form.isEmpty()) {
+        throw Refusal.badRequest("\"%s\" has to be %s".formatted(name, form));
+      }
+      in.setField(field, argument.getValue());
+    }
     return order.setField(kind.field(), what.build()).build();
   }
 
@@ -135,48 +122,42 @@ final class OrderController {
   /**
    * @throws Refusal with every reason, and with what was done although the rest was refused
    */
-  private static void unlessRefused(OrderReply reply) {
-    Map<Boolean, List<OrderAnswer>> all =
-        reply.getAnswersList().stream()
-            .collect(Collectors.partitioningBy(a -> a.getOutcome() == Outcome.REFUSED));
-    List<OrderAnswer> refused = all.getOrDefault(true, List.of());
+  private static void unlessRefused(List<OrderAnswer> all) {
+    var refused = all.stream().filter(a -> a.getOutcome() == OrderAnswer.Outcome.REFUSED).toList();
     if (!refused.isEmpty()) {
-      String done = texts(all.getOrDefault(false, List.of()), OrderAnswer::getText);
-      throw Refusal.of(
-          HttpStatus.CONFLICT,
-          texts(refused, OrderAnswer::getText) + (done.isEmpty() ? "" : "; but done: " + done),
-          texts(refused, OrderAnswer::getRemedy));
+      var others = all.stream().filter(a -> !refused.contains(a)).toList();
+      String done = texts(others, OrderAnswer::getText);
+      String why =
+          texts(refused, OrderAnswer::getText) + (done.isEmpty() ? "" : "; but done: " + done);
+      throw Refusal.of(HttpStatus.CONFLICT, why, texts(refused, OrderAnswer::getRemedy));
     }
   }
 
   private static String texts(List<OrderAnswer> answers, Function<OrderAnswer, String> part) {
-    return answers.stream()
-        .map(part)
-        .filter(text -> !text.isEmpty())
-        .distinct()
-        .collect(Collectors.joining("; "));
+    Stream<String> said = answers.stream().map(part).filter(text -> !text.isEmpty());
+    return said.distinct().collect(Collectors.joining("; "));
   }
 
   /** Whoever only wants to look and says it in another way must not have it carried out. */
   private static boolean dryRun(HttpRequest<?> request, Map<String, Object> given) {
     if (!request.getParameters().names().isEmpty()) {
-      throw Refusal.of(HttpStatus.BAD_REQUEST, "arguments, dry_run too, belong into the body");
+      throw Refusal.badRequest("arguments, dry_run too, belong into the body");
     }
     Object said = given.getOrDefault("dry_run", false);
     given.remove("dry_run");
     if (said instanceof Boolean dryRun) {
       return dryRun;
     }
-    throw Refusal.of(HttpStatus.BAD_REQUEST, "\"dry_run\" has to be true or false, without quotes");
+    throw Refusal.badRequest("\"dry_run\" has to be true or false, without quotes");
   }
 
   @Post("/session")
   @Consumes(MediaType.ALL)
   HttpResponse<String> logIn(HttpRequest<?> request, @Nullable @Body String body) {
     admission.change(request);
-    Logins logins = admission.logins();
+
     String token = String.valueOf(arguments(request, body).get("token"));
-    Session session = logins.begin(token, Admission.address(request));
+    Session session = admission.logins().begin(token, Admission.address(request));
     return shown(session).header("Set-Cookie", cookie(request, session));
   }
 
@@ -202,7 +183,7 @@ final class OrderController {
         Map.of("name", person.name(), "role", person.role().toString(), "csrf", session.csrf()));
   }
 
-  private static MutableHttpResponse<String> json(Object answer) {
+  static MutableHttpResponse<String> json(Object answer) {
     return HttpResponse.ok(JsonText.of(answer)).contentType(MediaType.APPLICATION_JSON);
   }
 
@@ -235,17 +216,11 @@ final class OrderController {
       boolean fits = json.nextToken() == JsonToken.START_OBJECT;
       while (fits && json.nextToken() == JsonToken.FIELD_NAME) {
         String name = json.currentName();
-        JsonToken value = json.nextToken();
-        fits =
-            value.isBoolean()
-                || value == JsonToken.VALUE_STRING
-                || value == JsonToken.VALUE_NUMBER_INT;
-        if (fits) {
-          given.put(
-              name,
-              value.isBoolean()
-                  ? (Object) json.getBooleanValue()
-                  : value.isNumeric() ? (Object) json.getLongValue() : json.getText());
+        switch (json.nextToken()) {
+          case VALUE_TRUE, VALUE_FALSE -> given.put(name, json.getBooleanValue());
+          case VALUE_NUMBER_INT -> given.put(name, json.getLongValue());
+          case VALUE_STRING -> given.put(name, json.getText());
+          default -> fits = false;
         }
       }
       if (fits && json.currentToken() == JsonToken.END_OBJECT && json.nextToken() == null) {
@@ -254,8 +229,7 @@ final class OrderController {
     } catch (IOException e) {
       // Its message would quote what was sent.
     }
-    throw Refusal.of(
-        HttpStatus.BAD_REQUEST,
+    throw Refusal.badRequest(
         "the body has to be one JSON object whose values are texts, whole numbers, true or false");
   }
 }

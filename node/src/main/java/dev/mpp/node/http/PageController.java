@@ -1,16 +1,15 @@
 package dev.mpp.node.http;
 
 import dev.mpp.access.Token;
+import dev.mpp.node.http.login.Refusal;
 import io.micronaut.context.annotation.Requires;
 import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
-import io.micronaut.http.HttpStatus;
 import io.micronaut.http.MediaType;
 import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Produces;
-import io.micronaut.http.exceptions.HttpStatusException;
 import io.micronaut.scheduling.TaskExecutors;
 import io.micronaut.scheduling.annotation.ExecuteOn;
 import java.io.IOException;
@@ -18,7 +17,6 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Map;
-import java.util.stream.Collectors;
 
 /**
  * The dashboard: some files, which need nothing from elsewhere and say nothing of this deployment:
@@ -65,14 +63,11 @@ final class PageController {
       return HttpResponse.ok(AGAIN).contentType(MediaType.TEXT_HTML_TYPE);
     }
     String style = read("dashboard.css");
+    String hash = Base64.getEncoder().encodeToString(Token.sha256(style));
     return HttpResponse.ok(read("index.html").replace(STYLE, "<style>" + style + "</style>"))
         .header(HttpHeaders.CACHE_CONTROL, "no-cache")
-        .header("Content-Security-Policy", POLICY.formatted(hash(style), others(request)))
+        .header("Content-Security-Policy", POLICY.formatted(hash, others(request)))
         .header(HttpHeaders.CONTENT_TYPE, "text/html; charset=utf-8");
-  }
-
-  private static String hash(String style) {
-    return Base64.getEncoder().encodeToString(Token.sha256(style));
   }
 
   /**
@@ -84,7 +79,7 @@ final class PageController {
     admission.page(request);
     String type = TYPES.get(name);
     if (type == null) {
-      throw new HttpStatusException(HttpStatus.NOT_FOUND, "there is nothing here");
+      throw Refusal.nothing();
     }
     return HttpResponse.ok(read(name))
         .header(HttpHeaders.CACHE_CONTROL, "no-cache")
@@ -93,11 +88,8 @@ final class PageController {
 
   /** Only who may read learns where the other sites are. */
   private String others(HttpRequest<?> request) {
-    return admission.reads(request)
-        ? surroundings.dashboards(request.isSecure()).values().stream()
-            .map(" "::concat)
-            .collect(Collectors.joining())
-        : "";
+    var all = surroundings.dashboards(request.isSecure()).values();
+    return admission.reads(request) && !all.isEmpty() ? " " + String.join(" ", all) : "";
   }
 
   private static String read(String name) throws IOException {

@@ -10,11 +10,13 @@ import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.ready.Standby;
 import dev.mpp.node.api.control.Checkpoints;
+import dev.mpp.node.api.control.ConfigControl;
 import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.snapshot.Chronicle;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.proto.v1.ConfiguredPool;
 import dev.mpp.proto.v1.JournalEntry;
+import dev.mpp.proto.v1.LedgerVoter;
 import dev.mpp.proto.v1.ListedCheckpoint;
 import dev.mpp.proto.v1.MeasuredReply;
 import dev.mpp.proto.v1.MeasuredTime;
@@ -22,6 +24,7 @@ import dev.mpp.proto.v1.TestCheckpointReply;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 
@@ -167,6 +170,54 @@ public final class FakeControl implements NodeControl {
         .setSinceWallMillis(Snapshots.WALL)
         .addAllTimes(measured)
         .build();
+  }
+
+  @Override
+  public Optional<String> veto(SiteEvent.OperatorSwitchover planned) {
+    return Optional.empty();
+  }
+
+  @Override
+  public List<String> events(ServiceName service) {
+    return List.of();
+  }
+
+  @Override
+  public List<String> unready(ServiceName service) {
+    return List.of();
+  }
+
+  @Override
+  public List<String> alarms() {
+    return List.of();
+  }
+
+  @Override
+  public List<String> outbound() {
+    return List.of();
+  }
+
+  @Override
+  public ConfigControl configuration() {
+    throw new IllegalStateException("this node was not started from a file");
+  }
+
+  @Override
+  public List<Answer> testNotify(String target, String user) {
+    return List.of(Answer.refused("nobody is told of events here"));
+  }
+
+  @Override
+  public void announceDrill(ServiceName service, String what, String reason, String user) {}
+
+  @Override
+  public List<LedgerVoter> voters() {
+    return List.of();
+  }
+
+  @Override
+  public Answer changeMember(MemberChange change) {
+    throw new IllegalStateException("this node has no ledger");
   }
 
   public void publish(NodeSnapshot next) {

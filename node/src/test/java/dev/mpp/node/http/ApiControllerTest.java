@@ -81,6 +81,7 @@ final class ApiControllerTest {
   private static HttpEdge started() {
     return HttpEdge.start(
         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+        Optional.empty(),
         new Operators(SERVICE::get),
         surroundings(),
         new Admission(

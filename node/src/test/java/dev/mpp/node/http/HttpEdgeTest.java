@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -67,10 +68,10 @@ final class HttpEdgeTest {
     edge =
         HttpEdge.start(
             anyPort(),
+            Optional.empty(),
             new CheckAnswers(new LoadBalancerCheck(true, LEASE), CONTROL::snapshot, NOW::get),
             new HealthSource(CONTROL::snapshot, NOW::get, LEASE),
             new NodeMetrics(CONTROL::snapshot, NOW::get, List.of(new Queries())));
-    System.out.println("HTTP edge started in " + edge.startup().toMillis() + " ms");
   }
 
   @AfterAll
@@ -452,8 +453,8 @@ final class HttpEdgeTest {
   @Test
   void routesWithoutTheirSourceDoNotExist() throws Exception {
     try (HttpEdge bare =
-        HttpEdge.start(anyPort(), new HealthSource(CONTROL::snapshot, NOW::get, LEASE))) {
-      System.out.println("second HTTP edge started in " + bare.startup().toMillis() + " ms");
+        HttpEdge.start(
+            anyPort(), Optional.empty(), new HealthSource(CONTROL::snapshot, NOW::get, LEASE))) {
       assertEquals(200, get(bare, "/health").statusCode());
       assertEquals(404, get(bare, "/metrics").statusCode());
       assertEquals(404, get(bare, "/check/rw/10.1.0.1:3306").statusCode());
@@ -463,7 +464,8 @@ final class HttpEdgeTest {
   @Test
   void aTakenPortIsSaidSo() {
     var taken = new InetSocketAddress(InetAddress.getLoopbackAddress(), edge.port());
-    var failure = assertThrows(RuntimeException.class, () -> HttpEdge.start(taken));
+    var failure =
+        assertThrows(RuntimeException.class, () -> HttpEdge.start(taken, Optional.empty()));
     assertFalse(String.valueOf(failure.getMessage()).isEmpty());
   }
 }

@@ -71,6 +71,7 @@ final class OpenIdTest {
     edge =
         HttpEdge.start(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+            Optional.empty(),
             new Operators(() -> service),
             ApiControllerTest.surroundings(),
             provider,

@@ -77,6 +77,7 @@ final class OrderControllerTest {
     edge =
         HttpEdge.start(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+            Optional.empty(),
             new Operators(() -> service),
             ApiControllerTest.surroundings(),
             new Admission(

@@ -43,17 +43,13 @@ public interface NodeControl {
    *
    * @return why not; empty when it may
    */
-  default Optional<String> veto(SiteEvent.OperatorSwitchover planned) {
-    return Optional.empty();
-  }
+  Optional<String> veto(SiteEvent.OperatorSwitchover planned);
 
   /** The journal entries on disk that are asked for, oldest first; may block on the disk. */
   List<JournalEntry> journal(JournalQuery query);
 
   /** What becomes of the application's events when the role moves, in a sentence each. */
-  default List<String> events(ServiceName service) {
-    return List.of();
-  }
+  List<String> events(ServiceName service);
 
   /** Where the journal ends on disk; never blocks. */
   JournalHead journalHead();
@@ -72,14 +68,10 @@ public interface NodeControl {
    * What keeps MPP from acting on the servers of the service, by its own account's look at them, a
    * sentence each; blocks for some seconds.
    */
-  default List<String> unready(ServiceName service) {
-    return List.of();
-  }
+  List<String> unready(ServiceName service);
 
   /** What the servers of every site are like, as far as it was heard; never blocks. */
-  default Standby.Known traits() {
-    return Standby.Known.NOTHING;
-  }
+  Standby.Known traits();
 
   /** What this node saw happen; never blocks. */
   Chronicle chronicle();
@@ -144,19 +136,13 @@ public interface NodeControl {
    * What this node warns of that is not of one service: certificates that end soon, members and
    * configurations that differ. Never blocks.
    */
-  default List<String> alarms() {
-    return List.of();
-  }
+  List<String> alarms();
 
   /** What other name servers were told, and how far they have confirmed it. Never blocks. */
-  default List<String> outbound() {
-    return List.of();
-  }
+  List<String> outbound();
 
   /** The configuration that the node runs with. */
-  default ConfigControl configuration() {
-    throw new IllegalStateException("this node was not started from a file");
-  }
+  ConfigControl configuration();
 
   /**
    * Sends a test message to one of those who are told of events, or to all; blocks for some
@@ -165,9 +151,7 @@ public interface NodeControl {
    * @param target empty: all
    * @return an answer for each
    */
-  default List<Answer> testNotify(String target, String user) {
-    return List.of(Answer.refused("nobody is told of events here"));
-  }
+  List<Answer> testNotify(String target, String user);
 
   /**
    * Somebody rehearses a failure of this service, or has ended that: for the journal, and for those
@@ -175,12 +159,10 @@ public interface NodeControl {
    *
    * @param what one line
    */
-  default void announceDrill(ServiceName service, String what, String reason, String user) {}
+  void announceDrill(ServiceName service, String what, String reason, String user);
 
   /** The ledger's voters as known here; never blocks. */
-  default List<LedgerVoter> voters() {
-    return List.of();
-  }
+  List<LedgerVoter> voters();
 
   /**
    * Agrees on other voters; blocks, at most 25 s.
@@ -188,9 +170,7 @@ public interface NodeControl {
    * @return what was done
    * @throws IllegalStateException when it is refused, with the remedy
    */
-  default Answer changeMember(MemberChange change) {
-    throw new IllegalStateException("this node has no ledger");
-  }
+  Answer changeMember(MemberChange change);
 
   /**
    * @param force remove it although it holds a service

@@ -5,13 +5,12 @@ import io.micronaut.http.netty.channel.ChannelPipelineCustomizer;
 import io.micronaut.http.server.netty.NettyServerCustomizer;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
-import io.netty.channel.ChannelHandler.Sharable;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpStatusClass;
@@ -37,7 +36,23 @@ import javax.net.ssl.SSLException;
  */
 public final class NewestConnections implements NettyServerCustomizer {
   private static final long CLOSE_MILLIS = 1_000;
-  private static final AnswerHeaders HEADERS = new AnswerHeaders();
+
+  /**
+   * What browsers are told with every answer, errors too: nothing is kept, shown within another
+   * page, or taken for something that it is not. A page that needs more says so itself. There is no
+   * Strict-Transport-Security: it would be about every other port of this host as well.
+   */
+  private static final Map<String, String> HEADERS =
+      Map.of(
+          "Cache-Control", "no-store",
+          "Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'",
+          "Cross-Origin-Embedder-Policy", "require-corp",
+          "Cross-Origin-Opener-Policy", "same-origin",
+          "Cross-Origin-Resource-Policy", "same-origin",
+          "Permissions-Policy", "camera=(), geolocation=(), microphone=()",
+          "Referrer-Policy", "no-referrer",
+          "X-Content-Type-Options", "nosniff",
+          "X-Frame-Options", "DENY");
 
   private final List<Channel> listeners = new CopyOnWriteArrayList<>();
   private final List<Accepts> doors = new CopyOnWriteArrayList<>();
@@ -104,10 +119,8 @@ public final class NewestConnections implements NettyServerCustomizer {
       implements NettyServerCustomizer {
     @Override
     public void onStreamPipelineBuilt() {
-      connection
-          .pipeline()
-          .addAfter(ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC, "answer-headers", HEADERS)
-          .addAfter("answer-headers", "request-limits", new RequestLimits(followers));
+      String after = ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC;
+      connection.pipeline().addAfter(after, "request-limits", new RequestLimits(followers));
     }
   }
 
@@ -115,59 +128,16 @@ public final class NewestConnections implements NettyServerCustomizer {
   private final class Accepts extends Newcomers {
     @Override
     protected void accepted(Channel listener, Channel connection) throws SSLException {
-      if (tls.isPresent() && port(listener) == tls.get().port()) {
-        connection
-            .pipeline()
-            .addFirst(
-                tls.get()
-                    .handler(
-                        connection.alloc(),
-                        threads,
-                        (session, site) -> recheck(connection, session, site, () -> {})));
+      int port = listener.localAddress() instanceof InetSocketAddress at ? at.getPort() : -1;
+      if (tls.isPresent() && port == tls.get().port()) {
+        var handler =
+            tls.get()
+                .handler(
+                    connection.alloc(),
+                    threads,
+                    (session, site) -> recheck(connection, session, site, () -> {}));
+        connection.pipeline().addFirst(handler);
       }
-    }
-  }
-
-  private static int port(Channel channel) {
-    return channel.localAddress() instanceof InetSocketAddress at ? at.getPort() : -1;
-  }
-
-  /**
-   * What browsers are told with every answer, errors too: nothing is kept, shown within another
-   * page, or taken for something that it is not. A page that needs more says so itself. There is no
-   * Strict-Transport-Security: it would be about every other port of this host as well.
-   */
-  @Sharable
-  private static final class AnswerHeaders extends ChannelOutboundHandlerAdapter {
-    private static final Map<String, String> ALL =
-        Map.of(
-            "Cache-Control", "no-store",
-            "Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'",
-            "Cross-Origin-Embedder-Policy", "require-corp",
-            "Cross-Origin-Opener-Policy", "same-origin",
-            "Cross-Origin-Resource-Policy", "same-origin",
-            "Permissions-Policy", "camera=(), geolocation=(), microphone=()",
-            "Referrer-Policy", "no-referrer",
-            "X-Content-Type-Options", "nosniff",
-            "X-Frame-Options", "DENY");
-
-    @Override
-    public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-      // An interim answer is a constant of the server.
-      if (message instanceof HttpResponse answer
-          && answer.status().codeClass() != HttpStatusClass.INFORMATIONAL) {
-        if (String.valueOf(answer.headers().get("Content-Type")).startsWith("image/")) {
-          // By an image a dashboard sees whether another site answers.
-          answer.headers().set("Cross-Origin-Resource-Policy", "cross-origin");
-        }
-        ALL.forEach(
-            (name, value) -> {
-              if (!answer.headers().contains(name)) {
-                answer.headers().set(name, value);
-              }
-            });
-      }
-      var unused = context.write(message, promise);
     }
   }
 
@@ -175,7 +145,7 @@ public final class NewestConnections implements NettyServerCustomizer {
    * Hangs up on who sends a body without an end, or the next request before the last answer has
    * left. The server would read that body on and throw it away. One packet holds thousands of
    * requests, whose answers would wait in memory for somebody who does not read. For one
-   * connection.
+   * connection, whose answers get the {@link #HEADERS}.
    */
   private static final class RequestLimits extends ChannelDuplexHandler {
     /**
@@ -219,9 +189,11 @@ public final class NewestConnections implements NettyServerCustomizer {
 
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-      if (message instanceof HttpResponse answer
-          && answer.headers().contains("Content-Type", "text/event-stream", true)) {
-        followers.add(context.channel());
+      if (message instanceof HttpResponse answer && !interim(answer)) {
+        complete(answer.headers());
+        if (answer.headers().contains("Content-Type", "text/event-stream", true)) {
+          followers.add(context.channel());
+        }
       }
       ChannelPromise sent = promise.unvoid();
       if (message instanceof LastHttpContent && !interim(message)) {
@@ -230,7 +202,19 @@ public final class NewestConnections implements NettyServerCustomizer {
       var unused = context.write(message, sent);
     }
 
-    /** {@code 100 Continue} is not the answer yet. */
+    private static void complete(HttpHeaders headers) {
+      if (String.valueOf(headers.get("Content-Type")).startsWith("image/")) {
+        // By an image a dashboard sees whether another site answers.
+        headers.set("Cross-Origin-Resource-Policy", "cross-origin");
+      }
+      for (var header : HEADERS.entrySet()) {
+        if (!headers.contains(header.getKey())) {
+          headers.set(header.getKey(), header.getValue());
+        }
+      }
+    }
+
+    /** {@code 100 Continue} is not the answer yet, and a constant of the server. */
     private static boolean interim(Object message) {
       return message instanceof HttpResponse response
           && response.status().codeClass() == HttpStatusClass.INFORMATIONAL;

@@ -53,36 +53,28 @@ public final class TlsListener {
       ByteBufAllocator memory, Executor threads, BiConsumer<SSLSession, SiteTls> shaken)
       throws SSLException {
     SslHandler handler = context().newHandler(memory, threads);
-    operators.ifPresent(
-        site ->
-            handler
-                .handshakeFuture()
-                .addListener(
-                    done -> {
-                      if (done.isSuccess()) {
-                        shaken.accept(handler.engine().getSession(), site);
-                      }
-                    }));
+    var handshake = handler.handshakeFuture();
+    var unused =
+        handshake.addListener(
+            done -> {
+              if (done.isSuccess() && operators.isPresent()) {
+                shaken.accept(handler.engine().getSession(), operators.get());
+              }
+            });
     handler.setHandshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS);
     return handler;
   }
 
   private synchronized SslContext context() throws SSLException {
-    SslContext made = context;
-    if (made == null) {
-      SslContextBuilder builder =
-          SslContextBuilder.forServer(keys)
-              .sslProvider(SslProvider.JDK)
-              .protocols("TLSv1.3")
-              .sessionTimeout(SESSION_SECONDS);
-      operators.ifPresent(
-          site ->
-              builder
-                  .trustManager(site.trust(PeerRule.anyOperator(site.identity().deployment())))
-                  .clientAuth(ClientAuth.OPTIONAL));
-      made = builder.build();
-      context = made;
+    if (context == null) {
+      var builder = SslContextBuilder.forServer(keys).sslProvider(SslProvider.JDK);
+      if (operators.isPresent()) {
+        SiteTls site = operators.get();
+        builder.trustManager(site.trust(PeerRule.anyOperator(site.identity().deployment())));
+        builder.clientAuth(ClientAuth.OPTIONAL);
+      }
+      context = builder.protocols("TLSv1.3").sessionTimeout(SESSION_SECONDS).build();
     }
-    return made;
+    return context;
   }
 }

@@ -30,11 +30,29 @@ public final class Logins {
   private static final int SESSIONS = 200;
   private static final int SESSIONS_OF_ONE = 10;
 
-  private final KnownTokens tokens;
-  private final WrongTokens wrong = new WrongTokens();
+  /** Wrong tokens from one address in a {@link #WINDOW}, before it is told to wait. */
+  private static final int MOST_WRONG = 10;
+
+  private static final long WINDOW = TimeUnit.MINUTES.toNanos(1);
+  private static final int ADDRESSES = 1_000;
+
+  /** Since when, and how many. */
+  private record Wrong(long since, int count) {}
+
+  /** What is on disk, and what was read then; without tokens when it could not be used. */
+  private record Read(String stamp, Optional<List<Token>> tokens) {}
+
+  private final TokenFile file;
+  private final InstantSource wall;
   private final Optional<OpenIdProvider> provider;
   private final LongSupplier nanos;
   private final List<Session> sessions = new ArrayList<>();
+
+  /** By address, the one that was heard of longest ago first; guarded by itself. */
+  private final LinkedHashMap<String, Wrong> wrong = new LinkedHashMap<>();
+
+  /** Guarded by this. */
+  private @Nullable Read newest;
 
   /**
    * @param provider signs tokens, too
@@ -43,7 +61,8 @@ public final class Logins {
    */
   public Logins(
       TokenFile tokens, Optional<OpenIdProvider> provider, LongSupplier nanos, InstantSource wall) {
-    this.tokens = new KnownTokens(tokens, wall);
+    this.file = tokens;
+    this.wall = wall;
     this.provider = provider;
     this.nanos = nanos;
   }
@@ -59,14 +78,12 @@ public final class Logins {
   }
 
   private Optional<Person> signed(String secret) {
-    return OpenIdProvider.signed(secret)
-        ? provider.flatMap(p -> p.person(secret))
-        : Optional.empty();
+    return provider.filter(p -> OpenIdProvider.signed(secret)).flatMap(p -> p.person(secret));
   }
 
   /** Whether it is still somebody's. */
   public boolean valid(String secret) {
-    return tokens.find(Token.hash(secret)).isPresent() || signed(secret).isPresent();
+    return find(Token.hash(secret)).isPresent() || signed(secret).isPresent();
   }
 
   private static Person person(Token token) {
@@ -74,17 +91,40 @@ public final class Logins {
   }
 
   private Token known(String secret, String from) {
-    Optional<Token> token = tokens.find(Token.hash(secret));
-    if (token.isPresent()) {
-      return token.get();
+    return find(Token.hash(secret)).orElseThrow(() -> wrong(from));
+  }
+
+  /**
+   * Counts wrong tokens by address, so that a program that goes on with an old one is told to wait
+   * and shows in the log. Nobody is kept from logging in by what others try: a right token is
+   * always taken, since 256 random bits are not found by trying.
+   */
+  private Refusal wrong(String from) {
+    long now = nanos.getAsLong();
+    Wrong all;
+    synchronized (wrong) {
+      Wrong before = wrong.get(from);
+      all =
+          before == null || now - before.since() >= WINDOW
+              ? new Wrong(now, 1)
+              : new Wrong(before.since(), before.count() + 1);
+      wrong.putLast(from, all);
+      if (wrong.size() > ADDRESSES) {
+        wrong.pollFirstEntry();
+      }
     }
-    long wait = wrong.wrong(from, nanos.getAsLong());
-    if (wrong.began(from)) {
+    if (all.count() <= MOST_WRONG) {
+      return unknown("this token is not valid, or not any more");
+    }
+    if (all.count() == MOST_WRONG + 1) {
       LOG.warn("{} keeps showing tokens that are not valid", from);
     }
-    throw wait == 0
-        ? Refusal.unknown("this token is not valid, or not any more")
-        : Refusal.tooMany(wait);
+    long seconds = TimeUnit.NANOSECONDS.toSeconds(WINDOW - (now - all.since())) + 1;
+    return new Refusal(
+        HttpStatus.TOO_MANY_REQUESTS,
+        "too many wrong tokens from this address",
+        "a right one is taken at any time",
+        Map.of("Retry-After", Long.toString(seconds)));
   }
 
   /**
@@ -130,7 +170,7 @@ public final class Logins {
 
   /** Who is behind a session; empty when the token it began with is not valid any more. */
   public Optional<Person> person(Session session) {
-    return session.person().or(() -> tokens.find(session.token()).map(Logins::person));
+    return session.person().or(() -> find(session.token()).map(Logins::person));
   }
 
   public void end(Session session) {
@@ -141,129 +181,61 @@ public final class Logins {
 
   /** Nobody showed anything. */
   public static Refusal nobody() {
-    return Refusal.unknown("this needs a login, or a token (Authorization: Bearer)");
+    return unknown("this needs a login, or a token (Authorization: Bearer)");
+  }
+
+  /** Nobody known asks. */
+  private static Refusal unknown(String why) {
+    String remedy = "mpp token add, on a host of this site, makes a token";
+    return new Refusal(HttpStatus.UNAUTHORIZED, why, remedy, Map.of("WWW-Authenticate", "Bearer"));
+  }
+
+  // ---- the tokens of this site ----------------------------------------------------------------
+
+  /**
+   * The token with this hash, if it is valid now. Compares with every one, in constant time.
+   *
+   * @throws Refusal when the file cannot be used
+   */
+  private Optional<Token> find(String hash) {
+    byte[] wanted = hash.getBytes(StandardCharsets.US_ASCII);
+    Token found = null;
+    for (Token t : tokens()) {
+      if (MessageDigest.isEqual(wanted, t.hash().getBytes(StandardCharsets.US_ASCII))) {
+        found = t;
+      }
+    }
+    return Optional.ofNullable(found).filter(t -> t.valid(wall.instant()));
   }
 
   /**
-   * Counts wrong tokens by address, so that a program that goes on with an old one is told to wait
-   * and shows in the log. Nobody is kept from logging in by what others try: a right token is
-   * always taken, since 256 random bits are not found by trying. Thread-safe.
+   * Read again when the file changed. A file that cannot be used lets nobody in: the one before may
+   * have had somebody who was removed since.
    */
-  private static final class WrongTokens {
-    private static final int MOST = 10;
-    private static final long WINDOW = TimeUnit.MINUTES.toNanos(1);
-    private static final int ADDRESSES = 1_000;
-
-    /** Since when, and how many. */
-    private record Count(long since, int wrong) {}
-
-    private final Map<String, Count> counts =
-        new LinkedHashMap<>(16, 0.75f, true) {
-          private static final long serialVersionUID = 1;
-
-          @Override
-          protected boolean removeEldestEntry(Map.Entry<String, Count> eldest) {
-            return size() > ADDRESSES;
-          }
-        };
-
-    /**
-     * Counts one.
-     *
-     * @param now monotonic nanoseconds
-     * @return seconds to wait; 0 while there were few
-     */
-    synchronized long wrong(String address, long now) {
-      Count before = counts.get(address);
-      Count count =
-          before == null || now - before.since() >= WINDOW
-              ? new Count(now, 1)
-              : new Count(before.since(), before.wrong() + 1);
-      counts.put(address, count);
-      return count.wrong() <= MOST
-          ? 0
-          : TimeUnit.NANOSECONDS.toSeconds(WINDOW - (now - count.since())) + 1;
-    }
-
-    /** Whether the last one counted was the first that has to wait. */
-    synchronized boolean began(String address) {
-      Count count = counts.get(address);
-      return count != null && count.wrong() == MOST + 1;
-    }
-  }
-
-  /**
-   * The tokens of this site, read again when the file changed. A file that cannot be used lets
-   * nobody in: the one before may have had somebody who was removed since. Thread-safe.
-   */
-  private static final class KnownTokens {
-    private static final Logger LOG = LoggerFactory.getLogger(KnownTokens.class);
-
-    /** What is on disk, and what was read then; without tokens when it could not be used. */
-    private record Read(String stamp, Optional<List<Token>> tokens) {}
-
-    private final TokenFile file;
-    private final InstantSource wall;
-    private @Nullable Read newest;
-
-    /**
-     * @param wall decides which tokens are over
-     */
-    KnownTokens(TokenFile file, InstantSource wall) {
-      this.file = file;
-      this.wall = wall;
-    }
-
-    /**
-     * The token with this hash, if it is valid now. Compares with every one, in constant time.
-     *
-     * @throws Refusal when the file cannot be used
-     */
-    Optional<Token> find(String hash) {
-      byte[] wanted = hash.getBytes(StandardCharsets.US_ASCII);
-      Token found = null;
-      for (Token t : tokens()) {
-        if (MessageDigest.isEqual(wanted, t.hash().getBytes(StandardCharsets.US_ASCII))) {
-          found = t;
-        }
-      }
-      return Optional.ofNullable(found).filter(t -> t.valid(wall.instant()));
-    }
-
-    private synchronized List<Token> tokens() {
-      String stamp = stamp();
-      Read read = newest;
-      if (read == null || !read.stamp().equals(stamp)) {
-        read = new Read(stamp, read());
-        newest = read;
-      }
-      return read.tokens()
-          .orElseThrow(
-              () ->
-                  Refusal.of(
-                      HttpStatus.SERVICE_UNAVAILABLE,
-                      "this node cannot use its file of tokens",
-                      "its log says why"));
-    }
-
-    private Optional<List<Token>> read() {
+  private synchronized List<Token> tokens() {
+    String stamp = stamp();
+    if (newest == null || !newest.stamp().equals(stamp)) {
       try {
-        return Optional.of(file.read());
+        newest = new Read(stamp, Optional.of(file.read()));
       } catch (IOException e) {
         LOG.error("nobody can log in by HTTP: {}", e.toString());
-        return Optional.empty();
+        newest = new Read(stamp, Optional.empty());
       }
     }
+    String why = "this node cannot use its file of tokens";
+    return newest
+        .tokens()
+        .orElseThrow(() -> Refusal.of(HttpStatus.SERVICE_UNAVAILABLE, why, "its log says why"));
+  }
 
-    /** Another one after every change, of the permissions too. */
-    private String stamp() {
-      try {
-        BasicFileAttributes a = Files.readAttributes(file.path(), BasicFileAttributes.class);
-        Object changed = Files.getAttribute(file.path(), "unix:ctime");
-        return a.lastModifiedTime() + " " + a.size() + " " + a.fileKey() + " " + changed;
-      } catch (IOException | UnsupportedOperationException e) {
-        return e.getClass().getName();
-      }
+  /** Another one after every change, of the permissions too. */
+  private String stamp() {
+    try {
+      BasicFileAttributes a = Files.readAttributes(file.path(), BasicFileAttributes.class);
+      Object changed = Files.getAttribute(file.path(), "unix:ctime");
+      return a.lastModifiedTime() + " " + a.size() + " " + a.fileKey() + " " + changed;
+    } catch (IOException | UnsupportedOperationException e) {
+      return e.getClass().getName();
     }
   }
 }

@@ -1,5 +1,7 @@
 package dev.mpp.node.http.login;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.jwk.source.JWKSource;
@@ -19,12 +21,9 @@ import dev.mpp.core.text.PlainText;
 import dev.mpp.tls.Trust;
 import io.micronaut.http.HttpStatus;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.text.ParseException;
 import java.util.Base64;
 import java.util.Collection;
@@ -38,6 +37,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
@@ -58,26 +58,38 @@ public final class OpenIdProvider {
   private static final Pattern NAME = Pattern.compile("[\\p{L}\\p{N}._@+ -]{1,64}");
 
   private static final Set<JWSAlgorithm> SIGNATURES =
-      Set.of(
-          JWSAlgorithm.RS256,
-          JWSAlgorithm.RS384,
-          JWSAlgorithm.RS512,
-          JWSAlgorithm.PS256,
-          JWSAlgorithm.PS384,
-          JWSAlgorithm.PS512,
-          JWSAlgorithm.ES256,
-          JWSAlgorithm.ES384,
-          JWSAlgorithm.ES512);
+      Stream.of("RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512")
+          .map(JWSAlgorithm::parse)
+          .collect(Collectors.toUnmodifiableSet());
+
+  private static final Logger LOG = LoggerFactory.getLogger(OpenIdProvider.class);
+  private static final int TIMEOUT_MILLIS = 3_000;
+  private static final int LARGEST = 256 << 10;
+  private static final long KEYS_FRESH_MILLIS = TimeUnit.MINUTES.toMillis(15);
+
+  /** After a failure everybody else is told so at once for this long. */
+  private static final long PAUSE = TimeUnit.SECONDS.toNanos(10);
+
+  private static final long WARNINGS_APART = TimeUnit.MINUTES.toNanos(1);
+  private static final String METADATA = "/.well-known/openid-configuration";
+
+  /** What the provider says of itself. Its keys are kept when it does not answer any more. */
+  private record Metadata(URI authorize, URI token, JWKSource<SecurityContext> keys) {}
 
   private final OpenIdClient client;
-  private final ProviderClient provider;
+  private final LongSupplier nanos;
+
+  // Guarded by this.
+  private @Nullable Metadata metadata;
+  private @Nullable Long failedAt;
+  private @Nullable Long warnedAt;
 
   /**
    * @param nanos monotonic
    */
   public OpenIdProvider(OpenIdClient client, LongSupplier nanos) {
     this.client = client;
-    this.provider = new ProviderClient(client, nanos);
+    this.nanos = nanos;
   }
 
   /**
@@ -97,8 +109,8 @@ public final class OpenIdProvider {
     asked.put("nonce", derived("nonce", secret));
     asked.put("code_challenge", challenge(derived("verifier", secret)));
     asked.put("code_challenge_method", "S256");
-    URI at = provider.metadata().authorize();
-    return URI.create(at + (at.getRawQuery() == null ? "?" : "&") + ProviderClient.form(asked));
+    URI at = metadata().authorize();
+    return URI.create(at + (at.getRawQuery() == null ? "?" : "&") + form(asked));
   }
 
   /**
@@ -120,10 +132,10 @@ public final class OpenIdProvider {
     asked.put("redirect_uri", back.toString());
     asked.put("code_verifier", derived("verifier", secret));
     try {
-      Object token = provider.redeem(asked).get("id_token");
+      Object token = redeem(asked).get("id_token");
       return person(claims(String.valueOf(token), derived("nonce", secret)));
     } catch (BadJOSEException | ParseException e) {
-      provider.warn("what the provider answered is not valid: " + e.getMessage());
+      warn("what the provider answered is not valid: " + e.getMessage());
       throw Refusal.of(
           HttpStatus.BAD_GATEWAY, "what the OpenID provider answered is not valid", "see the log");
     }
@@ -163,24 +175,23 @@ public final class OpenIdProvider {
     if (nonce != null) {
       exact.claim("nonce", nonce);
     }
-    DefaultJWTClaimsVerifier<SecurityContext> rules =
-        new DefaultJWTClaimsVerifier<>(client.id(), exact.build(), Set.of("sub", "exp"));
+    var rules =
+        new DefaultJWTClaimsVerifier<SecurityContext>(
+            client.id(), exact.build(), Set.of("sub", "exp"));
     rules.setMaxClockSkew(CLOCK_SECONDS);
     DefaultJWTProcessor<SecurityContext> judge = new DefaultJWTProcessor<>();
-    judge.setJWSKeySelector(
-        new JWSVerificationKeySelector<>(SIGNATURES, provider.metadata().keys()));
+    judge.setJWSKeySelector(new JWSVerificationKeySelector<>(SIGNATURES, metadata().keys()));
     judge.setJWTClaimsSetVerifier(rules);
     try {
       JWTClaimsSet claims = judge.process(token, null);
       // For the library a claim is there when its name is.
-      if (claims.getExpirationTime() == null
-          || claims.getSubject() == null
-          || claims.getSubject().isBlank()) {
+      String subject = claims.getSubject();
+      if (claims.getExpirationTime() == null || subject == null || subject.isBlank()) {
         throw new BadJWTException("it says not whose it is, or not when it ends");
       }
       return claims;
     } catch (JOSEException e) {
-      throw provider.silent(e);
+      throw silent(e);
     }
   }
 
@@ -209,15 +220,11 @@ public final class OpenIdProvider {
   }
 
   /** A claim may be within others: {@code realm_access.roles}. */
-  private static Collection<?> values(Map<String, Object> claims, String name) {
+  private static Collection<?> values(Map<?, ?> claims, String name) {
     Object found = claims.get(name);
     int dot = name.indexOf('.');
     if (found == null && dot > 0 && claims.get(name.substring(0, dot)) instanceof Map<?, ?> inner) {
-      Map<String, Object> texts =
-          inner.entrySet().stream()
-              .filter(e -> e.getValue() != null)
-              .collect(Collectors.toMap(e -> String.valueOf(e.getKey()), Map.Entry::getValue));
-      return values(texts, name.substring(dot + 1));
+      return values(inner, name.substring(dot + 1));
     }
     return found instanceof Collection<?> several
         ? several
@@ -232,185 +239,150 @@ public final class OpenIdProvider {
     return Base64.getUrlEncoder().withoutPadding().encodeToString(Token.sha256(verifier));
   }
 
+  // ---- questions to the provider, of which each ends after some seconds -----------------------
+
   /**
-   * Asks an OpenID provider: where it has what, its keys, and for the tokens that a code stands
-   * for. Each question ends after some seconds. Thread-safe.
+   * Asks once; what came is kept.
+   *
+   * @throws Refusal when the provider does not answer
    */
-  private static final class ProviderClient {
-    private static final Logger LOG = LoggerFactory.getLogger(ProviderClient.class);
-    private static final int TIMEOUT_MILLIS = 3_000;
-    private static final int LARGEST = 256 << 10;
-    private static final long KEYS_FRESH_MILLIS = TimeUnit.MINUTES.toMillis(15);
-
-    /** After a failure everybody else is told so at once for this long. */
-    private static final long PAUSE = TimeUnit.SECONDS.toNanos(10);
-
-    private static final long WARNINGS_APART = TimeUnit.MINUTES.toNanos(1);
-    private static final String METADATA = "/.well-known/openid-configuration";
-
-    /** What the provider says of itself. Its keys are kept when it does not answer any more. */
-    record Metadata(URI authorize, URI token, JWKSource<SecurityContext> keys) {}
-
-    private final OpenIdClient client;
-    private final LongSupplier nanos;
-    private @Nullable Metadata metadata;
-    private @Nullable Long failedAt;
-    private @Nullable Long warnedAt;
-
-    ProviderClient(OpenIdClient client, LongSupplier nanos) {
-      this.client = client;
-      this.nanos = nanos;
+  private synchronized Metadata metadata() {
+    if (metadata != null) {
+      return metadata;
     }
-
-    /**
-     * Asks once; what came is kept.
-     *
-     * @throws Refusal when the provider does not answer
-     */
-    synchronized Metadata metadata() {
-      Metadata known = metadata;
-      if (known != null) {
-        return known;
-      }
-      if (failedAt != null && nanos.getAsLong() - failedAt < PAUSE) {
-        throw silent(null);
-      }
-      try {
-        known = discovered();
-        metadata = known;
-        return known;
-      } catch (IOException | ParseException | IllegalArgumentException e) {
-        failedAt = nanos.getAsLong();
-        throw silent(e);
-      }
+    if (failedAt != null && nanos.getAsLong() - failedAt < PAUSE) {
+      throw silent(null);
     }
+    try {
+      metadata = discovered();
+      return metadata;
+    } catch (IOException | ParseException | IllegalArgumentException e) {
+      failedAt = nanos.getAsLong();
+      throw silent(e);
+    }
+  }
 
-    private Metadata discovered() throws IOException, ParseException {
-      DefaultResourceRetriever web =
-          new DefaultResourceRetriever(TIMEOUT_MILLIS, TIMEOUT_MILLIS, LARGEST, true, sockets());
-      String issuer = client.issuer().toString();
-      URI at = URI.create(issuer.replaceFirst("/$", "") + METADATA);
-      Map<String, Object> said =
-          JSONObjectUtils.parse(web.retrieveResource(at.toURL()).getContent());
-      if (!issuer.equals(said.get("issuer"))) {
-        throw new IOException(
-            "%s is of the issuer %s; write that into mpp.yml"
-                .formatted(at, PlainText.line(String.valueOf(said.get("issuer")), 200)));
+  private Metadata discovered() throws IOException, ParseException {
+    var web =
+        new DefaultResourceRetriever(TIMEOUT_MILLIS, TIMEOUT_MILLIS, LARGEST, true, sockets());
+    String issuer = client.issuer().toString();
+    URI at = URI.create(issuer.replaceFirst("/$", "") + METADATA);
+    Map<String, Object> said = JSONObjectUtils.parse(web.retrieveResource(at.toURL()).getContent());
+    if (!issuer.equals(said.get("issuer"))) {
+      throw new IOException(
+          "%s is of the issuer %s; write that into mpp.yml"
+              .formatted(at, PlainText.line(String.valueOf(said.get("issuer")), 200)));
+    }
+    JWKSource<SecurityContext> keys =
+        JWKSourceBuilder.create(address(said, "jwks_uri").toURL(), web)
+            .cache(KEYS_FRESH_MILLIS, 2 * TIMEOUT_MILLIS)
+            .refreshAheadCache(false)
+            .outageTolerantForever()
+            .build();
+    return new Metadata(
+        address(said, "authorization_endpoint"), address(said, "token_endpoint"), keys);
+  }
+
+  private URI address(Map<String, Object> said, String key) throws IOException {
+    URI at = URI.create(String.valueOf(said.get(key)));
+    boolean secure =
+        "https".equals(at.getScheme())
+            || ("http".equals(client.issuer().getScheme()) // on loopback
+                && Objects.equals(client.issuer().getHost(), at.getHost()));
+    if (!secure) {
+      throw new IOException("it has no " + key + " that begins with https://");
+    }
+    return at;
+  }
+
+  private @Nullable SSLSocketFactory sockets() throws IOException {
+    return client.authority().isEmpty() ? null : Trust.of(client.authority()).getSocketFactory();
+  }
+
+  /**
+   * Gives a code for tokens.
+   *
+   * @param asked the request without what says who asks
+   * @throws Refusal when the provider refuses, or does not answer
+   */
+  private Map<String, Object> redeem(Map<String, String> asked) throws ParseException {
+    URI at = metadata().token();
+    try {
+      HttpURLConnection connection = (HttpURLConnection) at.toURL().openConnection();
+      SSLSocketFactory sockets = sockets();
+      if (sockets != null && connection instanceof HttpsURLConnection secure) {
+        secure.setSSLSocketFactory(sockets);
       }
-      JWKSource<SecurityContext> keys =
-          JWKSourceBuilder.create(address(said, "jwks_uri").toURL(), web)
-              .cache(KEYS_FRESH_MILLIS, 2 * TIMEOUT_MILLIS)
-              .refreshAheadCache(false)
-              .outageTolerantForever()
-              .build();
-      return new Metadata(
-          address(said, "authorization_endpoint"), address(said, "token_endpoint"), keys);
-    }
-
-    private URI address(Map<String, Object> said, String key) throws IOException {
-      URI at = URI.create(String.valueOf(said.get(key)));
-      boolean secure =
-          "https".equals(at.getScheme())
-              || ("http".equals(client.issuer().getScheme()) // on loopback
-                  && Objects.equals(client.issuer().getHost(), at.getHost()));
-      if (!secure) {
-        throw new IOException("it has no " + key + " that begins with https://");
+      connection.setConnectTimeout(TIMEOUT_MILLIS);
+      connection.setReadTimeout(TIMEOUT_MILLIS);
+      connection.setInstanceFollowRedirects(false);
+      connection.setDoOutput(true);
+      connection.setRequestProperty("Accept", "application/json");
+      if (client.secret().isPresent()) {
+        String secret = client.secret().get().reveal();
+        byte[] login = (encoded(client.id()) + ":" + encoded(secret)).getBytes(UTF_8);
+        connection.setRequestProperty(
+            "Authorization", "Basic " + Base64.getEncoder().encodeToString(login));
+      } else {
+        asked.put("client_id", client.id());
       }
-      return at;
-    }
-
-    private @Nullable SSLSocketFactory sockets() throws IOException {
-      return client.authority().isEmpty() ? null : Trust.of(client.authority()).getSocketFactory();
-    }
-
-    /**
-     * Gives a code for tokens.
-     *
-     * @param asked the request without what says who asks
-     * @throws Refusal when the provider refuses, or does not answer
-     */
-    Map<String, Object> redeem(Map<String, String> asked) throws ParseException {
-      URI at = metadata().token();
-      try {
-        HttpURLConnection connection = (HttpURLConnection) at.toURL().openConnection();
-        SSLSocketFactory sockets = sockets();
-        if (sockets != null && connection instanceof HttpsURLConnection secure) {
-          secure.setSSLSocketFactory(sockets);
+      try (var out = connection.getOutputStream()) {
+        out.write(form(asked).getBytes(UTF_8));
+      }
+      boolean good = connection.getResponseCode() == HttpURLConnection.HTTP_OK;
+      try (var in = good ? connection.getInputStream() : connection.getErrorStream()) {
+        byte[] body = in == null ? new byte[0] : in.readNBytes(LARGEST);
+        Map<String, Object> said = JSONObjectUtils.parse(new String(body, UTF_8));
+        if (good) {
+          return said;
         }
-        connection.setConnectTimeout(TIMEOUT_MILLIS);
-        connection.setReadTimeout(TIMEOUT_MILLIS);
-        connection.setInstanceFollowRedirects(false);
-        connection.setDoOutput(true);
-        connection.setRequestProperty("Accept", "application/json");
-        if (client.secret().isPresent()) {
-          String secret = client.secret().get().reveal();
-          String login = encoded(client.id()) + ":" + encoded(secret);
-          connection.setRequestProperty(
-              "Authorization",
-              "Basic "
-                  + Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8)));
-        } else {
-          asked.put("client_id", client.id());
-        }
-        try (OutputStream out = connection.getOutputStream()) {
-          out.write(form(asked).getBytes(StandardCharsets.UTF_8));
-        }
-        boolean good = connection.getResponseCode() == HttpURLConnection.HTTP_OK;
-        try (InputStream in = good ? connection.getInputStream() : connection.getErrorStream()) {
-          byte[] body = in == null ? new byte[0] : in.readNBytes(LARGEST);
-          Map<String, Object> said =
-              JSONObjectUtils.parse(new String(body, StandardCharsets.UTF_8));
-          if (good) {
-            return said;
-          }
-          throw refused(said.get("error"));
-        } finally {
-          connection.disconnect();
-        }
-      } catch (IOException e) {
-        throw silent(e);
+        throw refused(said.get("error"));
+      } finally {
+        connection.disconnect();
       }
+    } catch (IOException e) {
+      throw silent(e);
     }
+  }
 
-    private Refusal refused(@Nullable Object error) {
-      String word = PlainText.line(String.valueOf(error), 60);
-      warn("the provider refuses a login: " + word);
-      return Refusal.of(
-          HttpStatus.BAD_GATEWAY,
-          "the OpenID provider refuses this login: " + word,
-          word.equals("invalid_client")
-              ? "compare client-id and client-secret of https.openid in mpp.yml with what it has"
-              : "log in again");
-    }
+  private Refusal refused(@Nullable Object error) {
+    String word = PlainText.line(String.valueOf(error), 60);
+    warn("the provider refuses a login: " + word);
+    return Refusal.of(
+        HttpStatus.BAD_GATEWAY,
+        "the OpenID provider refuses this login: " + word,
+        word.equals("invalid_client")
+            ? "compare client-id and client-secret of https.openid in mpp.yml with what it has"
+            : "log in again");
+  }
 
-    Refusal silent(@Nullable Exception why) {
-      if (why != null) {
-        warn("the provider does not answer as it should: " + why);
-      }
-      return Refusal.of(
-          HttpStatus.SERVICE_UNAVAILABLE,
-          "the OpenID provider does not answer as it should; the log says more",
-          "log in with a token of mpp token meanwhile");
+  private Refusal silent(@Nullable Exception why) {
+    if (why != null) {
+      warn("the provider does not answer as it should: " + why);
     }
+    return Refusal.of(
+        HttpStatus.SERVICE_UNAVAILABLE,
+        "the OpenID provider does not answer as it should; the log says more",
+        "log in with a token of mpp token meanwhile");
+  }
 
-    /** Whoever reaches the port can cause these, so that the log has one a minute. */
-    synchronized void warn(String what) {
-      long now = nanos.getAsLong();
-      if (warnedAt == null || now - warnedAt >= WARNINGS_APART) {
-        warnedAt = now;
-        LOG.warn("login by {}: {}", client.issuer(), what);
-      }
+  /** Whoever reaches the port can cause these, so that the log has one a minute. */
+  private synchronized void warn(String what) {
+    long now = nanos.getAsLong();
+    if (warnedAt == null || now - warnedAt >= WARNINGS_APART) {
+      warnedAt = now;
+      LOG.warn("login by {}: {}", client.issuer(), what);
     }
+  }
 
-    /** As in the address of a page and the body of a form. */
-    static String form(Map<String, String> fields) {
-      return fields.entrySet().stream()
-          .map(e -> e.getKey() + "=" + encoded(e.getValue()))
-          .collect(Collectors.joining("&"));
-    }
+  /** As in the address of a page and the body of a form. */
+  private static String form(Map<String, String> fields) {
+    return fields.entrySet().stream()
+        .map(e -> e.getKey() + "=" + encoded(e.getValue()))
+        .collect(Collectors.joining("&"));
+  }
 
-    private static String encoded(String text) {
-      return URLEncoder.encode(text, StandardCharsets.UTF_8);
-    }
+  private static String encoded(String text) {
+    return URLEncoder.encode(text, UTF_8);
   }
 }

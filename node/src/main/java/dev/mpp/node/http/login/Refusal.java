@@ -11,7 +11,7 @@ public final class Refusal extends HttpStatusException {
   private final String remedy;
   private final transient Map<String, String> headers;
 
-  private Refusal(HttpStatus status, String why, String remedy, Map<String, String> headers) {
+  Refusal(HttpStatus status, String why, String remedy, Map<String, String> headers) {
     super(status, why);
     this.remedy = remedy;
     this.headers = Map.copyOf(headers);
@@ -33,21 +33,13 @@ public final class Refusal extends HttpStatusException {
     return new Refusal(status, why, remedy, Map.of());
   }
 
-  /** Nobody known asks. */
-  static Refusal unknown(String why) {
-    return new Refusal(
-        HttpStatus.UNAUTHORIZED,
-        why,
-        "mpp token add, on a host of this site, makes a token",
-        Map.of("WWW-Authenticate", "Bearer"));
+  public static Refusal badRequest(String why) {
+    return of(HttpStatus.BAD_REQUEST, why);
   }
 
-  static Refusal tooMany(long seconds) {
-    return new Refusal(
-        HttpStatus.TOO_MANY_REQUESTS,
-        "too many wrong tokens from this address",
-        "a right one is taken at any time",
-        Map.of("Retry-After", Long.toString(seconds)));
+  /** As if there were no such path. */
+  public static Refusal nothing() {
+    return of(HttpStatus.NOT_FOUND, "there is nothing here");
   }
 
   public String remedy() {

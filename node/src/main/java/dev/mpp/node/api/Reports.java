@@ -1,0 +1,498 @@
+package dev.mpp.node.api;
+
+import dev.mpp.core.explain.FailoverPlan;
+import dev.mpp.core.explain.FailoverPlan.Part;
+import dev.mpp.core.explain.Fault;
+import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.lease.LeaseEntry;
+import dev.mpp.core.lease.Management;
+import dev.mpp.core.model.Guard;
+import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.SiteView;
+import dev.mpp.core.model.SiteView.PoolView;
+import dev.mpp.core.model.State;
+import dev.mpp.core.ready.Standby;
+import dev.mpp.core.text.Elapsed;
+import dev.mpp.node.api.control.NodeControl;
+import dev.mpp.node.snapshot.Chronicle;
+import dev.mpp.node.snapshot.NodeSnapshot;
+import dev.mpp.node.snapshot.NodeSnapshot.Peer;
+import dev.mpp.node.snapshot.NodeSnapshot.Service;
+import dev.mpp.node.snapshot.ServiceVerdict;
+import dev.mpp.node.wire.ViewCodec;
+import dev.mpp.proto.v1.CheckpointsReply;
+import dev.mpp.proto.v1.FailoverOutcome;
+import dev.mpp.proto.v1.MembersReply;
+import dev.mpp.proto.v1.PlanFailoverReply;
+import dev.mpp.proto.v1.PlanFailoverRequest;
+import dev.mpp.proto.v1.PoolsReply;
+import dev.mpp.proto.v1.ReadyReply;
+import dev.mpp.proto.v1.ServerReadiness;
+import dev.mpp.proto.v1.ServiceReadiness;
+import dev.mpp.proto.v1.ServiceStatus;
+import dev.mpp.proto.v1.SitePart;
+import dev.mpp.proto.v1.StatusReply;
+import dev.mpp.proto.v1.Verdict;
+import dev.mpp.proto.v1.WhyNotReply;
+import dev.mpp.proto.v1.WhyNotRequest;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The answers to questions that only read, from one snapshot: monotonic instants become durations.
+ *
+ * @param now of the clock that the snapshot's instants come from
+ * @param wallMillis the same instant for display
+ */
+record Reports(NodeControl control, NodeSnapshot snapshot, long now, long wallMillis) {
+  /** In the warning of an ACTIVE server ({@code NodeWarnings}). */
+  private static final String STRANGER = "too many acknowledge";
+
+  static String name(Optional<SiteId> site) {
+    return site.map(SiteId::name).orElse("");
+  }
+
+  private static long millis(long nanos) {
+    return Math.floorDiv(nanos, 1_000_000);
+  }
+
+  /** Milliseconds since an instant; empty for {@link Long#MIN_VALUE}, which is never. */
+  private Optional<Long> age(long instant) {
+    return instant == Long.MIN_VALUE ? Optional.empty() : Optional.of(millis(now - instant));
+  }
+
+  private SiteId here() {
+    return snapshot.local().site();
+  }
+
+  /** When a site said what is known of it. */
+  private long saidAt(SiteId site) {
+    return site.equals(here())
+        ? snapshot.takenAt()
+        : snapshot.peer(site).map(Peer::heardAt).orElse(Long.MIN_VALUE);
+  }
+
+  private List<Standby> standbys(ServiceName service) {
+    return snapshot.standbys(service, now, control.traits());
+  }
+
+  // ---- what there is ------------------------------------------------------------------------
+
+  StatusReply status() {
+    var b =
+        StatusReply.newBuilder()
+            .setWallMillis(wallMillis)
+            .setAgeMillis(millis(now - snapshot.takenAt()))
+            .setStale(now - snapshot.takenAt() > NodeSnapshot.SILENT_NANOS)
+            .setLocal(view(snapshot.local()))
+            .setInsecure(snapshot.insecure())
+            .addAllAlarms(control.alarms())
+            .addAllOutboundDns(control.outbound())
+            .setLastEventSequence(snapshot.lastEventSequence());
+    b.getLedgerBuilder()
+        .setLeader(snapshot.ledger().leader())
+        .setRole(snapshot.ledger().role())
+        .setTerm(snapshot.ledger().term())
+        .setAppliedIndex(snapshot.ledger().appliedIndex());
+    age(snapshot.ledgerFreshAt()).ifPresent(b.getLedgerBuilder()::setFreshAgeMillis);
+    for (Peer p : snapshot.peers()) {
+      var peer = b.addPeersBuilder().setSite(p.site().name()).setWitness(p.witness());
+      peer.setConnected(p.connected()).setRttMicros(p.rttMicros()).setStale(!p.fresh(now));
+      age(p.heardAt()).ifPresent(peer::setHeardAgeMillis);
+      p.view().ifPresent(v -> peer.setView(view(v)));
+    }
+    snapshot.services().forEach(v -> b.addServices(service(v)));
+    for (var order : snapshot.siteOrders().entrySet()) {
+      b.addSiteOrdersBuilder()
+          .setSite(order.getKey().name())
+          .setMode(order.getValue().mode().name().toLowerCase(Locale.ROOT))
+          .setBy(order.getValue().by())
+          .setReason(order.getValue().reason());
+    }
+    if (snapshot.twin().isPresent()) {
+      NodeSnapshot.Twin t = snapshot.twin().get();
+      var twin = b.getTwinBuilder().setUp(t.up()).setSentence(t.sentence());
+      age(t.heardAt()).ifPresent(twin::setHeardAgeMillis);
+      t.view().ifPresent(v -> twin.setView(ViewCodec.encode(v)));
+    }
+    return b.build();
+  }
+
+  /** A site's view, with what only this node knows of it. */
+  private dev.mpp.proto.v1.SiteView view(SiteView v) {
+    dev.mpp.proto.v1.SiteView.Builder b = ViewCodec.encode(v).toBuilder();
+    for (int p = 0; p < v.pools().size(); p++) {
+      SiteView.PoolView pool = v.pools().get(p);
+      for (int n = 0; n < pool.nodes().size(); n++) {
+        var server = b.getPoolsBuilder(p).getNodesBuilder(n);
+        control
+            .chronicle()
+            .stays(v.site(), pool.service(), pool.nodes().get(n).address(), now)
+            .ifPresent(millis -> server.setSinceWallMillis(wallMillis - millis));
+      }
+    }
+    return b.build();
+  }
+
+  private ServiceStatus service(Service v) {
+    LeaseEntry entry = v.entry();
+    var b =
+        ServiceStatus.newBuilder()
+            .setService(v.name().name())
+            .setEpoch(entry.epoch())
+            .setHolder(name(entry.holder()))
+            .setIncarnation(entry.incarnation())
+            .setRenewal(entry.renewal())
+            .setServing(entry.serving())
+            .setServedBy(name(entry.servedBy()))
+            .setHolding(v.holding())
+            .setActive(name(v.active(now)))
+            .setObserved(snapshot.observes(v))
+            .setReleasing(
+                entry.settings().is(Management.Mode.RELEASING) ? name(entry.servedBy()) : "")
+            .setSentence(v.sentence())
+            .setNobodyElse(snapshot.nobodyElse(v, now).orElse(""))
+            .setDiffers(Standby.summary(standbys(v.name())));
+    ServiceVerdict verdict = ServiceVerdict.of(snapshot, v, control.chronicle(), now);
+    b.getVerdictBuilder()
+        .setLevel(Verdict.Level.valueOf(verdict.level().name()))
+        .setSentence(verdict.sentence())
+        .setWhat(verdict.what())
+        .setData(verdict.data())
+        .setRemedy(verdict.remedy());
+    verdict.lasts().ifPresent(ms -> b.getVerdictBuilder().setSinceWallMillis(wallMillis - ms));
+    entry.paused().ifPresent(p -> b.getPausedBuilder().setBy(p.by()).setReason(p.reason()));
+    entry.settings().preferred().ifPresent(p -> b.setPreferred(p.name()));
+    if (entry.switchover().isPresent()) {
+      var m = entry.switchover().get();
+      var moving = b.getMovingBuilder().setId(m.id()).setTarget(m.target().name());
+      moving.setBy(m.by()).setReason(m.reason()).setHandedOver(m.position().isPresent());
+    }
+    entry.inSync().forEach(site -> b.addInSync(site.name()));
+    if (v.leaseEnd() != Long.MIN_VALUE) {
+      b.setLeaseLeftMillis(millis(v.leaseEnd() - now));
+    }
+    if (v.holding()) {
+      b.setOwnLeftMillis(millis(v.validUntil() - now));
+    }
+    for (NodeSnapshot.SiteAddress a : v.addresses()) {
+      List<String> addresses = a.addresses().isEmpty() ? a.all() : a.addresses();
+      b.addAddressesBuilder().setSite(a.site().name()).addAllAddresses(addresses);
+    }
+    return b.build();
+  }
+
+  /** Those that are configured, and what is stored of others. */
+  PoolsReply pools() {
+    PoolsReply.Builder b = PoolsReply.newBuilder().addAllPools(control.pools());
+    for (NodeControl.Stored s : control.stored()) {
+      b.addStoredBuilder()
+          .setService(s.service().name())
+          .setPool(s.pool())
+          .setNode(s.node().toString())
+          .setState(ViewCodec.encode(s.state()))
+          .setStatus(ViewCodec.encode(s.status()))
+          .setLastWallMillis(s.lastWallMillis())
+          .setOverride(s.override());
+    }
+    return b.build();
+  }
+
+  /** Those that are configured, with their results. */
+  CheckpointsReply checkpoints() {
+    var results = ViewCodec.encode(snapshot.local()).getCheckpointsList();
+    var b = CheckpointsReply.newBuilder().addAllCheckpoints(control.checkpoints().list());
+    for (var each : b.getCheckpointsBuilderList()) {
+      for (var v : results) {
+        if (v.getSpec().equals(each.getView().getSpec())) {
+          each.setView(v);
+          if (v.getLastWallMillis() > 0) {
+            each.setAgeMillis(Math.max(0, wallMillis - v.getLastWallMillis()));
+          }
+        }
+      }
+    }
+    return b.build();
+  }
+
+  MembersReply members() {
+    return MembersReply.newBuilder().addAllVoters(control.voters()).build();
+  }
+
+  // ---- why a site is not ACTIVE ---------------------------------------------------------------
+
+  /** By what the site said of itself, which alone knows its nodes, with the age of that. */
+  WhyNotReply whyNot(WhyNotRequest request) {
+    Targets targets = new Targets(snapshot);
+    ServiceName name = targets.service(request.getService());
+    Service service = snapshot.service(name);
+    SiteId site = request.getSite().isEmpty() ? here() : targets.site(request.getSite());
+    Optional<Peer> peer = snapshot.peer(site);
+    Optional<SiteView> view = peer.map(Peer::view).orElse(Optional.of(snapshot.local()));
+    long age = now - saidAt(site);
+    boolean heard = view.isPresent() && saidAt(site) != Long.MIN_VALUE;
+    boolean stale = peer.map(p -> !p.fresh(now)).orElse(age > NodeSnapshot.SILENT_NANOS);
+    boolean witness = peer.map(Peer::witness).orElse(snapshot.local().witness());
+    boolean active = service.active(now).equals(Optional.of(site));
+    Optional<PoolView> pool = view.flatMap(v -> v.pool(name));
+    List<Guard> guards = new ArrayList<>();
+    if (stale) {
+      guards.add(silent(site, heard, age));
+    }
+    if (pool.isPresent()) {
+      guards.addAll(pool.get().guards());
+    } else if (witness) {
+      String why = "a witness votes, and has no servers";
+      guards.add(new Guard(Guard.Kind.NO_POOL, site + " is a witness", why));
+    } else if (!stale) {
+      String remedy = "services: in mpp.yml says which sites have it";
+      guards.add(new Guard(Guard.Kind.NO_POOL, site + " has no pool of " + name, remedy));
+    }
+    List<Standby> standbys = standbys(name).stream().filter(s -> s.site().equals(site)).toList();
+    WhyNotReply.Builder b =
+        WhyNotReply.newBuilder()
+            .setService(name.name())
+            .setSite(site.name())
+            .setEpoch(service.entry().epoch())
+            .setActiveSite(name(service.active(now)))
+            .setServing(service.entry().serving())
+            .setAskedSite(here().name())
+            .setInsecure(snapshot.insecure())
+            .setReason(pool.map(PoolView::reason).orElse(""))
+            .setHint(active ? "" : Standby.summary(standbys))
+            .setActive(active)
+            .setStale(stale);
+    if (heard) {
+      b.setAgeMillis(millis(age));
+    }
+    // A silent site may have the role: its lease is the evidence, not what it said last.
+    if (!active || !service.entry().serving() || stale) {
+      causes(guards, service, site).forEach(g -> b.addGuards(ViewCodec.encode(explained(g, name))));
+    }
+    return b.build();
+  }
+
+  private Guard silent(SiteId site, boolean heard, long age) {
+    String lasts = Elapsed.seconds(age);
+    if (site.equals(here())) {
+      return new Guard(
+          Guard.Kind.SILENT,
+          site + " has decided nothing for " + lasts + ": its loop is stuck",
+          "restart MPP there; what follows is what was so then");
+    }
+    return new Guard(
+        Guard.Kind.SILENT,
+        heard
+            ? here() + " has not heard " + site + " for " + lasts
+            : here() + " has never heard " + site + " since it started",
+        "start MPP there, or repair the way to it; or ask a node that hears it (mpp list site)");
+  }
+
+  /**
+   * Without what only follows from a server that has failed, or from the silence of the site: it
+   * ends with them, and what helps against it would be refused until then.
+   */
+  private List<Guard> causes(List<Guard> all, Service service, SiteId site) {
+    if (!all.isEmpty() && all.getFirst().kind() == Guard.Kind.SILENT) {
+      return all.stream()
+          .filter(g -> g.kind() == Guard.Kind.SILENT || g.kind() == Guard.Kind.NO_POOL)
+          .toList();
+    }
+    if (all.stream().noneMatch(g -> g.kind() == Guard.Kind.NO_CANDIDATE)) {
+      return all;
+    }
+    List<Fault> failed =
+        Chronicle.faults(snapshot, service, site, now).stream()
+            .filter(f -> f.server().isPresent() && f.what().compareTo(Fault.What.TAKEN_OUT) <= 0)
+            .toList();
+    List<Guard> causes = new ArrayList<>();
+    for (Fault f : failed) {
+      String what = f.text(control.chronicle().lasts(service.name(), f, now));
+      causes.add(new Guard(Guard.Kind.NODE, what, f.remedy()));
+    }
+    all.stream().filter(g -> failed.isEmpty() || !follows(g, failed)).forEach(causes::add);
+    return causes;
+  }
+
+  private static boolean follows(Guard g, List<Fault> failed) {
+    return switch (g.kind()) {
+      case NODE -> failed.stream().anyMatch(f -> g.what().contains(f.server().get().toString()));
+      case SITE_ORDER, PAUSED, OBSERVED, STOPPING, CUT_OFF, REACH, NOT_FENCED -> false;
+      default -> true;
+    };
+  }
+
+  /**
+   * While a replica too many acknowledges the ACTIVE's writes, no other site counts as in sync,
+   * whatever that site does.
+   */
+  private Guard explained(Guard g, ServiceName service) {
+    Optional<Standby.Active> active = snapshot.activeServer(service, now);
+    if (g.kind() != Guard.Kind.NOT_IN_SYNC || active.isEmpty()) {
+      return g;
+    }
+    return snapshot
+        .lastServers(active.get().site(), service)
+        .filter(n -> n.address().equals(active.get().server()) && n.message().contains(STRANGER))
+        .map(n -> new Guard(g.kind(), g.what(), "at ACTIVE " + n.address() + ": " + n.message()))
+        .findFirst()
+        .orElse(g);
+  }
+
+  // ---- the forecast of a failover -------------------------------------------------------------
+
+  /** What would happen if sites were lost now. */
+  PlanFailoverReply plan(PlanFailoverRequest request) {
+    ServiceName name = new Targets(snapshot).service(request.getService());
+    Set<SiteId> lost = new HashSet<>();
+    request.getLostList().forEach(site -> lost.add(new SiteId(site.toLowerCase(Locale.ROOT))));
+    FailoverPlan plan = FailoverPlan.of(control.failover(name), known(name), lost);
+    PlanFailoverReply.Builder b =
+        PlanFailoverReply.newBuilder()
+            .setService(plan.service().name())
+            .setOutcome(FailoverOutcome.valueOf("FAILOVER_OUTCOME_" + plan.outcome()))
+            .setSentence(plan.sentence())
+            .setActive(name(plan.active()))
+            .setNext(name(plan.next()))
+            .setWorstMillis(millis(plan.worst()))
+            .setVoters(plan.voters())
+            .setMajority(plan.majority())
+            .setLeft(plan.left())
+            .setData(plan.data())
+            .setNames(plan.names())
+            .addAllNotes(plan.notes())
+            .setAskedSite(here().name())
+            .setInsecure(snapshot.insecure());
+    if (snapshot.observes(snapshot.service(plan.service()))) {
+      b.addNotes("MPP only observes: this is what it would do, once it manages.");
+    }
+    for (var s : plan.steps()) {
+      b.addStepsBuilder()
+          .setName(s.name())
+          .setWorstMillis(millis(s.worst()))
+          .setFormula(s.formula());
+    }
+    for (FailoverPlan.Outlook outlook : plan.sites()) {
+      var site = b.addSitesBuilder().setSite(outlook.site().name()).setPart(part(outlook));
+      outlook.behind().ifPresent(site::setBehind);
+      outlook.guards().forEach(g -> site.addGuards(ViewCodec.encode(g)));
+      age(saidAt(outlook.site())).ifPresent(site::setAgeMillis);
+    }
+    return b.build();
+  }
+
+  private FailoverPlan.Known known(ServiceName name) {
+    Service service = snapshot.service(name);
+    Map<SiteId, SiteView> views = new HashMap<>();
+    snapshot.present(now).forEach(v -> views.put(v.site(), v));
+    // Of an observed service, ACTIVE is where its primary is.
+    Optional<SiteId> primary =
+        views.keySet().stream()
+            .filter(at -> snapshot.servers(at, name, now).anyMatch(n -> n.state() == State.ACTIVE))
+            .findFirst();
+    long freshAt = snapshot.ledgerFreshAt();
+    String leader = snapshot.ledger().leader();
+    return new FailoverPlan.Known(
+        here(),
+        views,
+        service.entry(),
+        snapshot.observes(service) ? primary : service.active(now),
+        leader.isEmpty() ? Optional.empty() : Optional.of(new SiteId(leader)),
+        freshAt == LeaseClock.NEVER ? Long.MAX_VALUE : now - freshAt);
+  }
+
+  private static SitePart part(FailoverPlan.Outlook outlook) {
+    return SitePart.valueOf("SITE_PART_" + outlook.part());
+  }
+
+  /**
+   * Whether a failover would work now, and what the application would find after it.
+   *
+   * @param asked a service; empty for all
+   */
+  ReadyReply ready(String asked) {
+    var b = ReadyReply.newBuilder().setAskedSite(here().name()).setInsecure(snapshot.insecure());
+    for (ServiceName service : new Targets(snapshot).services(asked, asked.isEmpty())) {
+      b.addServices(readiness(control.failover(service)));
+    }
+    return b.build();
+  }
+
+  /**
+   * The forecast is about sites: of a service with one it says nothing.
+   *
+   * <pre>
+   *   the service has                     a failover would work when
+   *   no ACTIVE site                      never: there is nothing to fail over from
+   *   one site                            another server of that site stands by
+   *   more sites                          the forecast finds one that takes over
+   * </pre>
+   */
+  private ServiceReadiness readiness(FailoverPlan.Setting setting) {
+    ServiceName name = setting.service();
+    FailoverPlan.Known known = known(name);
+    FailoverPlan plan =
+        FailoverPlan.of(setting, known, known.active().map(Set::of).orElse(Set.of()));
+    List<Standby> standbys = standbys(name);
+    boolean works = plan.active().isPresent() && plan.outcome() == FailoverPlan.Outcome.TAKEN;
+    String why = plan.sentence();
+    if (plan.active().isPresent() && setting.data().size() == 1) {
+      Optional<Standby> next =
+          standbys.stream()
+              .filter(s -> s.node().state() == State.STANDBY && s.node().promotable())
+              .findFirst();
+      works = next.isPresent();
+      why =
+          next.map(s -> s.node().address() + " would take over inside " + s.site())
+              .orElse("no other server of " + plan.active().get() + " stands by");
+    }
+    String verdict = works ? "a failover would work now: " : "a failover would NOT work now: ";
+    boolean able =
+        plan.sites().stream().noneMatch(s -> s.part() == Part.UNABLE || s.part() == Part.SILENT);
+    boolean alike =
+        standbys.stream()
+            .allMatch(s -> s.node().state() == State.STANDBY && s.compared() && s.count() == 0);
+    ServiceReadiness.Builder b =
+        ServiceReadiness.newBuilder()
+            .setService(name.name())
+            .setWorks(works)
+            .setReady(works && able && alike)
+            .setSentence((plan.active().isEmpty() ? "nobody is ACTIVE now: " : verdict) + why)
+            .setActive(name(plan.active()));
+    snapshot.activeServer(name, now).ifPresent(a -> b.setActiveServer(a.server().toString()));
+    for (FailoverPlan.Outlook outlook : plan.sites()) {
+      SiteId at = outlook.site();
+      var site = b.addSitesBuilder().setSite(at.name());
+      site.setPart(
+          plan.active().equals(Optional.of(at)) ? SitePart.SITE_PART_ACTIVE : part(outlook));
+      outlook.guards().forEach(g -> site.addGuards(ViewCodec.encode(g)));
+      standbys.stream().filter(s -> s.site().equals(at)).forEach(s -> site.addServers(server(s)));
+    }
+    return b.build();
+  }
+
+  private static ServerReadiness server(Standby s) {
+    ServerReadiness.Builder b =
+        ServerReadiness.newBuilder()
+            .setServer(s.node().address().toString())
+            .setState(ViewCodec.encode(s.node().state()))
+            .setStatus(ViewCodec.encode(s.node().status()))
+            .setMessage(s.node().message())
+            .setCompared(s.compared());
+    for (var d : s.differences()) {
+      b.addDifferencesBuilder()
+          .setWeight(d.weight().name())
+          .setName(d.name())
+          .setWhat(d.what())
+          .setRemedy(d.remedy());
+    }
+    return b.build();
+  }
+}

@@ -3,7 +3,6 @@ package dev.mpp.node.operator;
 import dev.mpp.core.event.LeftRole;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteSettings;
-import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.State;
@@ -14,6 +13,7 @@ import dev.mpp.node.store.NodeStore;
 import dev.mpp.node.store.StoreException;
 import dev.mpp.node.wiring.ServiceWiring;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +21,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * What a process that ends for a restart leaves to the next one, as one value of the store: a line
@@ -46,24 +45,18 @@ public final class LeftRoles {
       String before,
       Duration grace,
       Function<ServiceName, List<NodeAddress>> active) {
-    return store.put(
-        KEY,
-        Stream.concat(
-                end.kept().stream().map(h -> line(h, grace, active.apply(h.service()))),
-                before
-                    .lines()
-                    .filter(
-                        l -> end.waiting().stream().anyMatch(s -> l.startsWith(s.name() + " "))))
-            .collect(Collectors.joining("\n")));
-  }
-
-  private static String line(LedgerCommand.Held held, Duration grace, List<NodeAddress> active) {
-    return "%s %d %d %s"
-        .formatted(
-            held.service(),
-            held.epoch(),
-            grace.toNanos(),
-            active.stream().map(NodeAddress::toString).collect(Collectors.joining(" ")));
+    List<String> lines = new ArrayList<>();
+    for (var held : end.kept()) {
+      var nodes = active.apply(held.service()).stream().map(NodeAddress::toString).toList();
+      lines.add(
+          "%s %d %d %s"
+              .formatted(held.service(), held.epoch(), grace.toNanos(), String.join(" ", nodes)));
+    }
+    before
+        .lines()
+        .filter(l -> end.waiting().stream().anyMatch(s -> l.startsWith(s.name() + " ")))
+        .forEach(lines::add);
+    return store.put(KEY, String.join("\n", lines));
   }
 
   /**
@@ -87,40 +80,24 @@ public final class LeftRoles {
               .filter(w -> !w.isEmpty())
               .map(NodeAddress::parse)
               .collect(Collectors.toSet());
-      services.stream()
-          .filter(s -> s.name().name().equals(words[0]))
-          .filter(s -> has(s, active))
-          .forEach(
-              s ->
-                  left.put(
-                      s.name(),
-                      LeftRole.of(
-                          Long.parseLong(words[1]),
-                          Long.parseLong(words[2]),
-                          s.pool(),
-                          nodes(s, active, records))));
+      for (SiteSettings.Service s : services) {
+        boolean has = !active.isEmpty() && s.pool().addresses().containsAll(active);
+        if (has && s.name().name().equals(words[0])) {
+          long epoch = Long.parseLong(words[1]);
+          long grace = Long.parseLong(words[2]);
+          left.put(s.name(), LeftRole.of(epoch, grace, s.pool(), nodes(s, active, records)));
+        }
+      }
     }
     return left;
-  }
-
-  private static boolean has(SiteSettings.Service service, Set<NodeAddress> active) {
-    return !active.isEmpty()
-        && service.pool().nodes().stream()
-            .map(m -> m.address())
-            .collect(Collectors.toSet())
-            .containsAll(active);
   }
 
   private static List<PoolState.Node> nodes(
       SiteSettings.Service service, Set<NodeAddress> active, List<NodeRecord> records) {
     return PoolState.initial(service.pool()).nodes().stream()
-        .map(
-            n -> {
-              PoolState.Node kept = ServiceWiring.restored(n, service.name(), records);
-              return active.contains(n.address())
-                  ? at(kept, State.ACTIVE)
-                  : kept.state() == State.ACTIVE ? at(kept, State.UNKNOWN) : kept;
-            })
+        .map(n -> ServiceWiring.restored(n, service.name(), records))
+        .map(n -> n.state() == State.ACTIVE ? at(n, State.UNKNOWN) : n)
+        .map(n -> active.contains(n.address()) ? at(n, State.ACTIVE) : n)
         .toList();
   }
 

@@ -30,36 +30,21 @@ import java.util.function.Supplier;
  * remove   it does not vote; the rest would be one, or has no majority connected; it holds a
  *          service (unless forced)
  * </pre>
+ *
+ * @param configured {@code host:port} of every site's ledger in this node's configuration
  */
-public final class Membership {
-  private static final String KIND = "member";
-
-  private final SiteId self;
-  private final Agreement agreement;
-  private final PeerVersions versions;
-  private final Map<SiteId, String> configured;
-  private final Supplier<NodeSnapshot> snapshots;
-  private final Consumer<SiteCommand.Journal> journal;
-
+public record Membership(
+    SiteId self,
+    Agreement agreement,
+    PeerVersions versions,
+    Map<SiteId, String> configured,
+    Supplier<NodeSnapshot> snapshots,
+    Consumer<SiteCommand.Journal> journal) {
   private static final String FIXED = "by mpp.yml: the members are fixed in pair and solo mode";
   private static final String UNKNOWN = "not known here: the ledger of this site does not vote yet";
 
-  /**
-   * @param configured {@code host:port} of every site's ledger in this node's configuration
-   */
-  public Membership(
-      SiteId self,
-      Agreement agreement,
-      PeerVersions versions,
-      Map<SiteId, String> configured,
-      Supplier<NodeSnapshot> snapshots,
-      Consumer<SiteCommand.Journal> journal) {
-    this.self = self;
-    this.agreement = agreement;
-    this.versions = versions;
-    this.configured = new TreeMap<>(configured);
-    this.snapshots = snapshots;
-    this.journal = journal;
+  public Membership {
+    configured = new TreeMap<>(configured);
   }
 
   List<LedgerVoter> voters() {
@@ -74,24 +59,17 @@ public final class Membership {
     for (Member m : agreed) {
       all.add(voter(m.site(), m.id(), m.address(), m.site().name().equals(leader), note(m)));
     }
-    configured.forEach(
-        (site, address) -> {
-          if (agreed.stream().noneMatch(m -> m.site().equals(site))) {
-            all.add(voter(site, "", address, false, "in mpp.yml, does not vote: add it"));
-          }
-        });
+    for (var c : configured.entrySet()) {
+      if (agreed.stream().noneMatch(m -> m.site().equals(c.getKey()))) {
+        all.add(voter(c.getKey(), "", c.getValue(), false, "in mpp.yml, does not vote: add it"));
+      }
+    }
     return all;
   }
 
   private LedgerVoter voter(SiteId site, String id, String address, boolean leader, String note) {
-    return LedgerVoter.newBuilder()
-        .setSite(site.name())
-        .setId(id)
-        .setAddress(address)
-        .setLeader(leader)
-        .setConnected(connected(site))
-        .setNote(note)
-        .build();
+    var voter = LedgerVoter.newBuilder().setSite(site.name()).setId(id).setAddress(address);
+    return voter.setLeader(leader).setConnected(connected(site)).setNote(note).build();
   }
 
   /** Who came back without the ledger that it had, and how it votes again. */
@@ -101,12 +79,10 @@ public final class Membership {
           "the ledger of %s is new and does not vote yet. At the ACTIVE site: %s (a site that never voted: mpp member add %s)"
               .formatted(self, replace(self), self));
     }
-    Optional<String> most = mostAreLost();
-    return most.isPresent()
-        ? List.of(most.get())
-        : lost().stream()
-            .map(s -> s + " came back without its ledger and does not vote: " + replace(s))
-            .toList();
+    var each =
+        lost().stream()
+            .map(s -> s + " came back without its ledger and does not vote: " + replace(s));
+    return mostAreLost().map(List::of).orElseGet(each::toList);
   }
 
   /** Voters that came back with another storage. */
@@ -119,15 +95,14 @@ public final class Membership {
 
   /** Nobody is left to agree to an order then. */
   private Optional<String> mostAreLost() {
-    List<SiteId> lost = lost();
-    int voters = agreement.members().size();
-    return lost.isEmpty() || 2 * (voters - lost.size()) > voters
-        ? Optional.empty()
-        : Optional.of(
-            ("%s came back without their ledger. Without most members nothing can be agreed, and no"
-                    + " site can be ACTIVE. Put their old data-dir back or, if it is lost, begin a"
-                    + " new ledger: docs/repair.md, A ledger founded anew")
-                .formatted(String.join(" and ", lost.stream().map(SiteId::name).toList())));
+    List<String> lost = lost().stream().map(SiteId::name).toList();
+    String text =
+        String.join(" and ", lost)
+            + " came back without their ledger. Without most members nothing can be agreed, and no"
+            + " site can be ACTIVE. Put their old data-dir back or, if it is lost, begin a"
+            + " new ledger: docs/repair.md, A ledger founded anew";
+    boolean most = !lost.isEmpty() && 2 * lost.size() >= agreement.members().size();
+    return most ? Optional.of(text) : Optional.empty();
   }
 
   private static String replace(SiteId site) {
@@ -149,13 +124,9 @@ public final class Membership {
     if (address == null) {
       return "not in mpp.yml";
     }
-    Optional<String> storage = returned(m);
-    if (storage.isPresent()) {
-      return "came back with another storage, "
-          + storage.get()
-          + ", which does not vote: replace it";
-    }
-    return address.equals(m.address()) ? "" : "mpp.yml has the address " + address;
+    return returned(m)
+        .map(s -> "came back with another storage, " + s + ", which does not vote: replace it")
+        .orElse(address.equals(m.address()) ? "" : "mpp.yml has the address " + address);
   }
 
   Answer change(MemberChange order) {
@@ -163,11 +134,8 @@ public final class Membership {
     refuseIf(
         joining(),
         "the ledger of " + self + " does not vote yet: ask the ACTIVE site's node (--node)");
-    mostAreLost()
-        .ifPresent(
-            why -> {
-              throw new IllegalStateException(why);
-            });
+    Optional<String> most = mostAreLost();
+    refuseIf(most.isPresent(), most.orElse(""));
     refuseIf(
         from.isEmpty(),
         "in pair and solo mode the sites of mpp.yml are the members, and none is added or removed"
@@ -203,16 +171,9 @@ public final class Membership {
       throw new IllegalStateException(
           "not agreed, or not confirmed: " + e.getMessage() + "; look with mpp member list", e);
     }
+    String why = (order.reason().isEmpty() ? "" : order.reason() + " — ") + done;
     journal.accept(
-        new SiteCommand.Journal(
-            "",
-            KIND,
-            order.site().name(),
-            "",
-            "",
-            0,
-            (order.reason().isEmpty() ? "" : order.reason() + " — ") + done,
-            order.by()));
+        new SiteCommand.Journal("", "member", order.site().name(), "", "", 0, why, order.by()));
     return Answer.done(done);
   }
 
@@ -221,22 +182,14 @@ public final class Membership {
     refuseIf(
         address == null,
         site + " is not in mpp.yml here: add it there on every site first, with its address");
-    String id =
-        storage(site)
-            .orElseThrow(
-                () ->
-                    new IllegalStateException(
-                        connected(site)
-                            ? site
-                                + " is connected, but has no storage that can join yet: start it"
-                                + " with --join, on an empty data-dir"
-                            : site
-                                + " is not connected: start it with --join, on an empty data-dir"));
+    Optional<String> storage = storage(site);
+    String state =
+        connected(site) ? "is connected, but has no storage that can join yet" : "is not connected";
     refuseIf(
-        id.equals(site.name()),
-        site
-            + " has a storage that was not made to join: move its ledger directory away and start"
-            + " it with --join");
+        storage.isEmpty(), site + " " + state + ": start it with --join, on an empty data-dir");
+    String id = storage.orElseThrow();
+    String remedy = "move its ledger directory away and start it with --join";
+    refuseIf(id.equals(site.name()), site + " has a storage that was not made to join: " + remedy);
     return new Member(site, id, String.valueOf(address));
   }
 
@@ -265,12 +218,12 @@ public final class Membership {
           case REMOVE -> order.site() + " votes no more; take it out of mpp.yml on every site";
           case REPLACE -> order.site() + " votes with its new storage, the lost one no more";
         };
+    String voters = String.join(", ", to.stream().map(m -> m.site().name()).sorted().toList());
+    String even = " (an even number tolerates no more failures than one less)";
     return what
         + "; voters: "
-        + String.join(", ", to.stream().map(m -> m.site().name()).sorted().toList())
-        + (to.size() % 2 == 0 && to.size() < from.size()
-            ? " (an even number tolerates no more failures than one less)"
-            : "");
+        + voters
+        + (to.size() % 2 == 0 && to.size() < from.size() ? even : "");
   }
 
   private Optional<String> storage(SiteId site) {
@@ -280,8 +233,7 @@ public final class Membership {
   }
 
   private boolean connected(SiteId site) {
-    return site.equals(self)
-        || snapshots.get().peers().stream().anyMatch(p -> p.site().equals(site) && p.connected());
+    return site.equals(self) || snapshots.get().peer(site).filter(p -> p.connected()).isPresent();
   }
 
   private static void refuseIf(boolean wrong, String why) {

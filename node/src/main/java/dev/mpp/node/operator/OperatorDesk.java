@@ -1,6 +1,6 @@
 package dev.mpp.node.operator;
 
-import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteCommand.Journal;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.explain.FailoverPlan;
 import dev.mpp.core.journal.JournalHead;
@@ -12,7 +12,6 @@ import dev.mpp.core.ready.Standby;
 import dev.mpp.node.api.control.Checkpoints;
 import dev.mpp.node.api.control.ConfigControl;
 import dev.mpp.node.api.control.NodeControl;
-import dev.mpp.node.api.control.NodeControl.MemberChange;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.hook.RoleHooks;
 import dev.mpp.node.loop.Effects;
@@ -39,54 +38,27 @@ import java.util.stream.Stream;
 /**
  * The operators' side of a node: their orders go to the loop, their questions to the snapshot, the
  * store and the configuration. Nothing here decides.
+ *
+ * @param otherAlarms beside those about the ledger's members
  */
-public final class OperatorDesk implements NodeControl {
+public record OperatorDesk(
+    Effects shell,
+    NodeStore store,
+    Supplier<MppConfig> config,
+    Checkpoints checkpoints,
+    RoleTimes roleTimes,
+    Supplier<List<String>> otherAlarms,
+    Supplier<List<String>> outboundDns,
+    Membership membership,
+    Shutdown ending,
+    Standby.Known traits,
+    Supplier<ConfigControl> reloading,
+    Notifier notifier,
+    RoleHooks hooks)
+    implements NodeControl {
   private static final long ON_DISK_SECONDS = 2;
   private static final Answer UNWRITTEN =
       Answer.begun("it is in force, but not on disk yet: a restart may forget it");
-
-  private final Effects shell;
-  private final NodeStore store;
-  private final Supplier<MppConfig> config;
-  private final Checkpoints checkpoints;
-  private final RoleTimes times;
-  private final Supplier<List<String>> alarms;
-  private final Supplier<List<String>> outbound;
-  private final Membership membership;
-  private final Shutdown ending;
-  private final Standby.Known traits;
-  private final Supplier<ConfigControl> reloading;
-  private final Notifier notifier;
-  private final RoleHooks hooks;
-
-  public OperatorDesk(
-      Effects shell,
-      NodeStore store,
-      Supplier<MppConfig> config,
-      Checkpoints checkpoints,
-      RoleTimes times,
-      Supplier<List<String>> alarms,
-      Supplier<List<String>> outbound,
-      Membership membership,
-      Shutdown ending,
-      Standby.Known traits,
-      Supplier<ConfigControl> reloading,
-      Notifier notifier,
-      RoleHooks hooks) {
-    this.shell = shell;
-    this.store = store;
-    this.config = config;
-    this.checkpoints = checkpoints;
-    this.times = times;
-    this.alarms = alarms;
-    this.outbound = outbound;
-    this.membership = membership;
-    this.ending = ending;
-    this.traits = traits;
-    this.reloading = reloading;
-    this.notifier = notifier;
-    this.hooks = hooks;
-  }
 
   @Override
   public List<String> events(ServiceName service) {
@@ -100,19 +72,14 @@ public final class OperatorDesk implements NodeControl {
 
   @Override
   public CompletableFuture<List<Answer>> order(SiteEvent order) {
-    if (order instanceof SiteEvent.DryRun dry) {
-      return ending.outlook(dry.order()).orElseGet(() -> shell.ask(dry));
-    }
-    if (order instanceof SiteEvent.OperatorRestart restart) {
-      return ending.order(restart);
-    }
-    if (order instanceof SiteEvent.StandDown) {
-      return ending.stop();
-    }
-    CompletableFuture<List<Answer>> answer = shell.ask(order);
-    boolean kept =
-        order instanceof SiteEvent.OperatorOverride || order instanceof SiteEvent.OperatorLift;
-    return kept ? answer.thenCompose(this::onDisk) : answer;
+    return switch (order) {
+      case SiteEvent.DryRun dry -> ending.outlook(dry.order()).orElseGet(() -> shell.ask(dry));
+      case SiteEvent.OperatorRestart restart -> ending.order(restart);
+      case SiteEvent.StandDown stop -> ending.stop();
+      case SiteEvent.OperatorOverride set -> shell.ask(set).thenCompose(this::onDisk);
+      case SiteEvent.OperatorLift lift -> shell.ask(lift).thenCompose(this::onDisk);
+      default -> shell.ask(order);
+    };
   }
 
   /** An operator who reads OK finds it in force after a crash, or is told that it may not be. */
@@ -120,14 +87,12 @@ public final class OperatorDesk implements NodeControl {
     if (Answer.noneAccepted(answers)) {
       return CompletableFuture.completedFuture(answers);
     }
-    return store
-        .written()
-        .orTimeout(ON_DISK_SECONDS, TimeUnit.SECONDS)
-        .handle(
-            (done, failure) ->
-                failure == null
-                    ? answers
-                    : Stream.concat(answers.stream(), Stream.of(UNWRITTEN)).toList());
+    List<Answer> unwritten = Stream.concat(answers.stream(), Stream.of(UNWRITTEN)).toList();
+    return written().handle((done, failure) -> failure == null ? answers : unwritten);
+  }
+
+  private CompletableFuture<?> written() {
+    return store.written().orTimeout(ON_DISK_SECONDS, TimeUnit.SECONDS);
   }
 
   @Override
@@ -175,21 +140,12 @@ public final class OperatorDesk implements NodeControl {
 
   @Override
   public List<String> unready(ServiceName service) {
-    return config.get().services().stream()
-        .filter(s -> s.name().equals(service))
-        .findFirst()
-        .map(Readiness::obstacles)
-        .orElse(List.of());
+    return config.get().service(service).map(ConfiguredPools::obstacles).orElse(List.of());
   }
 
   @Override
   public Chronicle chronicle() {
     return notifier.chronicle();
-  }
-
-  @Override
-  public Standby.Known traits() {
-    return traits;
   }
 
   @Override
@@ -199,13 +155,13 @@ public final class OperatorDesk implements NodeControl {
 
   @Override
   public List<ConfiguredPool> pools() {
-    return PoolTexts.of(config.get());
+    return new ConfiguredPools(config.get()).texts();
   }
 
   @Override
   public List<Stored> stored() {
     try {
-      return new OrphanedNodes(config.get()).of(store.nodes(), store.overrides());
+      return new ConfiguredPools(config.get()).orphans(store.nodes(), store.overrides());
     } catch (StoreException e) {
       throw new IllegalStateException("the store cannot be read: " + e.getMessage(), e);
     }
@@ -218,43 +174,31 @@ public final class OperatorDesk implements NodeControl {
       if (!s.override().isEmpty()) {
         var override = store.forgetOverride(s.service(), s.node());
       }
-      long entry =
-          shell.journal(
-              new SiteCommand.Journal(
-                  s.service().name(),
-                  "operator",
-                  s.node().toString(),
-                  "",
-                  "pool delete",
-                  0,
-                  (reason.isEmpty() ? "" : reason + " — ") + "forgotten: pool " + s.pool(),
-                  user));
+      String service = s.service().name();
+      String why = (reason.isEmpty() ? "" : reason + " — ") + "forgotten: pool " + s.pool();
+      String node = s.node().toString();
+      shell.journal(new Journal(service, "operator", node, "", "pool delete", 0, why, user));
     }
     try {
-      store.written().orTimeout(ON_DISK_SECONDS, TimeUnit.SECONDS).join();
+      written().join();
     } catch (CompletionException e) {
       throw new IllegalStateException("not written: " + e.getCause(), e);
     }
   }
 
   @Override
-  public Checkpoints checkpoints() {
-    return checkpoints;
-  }
-
-  @Override
   public MeasuredReply times() {
-    return times.measured();
+    return roleTimes.measured();
   }
 
   @Override
   public List<String> alarms() {
-    return Stream.concat(membership.alarms().stream(), alarms.get().stream()).toList();
+    return Stream.concat(membership.alarms().stream(), otherAlarms.get().stream()).toList();
   }
 
   @Override
   public List<String> outbound() {
-    return outbound.get();
+    return outboundDns.get();
   }
 
   @Override
@@ -275,9 +219,7 @@ public final class OperatorDesk implements NodeControl {
 
   @Override
   public void announceDrill(ServiceName service, String what, String reason, String user) {
-    long unused =
-        shell.journal(
-            new SiteCommand.Journal(service.name(), "drill", "", "", what, 0, reason, user));
+    shell.journal(new Journal(service.name(), "drill", "", "", what, 0, reason, user));
     notifier.announce(service, what, "ordered by " + user + ": " + reason);
   }
 

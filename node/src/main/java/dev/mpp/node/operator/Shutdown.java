@@ -2,7 +2,6 @@ package dev.mpp.node.operator;
 
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
@@ -11,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
@@ -35,7 +35,7 @@ public final class Shutdown {
   private static final long PATIENCE_SECONDS = 7;
 
   /** Whoever asked reads the answer first. */
-  private static final Duration ANSWER = Duration.ofMillis(300);
+  private static final long ANSWER_MILLIS = 300;
 
   private final Duration grace;
   private final boolean alone;
@@ -115,11 +115,9 @@ public final class Shutdown {
   }
 
   private Optional<Answer> obstacle(SiteEvent.OperatorRestart order) {
+    String why = "lease.restart-grace is 0, so a restart gives up whatever is held here";
     return grace.isZero() && !alone && !order.ends()
-        ? Optional.of(
-            Answer.refused(
-                "lease.restart-grace is 0, so a restart gives up whatever is held here",
-                "to restart all the same: --force"))
+        ? Optional.of(Answer.refused(why, "to restart all the same: --force"))
         : Optional.empty();
   }
 
@@ -156,10 +154,8 @@ public final class Shutdown {
   }
 
   private void exit(int status) {
-    CompletableFuture.delayedExecutor(
-            ANSWER.toMillis(),
-            TimeUnit.MILLISECONDS,
-            r -> Thread.ofPlatform().name("ending").start(r))
+    Executor own = r -> Thread.ofPlatform().name("ending").start(r);
+    CompletableFuture.delayedExecutor(ANSWER_MILLIS, TimeUnit.MILLISECONDS, own)
         .execute(() -> exit.accept(status));
   }
 
@@ -180,21 +176,16 @@ public final class Shutdown {
   private CompletableFuture<List<Answer>> written(SiteCommand told) {
     return switch (told) {
       case SiteCommand.End e ->
-          LeftRoles.write(store, e, before, grace, active)
-              .thenApply(
-                  done ->
-                      List.of(
-                          Answer.begun(
-                              e.kept().isEmpty()
-                                  ? "it ends, and holds nothing"
-                                  : "it ends; its servers take writes meanwhile: "
-                                      + names(e.kept()))));
+          LeftRoles.write(store, e, before, grace, active).thenApply(done -> List.of(ends(e)));
       case SiteCommand.Stay s -> only(Answer.refused("it goes on: " + s.why()));
       default -> throw new IllegalArgumentException("no end: " + told);
     };
   }
 
-  private static String names(List<LedgerCommand.Held> kept) {
-    return String.join(", ", kept.stream().map(h -> h.service().name()).toList());
+  private static Answer ends(SiteCommand.End end) {
+    List<String> kept = end.kept().stream().map(h -> h.service().name()).toList();
+    return kept.isEmpty()
+        ? Answer.begun("it ends, and holds nothing")
+        : Answer.begun("it ends; its servers take writes meanwhile: " + String.join(", ", kept));
   }
 }

@@ -43,9 +43,8 @@ final class SystemdJob {
       asked.destroyForcibly(); // closes what it said, too
       throw new IOException("systemctl gave no answer within " + PATIENCE_MILLIS + " ms");
     }
-    return new String(asked.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
-        .lines()
-        .toList();
+    byte[] said = asked.getInputStream().readAllBytes();
+    return new String(said, StandardCharsets.UTF_8).lines().toList();
   }
 
   /**

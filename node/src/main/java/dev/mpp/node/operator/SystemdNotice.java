@@ -67,29 +67,27 @@ public final class SystemdNotice implements AutoCloseable {
     if (socket.isEmpty() || (tell("READY=1") && watchdogNanos <= 0)) {
       return this;
     }
-    long pace = watchdogNanos <= 0 ? 1_000 : watchdogNanos / 4_000_000;
-    thread =
-        Thread.ofVirtual()
-            .name("systemd")
-            .start(
-                () -> {
-                  try {
-                    // A first message that found no room would have systemd end the node.
-                    while (!tell("READY=1")) {
-                      Thread.sleep(pace);
-                    }
-                    while (watchdogNanos > 0) {
-                      NodeSnapshot last = snapshot.get();
-                      if (last != null && nanos.getAsLong() - last.takenAt() < watchdogNanos / 2) {
-                        boolean unused = tell("WATCHDOG=1");
-                      }
-                      Thread.sleep(pace);
-                    }
-                  } catch (InterruptedException e) {
-                    // Closed.
-                  }
-                });
+    thread = Thread.ofVirtual().name("systemd").start(() -> goOn(snapshot, nanos));
     return this;
+  }
+
+  private void goOn(Supplier<@Nullable NodeSnapshot> snapshot, LongSupplier nanos) {
+    long pace = watchdogNanos <= 0 ? 1_000 : watchdogNanos / 4_000_000;
+    try {
+      // A first message that found no room would have systemd end the node.
+      while (!tell("READY=1")) {
+        Thread.sleep(pace);
+      }
+      while (watchdogNanos > 0) {
+        NodeSnapshot last = snapshot.get();
+        if (last != null && nanos.getAsLong() - last.takenAt() < watchdogNanos / 2) {
+          boolean unused = tell("WATCHDOG=1");
+        }
+        Thread.sleep(pace);
+      }
+    } catch (InterruptedException e) {
+      // Closed.
+    }
   }
 
   /** Whether systemd started this process, and waits for a word of it. */
@@ -143,9 +141,8 @@ public final class SystemdNotice implements AutoCloseable {
           return false;
         }
         long length = text.byteSize() - 1;
-        long sent =
-            (long)
-                SEND_TO.invokeExact(fd, text, length, AT_ONCE, address, (int) address.byteSize());
+        int size = (int) address.byteSize();
+        long sent = (long) SEND_TO.invokeExact(fd, text, length, AT_ONCE, address, size);
         int unused = (int) CLOSE.invokeExact(fd);
         return sent == length;
       } catch (RuntimeException | Error e) {

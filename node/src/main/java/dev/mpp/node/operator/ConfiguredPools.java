@@ -1,0 +1,192 @@
+package dev.mpp.node.operator;
+
+import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.NodeType;
+import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.model.State;
+import dev.mpp.core.model.Status;
+import dev.mpp.core.pool.PoolConfig;
+import dev.mpp.core.pool.RoleRule;
+import dev.mpp.node.api.control.NodeControl.Stored;
+import dev.mpp.node.config.MppConfig;
+import dev.mpp.node.config.ServiceConfig;
+import dev.mpp.node.config.yaml.Durations;
+import dev.mpp.node.loop.KeptOnDisk;
+import dev.mpp.node.mysql.check.ServerCheck;
+import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.sql.Finding;
+import dev.mpp.node.store.NodeRecord;
+import dev.mpp.node.store.OverrideRecord;
+import dev.mpp.node.wiring.ConfiguredServers;
+import dev.mpp.proto.v1.ConfiguredPool;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+
+/** The pools of {@code mpp.yml}, as operators ask about them. */
+record ConfiguredPools(MppConfig config) {
+  private static final Duration CONNECT = Duration.ofSeconds(3);
+
+  /** Without these a server cannot be taken over, opened or fenced; others can wait. */
+  private static final Set<String> NEEDED =
+      Set.of(
+          "MANAGER",
+          "FENCE_ACCOUNT",
+          "DEAD_MAN",
+          "PREPARED",
+          "PROCEDURES",
+          "EVENT_SCHEDULER",
+          "LOG_BIN",
+          "GTID_MODE");
+
+  /** Those of every site as text, with the keys and values of {@code mpp.yml}. */
+  List<ConfiguredPool> texts() {
+    return config.services().stream()
+        .flatMap(s -> s.sites().stream().map(at -> text(s, at)))
+        .toList();
+  }
+
+  private static ConfiguredPool text(ServiceConfig s, ServiceConfig.ServiceSite at) {
+    PoolConfig p = at.pool();
+    String logic =
+        switch (p.roles()) {
+          case RoleRule.Failover f -> "failover";
+          case RoleRule.Cluster c -> "cluster";
+        };
+    var b = ConfiguredPool.newBuilder().setSite(at.site().name()).setService(s.name().name());
+    b.setName(p.name()).setLogic(logic).setLine(p.text()).setYaml(yaml(p));
+    p.addresses().forEach(node -> b.addNodes(node.toString()));
+    BiConsumer<String, String> policy = (k, v) -> b.addPoliciesBuilder().setKey(k).setValue(v);
+    policy.accept("logic", logic);
+    switch (p.roles()) {
+      case RoleRule.Failover f -> policy.accept("node-failback", word(f.failback()));
+      case RoleRule.Cluster c -> policy.accept("active", c.min() + ".." + c.max());
+    }
+    policy.accept("recovery", p.provenRecovery() ? "proven" : "manual");
+    policy.accept("site-failback", word(s.siteFailback()));
+    policy.accept("hold-down", Durations.print(s.holdDown()));
+    policy.accept("ladder", p.ladder().toString());
+    policy.accept("fail-at", p.failAt().name());
+    policy.accept("poll.interval", Durations.print(s.poll().interval()));
+    policy.accept("poll.retry-interval", Durations.print(s.poll().retryInterval()));
+    policy.accept("poll.timeout", Durations.print(s.poll().timeout()));
+    policy.accept("lag-limit", Durations.print(s.lagLimit()));
+    policy.accept("heartbeat.interval", Durations.print(s.heartbeat().interval()));
+    policy.accept("heartbeat.on-stall", word(s.heartbeat().onStall()));
+    policy.accept("rpo", s.bound().map(bound -> "bounded " + bound).orElse(word(s.rpo())));
+    policy.accept("semi-sync", Boolean.toString(s.semiSync()));
+    policy.accept("require-reach", word(s.requireReach()));
+    policy.accept("checkpoint-policy", word(s.checkpointPolicy()));
+    return b.build();
+  }
+
+  /** Addresses are quoted: an IPv6 literal has to be. */
+  private static String yaml(PoolConfig p) {
+    String never = list(p, NodeType.READ_ONLY);
+    return "pool:\n  name: %s\n  primary: \"%s\"\n  secondary: %s\n"
+            .formatted(p.name(), p.addresses().getFirst(), list(p, NodeType.SECONDARY))
+        + (never.equals("[]") ? "" : "  read-only: " + never + "\n");
+  }
+
+  private static String list(PoolConfig p, NodeType type) {
+    return p.nodes().stream()
+        .filter(m -> m.type() == type)
+        .map(m -> "\"" + m.address() + "\"")
+        .collect(Collectors.joining(", ", "[", "]"));
+  }
+
+  private static String word(Enum<?> value) {
+    return value.name().toLowerCase(Locale.ROOT);
+  }
+
+  // ---- what is not configured any more --------------------------------------------------------
+
+  /** What the store keeps of nodes that are in no pool of this site any more. */
+  List<Stored> orphans(List<NodeRecord> nodes, List<OverrideRecord> overrides) {
+    var stray = overrides.stream().filter(o -> !KeptOnDisk.configured(config, o)).toList();
+    List<Stored> left = new ArrayList<>();
+    for (NodeRecord n : nodes.stream().filter(n -> !configured(n)).toList()) {
+      var own = stray.stream().filter(o -> isOf(o, n.service(), n.address())).findFirst();
+      String override = own.map(ConfiguredPools::text).orElse("");
+      left.add(
+          new Stored(
+              n.service(),
+              n.pool(),
+              n.address(),
+              n.state(),
+              n.status(),
+              n.lastWallMillis(),
+              override));
+    }
+    for (OverrideRecord o : stray) {
+      if (left.stream().noneMatch(s -> isOf(o, s.service(), s.node()))) {
+        String pool = o.service().name();
+        left.add(new Stored(o.service(), pool, o.node(), State.UNKNOWN, Status.OK, 0, text(o)));
+      }
+    }
+    return left;
+  }
+
+  private boolean configured(NodeRecord n) {
+    return config.service(n.service()).flatMap(s -> s.at(config.site())).stream()
+        .anyMatch(at -> at.pool().name().equals(n.pool()) && at.servers().contains(n.address()));
+  }
+
+  private static boolean isOf(OverrideRecord o, ServiceName service, NodeAddress node) {
+    return o.service().equals(service) && o.node().equals(node);
+  }
+
+  private static String text(OverrideRecord o) {
+    return o.parts() + " by " + o.by() + (o.reason().isEmpty() ? "" : ": " + o.reason());
+  }
+
+  // ---- whether MPP could act ------------------------------------------------------------------
+
+  /**
+   * What keeps MPP from acting on every server of a service, with its own account and from this
+   * host: each a sentence with its remedy. Changes nothing; blocks for some seconds at most.
+   */
+  static List<String> obstacles(ServiceConfig service) {
+    List<Callable<List<String>>> looks = new ArrayList<>();
+    service.servers().forEach(node -> looks.add(() -> look(node, service)));
+    List<String> all = new ArrayList<>();
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (var looked : threads.invokeAll(looks)) {
+        all.addAll(looked.get());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      all.add("interrupted while looking at the servers");
+    } catch (ExecutionException e) {
+      throw new IllegalStateException(e.getCause());
+    }
+    return all;
+  }
+
+  private static List<String> look(NodeAddress node, ServiceConfig service) {
+    var server = new ConfiguredServers.Server(node, service);
+    try (ServerSession session = ServerSession.open(node, server.manager(), CONNECT)) {
+      return ServerCheck.of(session, server.wanted()).findings().stream()
+          .filter(f -> f.level() == Finding.Level.ERROR && NEEDED.contains(f.check()))
+          .map(f -> line(node, f))
+          .toList();
+    } catch (IOException | UncheckedIOException e) {
+      String remedy = "start that server or repair the way to it; if it refuses the login: ";
+      return List.of(e.getMessage() + " — " + remedy + "mpp mysql prepare " + node);
+    }
+  }
+
+  private static String line(NodeAddress node, Finding f) {
+    return "%s %s: %s%s"
+        .formatted(node, f.check(), f.what(), f.remedy().isEmpty() ? "" : " — " + f.remedy());
+  }
+}

@@ -12,10 +12,13 @@ import java.lang.invoke.MethodHandle;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * An operator's command, run without a shell in a session and process group of its own (setsid(1)
@@ -77,8 +80,9 @@ public final class HookProcess {
     }
     long start = System.nanoTime();
     Process process = builder.start();
-    Tail tail = new Tail(process.getInputStream());
-    Thread reader = Thread.ofPlatform().daemon().name("hook-output").start(tail);
+    AtomicReference<byte[]> tail = new AtomicReference<>(new byte[0]);
+    Thread reader =
+        Thread.ofPlatform().daemon().name("hook-output").start(() -> drain(process, tail));
     if (!input.isEmpty()) {
       Thread.ofPlatform().daemon().name("hook-input").start(() -> feed(process, input));
     }
@@ -97,7 +101,7 @@ public final class HookProcess {
     }
     long nanos = System.nanoTime() - start;
     boolean unused = reader.join(DRAIN);
-    return new Result(exit, nanos, tail.text());
+    return new Result(exit, nanos, lastLines(Objects.requireNonNull(tail.get())));
   }
 
   /** It may read as much of it as it likes. */
@@ -119,46 +123,28 @@ public final class HookProcess {
   }
 
   /** Reads on whatever comes, so that the command never waits for its reader, and keeps the end. */
-  private static final class Tail implements Runnable {
-    private final InputStream in;
-    private byte[] last = new byte[0];
-
-    Tail(InputStream in) {
-      this.in = in;
-    }
-
-    @Override
-    public void run() {
-      byte[] chunk = new byte[KEPT_BYTES];
-      try (in) {
-        for (int n = in.read(chunk); n >= 0; n = in.read(chunk)) {
-          keep(chunk, n);
-        }
-      } catch (IOException e) {
-        // Closed with the process.
+  private static void drain(Process process, AtomicReference<byte[]> tail) {
+    byte[] buffer = new byte[2 * KEPT_BYTES];
+    int kept = 0;
+    try (InputStream in = process.getInputStream()) {
+      for (int n; (n = in.read(buffer, kept, KEPT_BYTES)) >= 0; ) {
+        byte[] last = Arrays.copyOfRange(buffer, Math.max(0, kept + n - KEPT_BYTES), kept + n);
+        tail.set(last);
+        kept = last.length;
+        System.arraycopy(last, 0, buffer, 0, kept);
       }
+    } catch (IOException e) {
+      // Closed with the process.
     }
+  }
 
-    private synchronized void keep(byte[] chunk, int n) {
-      byte[] all = new byte[last.length + n];
-      System.arraycopy(last, 0, all, 0, last.length);
-      System.arraycopy(chunk, 0, all, last.length, n);
-      int from = Math.max(0, all.length - KEPT_BYTES);
-      last = java.util.Arrays.copyOfRange(all, from, all.length);
-    }
-
-    synchronized String text() {
-      List<String> lines =
-          new String(last, StandardCharsets.UTF_8)
-              .lines()
-              .map(l -> PlainText.line(l).strip())
-              .filter(l -> !l.isEmpty())
-              .toList();
-      String text =
-          String.join(" | ", lines.subList(Math.max(0, lines.size() - KEPT_LINES), lines.size()));
-      return text.length() <= KEPT_CHARACTERS
-          ? text
-          : "…" + text.substring(text.length() - KEPT_CHARACTERS + 1);
-    }
+  private static String lastLines(byte[] tail) {
+    var all = new String(tail, StandardCharsets.UTF_8).lines().map(l -> PlainText.line(l).strip());
+    List<String> lines = all.filter(l -> !l.isEmpty()).toList();
+    String text =
+        String.join(" | ", lines.subList(Math.max(0, lines.size() - KEPT_LINES), lines.size()));
+    return text.length() <= KEPT_CHARACTERS
+        ? text
+        : "…" + text.substring(text.length() - KEPT_CHARACTERS + 1);
   }
 }

@@ -6,8 +6,6 @@ import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.model.SiteView;
-import dev.mpp.core.model.State;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.config.HookConfig;
 import dev.mpp.node.config.HookConfig.When;
@@ -16,7 +14,7 @@ import dev.mpp.node.poll.Rounds;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -64,8 +62,8 @@ public final class RoleHooks extends Rounds {
   /** Of the watching thread. */
   private final Map<ServiceName, Here> known = new HashMap<>();
 
-  /** Guarded by itself. */
-  private final Set<String> allowed = new LinkedHashSet<>();
+  /** Ids of switchovers, the oldest first; guarded by itself. */
+  private final Set<String> allowed = Collections.synchronizedSet(new LinkedHashSet<>());
 
   /** Commands that follow a change, by service. */
   private final Map<ServiceName, Thread> running = new ConcurrentHashMap<>();
@@ -107,15 +105,12 @@ public final class RoleHooks extends Rounds {
   public Optional<String> veto(
       ServiceName service, String id, SiteId target, String by, String reason) {
     List<HookConfig> commands = of(When.BEFORE_SWITCHOVER, service);
-    if (commands.isEmpty() || allowed(id)) {
+    if (commands.isEmpty() || allowed.contains(id)) {
       return Optional.empty();
     }
-    Map<String, String> env = environment(When.BEFORE_SWITCHOVER, service);
-    env.put("MPP_TO", target.name());
-    env.put("MPP_BY", by);
-    env.put("MPP_REASON", reason);
+    var env = Map.of("MPP_TO", target.name(), "MPP_BY", by, "MPP_REASON", reason);
     for (HookConfig hook : commands) {
-      Optional<String> why = run(hook, env);
+      Optional<String> why = run(hook, service, env);
       if (why.isPresent()) {
         return why;
       }
@@ -147,7 +142,7 @@ public final class RoleHooks extends Rounds {
     ServiceName service = planned.service();
     SwitchoverEntry move = planned.switchover();
     long now = System.nanoTime();
-    if (of(When.BEFORE_SWITCHOVER, service).isEmpty() || allowed(move.id())) {
+    if (of(When.BEFORE_SWITCHOVER, service).isEmpty() || allowed.contains(move.id())) {
       begin.run();
       return;
     }
@@ -177,12 +172,6 @@ public final class RoleHooks extends Rounds {
         });
   }
 
-  private boolean allowed(String id) {
-    synchronized (allowed) {
-      return allowed.contains(id);
-    }
-  }
-
   private List<HookConfig> of(When when, ServiceName service) {
     return hooks.stream().filter(h -> h.concerns(when, service)).toList();
   }
@@ -208,7 +197,9 @@ public final class RoleHooks extends Rounds {
     if (running.containsKey(name)) {
       return; // what has changed meanwhile is seen when they have ended
     }
-    Here here = here(now, service);
+    boolean ours = service.holding() && service.entry().serving();
+    Optional<NodeAddress> server = now.ownActive(name).stream().findFirst().filter(s -> ours);
+    Here here = new Here(service.entry().epoch(), server);
     Here before = known.put(name, here);
     if (before != null && !before.server().equals(here.server())) {
       Thread commands =
@@ -234,74 +225,41 @@ public final class RoleHooks extends Rounds {
     }
   }
 
-  private static Here here(NodeSnapshot now, NodeSnapshot.Service service) {
-    boolean ours = service.holding() && service.entry().serving();
-    return new Here(
-        service.entry().epoch(),
-        now.local().pool(service.name()).stream()
-            .filter(p -> ours)
-            .flatMap(p -> p.nodes().stream())
-            .filter(n -> n.state() == State.ACTIVE)
-            .map(SiteView.NodeView::address)
-            .findFirst());
-  }
-
   private void after(When when, ServiceName service, NodeAddress server, long epoch) {
-    Map<String, String> env = environment(when, service);
+    Map<String, String> env = new HashMap<>();
     env.put("MPP_NODE", server.toString());
     env.put("MPP_HOST", server.host());
     env.put("MPP_PORT", Integer.toString(server.port()));
     env.put("MPP_EPOCH", Long.toString(epoch));
     for (HookConfig hook : of(when, service)) {
-      Optional<String> unused = run(hook, env);
+      Optional<String> unused = run(hook, service, env);
     }
-  }
-
-  private Map<String, String> environment(When when, ServiceName service) {
-    Map<String, String> env = new TreeMap<>();
-    env.put("MPP_HOOK", word(when));
-    env.put("MPP_SERVICE", service.name());
-    env.put("MPP_SITE", self.name());
-    return env;
-  }
-
-  private static String word(When when) {
-    return when.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
   /** Returns what went wrong. */
-  private Optional<String> run(HookConfig hook, Map<String, String> environment) {
-    String name = hook.command().getFirst();
-    Map<String, String> plain = new TreeMap<>(environment);
-    plain.replaceAll((key, value) -> PlainText.line(value));
-    List<String> said = new ArrayList<>();
+  private Optional<String> run(HookConfig hook, ServiceName service, Map<String, String> more) {
+    String when = hook.when().name().toLowerCase(Locale.ROOT).replace('_', '-');
+    Map<String, String> env = new TreeMap<>(more);
+    env.putAll(Map.of("MPP_HOOK", when, "MPP_SERVICE", service.name(), "MPP_SITE", self.name()));
+    env.replaceAll((key, value) -> PlainText.line(value));
+    String text = hook.command().getFirst();
     boolean ok = false;
     try {
-      HookProcess.Result r = HookProcess.run(hook.command(), plain, hook.deadline());
-      ok = r.exit().isPresent() && r.exit().getAsInt() == 0;
-      said.add(
+      HookProcess.Result r = HookProcess.run(hook.command(), env, hook.deadline());
+      ok = r.exit().orElse(1) == 0;
+      text +=
           r.exit().isEmpty()
-              ? name + " ran longer than " + Durations.print(hook.deadline()) + " and was killed"
-              : name + " ended with status " + r.exit().getAsInt());
-      if (!r.output().isEmpty()) {
-        said.add(r.output());
-      }
+              ? " ran longer than " + Durations.print(hook.deadline()) + " and was killed"
+              : " ended with status " + r.exit().getAsInt();
+      text += r.output().isEmpty() ? "" : ": " + r.output();
     } catch (IOException e) {
-      said.add(name + " could not be started: " + e.getMessage());
+      text += " could not be started: " + e.getMessage();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      said.add(name + " was interrupted");
+      text += " was interrupted";
     }
-    String text = String.join(": ", said);
-    journal.accept(
-        new SiteCommand.Journal(
-            String.valueOf(plain.get("MPP_SERVICE")),
-            "hook",
-            word(hook.when()),
-            "",
-            ok ? "DONE" : "FAILED",
-            0,
-            text));
+    String result = ok ? "DONE" : "FAILED";
+    journal.accept(new SiteCommand.Journal(service.name(), "hook", when, "", result, 0, text));
     return ok ? Optional.empty() : Optional.of(text);
   }
 

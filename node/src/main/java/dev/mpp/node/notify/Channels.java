@@ -1,6 +1,7 @@
 package dev.mpp.node.notify;
 
-import dev.mpp.core.model.ServiceName;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.mpp.core.text.PlainText;
 import dev.mpp.json.JsonText;
 import dev.mpp.node.config.NotifyConfig;
@@ -20,7 +21,6 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
@@ -118,13 +118,14 @@ final class Channels implements AutoCloseable {
               .collect(Collectors.joining(", "));
       boolean ends = n.phase() == Phase.ENDS;
       Map<String, String> values = new HashMap<>();
-      values.put("event", this == PAGERDUTY ? cut(n.headline()) : n.headline());
+      boolean cut = this == PAGERDUTY && n.headline().length() > SUMMARY;
+      values.put("event", cut ? n.headline().substring(0, SUMMARY) : n.headline());
       values.put("colour", ends ? "good" : n.phase() == Phase.BEGINS ? "danger" : "warning");
       values.put("key", key);
       values.put("action", ends ? "resolve" : "trigger");
       values.put("incident", n.incident(deployment));
-      values.put("source", n.service().map(ServiceName::name).orElse(deployment));
-      values.put("severity", severity(n.event()));
+      values.put("source", n.service().orElse(deployment));
+      values.put("severity", severity(n.topic().event()));
       values.put("time", Instant.ofEpochMilli(n.wallMillis()).toString());
       values.put("kind", n.kind());
       values.put("deployment", deployment);
@@ -152,10 +153,6 @@ final class Channels implements AutoCloseable {
           : value;
     }
 
-    private static String cut(String text) {
-      return text.length() <= SUMMARY ? text : text.substring(0, SUMMARY);
-    }
-
     private static String severity(Event event) {
       return switch (event) {
         case DOWN, NO_QUORUM -> "critical";
@@ -173,7 +170,7 @@ final class Channels implements AutoCloseable {
 
   private final LongSupplier wallMillis;
 
-  /** By the authority that their servers' certificates need; guarded by itself. */
+  /** By the authority that their servers' certificates need; guarded by this. */
   private final Map<Optional<Path>, HttpClient> clients = new HashMap<>();
 
   Channels(LongSupplier wallMillis) {
@@ -182,26 +179,22 @@ final class Channels implements AutoCloseable {
 
   Courier.Channel of(Target target) {
     return switch (target.way()) {
-      case NotifyConfig.Command c -> (m, deadline) -> run(c.words(), m, deadline);
-      case NotifyConfig.Mail mail -> (m, deadline) -> mail(mail, target.authority(), m, deadline);
-      case NotifyConfig.Webhook w ->
-          (m, deadline) -> post(target, w.url(), w.key(), List.of(m.json()), m.id(), deadline);
+      case NotifyConfig.Command c -> m -> run(c.words(), m, target.deadline());
+      case NotifyConfig.Mail mail -> m -> mail(mail, target.authority(), m, target.deadline());
+      case NotifyConfig.Webhook w -> m -> post(target, w.url(), w.key(), List.of(m.json()), m.id());
       case NotifyConfig.Slack s -> web(target, s.url(), Optional.empty(), Template.SLACK);
       case NotifyConfig.Teams t -> web(target, t.url(), Optional.empty(), Template.TEAMS);
-      case NotifyConfig.PagerDuty p ->
-          web(
-              target,
-              new Secret("url", p.url()::toString),
-              Optional.of(p.key()),
-              Template.PAGERDUTY);
+      case NotifyConfig.PagerDuty p -> {
+        Secret url = new Secret("url", p.url()::toString);
+        yield web(target, url, Optional.of(p.key()), Template.PAGERDUTY);
+      }
     };
   }
 
   // ---- webhooks -----------------------------------------------------------------------------
 
   private Courier.Channel web(Target target, Secret url, Optional<Secret> key, Template template) {
-    return (m, deadline) ->
-        post(target, url, Optional.empty(), template.bodies(m, key), m.id(), deadline);
+    return m -> post(target, url, Optional.empty(), template.bodies(m, key), m.id());
   }
 
   /**
@@ -210,12 +203,7 @@ final class Channels implements AutoCloseable {
    * @param key signs each request, when there is one
    */
   private String post(
-      Target target,
-      Secret url,
-      Optional<Secret> key,
-      List<String> bodies,
-      String id,
-      Duration deadline)
+      Target target, Secret url, Optional<Secret> key, List<String> bodies, String id)
       throws IOException, InterruptedException {
     URI to =
         Addresses.web(url.reveal())
@@ -224,7 +212,7 @@ final class Channels implements AutoCloseable {
     for (String body : bodies) {
       HttpRequest.Builder request =
           HttpRequest.newBuilder(to)
-              .timeout(deadline)
+              .timeout(target.deadline())
               .header("Content-Type", "application/json")
               .header("User-Agent", "mpp")
               .header("Idempotency-Key", id)
@@ -236,9 +224,8 @@ final class Channels implements AutoCloseable {
       }
       HttpResponse<InputStream> response;
       try {
-        response =
-            client(target.authority())
-                .send(request.build(), HttpResponse.BodyHandlers.ofInputStream());
+        HttpClient client = client(target.authority());
+        response = client.send(request.build(), HttpResponse.BodyHandlers.ofInputStream());
       } catch (IOException e) {
         String why = Objects.requireNonNullElse(e.getMessage(), e.getClass().getSimpleName());
         throw new IOException(to.getHost() + ": " + why, e);
@@ -251,15 +238,13 @@ final class Channels implements AutoCloseable {
     return said;
   }
 
-  private HttpClient client(Optional<Path> authority) throws IOException {
-    synchronized (clients) {
-      HttpClient known = clients.get(authority);
-      if (known == null) {
-        known = HttpClient.newBuilder().sslContext(Trust.of(authority)).build();
-        clients.put(authority, known);
-      }
-      return known;
+  private synchronized HttpClient client(Optional<Path> authority) throws IOException {
+    HttpClient known = clients.get(authority);
+    if (known == null) {
+      known = HttpClient.newBuilder().sslContext(Trust.of(authority)).build();
+      clients.put(authority, known);
     }
+    return known;
   }
 
   /**
@@ -269,7 +254,7 @@ final class Channels implements AutoCloseable {
   private static String said(HttpResponse<InputStream> response, URI to) {
     String text;
     try (InputStream in = response.body()) {
-      text = new String(in.readNBytes(2 * SHOWN), StandardCharsets.UTF_8);
+      text = new String(in.readNBytes(2 * SHOWN), UTF_8);
     } catch (IOException e) {
       return "";
     }
@@ -284,8 +269,8 @@ final class Channels implements AutoCloseable {
   static String sign(String key, String text) {
     try {
       Mac mac = Mac.getInstance("HmacSHA256");
-      mac.init(new SecretKeySpec(key.getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
-      return HexFormat.of().formatHex(mac.doFinal(text.getBytes(StandardCharsets.UTF_8)));
+      mac.init(new SecretKeySpec(key.getBytes(UTF_8), "HmacSHA256"));
+      return HexFormat.of().formatHex(mac.doFinal(text.getBytes(UTF_8)));
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("every Java platform has HmacSHA256", e);
     }
@@ -305,10 +290,10 @@ final class Channels implements AutoCloseable {
     env.put("MPP_HEADLINE", m.headline());
     env.put("MPP_EVENT", last.kind());
     env.put("MPP_PHASE", Message.word(last.phase()));
-    env.put("MPP_SERVICE", last.service().map(ServiceName::name).orElse(""));
+    env.put("MPP_SERVICE", last.service().orElse(""));
     env.put("MPP_FROM", d.from().orElse(""));
     env.put("MPP_TO", d.to().orElse(""));
-    env.put("MPP_EPOCH", d.epoch() > 0 ? Long.toString(d.epoch()) : "");
+    env.put("MPP_EPOCH", d.epoch().map(Object::toString).orElse(""));
     env.put("MPP_REASON", d.reason().orElse(""));
     env.replaceAll((name, value) -> PlainText.line(value));
     HookProcess.Result r = HookProcess.run(words, env, m.json() + "\n", deadline);
@@ -316,9 +301,8 @@ final class Channels implements AutoCloseable {
       throw new IOException(words.getFirst() + " ran out of time and was killed " + r.output());
     }
     if (r.exit().getAsInt() != 0) {
-      throw new IOException(
-          "%s ended with status %d %s"
-              .formatted(words.getFirst(), r.exit().getAsInt(), r.output()));
+      int status = r.exit().getAsInt();
+      throw new IOException(words.getFirst() + " ended with status " + status + " " + r.output());
     }
     return r.output();
   }
@@ -327,7 +311,7 @@ final class Channels implements AutoCloseable {
 
   private String mail(Mail mail, Optional<Path> authority, Message m, Duration deadline)
       throws IOException {
-    AuthenticatingSMTPClient smtp =
+    var smtp =
         new AuthenticatingSMTPClient(mail.encryption() == Encryption.TLS, Trust.of(authority));
     smtp.setEndpointCheckingEnabled(true);
     smtp.setConnectTimeout(Math.toIntExact(deadline.toMillis()));
@@ -383,11 +367,9 @@ final class Channels implements AutoCloseable {
     head.add("From: MPP <" + mail.from() + ">");
     head.add("To: " + String.join(",\r\n ", mail.to()));
     head.add("Subject: " + encoded("[MPP] " + m.headline()));
-    head.add(
-        "Date: "
-            + DateTimeFormatter.RFC_1123_DATE_TIME.format(
-                Instant.ofEpochMilli(wallMillis.getAsLong()).atZone(ZoneId.systemDefault())));
-    byte[] id = m.id().getBytes(StandardCharsets.UTF_8);
+    var now = Instant.ofEpochMilli(wallMillis.getAsLong()).atZone(ZoneId.systemDefault());
+    head.add("Date: " + DateTimeFormatter.RFC_1123_DATE_TIME.format(now));
+    byte[] id = m.id().getBytes(UTF_8);
     head.add("Message-ID: <" + HexFormat.of().formatHex(id) + "@mpp.invalid>");
     if (m.begins()) {
       head.add("X-Priority: 1");
@@ -397,7 +379,7 @@ final class Channels implements AutoCloseable {
     head.add("MIME-Version: 1.0");
     head.add("Content-Type: text/plain; charset=utf-8");
     head.add("Content-Transfer-Encoding: base64");
-    byte[] body = PlainText.lines(m.text()).getBytes(StandardCharsets.UTF_8);
+    byte[] body = PlainText.lines(m.text()).getBytes(UTF_8);
     return String.join("\r\n", head)
         + "\r\n\r\n"
         + Base64.getMimeEncoder().encodeToString(body)
@@ -409,8 +391,7 @@ final class Channels implements AutoCloseable {
     int[] all = PlainText.line(text, 400).codePoints().toArray();
     List<String> words = new ArrayList<>();
     for (int i = 0; i < all.length; i += 10) {
-      byte[] part =
-          new String(all, i, Math.min(10, all.length - i)).getBytes(StandardCharsets.UTF_8);
+      byte[] part = new String(all, i, Math.min(10, all.length - i)).getBytes(UTF_8);
       words.add("=?UTF-8?B?" + Base64.getEncoder().encodeToString(part) + "?=");
     }
     return text.chars().allMatch(c -> c < 0x7f)
@@ -419,9 +400,7 @@ final class Channels implements AutoCloseable {
   }
 
   @Override
-  public void close() {
-    synchronized (clients) {
-      clients.values().forEach(HttpClient::shutdownNow);
-    }
+  public synchronized void close() {
+    clients.values().forEach(HttpClient::shutdownNow);
   }
 }

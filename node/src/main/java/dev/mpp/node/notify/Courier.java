@@ -4,7 +4,6 @@ import dev.mpp.core.text.PlainText;
 import dev.mpp.node.config.NotifyConfig.Target;
 import dev.mpp.node.config.yaml.Durations;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
@@ -29,13 +28,12 @@ final class Courier implements AutoCloseable {
   /** A way to a target. May block; its thread is interrupted when the time is up. */
   interface Channel {
     /**
-     * Delivers a message.
+     * Delivers a message, within the deadline of its target.
      *
-     * @param deadline in which it has to be done
      * @return what the receiver answered, for an operator who tests; may be empty
      * @throws IOException if it was not taken, without any secret in its message
      */
-    String send(Message message, Duration deadline) throws IOException, InterruptedException;
+    String send(Message message) throws IOException, InterruptedException;
   }
 
   /** What becomes of messages; called on the courier's thread. */
@@ -70,9 +68,8 @@ final class Courier implements AutoCloseable {
     this.thread = Thread.ofVirtual().name("notify-" + target.name()).unstarted(this::run);
   }
 
-  Courier start() {
+  void start() {
     thread.start();
-    return this;
   }
 
   Target target() {
@@ -124,11 +121,11 @@ final class Courier implements AutoCloseable {
    * @throws IOException with a reason without secrets
    */
   String send(Message message) throws IOException, InterruptedException {
-    FutureTask<String> attempt = new FutureTask<>(() -> channel.send(message, target.deadline()));
+    FutureTask<String> attempt = new FutureTask<>(() -> channel.send(message));
     Thread.ofVirtual().name("notify-attempt-" + target.name()).start(attempt);
-    Duration patience = target.deadline().plusMillis(300);
+    long patience = target.deadline().toMillis() + 300;
     try {
-      return PlainText.line(attempt.get(patience.toMillis(), TimeUnit.MILLISECONDS)).strip();
+      return PlainText.line(attempt.get(patience, TimeUnit.MILLISECONDS)).strip();
     } catch (TimeoutException e) {
       throw new IOException("no answer within " + Durations.print(target.deadline()), e);
     } catch (ExecutionException e) {

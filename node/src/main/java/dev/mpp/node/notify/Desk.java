@@ -7,8 +7,7 @@ import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.node.config.NotifyConfig.Event;
 import dev.mpp.node.config.NotifyConfig.Target;
-import dev.mpp.node.notify.Notice.Details;
-import dev.mpp.node.notify.Notice.Phase;
+import dev.mpp.node.notify.Notice.Topic;
 import dev.mpp.node.snapshot.Chronicle;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.ServiceVerdict;
@@ -21,7 +20,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -29,17 +27,6 @@ import java.util.stream.Stream;
  * the time as an argument, does nothing itself; not thread-safe.
  */
 final class Desk {
-  /** A failover takes less, beyond the lease. */
-  private static final Duration DOWN = Duration.ofSeconds(10);
-
-  /** A restart of MPP at the other site takes less. */
-  private static final Duration ALONE = Duration.ofMinutes(2);
-
-  private static final Duration SERVER = Duration.ofSeconds(10);
-
-  private static final Duration QUORUM = Duration.ofSeconds(20);
-
-  private static final Duration LOCAL = Duration.ofSeconds(10);
 
   private final Marks marks;
   private final List<SiteId> sites;
@@ -47,7 +34,7 @@ final class Desk {
   private final Supplier<Optional<String>> certificate;
   private final Supplier<Optional<String>> disk;
   private Map<String, Seen> seen = new HashMap<>();
-  private List<Condition> lasting = List.of();
+  private List<Seen> lasting = List.of();
 
   /**
    * @param sites all of them
@@ -107,16 +94,20 @@ final class Desk {
     String name = target.name();
     Stream<Notice> moved =
         changes.stream()
-            .map(c -> c.stream().filter(n -> target.wants(n.event(), n.service())).toList())
+            .map(c -> c.stream().filter(n -> wants(target, n.topic())).toList())
             .filter(c -> !c.isEmpty())
             .flatMap(c -> Notice.since(marks.of(name, c.getFirst().subject()), c).stream());
     Stream<Notice> states =
         lasting.stream()
-            .filter(c -> target.wants(c.event(), c.service()))
-            .flatMap(c -> c.after(marks.of(name, c.subject())).stream());
+            .filter(s -> wants(target, s.state().topic()))
+            .flatMap(s -> s.after(marks.of(name, s.state().topic().subject())).stream());
     return Stream.concat(moved, states)
         .filter(n -> turns.mine(n, name, now) && marks.room(name, n.subject(), now))
         .toList();
+  }
+
+  private static boolean wants(Target target, Topic topic) {
+    return target.wants(topic.event(), topic.service());
   }
 
   /**
@@ -160,13 +151,13 @@ final class Desk {
 
     boolean mine(Notice notice, String target, long now) {
       SiteId self = snapshot.local().site();
-      List<SiteId> living = notice.tellers().stream().filter(alive::contains).toList();
+      List<SiteId> living = notice.topic().tellers().stream().filter(alive::contains).toList();
       SiteId teller =
           living.stream()
               .filter(s -> reachable.getOrDefault(s, Set.of()).contains(target))
               .findFirst()
               .orElse(living.isEmpty() ? self : living.getFirst());
-      int rank = notice.tellers().indexOf(self);
+      int rank = notice.topic().tellers().indexOf(self);
       long age = now - notice.since();
       return teller.equals(self)
           ? age >= NEXT * rank
@@ -174,198 +165,33 @@ final class Desk {
     }
   }
 
-  private record Seen(boolean wrong, long since, long wallMillis) {}
-
   // ---- states -------------------------------------------------------------------------------
 
   /**
-   * Judges the states that people are told of. One counts once it has lasted: what heals by itself
-   * wakes nobody. What cannot be judged from here is left out.
+   * A state that is wrong or right, as this site sees it.
+   *
+   * @param wrong what is the matter, as a headline; empty when nothing is
+   * @param right the headline once it is over
    */
-  void lookAtConditions(NodeSnapshot snapshot, long now, long wallMillis) {
-    SiteId self = snapshot.local().site();
-    Round round = new Round(self, now, wallMillis);
-    boolean quorum = snapshot.hasQuorum(now);
-    boolean served = snapshot.services().stream().anyMatch(s -> s.entry().epoch() > 0);
-    // A new deployment starts site by site.
-    Optional<String> lost =
-        Optional.of(
-                self
-                    + " hears no majority of sites: unless the others do, no service takes writes; ask another site")
-            .filter(text -> served && !quorum);
-    round.own(
-        "quorum",
-        Event.NO_QUORUM,
-        lost,
-        self + " hears a majority of sites again",
-        "mpp list site",
-        QUORUM);
-    if (quorum) {
-      snapshot.services().stream()
-          .filter(s -> s.entry().epoch() > 0 && !snapshot.observes(s))
-          .forEach(s -> service(snapshot, s, round));
-    }
-    snapshot.present(now).forEach(v -> servers(v, released(snapshot), round));
-    round.own(
-        "certificate",
-        Event.CERTIFICATE,
-        certificate.get().map(what -> self + ": " + what),
-        "the certificate of " + self + " is in order again",
-        "mpp certs check /etc/mpp/tls",
-        LOCAL);
-    round.own(
-        "disk",
-        Event.DISK,
-        disk.get().map(what -> self + ": " + what),
-        "the disk with MPP's data at " + self + " has room again",
-        "df -h",
-        LOCAL);
-    seen = round.next;
-    lasting = round.lasting;
-  }
-
-  private void service(NodeSnapshot snapshot, NodeSnapshot.Service service, Round round) {
-    ServiceName name = service.name();
-    ServiceVerdict verdict = ServiceVerdict.of(snapshot, service, chronicle, round.now);
-    boolean down = verdict.level() == ServiceVerdict.Level.DOWN;
-    round.add(
-        "down/" + name,
-        Event.DOWN,
-        Optional.of(name),
-        sites,
-        down ? Optional.of(name + " is DOWN: " + verdict.sentence()) : Optional.empty(),
-        name + " is no longer DOWN: " + verdict.sentence(),
-        "mpp why-not " + name,
-        DOWN);
-    Optional<SiteId> active = service.active(round.now);
-    if (!down && active.isPresent()) {
-      round.add(
-          "no-failover-target/" + name,
-          Event.NO_FAILOVER_TARGET,
-          Optional.of(name),
-          first(active.get()),
-          snapshot
-              .nobodyElse(service, round.now)
-              .map(why -> name + " has no site to fail over to: " + verdict.sentence()),
-          name + " has a site to fail over to again",
-          "mpp ready " + name,
-          ALONE);
-    }
-  }
-
-  /** That one knows best. */
-  private List<SiteId> first(SiteId site) {
-    List<SiteId> all = new ArrayList<>(List.of(site));
-    sites.stream().filter(s -> !s.equals(site)).forEach(all::add);
-    return all;
-  }
-
-  /** Their servers refuse MPP, as they were left. */
-  private static Set<ServiceName> released(NodeSnapshot snapshot) {
-    return snapshot.services().stream()
-        .filter(s -> snapshot.released(s).isPresent())
-        .map(NodeSnapshot.Service::name)
-        .collect(Collectors.toSet());
-  }
-
-  private void servers(SiteView view, Set<ServiceName> released, Round round) {
-    List<SiteId> tellers = first(view.site());
-    for (SiteView.PoolView pool : view.pools()) {
-      for (NodeView server : pool.nodes()) {
-        ServiceName name = pool.service();
-        Optional<String> wrong =
-            Fault.of(view.site(), pool, false).stream()
-                .filter(f -> server.state().failed() && !released.contains(name))
-                .filter(f -> f.server().equals(Optional.of(server.address())))
-                .findFirst()
-                .map(
-                    f ->
-                        name
-                            + ": "
-                            + f.text(chronicle.lasts(name, f, round.now))
-                            + " -> "
-                            + f.remedy());
-        round.add(
-            "server/" + name + "/" + server.address(),
-            Event.SERVER_FAILED,
-            Optional.of(name),
-            tellers,
-            wrong,
-            "%s at %s is well again (%s)".formatted(server.address(), view.site(), pool.service()),
-            "mpp status --all",
-            SERVER);
-      }
-    }
-  }
-
-  /** One look at everything. */
-  private final class Round {
-    private final SiteId self;
-    private final long now;
-    private final long wallMillis;
-    private final Map<String, Seen> next = new HashMap<>();
-    private final List<Condition> lasting = new ArrayList<>();
-
-    Round(SiteId self, long now, long wallMillis) {
-      this.self = self;
-      this.now = now;
-      this.wallMillis = wallMillis;
-    }
-
-    /** What is this site's own affair. */
-    void own(
-        String what,
-        Event event,
-        Optional<String> wrong,
-        String right,
-        String look,
-        Duration hold) {
-      add(what + "/" + self, event, Optional.empty(), List.of(self), wrong, right, look, hold);
-    }
-
-    void add(
-        String subject,
-        Event event,
-        Optional<ServiceName> service,
-        List<SiteId> tellers,
-        Optional<String> wrong,
-        String right,
-        String look,
-        Duration hold) {
-      Seen before = seen.get(subject);
-      Seen is =
-          before != null && before.wrong() == wrong.isPresent()
-              ? before
-              : new Seen(wrong.isPresent(), now, wallMillis);
-      next.put(subject, is);
-      if (now - is.since() >= hold.toNanos()) {
-        lasting.add(
-            new Condition(
-                subject, event, service, tellers, wrong, right, look, is.since(), is.wallMillis()));
-      }
+  private record Condition(Topic topic, Optional<String> wrong, String right) {
+    /** How long it has to last before anybody is told. */
+    Duration hold() {
+      return switch (topic.event()) {
+        case NO_FAILOVER_TARGET -> Duration.ofMinutes(2); // a restart of the other MPP takes less
+        case NO_QUORUM -> Duration.ofSeconds(20);
+        default -> Duration.ofSeconds(10); // a failover takes less, beyond the lease
+      };
     }
   }
 
   /**
-   * A state that is wrong or right, as this site sees it. What a target was told last of it is odd
-   * while that was its beginning: whoever tells next compares that with what is, whether or not it
-   * saw the state change.
+   * Since when a state is as it is. What a target was told last of it is odd while that was its
+   * beginning: whoever tells next compares that with what is, whether or not it saw the state
+   * change.
    *
-   * @param wrong what is the matter, as a headline; empty when nothing is
-   * @param right the headline once it is over
-   * @param since monotonic nanoseconds of when it became so
+   * @param since monotonic nanoseconds
    */
-  private record Condition(
-      String subject,
-      Event event,
-      Optional<ServiceName> service,
-      List<SiteId> tellers,
-      Optional<String> wrong,
-      String right,
-      String look,
-      long since,
-      long wallMillis) {
-
+  private record Seen(Condition state, long since, long wallMillis) {
     /**
      * What to tell a target.
      *
@@ -373,21 +199,118 @@ final class Desk {
      */
     Optional<Notice> after(long told) {
       boolean known = told % 2 == 1;
-      return known == wrong.isPresent()
-          ? Optional.empty()
-          : Optional.of(
-              new Notice(
-                  subject,
-                  told + 1,
-                  event,
-                  known ? Phase.ENDS : Phase.BEGINS,
-                  service,
-                  wrong.orElse(right),
-                  Details.of(Optional.empty(), look),
-                  tellers,
-                  since,
-                  wallMillis,
-                  1));
+      if (known == state.wrong().isPresent()) {
+        return Optional.empty();
+      }
+      Notice.Phase phase = known ? Notice.Phase.ENDS : Notice.Phase.BEGINS;
+      String headline = state.wrong().orElse(state.right());
+      var none = Notice.Details.of(Optional.empty());
+      return Optional.of(
+          new Notice(state.topic(), told + 1, phase, headline, none, since, wallMillis, 1));
     }
+  }
+
+  /**
+   * Judges the states that people are told of. One counts once it has lasted: what heals by itself
+   * wakes nobody.
+   */
+  void lookAtConditions(NodeSnapshot snapshot, long now, long wallMillis) {
+    Map<String, Seen> next = new HashMap<>();
+    List<Seen> all = new ArrayList<>();
+    for (Condition c : conditions(snapshot, now)) {
+      Seen was = seen.get(c.topic().subject());
+      all.add(
+          was != null && was.state().wrong().isPresent() == c.wrong().isPresent()
+              ? new Seen(c, was.since(), was.wallMillis())
+              : new Seen(c, now, wallMillis));
+      next.put(c.topic().subject(), all.getLast());
+    }
+    seen = next;
+    lasting = all.stream().filter(s -> now - s.since() >= s.state().hold().toNanos()).toList();
+  }
+
+  /** What cannot be judged from here is left out. */
+  private List<Condition> conditions(NodeSnapshot snapshot, long now) {
+    SiteId self = snapshot.local().site();
+    boolean quorum = snapshot.hasQuorum(now);
+    // A new deployment starts site by site.
+    boolean served = snapshot.services().stream().anyMatch(s -> s.entry().epoch() > 0);
+    String lost =
+        " hears no majority of sites: unless the others do, no service takes writes; ask another site";
+    List<Condition> all = new ArrayList<>();
+    all.add(
+        new Condition(
+            own(self, "quorum", Event.NO_QUORUM, "mpp list site"),
+            served && !quorum ? Optional.of(self + lost) : Optional.empty(),
+            self + " hears a majority of sites again"));
+    Set<ServiceName> released = new HashSet<>(); // their servers refuse MPP, as they were left
+    for (NodeSnapshot.Service s : snapshot.services()) {
+      if (quorum && s.entry().epoch() > 0 && !snapshot.observes(s)) {
+        all.addAll(service(snapshot, s, now));
+      }
+      snapshot.released(s).ifPresent(m -> released.add(s.name()));
+    }
+    for (SiteView view : snapshot.present(now)) {
+      for (SiteView.PoolView pool : view.pools()) {
+        boolean managed = !released.contains(pool.service());
+        pool.nodes().forEach(n -> all.add(server(view.site(), pool, n, managed, now)));
+      }
+    }
+    all.add(
+        new Condition(
+            own(self, "certificate", Event.CERTIFICATE, "mpp certs check /etc/mpp/tls"),
+            certificate.get().map(what -> self + ": " + what),
+            "the certificate of " + self + " is in order again"));
+    all.add(
+        new Condition(
+            own(self, "disk", Event.DISK, "df -h"),
+            disk.get().map(what -> self + ": " + what),
+            "the disk with MPP's data at " + self + " has room again"));
+    return all;
+  }
+
+  /** What is this site's own affair. */
+  private static Topic own(SiteId self, String what, Event event, String look) {
+    return new Topic(what + "/" + self, event, Optional.empty(), List.of(self), look);
+  }
+
+  private List<Condition> service(NodeSnapshot snapshot, NodeSnapshot.Service service, long now) {
+    ServiceName name = service.name();
+    ServiceVerdict verdict = ServiceVerdict.of(snapshot, service, chronicle, now);
+    boolean down = verdict.level() == ServiceVerdict.Level.DOWN;
+    Condition writable =
+        new Condition(
+            new Topic("down/" + name, Event.DOWN, Optional.of(name), sites, "mpp why-not " + name),
+            down ? Optional.of(name + " is DOWN: " + verdict.sentence()) : Optional.empty(),
+            name + " is no longer DOWN: " + verdict.sentence());
+    Optional<SiteId> active = service.active(now);
+    if (down || active.isEmpty()) {
+      return List.of(writable);
+    }
+    List<SiteId> tellers = Notice.tellers(active.get(), sites);
+    String subject = "no-failover-target/" + name;
+    String alone = name + " has no site to fail over to: " + verdict.sentence();
+    return List.of(
+        writable,
+        new Condition(
+            new Topic(
+                subject, Event.NO_FAILOVER_TARGET, Optional.of(name), tellers, "mpp ready " + name),
+            snapshot.nobodyElse(service, now).map(why -> alone),
+            name + " has a site to fail over to again"));
+  }
+
+  private Condition server(
+      SiteId site, SiteView.PoolView pool, NodeView n, boolean managed, long now) {
+    ServiceName name = pool.service();
+    String subject = "server/" + name + "/" + n.address();
+    List<SiteId> tellers = Notice.tellers(site, sites);
+    return new Condition(
+        new Topic(subject, Event.SERVER_FAILED, Optional.of(name), tellers, "mpp status --all"),
+        Fault.of(site, pool, false).stream()
+            .filter(
+                f -> managed && n.state().failed() && f.server().equals(Optional.of(n.address())))
+            .findFirst()
+            .map(f -> name + ": " + f.text(chronicle.lasts(name, f, now)) + " -> " + f.remedy()),
+        "%s at %s is well again (%s)".formatted(n.address(), site, name));
   }
 }

@@ -62,16 +62,15 @@ final class Marks {
    */
   synchronized boolean merge(Map<String, Long> others, long now) {
     Set<String> news = new HashSet<>();
-    others.forEach(
-        (key, number) -> {
-          Long known = numbers.get(key);
-          boolean room = known != null || numbers.size() < Deliveries.MOST;
-          if (room && (known == null || number > known)) {
-            numbers.put(key, number);
-            news.add(key);
-            news.add(key.substring(0, Math.max(0, key.indexOf(' '))));
-          }
-        });
+    for (var other : others.entrySet()) {
+      String key = other.getKey();
+      Long known = numbers.get(key);
+      if (known == null ? numbers.size() < Deliveries.MOST : other.getValue() > known) {
+        numbers.put(key, other.getValue());
+        news.add(key);
+        news.add(key.substring(0, Math.max(0, key.indexOf(' '))));
+      }
+    }
     news.forEach(about -> messages.merge(about, new Burst(now, 1), Burst::and));
     return !news.isEmpty();
   }

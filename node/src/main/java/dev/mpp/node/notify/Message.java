@@ -1,6 +1,5 @@
 package dev.mpp.node.notify;
 
-import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.text.Elapsed;
 import dev.mpp.json.JsonText;
 import dev.mpp.node.notify.Notice.Details;
@@ -12,8 +11,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
-import java.util.stream.Collectors;
 
 /**
  * What goes to a target at once: one event as a rule, several when many come together.
@@ -26,10 +23,6 @@ record Message(String deployment, String site, List<Notice> notices) {
 
   /** More are counted, not told. */
   static final int TOLD = 20;
-
-  Message {
-    notices = List.copyOf(notices);
-  }
 
   /** The newest event's. */
   String id() {
@@ -58,92 +51,62 @@ record Message(String deployment, String site, List<Notice> notices) {
     d.reason().ifPresent(r -> facts.put("Why", r));
     d.interruptionMillis().ifPresent(i -> facts.put("Without writes", "about " + Elapsed.text(i)));
     d.atRisk().ifPresent(r -> facts.put("Writes", r));
-    if (d.epoch() > 0) {
-      facts.put("Epoch", Long.toString(d.epoch()));
-    }
-    facts.put("Since", at(notice.wallMillis()));
-    facts.put("Look further", d.look());
+    d.epoch().ifPresent(e -> facts.put("Epoch", e.toString()));
+    facts.put(
+        "Since",
+        LOCAL.format(Instant.ofEpochMilli(notice.wallMillis()).atZone(ZoneId.systemDefault())));
+    facts.put("Look further", notice.topic().look());
     return facts;
-  }
-
-  static String at(long wallMillis) {
-    return LOCAL.format(Instant.ofEpochMilli(wallMillis).atZone(ZoneId.systemDefault()));
   }
 
   /** For people: several lines. */
   String text() {
-    String events =
-        notices.stream()
-            .limit(TOLD)
-            .map(
-                n ->
-                    n.headline()
-                        + "\n"
-                        + facts(n).entrySet().stream()
-                            .map(f -> "  " + f.getKey() + ": " + f.getValue() + "\n")
-                            .collect(Collectors.joining()))
-            .collect(Collectors.joining("\n"));
+    StringBuilder text = new StringBuilder();
+    for (Notice n : notices.stream().limit(TOLD).toList()) {
+      text.append(n.headline()).append('\n');
+      facts(n).forEach((fact, value) -> text.append("  " + fact + ": " + value + "\n"));
+      text.append('\n');
+    }
     int more = notices.size() - TOLD;
-    return events
-        + (more > 0 ? "\nand " + more + " more: mpp journal --since 15m\n" : "")
-        + "\nTold by MPP at %s, deployment %s\n".formatted(site, deployment);
+    return text
+        + (more > 0 ? "and " + more + " more: mpp journal --since 15m\n\n" : "")
+        + "Told by MPP at %s, deployment %s\n".formatted(site, deployment);
   }
 
   /** For programs, on one line. */
   String json() {
-    return JsonText.of(
-        new Json(
-            id(),
-            deployment,
-            site,
-            headline(),
-            notices.stream().map(n -> event(deployment, n)).toList()));
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("id", id());
+    json.put("deployment", deployment);
+    json.put("site", site);
+    json.put("headline", headline());
+    json.put("events", notices.stream().map(this::event).toList());
+    return JsonText.of(json);
   }
 
-  private static Event event(String deployment, Notice n) {
-    Details d = n.details();
-    return new Event(
-        n.id(deployment),
-        n.incident(deployment),
-        n.kind(),
-        word(n.phase()),
-        n.service().map(ServiceName::name),
-        n.headline(),
-        d.from(),
-        d.to(),
-        d.epoch() > 0 ? Optional.of(d.epoch()) : Optional.empty(),
-        d.reason(),
-        d.interruptionMillis(),
-        d.atRisk(),
-        d.look(),
-        n.wallMillis(),
-        n.times());
+  /** What is empty is left out. */
+  private Map<String, Object> event(Notice n) {
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("id", n.id(deployment));
+    json.put("incident", n.incident(deployment));
+    json.put("event", n.kind());
+    json.put("phase", word(n.phase()));
+    json.put("service", n.service());
+    json.put("headline", n.headline());
+    json.put("from", n.details().from());
+    json.put("to", n.details().to());
+    json.put("epoch", n.details().epoch());
+    json.put("reason", n.details().reason());
+    json.put("interruption_ms", n.details().interruptionMillis());
+    json.put("writes_at_risk", n.details().atRisk());
+    json.put("look", n.topic().look());
+    json.put("since_at_ms", n.wallMillis());
+    json.put("times", n.times());
+    return json;
   }
 
   /** As {@code mpp.yml} writes it. */
   static String word(Enum<?> constant) {
     return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
-
-  /** Public for whoever writes it. */
-  public record Json(
-      String id, String deployment, String site, String headline, List<Event> events) {}
-
-  /** As above. */
-  public record Event(
-      String id,
-      String incident,
-      String event,
-      String phase,
-      Optional<String> service,
-      String headline,
-      Optional<String> from,
-      Optional<String> to,
-      Optional<Long> epoch,
-      Optional<String> reason,
-      Optional<Long> interruptionMs,
-      Optional<String> writesAtRisk,
-      String look,
-      long sinceAtMs,
-      int times) {}
 }

@@ -6,33 +6,45 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.text.Elapsed;
 import dev.mpp.node.config.NotifyConfig.Event;
 import dev.mpp.node.snapshot.Chronicle.Outage;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * One event, as people are told of it.
  *
- * @param subject what it is about, for example {@code down/db.example.com}; the same at every site
  * @param number grows with the events of the subject, and is the same at every site
  * @param headline the first line: whoever is woken by it understands it
- * @param tellers the sites that tell it, the first one first
  * @param since monotonic nanoseconds of its beginning
  * @param wallMillis the same for display
  * @param times how many events of the subject it stands for
  */
 record Notice(
-    String subject,
+    Topic topic,
     long number,
-    Event event,
     Phase phase,
-    Optional<ServiceName> service,
     String headline,
     Details details,
-    List<SiteId> tellers,
     long since,
     long wallMillis,
     int times) {
+  private static final String TEST = "test/";
+  private static final String DRILL = "drill/";
+  private static final String JOURNAL = "mpp journal --since 15m --service ";
+
+  /**
+   * What an event is about, and who tells it.
+   *
+   * @param subject for example {@code down/db.example.com}; the same at every site
+   * @param tellers the sites that tell it, the first one first
+   * @param look the command that shows more
+   */
+  record Topic(
+      String subject,
+      Event event,
+      Optional<ServiceName> service,
+      List<SiteId> tellers,
+      String look) {}
 
   /** What an event does to the subject. */
   enum Phase {
@@ -47,53 +59,49 @@ record Notice(
   /**
    * What is known beyond the first line; each may be missing.
    *
-   * @param epoch 0 when it is about none
    * @param interruptionMillis without writes, as the teller saw it
    * @param atRisk which writes may be lost
-   * @param look the command that shows more
    */
   record Details(
       Optional<String> from,
       Optional<String> to,
-      long epoch,
+      Optional<Long> epoch,
       Optional<String> reason,
       Optional<Long> interruptionMillis,
-      Optional<String> atRisk,
-      String look) {
-
-    /** Of a state that begins or ends. */
-    static Details of(Optional<String> reason, String look) {
-      return new Details(
-          Optional.empty(), Optional.empty(), 0, reason, Optional.empty(), Optional.empty(), look);
+      Optional<String> atRisk) {
+    /** Of what moves no role. */
+    static Details of(Optional<String> reason) {
+      Optional<String> none = Optional.empty();
+      return new Details(none, none, Optional.empty(), reason, Optional.empty(), none);
     }
+  }
+
+  /** All sites, beginning with the one that knows best. */
+  static List<SiteId> tellers(SiteId first, List<SiteId> sites) {
+    return Stream.concat(Stream.of(first), sites.stream()).distinct().toList();
   }
 
   /** An outage that is over: of a service by the epoch, within one site by the time. */
   static Notice of(Outage o, List<SiteId> sites) {
-    List<SiteId> tellers = new ArrayList<>(List.of(o.to().site()));
-    sites.stream().filter(s -> !o.within() && !tellers.contains(s)).forEach(tellers::add);
-    return new Notice(
-        (o.within() ? "server-role/" : "role/") + o.service(),
-        o.within() ? o.wallMillis() : o.to().epoch(),
-        o.planned() ? Event.SWITCHOVER : Event.FAILOVER,
-        Phase.NEWS,
-        Optional.of(o.service()),
-        o.service() + " takes writes again: " + o.text(),
+    Topic topic =
+        new Topic(
+            (o.within() ? "server-role/" : "role/") + o.service(),
+            o.planned() ? Event.SWITCHOVER : Event.FAILOVER,
+            Optional.of(o.service()),
+            tellers(o.to().site(), o.within() ? List.of() : sites),
+            JOURNAL + o.service());
+    String why = o.by().map(by -> "ordered by " + by + ": ").orElse("") + o.cause();
+    Details details =
         new Details(
             Optional.of(o.from().toString()),
             Optional.of(o.to().toString()),
-            o.to().epoch(),
-            Optional.of(o.by().map(by -> "ordered by " + by + ": ").orElse("") + o.cause())
-                .filter(why -> !why.isEmpty()),
-            o.lasted().isPresent()
-                ? Optional.of(o.lasted().getAsLong() / 1_000_000)
-                : Optional.empty(),
-            o.lost().map(Gap::words),
-            "mpp journal --since 15m --service " + o.service()),
-        tellers,
-        o.at(),
-        o.wallMillis(),
-        1);
+            Optional.of(o.to().epoch()).filter(epoch -> epoch > 0),
+            why.isEmpty() ? Optional.empty() : Optional.of(why),
+            o.lasted().stream().mapToObj(nanos -> nanos / 1_000_000).findFirst(),
+            o.lost().map(Gap::words));
+    long number = o.within() ? o.wallMillis() : o.to().epoch();
+    String headline = o.service() + " takes writes again: " + o.text();
+    return new Notice(topic, number, Phase.NEWS, headline, details, o.at(), o.wallMillis(), 1);
   }
 
   /** Changes after that number, as one; empty without any. */
@@ -104,53 +112,33 @@ record Notice(
     }
     Notice first = news.getFirst();
     Notice last = news.getLast();
-    Details d = last.details();
-    long interruption =
-        news.stream().mapToLong(n -> n.details().interruptionMillis().orElse(0L)).sum();
+    Details d = last.details;
+    long sum = news.stream().mapToLong(n -> n.details.interruptionMillis().orElse(0L)).sum();
+    Details all =
+        new Details(
+            first.details.from(), d.to(), d.epoch(), d.reason(), Optional.of(sum), d.atRisk());
+    String within = Elapsed.text((last.since - first.since) / 1_000_000);
+    String headline =
+        "%s changed its ACTIVE server %d times within %s; it takes writes at %s now"
+            .formatted(last.service().orElse(""), news.size(), within, d.to().orElse(""));
     return Optional.of(
         new Notice(
-            last.subject(),
-            last.number(),
-            last.event(),
-            last.phase(),
-            last.service(),
-            "%s changed its ACTIVE server %d times within %s; it takes writes at %s now"
-                .formatted(
-                    last.service().map(ServiceName::name).orElse(""),
-                    news.size(),
-                    Elapsed.text((last.since() - first.since()) / 1_000_000),
-                    d.to().orElse("")),
-            new Details(
-                first.details().from(),
-                d.to(),
-                d.epoch(),
-                d.reason(),
-                Optional.of(interruption),
-                d.atRisk(),
-                d.look()),
-            last.tellers(),
-            first.since(),
-            last.wallMillis(),
+            last.topic,
+            last.number,
+            last.phase,
+            headline,
+            all,
+            first.since,
+            last.wallMillis,
             news.size()));
   }
 
-  private static final String TEST = "test/";
-  private static final String DRILL = "drill/";
-
   /** Nothing happened. */
   static Notice test(SiteId site, String user, long wallMillis) {
-    return new Notice(
-        TEST + site,
-        wallMillis,
-        Event.SWITCHOVER,
-        Phase.NEWS,
-        Optional.empty(),
-        "Test of MPP's messages: nothing happened",
-        Details.of(Optional.of("ordered by " + user), "mpp status"),
-        List.of(site),
-        0,
-        wallMillis,
-        1);
+    var topic =
+        new Topic(TEST + site, Event.SWITCHOVER, Optional.empty(), List.of(site), "mpp status");
+    return once(
+        topic, "Test of MPP's messages: nothing happened", "ordered by " + user, wallMillis);
   }
 
   /**
@@ -159,34 +147,39 @@ record Notice(
    * @param what the first line
    */
   static Notice drill(SiteId site, ServiceName service, String what, String why, long wallMillis) {
-    return new Notice(
-        DRILL + service,
-        wallMillis,
-        Event.SWITCHOVER,
-        Phase.NEWS,
-        Optional.of(service),
-        what,
-        Details.of(Optional.of(why), "mpp journal --since 15m --service " + service),
-        List.of(site),
-        0,
-        wallMillis,
-        1);
+    String look = JOURNAL + service;
+    var topic =
+        new Topic(DRILL + service, Event.SWITCHOVER, Optional.of(service), List.of(site), look);
+    return once(topic, what, why, wallMillis);
+  }
+
+  private static Notice once(Topic topic, String headline, String why, long wallMillis) {
+    Details details = Details.of(Optional.of(why));
+    return new Notice(topic, wallMillis, Phase.NEWS, headline, details, 0, wallMillis, 1);
+  }
+
+  String subject() {
+    return topic.subject();
+  }
+
+  Optional<String> service() {
+    return topic.service().map(ServiceName::name);
   }
 
   /** The event's name for programs. */
   String kind() {
-    return subject.startsWith(TEST)
+    return subject().startsWith(TEST)
         ? "test"
-        : subject.startsWith(DRILL) ? "drill" : Message.word(event);
+        : subject().startsWith(DRILL) ? "drill" : Message.word(topic.event());
   }
 
   /** By which receivers know an event that they have heard of. */
   String id(String deployment) {
-    return deployment + "/" + subject + "/" + number;
+    return deployment + "/" + subject() + "/" + number;
   }
 
   /** The same for the beginning and the end of a state. */
   String incident(String deployment) {
-    return deployment + "/" + subject + "/" + (phase == Phase.ENDS ? number - 1 : number);
+    return deployment + "/" + subject() + "/" + (phase == Phase.ENDS ? number - 1 : number);
   }
 }

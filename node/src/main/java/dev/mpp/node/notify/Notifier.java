@@ -7,11 +7,13 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.node.config.NotifyConfig;
 import dev.mpp.node.config.NotifyConfig.Event;
 import dev.mpp.node.config.NotifyConfig.Target;
+import dev.mpp.node.poll.Rounds;
 import dev.mpp.node.snapshot.Chronicle;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.wire.Deliveries;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,24 +21,23 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Tells people of events, each once for the whole deployment. Every site sees the same events in
- * the ledger and in the sites' views; {@link Turns} says whose turn it is to tell one, and {@link
+ * the ledger and in the sites' views; {@link Desk} says whose turn it is to tell one, and {@link
  * Marks} what was told already. It only reads snapshots, on threads of its own: nothing waits for
  * it.
  */
-public final class Notifier implements AutoCloseable {
+public final class Notifier extends Rounds {
   private static final Logger LOG = LoggerFactory.getLogger(Notifier.class);
   private static final Duration PACE = Duration.ofMillis(100);
 
@@ -71,12 +72,14 @@ public final class Notifier implements AutoCloseable {
   private final Map<SiteId, Set<String>> reachable = new ConcurrentHashMap<>();
 
   /** By target why it cannot be reached. */
-  private final Map<String, String> troubles = new ConcurrentHashMap<>();
+  private final Map<String, String> troubles = new ConcurrentSkipListMap<>();
 
   /** What is the matter with the disk that has this node's data, by the last look. */
   private volatile Optional<String> disk = Optional.empty();
 
-  private final Thread thread = Thread.ofPlatform().daemon().name("notify").unstarted(this::run);
+  /** Of the looking thread. */
+  private int rounds;
+
   private volatile Consumer<Deliveries> peers = d -> {};
 
   /**
@@ -88,6 +91,7 @@ public final class Notifier implements AutoCloseable {
       List<SiteId> sites,
       NotifyConfig config,
       Surroundings around) {
+    super(Thread.ofPlatform().daemon().name("notify"));
     this.deployment = deployment;
     this.self = self;
     this.around = around;
@@ -106,7 +110,7 @@ public final class Notifier implements AutoCloseable {
     peers = publish;
     couriers.start();
     publish();
-    thread.start();
+    start();
     return this;
   }
 
@@ -125,17 +129,14 @@ public final class Notifier implements AutoCloseable {
 
   private Couriers couriers(NotifyConfig config) {
     Channels channels = new Channels(around.wallMillis());
-    return new Couriers(
-        config,
-        channels,
+    var all =
         config.targets().stream()
-            .map(t -> new Courier(t, channels.of(t), this::message, new Office()))
-            .toList());
+            .map(t -> new Courier(t, channels.of(t), this::message, new Office()));
+    return new Couriers(config, channels, all.toList());
   }
 
   /** Those of one configuration. */
-  private record Couriers(NotifyConfig config, Channels channels, List<Courier> all)
-      implements AutoCloseable {
+  private record Couriers(NotifyConfig config, Channels channels, List<Courier> all) {
     void start() {
       all.forEach(Courier::start);
     }
@@ -144,8 +145,7 @@ public final class Notifier implements AutoCloseable {
       return all.stream().map(c -> c.target().name()).toList();
     }
 
-    @Override
-    public void close() {
+    void close() {
       all.forEach(Courier::close);
       channels.close();
     }
@@ -172,16 +172,16 @@ public final class Notifier implements AutoCloseable {
   /** What an operator has to know: a full disk, and targets that cannot be reached. */
   public List<String> alarms() {
     List<String> names = couriers.names();
-    return Stream.concat(
-            disk.stream(),
-            troubles.entrySet().stream()
-                .filter(t -> names.contains(t.getKey()))
-                .sorted(Map.Entry.comparingByKey())
-                .map(
-                    t ->
-                        "notify: %s cannot be reached from here (%s); repair it, then: mpp notify test %s"
-                            .formatted(t.getKey(), t.getValue(), t.getKey())))
-        .toList();
+
+    List<String> all = new ArrayList<>(disk.stream().toList());
+    for (var trouble : troubles.entrySet()) {
+      if (names.contains(trouble.getKey())) {
+        all.add(
+            "notify: %s cannot be reached from here (%s); repair it, then: mpp notify test %1$s"
+                .formatted(trouble.getKey(), trouble.getValue()));
+      }
+    }
+    return all;
   }
 
   /**
@@ -201,13 +201,9 @@ public final class Notifier implements AutoCloseable {
                   "there is no target " + name, "name one of " + String.join(", ", now.names())));
     }
     Message test = message(List.of(Notice.test(self, user, around.wallMillis().getAsLong())));
-    try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
-      return asked.stream()
-          .map(c -> CompletableFuture.supplyAsync(() -> test(c, test), each))
-          .toList()
-          .stream()
-          .map(CompletableFuture::join)
-          .toList();
+    try (var each = Executors.newVirtualThreadPerTaskExecutor()) {
+      var begun = asked.stream().map(c -> CompletableFuture.supplyAsync(() -> test(c, test), each));
+      return begun.toList().stream().map(CompletableFuture::join).toList();
     }
   }
 
@@ -251,22 +247,18 @@ public final class Notifier implements AutoCloseable {
     return new Message(deployment, self.name(), notices);
   }
 
-  private void run() {
+  @Override
+  protected Duration round() {
+    NodeSnapshot snapshot = around.snapshot().get();
+    boolean everything = rounds++ % SELDOM == 0;
     try {
-      for (int round = 0; ; round++) {
-        NodeSnapshot snapshot = around.snapshot().get();
-        if (snapshot != null) {
-          try {
-            look(snapshot, round % SELDOM == 0);
-          } catch (RuntimeException e) {
-            LOG.error("events cannot be told", e);
-          }
-        }
-        Thread.sleep(PACE);
+      if (snapshot != null) {
+        look(snapshot, everything);
       }
-    } catch (InterruptedException e) {
-      // Closed.
+    } catch (RuntimeException e) {
+      LOG.error("events cannot be told", e);
     }
+    return PACE;
   }
 
   private void look(NodeSnapshot snapshot, boolean everything) {
@@ -292,11 +284,7 @@ public final class Notifier implements AutoCloseable {
     if (disk.isPresent() != before.isPresent()) {
       String text = disk.orElse("there is room again for MPP's data");
       LOG.warn("{}", text);
-      around
-          .journal()
-          .accept(
-              new SiteCommand.Journal(
-                  "", "disk", self.name(), "", disk.isPresent() ? "FULL" : "ROOM", 0, text));
+      journal("disk", self.name(), disk.isPresent() ? "FULL" : "ROOM", text);
     }
   }
 
@@ -320,9 +308,11 @@ public final class Notifier implements AutoCloseable {
   }
 
   private void journal(Target target, String what, String text) {
-    around
-        .journal()
-        .accept(new SiteCommand.Journal("", "notify", target.name(), "", what, 0, text));
+    journal("notify", target.name(), what, text);
+  }
+
+  private void journal(String kind, String subject, String what, String text) {
+    around.journal().accept(new SiteCommand.Journal("", kind, subject, "", what, 0, text));
   }
 
   /** What becomes of the couriers' messages. */
@@ -357,7 +347,7 @@ public final class Notifier implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.interrupt();
+    super.close();
     couriers.close();
   }
 }

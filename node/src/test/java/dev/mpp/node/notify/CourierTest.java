@@ -30,8 +30,7 @@ class CourierTest {
   private final BlockingQueue<String> happened = new LinkedBlockingQueue<>();
   private int attempts;
 
-  private String answer(Message message, Duration deadline)
-      throws IOException, InterruptedException {
+  private String answer(Message message) throws IOException, InterruptedException {
     switch (++attempts) {
       case 1 -> {
         try {

@@ -281,7 +281,8 @@ class DeskTest {
     heardAt.put(A, now);
     pass(20);
     assertTrue(headlines().getFirst().startsWith("b: "), told::toString);
-    assertEquals(1, told.stream().filter(t -> t.notice().event() == Event.FAILOVER).count());
+    assertEquals(
+        1, told.stream().filter(t -> t.notice().topic().event() == Event.FAILOVER).count());
   }
 
   @Test

@@ -360,7 +360,7 @@ public final class PeerExchange implements AutoCloseable {
 
     /** Whether its peer has a stream in each direction. */
     boolean paired() {
-      return link != null && link.in != null && link.out != null && link.out.established();
+      return link != null && works(link.in) && works(link.out);
     }
 
     /** Whose streams are counted together; empty without TLS. */
@@ -610,7 +610,7 @@ public final class PeerExchange implements AutoCloseable {
      * @param rtt microseconds that were measured just now, or {@link PeerStream#NO_RTT}
      */
     void update(long rtt, String why) {
-      boolean now = in != null || (out != null && out.established());
+      boolean now = works(in) || works(out);
       boolean differs = Math.abs(rtt - reportedRtt) > Math.max(NOTICEABLE_MICROS, reportedRtt / 4);
       if (now != up) {
         LOG.info("peer {} is {}: {}", site, now ? "up" : "down", why);
@@ -674,5 +674,9 @@ public final class PeerExchange implements AutoCloseable {
       responses.onNext(reply.build());
       responses.onCompleted();
     }
+  }
+
+  private static boolean works(@Nullable PeerStream stream) {
+    return stream != null && stream.established();
   }
 }

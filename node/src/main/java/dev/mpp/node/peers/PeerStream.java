@@ -188,7 +188,11 @@ abstract class PeerStream implements ClientResponseObserver<PeerMessage, PeerMes
       if (out instanceof ClientCallStreamObserver<?> call) {
         call.cancel(why.getDescription(), why.getCause());
       } else if (out instanceof ServerCallStreamObserver<?> call && !call.isCancelled()) {
-        call.onError(why.asRuntimeException());
+        try {
+          call.onError(why.asRuntimeException());
+        } catch (IllegalStateException endedAlready) {
+          // A message beyond the bounds ends the call before it comes here.
+        }
       }
       closed(why);
     }

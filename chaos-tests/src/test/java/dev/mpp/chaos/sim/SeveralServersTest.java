@@ -232,6 +232,16 @@ final class SeveralServersTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"2,1", "2,2", "3,3", "3,4", "4,5"})
+  void atOneSiteAnotherServerIsOpenedWhenAHostIsSilentForGood(int servers, long seed) {
+    serves(1, servers, seed);
+    active.freeze();
+    within(25_000, () -> writer().isPresent());
+    pass(10_000);
+    assertEquals(servers > 2, listed().isPresent(), this::told);
+  }
+
+  @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
   void atOneSiteCommitsGoOnWithoutMpp(long seed) {
     serves(1, 3, seed);

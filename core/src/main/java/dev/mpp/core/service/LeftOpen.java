@@ -138,7 +138,12 @@ public final class LeftOpen {
 
   /** Whether the ACTIVE server stays open without this process. */
   public boolean told() {
-    return told;
+    boolean spared = state.sync != null && state.several(); // only others can keep it open
+    return told
+        && (!spared
+            || asked.stream()
+                .map(state::trackOrNull)
+                .anyMatch(t -> t != null && t.trouble == null && t.connected()));
   }
 
   /** Tells the ACTIVE node that it may stay open without this process. */
@@ -314,7 +319,7 @@ public final class LeftOpen {
       return "";
     }
     if (lasts && !other.fence.isPending()) {
-      state.replication.stop(other, open + " may be open, and has to notice", turn);
+      state.replication.stopReceiving(other, open + " may be open, and has to notice", turn);
     }
     return "%s has not stopped receiving yet".formatted(other.address);
   }

@@ -54,6 +54,8 @@ public final class Reconciler {
   /** Commits may wait for a server that nobody would replace: {@code rpo} was zero before. */
   boolean leftWaiting;
 
+  private long delistedAt = LeaseClock.NEVER;
+
   Reconciler(ServiceController state) {
     this.state = state;
   }
@@ -63,6 +65,10 @@ public final class Reconciler {
     Optional<Call> call = state.several() ? state.call(turn) : Optional.empty();
     call.filter(c -> !c.acknowledges() && open(c, turn)).ifPresent(c -> stopReceiver(c, turn));
     call.filter(c -> c.acknowledges() && open(c, turn)).ifPresent(c -> resume(c, turn));
+    NodeTrack writer = state.sync == null ? state.active() : null;
+    if (writer != null) {
+      windDown(writer, turn);
+    }
     if (state.paused() || state.cluster()) {
       return; // whoever paused may be working on it; a cluster replicates by itself
     }
@@ -92,19 +98,20 @@ public final class Reconciler {
     if ((state.managed() ? t.receives : t.connected()) && t.pollsSincePromoted >= 2) {
       stop(t, "it is ACTIVE and follows nobody", turn);
     }
-    if (state.sync == null && later(t.semiSyncCommandAt, turn)) {
-      windDown(t, turn);
-    }
   }
 
   /** In the usual order: the ledger lists nobody, then commits stop waiting. */
   private void windDown(NodeTrack active, StepContext turn) {
     if (state.entry().relayLog().known()) {
       leftWaiting = true;
-      active.semiSyncCommandAt = turn.now();
-      long unused = SyncKeeper.list(state, Set.of(state.self()), RelayLog.UNKNOWN, turn);
+      if (later(delistedAt, turn)) {
+        delistedAt = turn.now();
+        long unused = SyncKeeper.list(state, Set.of(state.self()), RelayLog.UNKNOWN, turn);
+      }
     } else if (leftWaiting && active.waits) {
-      stopWaiting(active, turn);
+      if (later(active.semiSyncCommandAt, turn)) {
+        stopWaiting(active, turn);
+      }
     } else if (active.askedAt >= active.semiSyncCommandAt + RETRY) {
       leftWaiting = false;
     }
@@ -352,6 +359,16 @@ public final class Reconciler {
   public void stop(NodeTrack t, String why, StepContext turn) {
     if (!t.changing() && later(t.followCommandAt, turn)) {
       turn.add(new SiteCommand.StopReplication(state.name(), t.address, told(t, turn)));
+      state.journal(turn, "follow", t.address, "STOPPED", why);
+    }
+  }
+
+  /** Under {@code rpo: zero} its applier goes on: the relay log may have confirmed writes. */
+  void stopReceiving(NodeTrack t, String why, StepContext turn) {
+    if (!state.service.rpoZero()) {
+      stop(t, why, turn);
+    } else if (!t.changing() && later(t.followCommandAt, turn)) {
+      turn.add(new SiteCommand.StopReceiver(state.name(), t.address, told(t, turn)));
       state.journal(turn, "follow", t.address, "STOPPED", why);
     }
   }

@@ -231,7 +231,9 @@ public final class RoleDecider {
     String lost = state.losses.atRisk;
     return (inSync.size() > 1
             ? "; in sync: " + inSync
-            : "; no other site has every acknowledged write")
+            : state.service.pools().size() == 1 && state.entry().relayLog().known()
+                ? "; in sync: " + state.entry().relayLog().server()
+                : "; no other site has every acknowledged write")
         + (lost.isEmpty() ? "" : "; at risk since its promotion: " + lost + " (mpp journal)");
   }
 

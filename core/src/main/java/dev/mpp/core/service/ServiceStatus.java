@@ -113,8 +113,10 @@ final class ServiceStatus {
   private List<Guard> guards(Decision decided, List<Guard> site, long now) {
     if (decided.role() instanceof Role.Active) {
       boolean unlisted =
-          state.sync != null
-              && state.others().findAny().isEmpty()
+          state.service.rpoZero()
+              && !state.cluster()
+              && state.tracks().size() > 1
+              && state.service.pools().size() == 1
               && !state.entry().relayLog().known();
       String what = "no other server is known to have every confirmed write";
       String remedy = "if this stays: mpp mysql check --all";

@@ -190,7 +190,7 @@ record Reports(NodeControl control, NodeSnapshot snapshot, long now, long wallMi
   }
 
   /** Those that are configured, and what is stored of others. */
-  PoolsReply pools() {
+  static PoolsReply pools(NodeControl control) {
     PoolsReply.Builder b = PoolsReply.newBuilder().addAllPools(control.pools());
     for (NodeControl.Stored s : control.stored()) {
       b.addStoredBuilder()
@@ -222,7 +222,7 @@ record Reports(NodeControl control, NodeSnapshot snapshot, long now, long wallMi
     return b.build();
   }
 
-  MembersReply members() {
+  static MembersReply members(NodeControl control) {
     return MembersReply.newBuilder().addAllVoters(control.voters()).build();
   }
 
@@ -448,9 +448,10 @@ record Reports(NodeControl control, NodeSnapshot snapshot, long now, long wallMi
           standbys.stream()
               .filter(s -> s.node().state() == State.STANDBY && s.node().promotable())
               .findFirst();
-      works = next.isPresent();
+      Optional<String> unlisted = snapshot.nobodyElse(snapshot.service(name), now);
+      works = next.isPresent() && unlisted.isEmpty();
       why =
-          next.map(s -> s.node().address() + " would take over inside " + s.site())
+          next.map(s -> unlisted.orElse(s.node().address() + " would take over inside " + s.site()))
               .orElse("no other server of " + plan.active().get() + " stands by");
     }
     String verdict = works ? "a failover would work now: " : "a failover would NOT work now: ";

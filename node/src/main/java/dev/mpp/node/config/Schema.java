@@ -84,7 +84,7 @@ public final class Schema {
       dead-man.kill-budget | 100ms..1m | 1s | yes | what the dead-man needs to end the writes
       services | list | required | pair | what applications connect to, and the servers behind it
       services[].name | service name | once | yes | the name that applications connect to, fully qualified and within `dns.zone`
-      services[].rpo | one of zero, bounded, availability | zero | pair | which confirmed writes a failover may lose: none, up to a bound, or what had not arrived; with one site of two servers availability
+      services[].rpo | one of zero, bounded, availability | zero | pair | which confirmed writes a failover may lose: none, up to a bound, or what had not arrived; at one site availability, unless it has three servers, managed replication and semi-sync
       services[].rpo.bounded | block | none | pair | how much a failover may lose without an operator: `rpo: {bounded: {seconds: 10, transactions: 1000}}`, one of the two or both
       services[].rpo.bounded.seconds | 1..86400 | none | pair | what may be missing was committed this long before the former ACTIVE could write no more
       services[].rpo.bounded.transactions | 0..999999999 | none | pair | how many of the transactions last seen at the former ACTIVE may be missing

@@ -180,12 +180,20 @@ public record NodeSnapshot(
 
   /**
    * Why nobody could take over if the site that is ACTIVE were lost now; empty when somebody could,
-   * when nobody is ACTIVE, and of a service with one site.
+   * and when nobody is ACTIVE. Of a service with one site: why {@code rpo: zero} would open none of
+   * its other servers.
    */
   public Optional<String> nobodyElse(Service service, long now) {
     Optional<SiteId> active = service.active(now);
-    if (active.isEmpty() || service.addresses().size() < 2 || observes(service)) {
+    if (active.isEmpty() || observes(service)) {
       return Optional.empty();
+    }
+    if (service.addresses().size() < 2) {
+      return pool(active.get(), service.name(), now)
+          .filter(p -> p.nodes().stream().anyMatch(n -> n.state() == State.ACTIVE))
+          .flatMap(
+              p -> p.guards().stream().filter(g -> g.kind() == Guard.Kind.NOT_IN_SYNC).findFirst())
+          .map(Guard::what);
     }
     // Where nobody has to acknowledge, a site takes over without being listed.
     boolean ready = !eligible(service, active, now).isEmpty();

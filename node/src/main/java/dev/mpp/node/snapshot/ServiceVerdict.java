@@ -3,7 +3,6 @@ package dev.mpp.node.snapshot;
 import dev.mpp.core.explain.Fault;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.Management;
-import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -308,16 +307,11 @@ public record ServiceVerdict(
       Optional<Order> order = order();
       List<Fault> faults =
           faults().stream().filter(f -> f.what() != Fault.What.RETURNS || ready.isEmpty()).toList();
-      Optional<Guard> unlisted =
-          snapshot
-              .pool(active, service.name(), now)
-              .filter(p -> oneSite())
-              .flatMap(p -> p.guards().stream().findFirst());
+      Optional<String> unlisted = oneSite() ? snapshot.nobodyElse(service, now) : Optional.empty();
+      String none = "no server to fail over to";
       Optional<String> nobody =
           oneSite()
-              ? ready.isEmpty()
-                  ? Optional.of("no server to fail over to")
-                  : unlisted.map(g -> "no server to fail over to: " + g.what())
+              ? ready.isEmpty() ? Optional.of(none) : unlisted.map(why -> none + ": " + why)
               : snapshot.nobodyElse(service, now);
       String standby = nobody.isPresent() ? "without a standby" : ready + " ready to take over";
       if (order.isPresent()) {
@@ -339,7 +333,7 @@ public record ServiceVerdict(
       String why = (oneSite() ? "; " : "; no site to fail over to: ") + nobody.get();
       return degraded(
           serves + (service.alone() ? " without a standby" : why),
-          ready.isEmpty() ? "" : unlisted.map(Guard::remedy).orElse(""));
+          ready.isEmpty() || unlisted.isEmpty() ? "" : "if this stays: mpp mysql check --all");
     }
 
     private ServiceVerdict degraded(String what, String remedy) {

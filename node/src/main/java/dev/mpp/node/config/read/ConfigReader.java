@@ -206,14 +206,18 @@ final class ConfigReader {
         service.entries("sites").stream().flatMap(at -> site(at, service, rule).stream()).toList();
     service.used = sites.stream().anyMatch(at -> isHere(at.site().name()));
 
-    if (sites.size() == 1 && sites.getFirst().pool().nodes().size() == 2) {
-      // Without MPP the dead-man ends the only replica's session, and commits would wait.
-      service.standard("rpo", ServiceConfig.Rpo.AVAILABILITY);
-    }
     // Two servers that follow each other need nobody to configure them, and no account here.
     boolean few = sites.stream().mapToInt(at -> at.pool().nodes().size()).sum() <= 2;
     boolean byHand = cluster || (few && !service.has("replication-account"));
     service.standard("replication", byHand ? "circular" : "managed");
+    // Without MPP the dead-man ends the session of an only replica, and commits would wait.
+    boolean calls =
+        !few
+            && service.get(Boolean.class, "semi-sync")
+            && service.get(String.class, "replication").equals("managed");
+    if (sites.size() == 1 && sites.getFirst().pool().nodes().size() > 1 && !calls) {
+      service.standard("rpo", ServiceConfig.Rpo.AVAILABILITY);
+    }
     boolean managed = service.get(String.class, "replication").equals("managed");
     Optional<MySqlConfig.Replication> account = Optional.empty();
     if (service.has("replication-account")) {

@@ -81,8 +81,7 @@ final class Administrator {
       char[] typed = console.readPassword("Password of %s: ", user.orElse("root"));
       return typed == null ? "" : new String(typed);
     }
-    terminal.err().print("Password: ");
-    terminal.err().flush();
+    terminal.err().append("Password: ").flush();
     String line = terminal.in().readLine();
     return line == null ? "" : line;
   }

@@ -6,19 +6,28 @@ import dev.mpp.node.mysql.admin.BinlogReader;
 import dev.mpp.node.mysql.admin.BinlogReader.Transaction;
 import dev.mpp.node.mysql.admin.BinlogRows;
 import dev.mpp.node.mysql.admin.Comparing;
-import dev.mpp.node.mysql.admin.ErrantFile;
+import dev.mpp.node.mysql.admin.RowText;
 import dev.mpp.node.mysql.admin.TakeBack;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
+import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.io.UncheckedIOException;
+import java.io.Writer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -104,18 +113,16 @@ record Divergence(
    */
   void write(TakeBack.Sessions sessions, Optional<Transaction> known, @Nullable Path file)
       throws IOException {
-    Optional<String> begins =
-        TakeBack.at(
-            sessions,
-            there ->
-                file == null
-                    ? new BinlogReader(there).read(errant(), known, this::print)
-                    : write(sessions, there, known, file));
-    if (begins.isPresent()) {
-      out.printf(
-          "the binary log begins with %s: what is older was purged and is not listed%n",
-          begins.get());
-    }
+    TakeBack.Step<Optional<String>> list =
+        file == null
+            ? there -> BinlogReader.read(there, errant(), known, this::print)
+            : there -> write(sessions, there, known, file);
+    TakeBack.at(sessions, list)
+        .ifPresent(
+            begins ->
+                out.printf(
+                    "the binary log begins with %s: what is older was purged and is not listed%n",
+                    begins));
   }
 
   private void print(Transaction t) {
@@ -124,20 +131,36 @@ record Divergence(
         "  %-24s %s:%d, %d statement%s%n", t.gtid(), t.file(), t.position(), n, n == 1 ? "" : "s");
   }
 
+  /**
+   * The file is for the one who decides what becomes of them. Statements hold data and may hold
+   * passwords, so that only its owner can read it.
+   */
   private Optional<String> write(
       TakeBack.Sessions sessions, ServerSession there, Optional<Transaction> known, Path file)
       throws IOException, SQLException {
     // Outside of the cleaning up: a file that was there before is not touched.
-    ErrantFile target = ErrantFile.create(file, there.address(), active.address(), errant());
+    Listing listing = new Listing(create(file));
     Optional<String> begins;
     boolean whole = false;
-    try (target) {
+    try (Writer to = listing.to) {
+      to.write(
+          """
+          -- Transactions of %s that ACTIVE %s does not have:
+          -- %s
+          -- Their statements as the binary log has them, or the tables that were changed; the rows before and
+          -- after are at the end.
+          """
+              .formatted(there.address(), active.address(), String.join(", ", errant().items())));
       Consumer<Transaction> line = this::print;
-      begins = new BinlogReader(there).read(errant(), known, line.andThen(target::write));
-      target.incomplete(begins);
-      Optional<BinlogRows> rows = target.first().flatMap(from -> rows(sessions, from));
+      begins = BinlogReader.read(there, errant(), known, line.andThen(listing::add));
+      if (begins.isPresent()) {
+        to.write(
+            "\n-- INCOMPLETE: the binary log begins with %s; what is older was purged.\n"
+                .formatted(begins.get()));
+      }
+      Optional<BinlogRows> rows = listing.first.flatMap(from -> rows(sessions, from));
       if (rows.isPresent()) {
-        target.append(rows.get(), there.connection());
+        listing.add(rows.get(), new RowText(there.connection()));
       }
       whole = true;
     } finally {
@@ -145,8 +168,17 @@ record Divergence(
         Files.deleteIfExists(file);
       }
     }
-    out.printf("%d written to %s%n", target.written(), file);
+    out.printf("%d written to %s%n", listing.written, file);
     return begins;
+  }
+
+  private static Writer create(Path file) throws IOException {
+    var options = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+    var mine = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
+    // Permissions of a file system that has none are not asked for.
+    boolean posix = file.getFileSystem().supportedFileAttributeViews().contains("posix");
+    var channel = posix ? FileChannel.open(file, options, mine) : FileChannel.open(file, options);
+    return new BufferedWriter(Channels.newWriter(channel, StandardCharsets.UTF_8));
   }
 
   private Optional<BinlogRows> rows(TakeBack.Sessions sessions, Transaction from) {
@@ -155,6 +187,47 @@ record Divergence(
     } catch (IOException e) {
       out.println("without the rows before and after: " + e.getMessage());
       return Optional.empty();
+    }
+  }
+
+  /** What goes into the file. */
+  private static final class Listing {
+    final Writer to;
+    int written;
+    Optional<Transaction> first = Optional.empty();
+
+    Listing(Writer to) {
+      this.to = to;
+    }
+
+    void add(Transaction t) {
+      try {
+        to.write("\n-- " + t.gtid() + "  " + t.file() + " " + t.position() + ".." + t.end() + "\n");
+        for (String statement : t.statements()) {
+          to.append(statement).append(";\n");
+        }
+        written++;
+        first = first.or(() -> Optional.of(t));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    /** The rows before and after. */
+    void add(BinlogRows rows, RowText text) throws IOException, SQLException {
+      if (rows.obstacle().isPresent()) {
+        to.write("\n-- They cannot be taken back: " + rows.obstacle().get() + "\n");
+      }
+      String gtid = "";
+      for (BinlogRows.Change change : rows.changes()) {
+        if (!change.gtid().equals(gtid)) {
+          gtid = change.gtid();
+          to.write("\n-- " + gtid + "\n");
+        }
+        for (String line : text.lines(change)) {
+          to.write("--   " + line.replace("\n", "\\n") + "\n");
+        }
+      }
     }
   }
 }

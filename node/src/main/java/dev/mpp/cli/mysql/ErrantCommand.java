@@ -73,7 +73,7 @@ public final class ErrantCommand extends ServersCommand {
     if (d.errant().isEmpty()) {
       return 0;
     }
-    if (!administrator.given() && !new BinlogReader(d.session()).allowed()) {
+    if (!administrator.given() && !BinlogReader.allowed(d.session())) {
       return refused(
           "MPP's account may not read the binary log; to see their statements: " + d.command(file));
     }

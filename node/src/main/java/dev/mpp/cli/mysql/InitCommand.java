@@ -1,8 +1,7 @@
 package dev.mpp.cli.mysql;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.cli.terminal.Text;
@@ -25,7 +24,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.LocalDate;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -154,15 +152,8 @@ public final class InitCommand implements Callable<Integer> {
     }
     Survey survey;
     try {
-      survey =
-          Survey.of(
-              new Survey.Wish(
-                  from.stream().map(NodeAddress::parse).toList(),
-                  sites,
-                  service,
-                  witness,
-                  asksForKey),
-              this::open);
+      List<NodeAddress> first = from.stream().map(NodeAddress::parse).toList();
+      survey = Survey.of(new Survey.Wish(first, sites, service, witness, asksForKey), this::open);
     } catch (IllegalArgumentException e) {
       return nothing(String.valueOf(e.getMessage()), "mpp init --help");
     } catch (IOException e) {
@@ -210,24 +201,18 @@ public final class InitCommand implements Callable<Integer> {
       Introduction.Result unused =
           new Introduction(aside(), timeout, acceptNew).of(address, known(), keeping());
     }
-    Encryption encryption =
-        new Encryption(
-            ServerOptions.Tls.PREFERRED,
-            Optional.empty(),
-            asksForKey,
-            Optional.empty(),
-            new Asking(known()));
+    Optional<Path> none = Optional.empty();
+    var encryption =
+        new Encryption(ServerOptions.Tls.PREFERRED, none, asksForKey, none, new Asking(known()));
     try {
       return ServerSession.open(address, account.with(encryption), timeout);
     } catch (IOException e) {
-      throw e.getCause() instanceof LinkException why && why.trouble() == PollTrouble.UNENCRYPTED
-          ? new IOException(
-              address
-                  + " has no TLS, and its authentication (caching_sha2_password) needs that or the"
-                  + " server's key: set up TLS there; or, where nobody can be between, run mpp init"
-                  + " with --insecure-server-key",
-              e)
-          : e;
+      if (e.getCause() instanceof LinkException why && why.trouble() == PollTrouble.UNENCRYPTED) {
+        String text =
+            " has no TLS, and its authentication (caching_sha2_password) needs that or the server's key: set up TLS there; or, where nobody can be between, run mpp init with --insecure-server-key";
+        throw new IOException(address + text, e);
+      }
+      throw e;
     }
   }
 
@@ -273,16 +258,12 @@ public final class InitCommand implements Callable<Integer> {
     String next = "mpp node --config " + (stream ? "FILE" : quoted(out)) + " --check";
     PrintWriter words = stream ? cli.terminal().err() : cli.terminal().out();
     if (stream) {
-      cli.terminal().out().print(text);
-      cli.terminal().out().flush();
+      cli.terminal().out().append(text).flush();
     }
     if (json) {
-      Map<String, Object> all = new LinkedHashMap<>();
-      all.put("file", out);
-      all.put("inTheWay", survey.inTheWay());
-      all.put("found", survey.json());
-      all.put("next", next);
-      words.print(json(all) + "\n");
+      ObjectNode all = JsonNodeFactory.instance.objectNode().put("file", out);
+      survey.json(all.put("inTheWay", survey.inTheWay()).putObject("found"));
+      words.print(all.put("next", next).toPrettyString() + "\n");
     } else {
       survey.text().forEach(words::println);
       words.println();
@@ -308,13 +289,5 @@ public final class InitCommand implements Callable<Integer> {
     return file.matches("[A-Za-z0-9_./+,@%-]+")
         ? file
         : "'" + Text.clean(file).replace("'", "'\\''") + "'";
-  }
-
-  private static String json(Object all) {
-    try {
-      return new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT).writeValueAsString(all);
-    } catch (JsonProcessingException e) {
-      throw new IllegalStateException(e);
-    }
   }
 }

@@ -38,12 +38,10 @@ record Introduction(Terminal terminal, Duration timeout, boolean unasked) {
    * @throws IOException if nobody said yes; the message has the remedy
    */
   void demand(Server server) throws IOException {
-    if (of(server) == Result.DECLINED) {
+    if (server.known().of(server.address()).isEmpty() && of(server) == Result.DECLINED) {
       throw new IOException(
-          server.address()
-              + ": its certificate is not confirmed, and it would be told passwords: run mpp mysql"
-              + " trust "
-              + server.address());
+          "%s: its certificate is not confirmed, and it would be told passwords: run mpp mysql trust %1$s"
+              .formatted(server.address()));
     }
   }
 
@@ -87,8 +85,7 @@ record Introduction(Terminal terminal, Duration timeout, boolean unasked) {
     if (!certificate.lasting()) {
       out.println(
           address
-              + " signs itself a new certificate at every start, which is not remembered: give it"
-              + " ssl_cert and ssl_key. Until then MPP logs in without telling it a password");
+              + " signs itself a new certificate at every start, which is not remembered: give it ssl_cert and ssl_key. Until then MPP logs in without telling it a password");
       return Result.NOTHING_SHOWN;
     }
     show(address, certificate, known);
@@ -115,8 +112,7 @@ record Introduction(Terminal terminal, Duration timeout, boolean unasked) {
   }
 
   private boolean confirmed() throws IOException {
-    terminal.out().print("Is it this server's? Type yes to remember it: ");
-    terminal.out().flush();
+    terminal.out().append("Is it this server's? Type yes to remember it: ").flush();
     String line = terminal.in().readLine();
     if (line == null) {
       terminal.out().println();

@@ -18,6 +18,7 @@ import dev.mpp.node.wiring.ConfiguredServers.Unusable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -49,12 +50,8 @@ import picocli.CommandLine.Parameters;
     })
 public final class MySqlCheckCommand extends ServersCommand {
   private static final Finding UNPROVEN =
-      new Finding(
-          Level.WARNING,
-          "IDENTITY",
-          "nothing shows that it is this server that answers here; one that asks for the password"
-              + " itself, as MySQL does after each of its starts, does not get it",
-          "mpp mysql trust --all, or mysql.tls: verify-identity in mpp.yml");
+      Finding.of(
+          "WARNING IDENTITY | nothing shows that it is this server that answers here; one that asks for the password itself, as MySQL does after each of its starts, does not get it | mpp mysql trust --all, or mysql.tls: verify-identity in mpp.yml");
 
   @Parameters(
       arity = "0..*",
@@ -137,13 +134,11 @@ public final class MySqlCheckCommand extends ServersCommand {
         several(count(l, Level.WARNING), "warning"),
         count(l, Level.UNSEEN),
         count(l, Level.OK));
-    for (Level level : Level.values()) {
-      for (Finding f : l.findings()) {
-        if (f.level() == level && (verbose || level != Level.OK)) {
-          out.printf("  %-7s  %s  %s%n", level, f.check(), f.what());
-          if (!f.remedy().isEmpty()) {
-            out.printf("             -> %s%n", f.remedy());
-          }
+    for (Finding f : l.findings().stream().sorted(Comparator.comparing(Finding::level)).toList()) {
+      if (verbose || f.level() != Level.OK) {
+        out.printf("  %-7s  %s  %s%n", f.level(), f.check(), f.what());
+        if (!f.remedy().isEmpty()) {
+          out.printf("             -> %s%n", f.remedy());
         }
       }
     }
@@ -163,12 +158,8 @@ public final class MySqlCheckCommand extends ServersCommand {
       o.put("problem", l.problem());
       ArrayNode findings = o.putArray("findings");
       for (Finding f : l.findings()) {
-        findings
-            .addObject()
-            .put("level", f.level().name())
-            .put("check", f.check())
-            .put("what", f.what())
-            .put("remedy", f.remedy());
+        ObjectNode one = findings.addObject().put("level", f.level().name());
+        one.put("check", f.check()).put("what", f.what()).put("remedy", f.remedy());
       }
     }
     return array;

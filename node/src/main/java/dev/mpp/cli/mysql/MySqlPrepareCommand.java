@@ -165,30 +165,21 @@ public final class MySqlPrepareCommand extends ServersCommand {
   }
 
   private Preparation plan(Server server, ServerSession session) throws IOException {
-    return Preparation.plan(
-        session,
-        server.manager(),
-        server.wanted(replicas.isEmpty() ? server.replicas() : replicas),
-        works(server, session),
-        new Preparation.Choices(
-            hosts,
-            server.hosts(),
-            startEvents,
-            switchEvents || leaveEvents ? Optional.of(switchEvents) : Optional.empty(),
-            repairLogs,
-            narrow));
+    var wanted = server.wanted(replicas.isEmpty() ? server.replicas() : replicas);
+    var events = Optional.of(switchEvents).filter(given -> given || leaveEvents);
+    var choices =
+        new Preparation.Choices(hosts, server.hosts(), startEvents, events, repairLogs, narrow);
+    return Preparation.plan(session, server.manager(), wanted, works(server, session), choices);
   }
 
   /** Whether there was anything to do. */
   private boolean applied(Preparation plan) throws IOException {
 
     plan.steps().forEach(s -> out.println("  " + firstLine(s.shown())));
-    Preparation.Outcome outcome = plan.apply();
-    out.printf(
-        "  %s; %s%n",
-        outcome.done() == 0 ? "nothing to do" : outcome.done() + " steps done",
-        outcome.binaryLog());
-    return outcome.done() > 0;
+    int steps = plan.steps().size();
+    String binaryLog = plan.apply();
+    out.printf("  %s; %s%n", steps == 0 ? "nothing to do" : steps + " steps done", binaryLog);
+    return steps > 0;
   }
 
   /**
@@ -197,7 +188,7 @@ public final class MySqlPrepareCommand extends ServersCommand {
    */
   private ServerSession open(Server server) throws IOException {
     Credentials account = administrator.credentials(cli.terminal());
-    if (!dry && server.known().of(server.address()).isEmpty()) {
+    if (!dry) {
       new Introduction(cli.terminal(), servers.timeout(), acceptNew).demand(server);
     }
     return open(server.address(), account.with(server.encryption()));
@@ -246,10 +237,8 @@ public final class MySqlPrepareCommand extends ServersCommand {
         out.println("  " + title(when).formatted(section));
       }
       for (Line l : lines) {
-        out.println(
-            l.why().isEmpty()
-                ? "    " + l.text()
-                : "    %-24s # without it %s".formatted(l.text(), l.why()));
+        String form = l.why().isEmpty() ? "    %s%n" : "    %-24s # without it %s%n";
+        out.printf(form, l.text(), l.why());
       }
     }
   }
@@ -264,17 +253,16 @@ public final class MySqlPrepareCommand extends ServersCommand {
   }
 
   private int verdict(Server server, Preparation plan) {
-    boolean restart = plan.lines().stream().anyMatch(l -> l.when() == When.RESTART);
+    if (plan.undecided().isEmpty()
+        && plan.lines().stream().noneMatch(l -> l.when() == When.RESTART)) {
+      String is = dry ? "would be" : "is";
+      out.printf("  %s %s ready for MPP; no restart is needed%n", server.address(), is);
+      return 0;
+    }
     String why =
-        !plan.undecided().isEmpty()
-            ? plan.undecided()
-            : restart ? "it needs a restart with the lines above" : "";
-    out.println(
-        why.isEmpty()
-            ? "  %s %s ready for MPP; no restart is needed"
-                .formatted(server.address(), dry ? "would be" : "is")
-            : "  " + server.address() + " is not ready for MPP: " + why);
-    return why.isEmpty() ? 0 : CliFailure.REFUSED;
+        plan.undecided().isEmpty() ? "it needs a restart with the lines above" : plan.undecided();
+    out.println("  " + server.address() + " is not ready for MPP: " + why);
+    return CliFailure.REFUSED;
   }
 
   /** From this host at least: its address may be another one than that of its site in mpp.yml. */
@@ -283,8 +271,7 @@ public final class MySqlPrepareCommand extends ServersCommand {
       return true;
     }
     out.println(
-        "  MPP's account cannot log in from here; if a node of MPP runs on this host, say where it"
-            + " connects from: --manager-host HOST");
+        "  MPP's account cannot log in from here; if a node of MPP runs on this host, say where it connects from: --manager-host HOST");
     return false;
   }
 

@@ -7,7 +7,6 @@ import dev.mpp.node.config.Secret;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.admin.PasswordChange;
-import dev.mpp.node.mysql.admin.ReplicaPassword;
 import dev.mpp.node.mysql.check.Preparation;
 import dev.mpp.node.mysql.check.Preparation.Step;
 import dev.mpp.node.mysql.check.ServerSession;
@@ -23,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -102,34 +102,32 @@ public final class MySqlRotatePasswordCommand extends ServersCommand {
   }
 
   /** One account, which has one password, and the servers that know it. */
-  private record Account(String user, Secret secret, List<Server> servers) {
-    String origin() {
-      return secret.origin();
-    }
-  }
+  private record Account(String user, Secret secret, List<Server> servers) {}
 
   /** A server with an administrator's session, and what it takes. */
   private record Opened(Server server, ServerSession session, PasswordChange change) {}
 
+  private final List<Opened> opened = new ArrayList<>();
+
   @Override
   int run() throws Unusable {
     Account account = account();
-    List<Opened> opened = new ArrayList<>();
     try {
       // All of them, before anything is changed anywhere.
       int status = 0;
       for (Server server : account.servers()) {
-        status =
-            Math.max(status, orElse(CliFailure.UNREACHABLE, () -> open(account, server, opened)));
+        status = Math.max(status, orElse(CliFailure.UNREACHABLE, () -> open(account, server)));
       }
       if (status != 0) {
         return failed(
             status, "nothing was changed: every server of the account has to answer first");
       }
+      Optional<Path> path = account.secret().file();
+      PasswordFile file = path.isPresent() ? new PasswordFile(path.get()) : null;
       if (finish) {
-        finish(account, opened);
+        finish(account, file);
       } else {
-        begin(account, opened);
+        begin(account, file);
       }
       return 0;
     } catch (IOException e) {
@@ -146,11 +144,8 @@ public final class MySqlRotatePasswordCommand extends ServersCommand {
     Map<String, String> examples = new LinkedHashMap<>();
     for (Server server : servers.all(err).values()) {
       String name = server.service().name().name();
-      if (service.isPresent() && !service.get().equals(name)) {
-        continue;
-      }
-      Account a = account(server).orElse(null);
-      if (a != null) {
+      Account a = account(server);
+      if (a != null && service.orElse(name).equals(name)) {
         String key = a.user() + " with the password of " + a.secret().origin();
         accounts.computeIfAbsent(key, k -> a).servers().add(server);
         examples.putIfAbsent(key, name);
@@ -167,23 +162,21 @@ public final class MySqlRotatePasswordCommand extends ServersCommand {
     return accounts.values().iterator().next();
   }
 
-  private Optional<Account> account(Server server) {
+  private @Nullable Account account(Server server) {
     ServiceConfig its = server.service();
     if (!replication) {
-      return Optional.of(
-          new Account(its.mysql().user(), its.mysql().password(), new ArrayList<>()));
+      return new Account(its.mysql().user(), its.mysql().password(), new ArrayList<>());
     }
     return its.replication()
         .filter(r -> !server.follower()) // Its node gives it the password when it is refused.
-        .map(r -> new Account(r.user(), r.password(), new ArrayList<>()));
+        .map(r -> new Account(r.user(), r.password(), new ArrayList<>()))
+        .orElse(null);
   }
 
   /** Returns the exit status for that server. */
-  private int open(Account account, Server server, List<Opened> opened) throws IOException {
+  private int open(Account account, Server server) throws IOException {
     Credentials admin = administrator.at(server, cli.terminal());
-    if (server.known().of(server.address()).isEmpty()) {
-      new Introduction(cli.terminal(), servers.timeout(), false).demand(server);
-    }
+    new Introduction(cli.terminal(), servers.timeout(), false).demand(server);
     ServerSession session = open(server.address(), admin);
     try {
       opened.add(new Opened(server, session, PasswordChange.of(session, account.user())));
@@ -194,9 +187,12 @@ public final class MySqlRotatePasswordCommand extends ServersCommand {
     }
   }
 
-  private void begin(Account account, List<Opened> opened) throws IOException {
-    Optional<PasswordFile> file = file(account);
-    Optional<String> pending = file.isPresent() ? file.get().pending() : Optional.empty();
+  /**
+   * @param file in which the password is kept, unless that is a variable or a command
+   */
+  private void begin(Account account, @Nullable PasswordFile file) throws IOException {
+    String origin = account.secret().origin();
+    Optional<String> pending = file == null ? Optional.empty() : file.pending();
     Optional<String> given = given();
     if (pending.isEmpty() && given.isEmpty()) {
       for (Opened o : opened) {
@@ -206,64 +202,52 @@ public final class MySqlRotatePasswordCommand extends ServersCommand {
                   + " takes two passwords: the last change was not finished. When every site has the new one run: mpp mysql rotate-password --finish, with the same options");
         }
       }
-      if (file.isEmpty()) {
+      if (file == null) {
         throw new IOException(
-            "the password is kept in "
-                + account.origin()
-                + ", which MPP cannot change: give the new one with --new-password-file or"
-                + " --new-password-env");
+            "the password is kept in %s, which MPP cannot change: give the new one with --new-password-file or --new-password-env"
+                .formatted(origin));
       }
     }
     String password = pending.or(() -> given).orElseGet(MySqlRotatePasswordCommand::random);
     if (replication && password.length() > LONGEST_OF_REPLICATION) {
       throw new IOException(
-          "the new password has more than "
-              + LONGEST_OF_REPLICATION
-              + " characters, which is all that MySQL's replication takes");
+          "the new password has more than %d characters, which is all that MySQL's replication takes"
+              .formatted(LONGEST_OF_REPLICATION));
     }
     Map<Opened, List<Step>> steps = new LinkedHashMap<>();
-    for (Opened o : opened) {
-      steps.put(o, o.change().adding(password));
-    }
+    opened.forEach(o -> steps.put(o, o.change().adding(password)));
     if (dry) {
       print(steps);
       return;
     }
-    if (file.isPresent() && pending.isEmpty()) {
-      file.get().prepare(password);
+    if (file != null && pending.isEmpty()) {
+      file.prepare(password);
     }
     run(account, steps, password, "takes the new password and the old one");
     if (replication) {
       for (Opened o : opened) {
-        line(
-            o,
-            ReplicaPassword.update(o.session(), new Credentials(account.user(), () -> password)));
+        say(o.server().address() + " " + o.change().forSource(account.user(), password));
       }
     }
-    if (file.isPresent()) {
-      file.get().replace();
+    if (file != null) {
+      file.replace();
+      out.println(
+          origin
+              + " has the new password. Copy it to every other host on which MPP runs, with the same owner and mode; MPP reads it by itself.");
+    } else {
+      String restart =
+          origin.startsWith("variable") ? " and restart MPP there, one after the other" : "";
+      out.printf("Now put the new password into %s at every site%s.%n", origin, restart);
     }
-    out.printf(
-        "%s%nThen take the old password away, with the same options: mpp mysql rotate-password"
-            + " --finish%s%n",
-        file.isPresent()
-            ? account.origin()
-                + " has the new password. Copy it to every other host on which MPP runs, with"
-                + " the same owner and mode; MPP reads it by itself."
-            : "Now put the new password into "
-                + account.origin()
-                + " at every site"
-                + (account.origin().startsWith("variable")
-                    ? " and restart MPP there, one after the other."
-                    : "."),
-        replication ? " --replication" : "");
+    out.println(
+        "Then take the old password away, with the same options: mpp mysql rotate-password --finish"
+            + (replication ? " --replication" : ""));
   }
 
-  private void finish(Account account, List<Opened> opened) throws IOException {
-    Optional<PasswordFile> file = file(account);
-    if (file.isPresent() && file.get().pending().isPresent()) {
+  private void finish(Account account, @Nullable PasswordFile file) throws IOException {
+    if (file != null && file.pending().isPresent()) {
       throw new IOException(
-          file.get().next() + " is there: the first step was interrupted. Run it without --finish");
+          file.next() + " is there: the first step was interrupted. Run it without --finish");
     }
     String password = account.secret().reveal();
     for (Opened o : opened) {
@@ -286,12 +270,8 @@ public final class MySqlRotatePasswordCommand extends ServersCommand {
       Opened o = entry.getKey();
       o.change().apply(entry.getValue());
       prove(account, o, password);
-      line(o, result + (entry.getValue().isEmpty() ? " already" : ""));
+      say(o.server().address() + " " + result + (entry.getValue().isEmpty() ? " already" : ""));
     }
-  }
-
-  private void line(Opened o, String what) {
-    say(o.server().address() + " " + what);
   }
 
   /** By a login with that password and no other. */
@@ -299,19 +279,15 @@ public final class MySqlRotatePasswordCommand extends ServersCommand {
     if (replication && !Preparation.fromHere(o.session(), account.user())) {
       return; // it is for the servers' addresses, and the server took the change
     }
-    Credentials login =
-        new Credentials(account.user(), () -> password).with(o.server().encryption());
-    try (ServerSession unused = open(o.server().address(), login)) {
-      return;
+    Credentials login = new Credentials(account.user(), () -> password, o.server().encryption());
+    try {
+      open(o.server().address(), login).close();
     } catch (IOException e) {
-      throw new IOException(
-          e.getMessage()
-              + (finish
-                  ? "; the password of "
-                      + account.origin()
-                      + " has to work on every server first: run it without --finish"
-                  : "; both passwords stay where they are. Mend that and run it again"),
-          e);
+      String remedy =
+          finish
+              ? "; the password of %s has to work on every server first: run it without --finish"
+              : "; both passwords stay where they are. Mend that and run it again";
+      throw new IOException(e.getMessage() + remedy.formatted(account.secret().origin()), e);
     }
   }
 
@@ -325,11 +301,6 @@ public final class MySqlRotatePasswordCommand extends ServersCommand {
             out.println("  nothing to do");
           }
         });
-  }
-
-  private Optional<PasswordFile> file(Account account) throws IOException {
-    Optional<Path> path = account.secret().file();
-    return path.isPresent() ? Optional.of(new PasswordFile(path.get())) : Optional.empty();
   }
 
   private Optional<String> given() throws IOException {

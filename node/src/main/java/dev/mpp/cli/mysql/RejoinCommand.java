@@ -7,8 +7,10 @@ import dev.mpp.node.mysql.Lacking;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.ReplicationAccount;
 import dev.mpp.node.mysql.admin.BinlogReader;
+import dev.mpp.node.mysql.admin.BinlogReader.Transaction;
 import dev.mpp.node.mysql.admin.Comparing;
 import dev.mpp.node.mysql.admin.HarmlessErrants;
+import dev.mpp.node.mysql.admin.Rebuild;
 import dev.mpp.node.mysql.admin.ReplicaSetup;
 import dev.mpp.node.mysql.admin.TakeBack;
 import dev.mpp.node.mysql.check.ServerSession;
@@ -168,27 +170,22 @@ public final class RejoinCommand extends ServersCommand {
     }
     boolean errant = !d.errant().isEmpty();
     if (!discard && errant) {
+      boolean seen = administrator.given() || BinlogReader.allowed(d.session());
+      String hint = "; if they may be a FLUSH or the like, which loses nothing, give --admin USER";
       return refused(
-          "refused: look at them ("
-              + d.command(null)
-              + "), then add --discard-errant --out discarded.sql to give them up"
-              + (administrator.given() || new BinlogReader(d.session()).allowed()
-                  ? ""
-                  : "; if they may be a FLUSH or the like, which loses nothing, give --admin"
-                      + " USER"));
+          "refused: look at them (%s), then add --discard-errant --out discarded.sql to give them up%s"
+              .formatted(d.command(null), seen ? "" : hint));
     }
     if (!administrator.given()) {
+      String what = errant ? "to take them back" : "a copy";
       return refused(
-          (errant ? "to take them back" : "a copy")
-              + " needs --admin USER, an administrator's account that all servers have");
+          what + " needs --admin USER, an administrator's account that all servers have");
     }
-    if (plan.isPresent()) {
-      Optional<String> why = plan.get().obstacle();
-      if (why.isEmpty()) {
-        return tookBack(d, plan.get());
-      }
-      out.println("it needs a copy of the data, as " + why.get());
+    if (plan.isPresent() && plan.get().obstacle().isEmpty()) {
+      return tookBack(d, plan.get());
     }
+    plan.flatMap(TakeBack::obstacle)
+        .ifPresent(why -> out.println("it needs a copy of the data, as " + why));
     return rebuilt(d);
   }
 
@@ -208,9 +205,7 @@ public final class RejoinCommand extends ServersCommand {
         awaited.forEach((other, why) -> out.println(other + " " + why));
         return refused(
             d.address()
-                + " follows when no server has them any more: run mpp rejoin for each of those, and"
-                + " for this one again if it does not follow then. Take a server that is gone for"
-                + " good out of mpp.yml");
+                + " follows when no server has them any more: run mpp rejoin for each of those, and for this one again if it does not follow then. Take a server that is gone for good out of mpp.yml");
       }
       int status = follow(d, d.session(), false);
       if (status == 0) {
@@ -222,8 +217,7 @@ public final class RejoinCommand extends ServersCommand {
   }
 
   /** They are written to the file first; nothing else may have changed until the answer. */
-  private boolean agreed(Divergence d, Optional<BinlogReader.Transaction> first)
-      throws IOException {
+  private boolean agreed(Divergence d, Optional<Transaction> first) throws IOException {
     if (!d.errant().isEmpty()) {
       d.write(asAdministrator(d, d.address()), first, file);
     }
@@ -243,9 +237,7 @@ public final class RejoinCommand extends ServersCommand {
   private boolean settled(Divergence d) throws IOException {
     ServerSession own = d.session();
     if (!administrator.given()) {
-      return own.mariaDb()
-          && new BinlogReader(own).allowed()
-          && settle(own, own, d.active(), d.errant());
+      return own.mariaDb() && BinlogReader.allowed(own) && settle(own, own, d.active(), d.errant());
     }
     try (ServerSession reader = asAdministrator(d, d.address()).open();
         ServerSession writer = asAdministrator(d, d.active().address()).open()) {
@@ -260,7 +252,7 @@ public final class RejoinCommand extends ServersCommand {
   private boolean settle(
       ServerSession reader, ServerSession server, ServerSession active, Lacking errant)
       throws IOException {
-    Optional<HarmlessErrants> harmless = HarmlessErrants.of(reader, errant);
+    Optional<String> harmless = HarmlessErrants.of(reader, errant);
     if (harmless.isPresent()) {
       HarmlessErrants.settle(server, active, errant);
       out.println("they change no row, so no copy of the data is needed: " + harmless.get());
@@ -269,29 +261,25 @@ public final class RejoinCommand extends ServersCommand {
   }
 
   private int rebuilt(Divergence d) throws IOException {
-    Server server = d.server();
     ServerSession active = d.active();
-    Credentials account = administrator.at(server, cli.terminal());
-    Donor.Copy copy = donor.plan(server, active, account, servers.timeout(), !plain);
-    try (copy) {
+    Credentials account = administrator.at(d.server(), cli.terminal());
+    Rebuild meant = donor.rebuild(d, account, servers.timeout(), !plain);
+    try (ServerSession here = meant.open(d.address())) {
+      Rebuild rebuild = meant.planned(here);
       if (!agreed(d, Optional.empty())) {
         return unconfirmed(d);
       }
       d.session().close();
-      copy.journal(cli, d.errant());
-      try (ServerSession rebuilt = copy.run(cli, server, servers.timeout())) {
+      try (ServerSession rebuilt = donor.copy(cli, rebuild, here, d.errant())) {
         clean(rebuilt, active, "the copy did not come about; look at its error log");
         int status = follow(d, rebuilt, true);
         // MPP may have started it when it followed whom the donor does.
         clean(rebuilt, active, "it followed another server: run this again");
         if (status == 0) {
-          String which = d.address().toString();
-          String reason = "has a new copy of the data";
-          cli.order(
-              Order.newBuilder().setUnsetServer(Order.OfServer.newBuilder().setServer(which)),
-              reason);
-          cli.order(
-              Order.newBuilder().setRecover(Order.Recover.newBuilder().setServer(which)), reason);
+          var unset = Order.OfServer.newBuilder().setServer(d.address().toString());
+          var recover = Order.Recover.newBuilder().setServer(d.address().toString());
+          cli.order(Order.newBuilder().setUnsetServer(unset), "has a new copy of the data");
+          cli.order(Order.newBuilder().setRecover(recover), "has a new copy of the data");
         }
         return status;
       }
@@ -300,15 +288,11 @@ public final class RejoinCommand extends ServersCommand {
 
   private static void clean(ServerSession rebuilt, ServerSession active, String otherwise)
       throws IOException {
-    Comparing now = Comparing.of(rebuilt, active);
-    if (!now.lacking().isEmpty()) {
+    String errant = String.join(", ", Comparing.of(rebuilt, active).lacking().items());
+    if (!errant.isEmpty()) {
       throw new IOException(
           "%s has %s, which ACTIVE %s lacks: %s"
-              .formatted(
-                  rebuilt.address(),
-                  String.join(", ", now.lacking().items()),
-                  active.address(),
-                  otherwise));
+              .formatted(rebuilt.address(), errant, active.address(), otherwise));
     }
   }
 
@@ -348,17 +332,16 @@ public final class RejoinCommand extends ServersCommand {
       Optional<ReplicationAccount> own = user.isEmpty() ? server.replication() : Optional.empty();
       if (!offered && own.filter(ReplicationAccount::tls).isPresent()) {
         return refused(
-            "ACTIVE %s has no TLS, and mpp.yml demands it for replication: write tls: false under"
-                    .formatted(active.address())
-                + " replication-account, or give the servers certificates (ssl_cert, ssl_key)");
+            "ACTIVE %s has no TLS, and mpp.yml demands it for replication: write tls: false under replication-account, or give the servers certificates (ssl_cert, ssl_key)"
+                .formatted(active.address()));
       }
       if (user.isEmpty() && !known && own.isEmpty()) {
-        return refused(
-            (shown.source().isEmpty()
-                    ? "no replication source is configured"
-                    : "it is configured to follow " + shown.source())
-                + (shown.source().isEmpty() || shown.byGtid() ? "" : ", not by GTID")
-                + "; give --replication-user and --replication-password-file");
+        String how = shown.source() + (shown.byGtid() ? "" : ", not by GTID");
+        String now =
+            shown.source().isEmpty()
+                ? "no replication source is configured"
+                : "it is configured to follow " + how;
+        return refused(now + "; give --replication-user and --replication-password-file");
       }
       Optional<Credentials> login =
           user.isEmpty()
@@ -366,12 +349,10 @@ public final class RejoinCommand extends ServersCommand {
               : Optional.of(new Credentials(user, this::password));
       boolean tls = own.map(ReplicationAccount::tls).orElse(offered && !plain);
       session.tell(c -> Channel.follow(c, active.address(), login, tls));
-      out.println(
-          "configured to follow "
-              + active.address()
-              + (offered ? "" : ", in plain text: it has no TLS"));
+      String how = offered ? "" : ", in plain text: it has no TLS";
+      out.println("configured to follow " + active.address() + how);
     }
-    return await(session, active);
+    return await(session, active.address());
   }
 
   /** Under replication: managed it may follow another server of its site. */
@@ -391,7 +372,7 @@ public final class RejoinCommand extends ServersCommand {
   }
 
   /** MPP starts it: only MPP knows whether the other site counts on what it has received. */
-  private int await(ServerSession session, ServerSession active) throws IOException {
+  private int await(ServerSession session, NodeAddress active) throws IOException {
     long end = System.nanoTime() + Duration.ofSeconds(wait).toNanos();
     ReplicaSetup.Shown shown = ReplicaSetup.read(session);
     if (!shown.running()) {
@@ -403,18 +384,12 @@ public final class RejoinCommand extends ServersCommand {
     }
     if (shown.running()) {
       out.printf(
-          "%s follows %s. A failed server is taken back after the hold-down, or at once with:"
-              + " mpp recover %s%n",
-          session.address(), active.address(), session.address());
+          "%s follows %s. A failed server is taken back after the hold-down, or at once with: mpp recover %1$s%n",
+          session.address(), active);
       return 0;
     }
-    return refused(
-        "%s does not follow %s%s; %s"
-            .formatted(
-                session.address(),
-                active.address(),
-                shown.problem().isEmpty() ? "" : ": " + shown.problem(),
-                remedy(shown)));
+    String why = (shown.problem().isEmpty() ? "" : ": " + shown.problem()) + "; " + remedy(shown);
+    return refused(session.address() + " does not follow " + active + why);
   }
 
   /** Waiting for longer does not help. */
@@ -424,14 +399,12 @@ public final class RejoinCommand extends ServersCommand {
 
   private String remedy(ReplicaSetup.Shown shown) {
     if (shown.denied()) {
-      return "give an account that may replicate: --replication-user USER"
-          + " --replication-password-file FILE";
+      return "give an account that may replicate: --replication-user USER --replication-password-file FILE";
     }
     if (shown.withoutTls()) {
       return "look at the certificates of both (ssl_cert, ssl_ca), or add --no-replication-tls";
     }
-    return "MPP of its site starts it, and did not within "
-        + wait
-        + " s: mpp status says whether it runs there, and whether the service is paused";
+    return "MPP of its site starts it, and did not within %d s: mpp status says whether it runs there, and whether the service is paused"
+        .formatted(wait);
   }
 }

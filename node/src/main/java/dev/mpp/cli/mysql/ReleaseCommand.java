@@ -99,9 +99,8 @@ public final class ReleaseCommand extends ServersCommand {
           Order.newBuilder().setRelease(release).setReason(reason).setUser(who.user()).build();
       Answers.give(cli.terminal(), cli.nodes(), order, dry);
       if (keep && chosen.stream().filter(s -> !s.follower()).count() > 2) {
-        out.println(
+        say(
             "If the primary waits for acknowledgements, switch them on at its replicas: MPP had them off.");
-        out.flush();
       }
       return keep ? 0 : clean(chosen, sessions);
     } finally {
@@ -201,8 +200,7 @@ public final class ReleaseCommand extends ServersCommand {
             .map(s -> primary.map(Primary::position).orElse(positions.getOrDefault(s, "")))
             .orElse("");
     if (!removal.applied(behind, CAUGHT_UP)) {
-      return "it has not applied everything of its source yet, and would stop at MPP's last"
-          + " entries";
+      return "it has not applied everything of its source yet, and would stop at MPP's last entries";
     }
     if (called && removal.acknowledge(waits)) {
       out.println("  done: " + setting + ", as the primary has it; set that in its configuration");

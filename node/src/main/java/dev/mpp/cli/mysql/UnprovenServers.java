@@ -48,11 +48,8 @@ public final class UnprovenServers {
               .collect(Collectors.joining(", "));
       if (!unproven.isEmpty()) {
         all.add(
-            service.name().name()
-                + ": nothing shows who answers at "
-                + unproven
-                + "; run mpp mysql trust --all, or have certificates verified"
-                + " (mysql.tls: verify-identity)");
+            "%s: nothing shows who answers at %s; run mpp mysql trust --all, or have certificates verified (mysql.tls: verify-identity)"
+                .formatted(service.name().name(), unproven));
       }
     }
     return all;

@@ -1,5 +1,7 @@
 package dev.mpp.node.init;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.mysql.sql.Finding.Level;
@@ -10,7 +12,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * What has to be otherwise before MPP may act, or had better be, as it is found. Not thread-safe.
@@ -19,21 +20,11 @@ final class Changes {
   /** The weightiest first; what is not named here comes after these, in the order found. */
   private static final List<String> WEIGHT =
       List.of(
-          "UNREACHABLE",
-          "FAMILY",
-          "TWO_WRITERS",
-          "SERVER_ID",
-          "SERVER_UUID",
-          "NAME",
-          "GTID",
-          "SOURCE",
-          "WRITABLE_REPLICA",
-          "LOG_BIN",
-          "LOG_SLAVE_UPDATES",
-          "LOG_REPLICA_UPDATES",
-          "BINLOG_FILTER",
-          "REPLICATION_FILTER",
-          "DELAY");
+          """
+          UNREACHABLE FAMILY TWO_WRITERS SERVER_ID SERVER_UUID NAME GTID SOURCE WRITABLE_REPLICA
+          LOG_BIN LOG_SLAVE_UPDATES LOG_REPLICA_UPDATES BINLOG_FILTER REPLICATION_FILTER DELAY\
+          """
+              .split("\\s", -1));
 
   private static final Comparator<Change> ORDER =
       Comparator.comparing((Change c) -> c.finding().level()).thenComparingInt(Change::place);
@@ -81,7 +72,9 @@ final class Changes {
     for (Level level : Level.values()) {
       if (has(level)) {
         lines.add(title(level));
-        sorted().filter(c -> c.finding().level() == level).forEach(c -> text(c, lines));
+        sorted().stream()
+            .filter(c -> c.getKey().finding().level() == level)
+            .forEach(c -> text(c.getKey(), c.getValue(), lines));
         lines.add("");
       }
     }
@@ -97,9 +90,9 @@ final class Changes {
     };
   }
 
-  private void text(Change c, List<String> lines) {
+  private void text(Change c, Set<String> of, List<String> lines) {
     Finding f = c.finding();
-    String where = of(c).isEmpty() ? "" : String.join(", ", of(c)) + ": ";
+    String where = of.isEmpty() ? "" : String.join(", ", of) + ": ";
     lines.add(Text.clean("  " + f.check() + "  " + where + f.what()));
     if (!f.remedy().isEmpty()) {
       lines.add(Text.clean("    -> " + f.remedy()));
@@ -107,26 +100,17 @@ final class Changes {
     c.steps().forEach(s -> lines.add(Text.clean("       " + s)));
   }
 
-  List<Map<String, Object>> json() {
-    return sorted().map(this::json).toList();
+  void json(ArrayNode to) {
+    for (Map.Entry<Change, Set<String>> change : sorted()) {
+      Finding f = change.getKey().finding();
+      ObjectNode one = to.addObject().put("level", f.level().name()).put("check", f.check());
+      change.getValue().forEach(one.putArray("servers")::add);
+      one.put("what", f.what()).put("remedy", f.remedy());
+      change.getKey().steps().forEach(one.putArray("steps")::add);
+    }
   }
 
-  private Map<String, Object> json(Change c) {
-    Map<String, Object> one = new LinkedHashMap<>();
-    one.put("level", c.finding().level().name());
-    one.put("check", c.finding().check());
-    one.put("servers", of(c));
-    one.put("what", c.finding().what());
-    one.put("remedy", c.finding().remedy());
-    one.put("steps", c.steps());
-    return one;
-  }
-
-  private Stream<Change> sorted() {
-    return servers.keySet().stream().sorted(ORDER);
-  }
-
-  private List<String> of(Change c) {
-    return List.copyOf(servers.getOrDefault(c, Set.of()));
+  private List<Map.Entry<Change, Set<String>>> sorted() {
+    return servers.entrySet().stream().sorted(Map.Entry.comparingByKey(ORDER)).toList();
   }
 }

@@ -2,7 +2,6 @@ package dev.mpp.node.init;
 
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.check.Portrait;
-import dev.mpp.node.mysql.check.ServerPortrait;
 import dev.mpp.node.mysql.check.ServerSession;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -45,9 +44,7 @@ final class Discovery implements AutoCloseable {
     }
     for (int i = 0; i < members.size() && members.size() < MOST; i++) {
       Member member = members.get(i);
-      if (member.portrait().isPresent()) {
-        neighbours(member, member.portrait().get());
-      }
+      member.portrait.ifPresent(portrait -> neighbours(member, portrait));
     }
     if (members.size() >= MOST) {
       changes.say(
@@ -67,7 +64,7 @@ final class Discovery implements AutoCloseable {
     }
     List<String> addresses = Hosts.resolve(best.host());
     if (addresses.size() == 1) {
-      member.names().add(new NodeAddress(addresses.getFirst(), best.port()));
+      member.names.add(new NodeAddress(addresses.getFirst(), best.port()));
     } else if (addresses.size() > 1) {
       changes.say(
           member,
@@ -79,8 +76,12 @@ final class Discovery implements AutoCloseable {
   private void neighbours(Member member, Portrait portrait) {
     portrait.unseen().forEach(f -> changes.add(List.of(member), f, List.of()));
     for (Portrait.Source source : portrait.sources()) {
-      if (!tunnel(member, source)) {
+      if (!tunnelled(member, source)) {
         visit(source.address());
+      } else if (bySource(source).isEmpty()) {
+        String text =
+            "ERROR NAME | it follows %s, which only its own host can resolve to a server: the source was not looked at | add the source's own address: --from HOST:PORT";
+        changes.say(member, text, source.address());
       }
     }
     for (Portrait.Replica replica : portrait.replicas()) {
@@ -94,18 +95,6 @@ final class Discovery implements AutoCloseable {
     }
   }
 
-  /** Loopback, seen from another host, is no address of the source. */
-  private boolean tunnel(Member member, Portrait.Source source) {
-    boolean tunnel = tunnelled(member, source);
-    if (tunnel && bySource(source).isEmpty()) {
-      changes.say(
-          member,
-          "ERROR NAME | it follows %s, which only its own host can resolve to a server: the source was not looked at | add the source's own address: --from HOST:PORT",
-          source.address());
-    }
-    return tunnel;
-  }
-
   /** The server at an address; one that was met under another name gets this one, too. */
   private void visit(NodeAddress address) {
     try {
@@ -113,25 +102,23 @@ final class Discovery implements AutoCloseable {
         Member unused = look(address);
       }
     } catch (IOException e) {
-      members.add(Member.unseen(address, String.valueOf(e.getMessage())));
+      members.add(new Member(address, e));
     }
   }
 
   private Member look(NodeAddress address) throws IOException {
     ServerSession session = opener.open(address);
     try {
-      Portrait portrait = ServerPortrait.of(session);
+      Portrait portrait = Portrait.of(session);
       for (Member m : members) {
-        Optional<Portrait> other = m.portrait();
-        if (other.isPresent()
-            && other.get().identity().equals(portrait.identity())
-            && ServerPortrait.same(m.session().orElseThrow(), session)) {
-          m.names().add(address);
+        if (m.portrait.filter(p -> p.identity().equals(portrait.identity())).isPresent()
+            && Portrait.same(m.session.orElseThrow(), session)) {
+          m.names.add(address);
           session.close();
           return m;
         }
       }
-      Member found = Member.seen(session, portrait);
+      Member found = new Member(session, portrait);
       members.add(found);
       return found;
     } catch (IOException e) {
@@ -173,7 +160,7 @@ final class Discovery implements AutoCloseable {
       } catch (IOException e) {
         if (ServerSession.refused(e)) {
           // Somebody is there: better named as not seen than left out.
-          members.add(Member.unseen(address, String.valueOf(e.getMessage())));
+          members.add(new Member(address, e));
           return;
         }
         tried.add(String.valueOf(e.getMessage()));
@@ -187,23 +174,19 @@ final class Discovery implements AutoCloseable {
   }
 
   private boolean isReplica(Member m, Member source, Portrait.Replica replica) {
-    return m.portrait()
-        .filter(p -> replica.serverId() == 0 || p.identity().serverId() == replica.serverId())
-        .filter(
-            p ->
-                p.sources().stream()
-                    .anyMatch(s -> sourceOf(m, s).filter(source::equals).isPresent()))
-        .isPresent();
+    long id = replica.serverId();
+    return m.portrait.filter(p -> id == 0 || p.identity().serverId() == id).isPresent()
+        && m.sources().stream().anyMatch(s -> sourceOf(m, s).equals(Optional.of(source)));
   }
 
   Optional<Member> at(NodeAddress address) {
-    return members.stream().filter(m -> m.names().contains(address)).findFirst();
+    return members.stream().filter(m -> m.names.contains(address)).findFirst();
   }
 
   /** The one it found at its source's address, by what it is: names may mean others here. */
   private Optional<Member> bySource(Portrait.Source source) {
     return members.stream()
-        .filter(m -> m.portrait().filter(p -> matches(p, source)).isPresent())
+        .filter(m -> m.portrait.filter(p -> matches(p, source)).isPresent())
         .findFirst();
   }
 
@@ -219,17 +202,15 @@ final class Discovery implements AutoCloseable {
    */
   Optional<Member> sourceOf(Member member, Portrait.Source source) {
     Optional<Member> named = tunnelled(member, source) ? Optional.empty() : at(source.address());
-    boolean other =
-        named
-            .flatMap(Member::portrait)
-            .filter(p -> source.serverId() != 0 && !matches(p, source))
-            .isPresent();
+    Optional<Portrait> seen = named.flatMap(m -> m.portrait);
+    boolean other = source.serverId() != 0 && seen.isPresent() && !matches(seen.get(), source);
     return named.isEmpty() || other ? bySource(source) : named;
   }
 
+  /** Loopback, seen from another host, is no address of the source. */
   private static boolean tunnelled(Member member, Portrait.Source source) {
     return Hosts.loopback(source.address().host())
-        && member.names().stream().noneMatch(a -> Hosts.loopback(a.host()));
+        && member.names.stream().noneMatch(a -> Hosts.loopback(a.host()));
   }
 
   /** Who commits something of its own while it is watched takes writes. */
@@ -240,21 +221,16 @@ final class Discovery implements AutoCloseable {
     Thread.sleep(LOOK_MILLIS);
     for (Member m : members.stream().filter(Member::writable).toList()) {
       try {
-        String written = ServerPortrait.written(m.session().orElseThrow());
-        if (!written.equals(m.portrait().orElseThrow().written())) {
-          m.sawWrites();
-        }
+        m.wrote = m.portrait.orElseThrow().wroteSince(m.session.orElseThrow());
       } catch (IOException e) {
-        changes.say(
-            m,
-            "WARNING UNREACHABLE | it answered once and then no more: %s",
-            String.valueOf(e.getMessage()));
+        String text = "WARNING UNREACHABLE | it answered once and then no more: %s";
+        changes.say(m, text, String.valueOf(e.getMessage()));
       }
     }
   }
 
   @Override
   public void close() {
-    members.forEach(m -> m.session().ifPresent(ServerSession::close));
+    members.forEach(m -> m.session.ifPresent(ServerSession::close));
   }
 }

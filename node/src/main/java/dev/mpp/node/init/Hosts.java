@@ -1,19 +1,14 @@
 package dev.mpp.node.init;
 
 import dev.mpp.core.model.HostText;
-import dev.mpp.core.model.NodeAddress;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 
 /** What can be said of hosts from here. Names are resolved, which may block. */
 final class Hosts {
-  /** Addresses before names, and what is the same everywhere before loopback. */
-  static final Comparator<NodeAddress> BEST =
-      Comparator.comparingInt(a -> (loopback(a.host()) ? 2 : 0) + (literal(a.host()) ? 0 : 1));
 
   private Hosts() {}
 

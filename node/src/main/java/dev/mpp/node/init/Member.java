@@ -3,80 +3,83 @@ package dev.mpp.node.init;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.check.Portrait;
 import dev.mpp.node.mysql.check.ServerSession;
+import java.io.IOException;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /** One server that was found: seen, or known from others only. Not thread-safe. */
 final class Member {
-  private final Set<NodeAddress> names = new LinkedHashSet<>();
-  private final @Nullable ServerSession session;
-  private final @Nullable Portrait portrait;
-  private final String problem;
-  private boolean wrote;
-
-  private Member(
-      NodeAddress name,
-      @Nullable ServerSession session,
-      @Nullable Portrait portrait,
-      String problem) {
-    names.add(name);
-    this.session = session;
-    this.portrait = portrait;
-    this.problem = problem;
-  }
-
-  static Member seen(ServerSession session, Portrait portrait) {
-    return new Member(session.address(), session, portrait, "");
-  }
-
-  /**
-   * @param problem why it could not be looked at
-   */
-  static Member unseen(NodeAddress name, String problem) {
-    return new Member(name, null, null, problem);
-  }
+  /** Addresses before names, and what is the same everywhere before loopback. */
+  private static final Comparator<NodeAddress> BEST =
+      Comparator.comparingInt(
+          a -> (Hosts.loopback(a.host()) ? 2 : 0) + (Hosts.literal(a.host()) ? 0 : 1));
 
   /** Every address under which it was met; the first one is how it was found. */
-  Set<NodeAddress> names() {
-    return names;
+  final Set<NodeAddress> names = new LinkedHashSet<>();
+
+  final Optional<ServerSession> session;
+  final Optional<Portrait> portrait;
+
+  /** Why it could not be looked at; empty when it was. */
+  final String problem;
+
+  /** Whether it committed something of its own while it was looked at. */
+  boolean wrote;
+
+  /** One that was seen. */
+  Member(ServerSession session, Portrait portrait) {
+    names.add(session.address());
+    this.session = Optional.of(session);
+    this.portrait = Optional.of(portrait);
+    this.problem = "";
   }
 
-  Optional<ServerSession> session() {
-    return Optional.ofNullable(session);
-  }
-
-  Optional<Portrait> portrait() {
-    return Optional.ofNullable(portrait);
-  }
-
-  /** Empty when it was looked at. */
-  String problem() {
-    return problem;
+  /** One that could not be looked at. */
+  Member(NodeAddress name, IOException why) {
+    names.add(name);
+    this.session = Optional.empty();
+    this.portrait = Optional.empty();
+    this.problem = String.valueOf(why.getMessage());
   }
 
   boolean writable() {
-    return portrait != null && portrait.writable();
+    return portrait.filter(Portrait::writable).isPresent();
+  }
+
+  /** Whom it follows, or is configured to, as far as that was seen. */
+  List<Portrait.Source> sources() {
+    return portrait.map(Portrait::sources).orElse(List.of());
   }
 
   /** Of the source that MPP would know: the default one, else the first. */
   Optional<Portrait.Source> source() {
-    return portrait().flatMap(p -> p.sources().stream().findFirst());
+    return sources().stream().findFirst();
   }
 
-  /** Whether it committed something of its own while it was looked at. */
-  boolean wrote() {
-    return wrote;
+  /** Seconds by which it applies later on purpose. */
+  long delay() {
+    return source().map(Portrait.Source::delay).orElse(0L);
   }
 
-  void sawWrites() {
-    wrote = true;
+  /** Why a replica is evidently not meant to take over; empty when nothing says so. */
+  String unfit() {
+    String filters = source().map(Portrait.Source::filters).orElse("");
+    String late = delay() > 0 ? "it applies " + delay() + " s late on purpose" : "";
+    return !filters.isEmpty()
+        ? "it has filters (" + filters + ")"
+        : writable() ? "it is writable" : late;
   }
 
   /** For {@code mpp.yml}: an address rather than a name, and one that other hosts can use. */
   NodeAddress address() {
-    return names.stream().min(Hosts.BEST).orElseThrow();
+    return names.stream().min(BEST).orElseThrow();
+  }
+
+  String host() {
+    return address().host();
   }
 
   String name() {

@@ -46,14 +46,11 @@ record Sites(Map<String, List<Member>> servers, boolean guessed) {
     }
 
     boolean has(Member member) {
-      return servers.stream()
-          .anyMatch(
-              s -> {
-                NodeAddress said = server(s);
-                return withPort(s)
-                    ? member.names().contains(said)
-                    : member.names().stream().anyMatch(a -> a.host().equals(said.host()));
-              });
+      return servers.stream().anyMatch(s -> member.names.stream().anyMatch(name -> means(s, name)));
+    }
+
+    private static boolean means(String text, NodeAddress name) {
+      return withPort(text) ? server(text).equals(name) : server(text).host().equals(name.host());
     }
   }
 
@@ -65,17 +62,15 @@ record Sites(Map<String, List<Member>> servers, boolean guessed) {
       said.stream()
           .filter(s -> s.has(m))
           .findFirst()
-          .ifPresent(s -> byNetwork.putIfAbsent(Hosts.network(m.address().host()), s.name()));
+          .ifPresent(s -> byNetwork.putIfAbsent(Hosts.network(m.host()), s.name()));
     }
     boolean guessed = false;
     for (Member m : all) {
       var known = said.stream().filter(s -> s.has(m)).map(Said::name).findFirst();
       guessed |= known.isEmpty();
+      String network = Hosts.network(m.host());
       String name =
-          known.orElseGet(
-              () ->
-                  byNetwork.computeIfAbsent(
-                      Hosts.network(m.address().host()), network -> free(servers, said)));
+          known.orElseGet(() -> byNetwork.computeIfAbsent(network, _ -> free(servers, said)));
       servers.computeIfAbsent(name, n -> new ArrayList<>()).add(m);
     }
     return new Sites(servers, guessed);

@@ -1,19 +1,16 @@
 package dev.mpp.node.init;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.check.Portrait;
-import dev.mpp.node.mysql.check.ServerCheck;
 import dev.mpp.node.mysql.check.ServerSession;
-import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.mysql.sql.Finding.Level;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * What running servers show: who they are, what would have to change before MPP may act, and a
@@ -22,12 +19,6 @@ import java.util.Set;
  * @param prepared whether {@code mpp mysql prepare} has nothing to make any more
  */
 public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, boolean prepared) {
-  /** Of these the steps to GTID are the whole remedy. */
-  private static final Set<String> PART_OF_GTID = Set.of("GTID_MODE", "ENFORCE_GTID_CONSISTENCY");
-
-  private static final String NO_GTID = "does not use GTID";
-  private static final String MARIADB_NO_GTID = "MASTER_USE_GTID=No";
-
   /**
    * What the operator asks for.
    *
@@ -42,12 +33,7 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
       List<String> sites,
       Optional<String> service,
       Optional<String> witness,
-      boolean asksForKey) {
-    public Wish {
-      from = List.copyOf(from);
-      sites = List.copyOf(sites);
-    }
-  }
+      boolean asksForKey) {}
 
   /** Opens a session with the operator's account. */
   public interface Opener {
@@ -65,9 +51,9 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
     Changes changes = new Changes();
     try (Discovery found = new Discovery(opener, changes)) {
       found.follow(wish.from());
-      if (found.members().stream().allMatch(m -> m.portrait().isEmpty())) {
+      if (found.members().stream().allMatch(m -> m.portrait.isEmpty())) {
         throw new IOException(
-            String.join("; ", found.members().stream().map(Member::problem).toList()));
+            String.join("; ", found.members().stream().map(m -> m.problem).toList()));
       }
       found.members().forEach(Survey::requireAlone);
       List<Tree> trees = new ArrayList<>(Tree.of(found));
@@ -75,18 +61,16 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
       trees.removeIf(tree -> strangers(tree, changes));
       unused(said, trees, changes);
       Sites ofAll = Sites.of(trees, said);
-      trees.replaceAll(tree -> Policy.sorted(tree, ofAll));
+      trees.replaceAll(tree -> tree.sorted(ofAll));
       Sites sites = Sites.of(trees, said);
       boolean prepared = true;
       for (Tree tree : trees) {
-        new TreeCheck(found, tree, changes).look();
-        prepared &= servers(tree, sites, GtidWay.needed(tree, changes), changes);
+        prepared &= new TreeCheck(found, tree, sites, changes).look();
       }
       if (trees.size() > 1) {
-        changes.say(
-            trees.stream().map(Tree::primary).toList(),
-            "OK SERVICES | they do not replicate from one another, so the file has %s services; if they are to be one, set up replication first and run this again",
-            trees.size());
+        String text =
+            "OK SERVICES | they do not replicate from one another, so the file has %s services; if they are to be one, set up replication first and run this again";
+        changes.say(trees.stream().map(Tree::primary).toList(), text, trees.size());
       }
       if (sites.guessed() && trees.stream().anyMatch(t -> !t.replicas().isEmpty())) {
         changes.say(
@@ -99,7 +83,7 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
   }
 
   private static void requireAlone(Member m) {
-    Optional<String> cluster = m.portrait().flatMap(Portrait::cluster);
+    Optional<String> cluster = m.portrait.flatMap(Portrait::cluster);
     if (cluster.isPresent()) {
       throw new IllegalArgumentException(
           "%s is a member of %s, whose servers decide among themselves who may write: MPP fails over between servers with ordinary replication (to have it watch a cluster, see logic: cluster in docs/configuration.md)"
@@ -109,15 +93,14 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
 
   /** Servers that nobody could look at, and that belong to none that was seen. */
   private static boolean strangers(Tree tree, Changes changes) {
-    boolean strange = tree.members().stream().allMatch(m -> m.portrait().isEmpty());
-    if (!strange) {
+    if (tree.members().stream().anyMatch(m -> m.portrait.isPresent())) {
       return false;
     }
     for (Member m : tree.members()) {
       changes.say(
           m,
           "ERROR UNREACHABLE | it could not be looked at, no other server replicates from it, and it is not in the file: %s | make it reachable for this account and run this again with --force; or RESET SLAVE ALL (MySQL: RESET REPLICA ALL) on a server that is still configured to follow it, if it is gone",
-          m.problem());
+          m.problem);
     }
     return true;
   }
@@ -131,51 +114,6 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
             site.name());
       }
     }
-  }
-
-  /**
-   * The rules of {@code mpp mysql check}, for each server that could be looked at.
-   *
-   * @param withoutGtid the way to GTID was said
-   * @return whether all are prepared
-   */
-  private static boolean servers(Tree tree, Sites sites, boolean withoutGtid, Changes changes) {
-    Map<Member, ServerCheck.Report> reports = new LinkedHashMap<>();
-
-    for (Member m : tree.all()) {
-      if (m.session().isPresent()) {
-        try {
-          reports.put(m, ServerCheck.of(m.session().get(), Policy.wanted(tree, sites, m)));
-        } catch (IOException e) {
-          changes.say(
-              m,
-              "ERROR UNREACHABLE | its settings could not be checked: %s | run this again",
-              String.valueOf(e.getMessage()));
-        }
-      }
-    }
-    Map<NodeAddress, ServerCheck.Identity> identities = new LinkedHashMap<>();
-    reports.forEach((m, r) -> identities.put(m.address(), r.identity()));
-    List<NodeAddress> followers = tree.followers().keySet().stream().map(Member::address).toList();
-    boolean prepared = true;
-    for (Map.Entry<Member, ServerCheck.Report> report : reports.entrySet()) {
-      Member m = report.getKey();
-      List<Finding> all = new ArrayList<>(report.getValue().findings());
-      all.addAll(ServerCheck.among(m.address(), identities, followers));
-      // That a primary follows nobody is as it should be, also when it is configured to.
-      boolean primary = m.equals(tree.primary()) && m.writable();
-      all.removeIf(f -> f.level() == Level.OK || (primary && f.check().equals("REPLICATION")));
-      prepared &= !all.removeIf(f -> f.remedy().startsWith("mpp mysql prepare"));
-      all.removeIf(f -> withoutGtid && saidByGtid(f));
-      all.forEach(f -> changes.add(List.of(m), f, List.of()));
-    }
-    return prepared;
-  }
-
-  private static boolean saidByGtid(Finding c) {
-    return PART_OF_GTID.contains(c.check())
-        || (c.check().equals("SOURCE")
-            && (c.what().contains(NO_GTID) || c.what().contains(MARIADB_NO_GTID)));
   }
 
   /** The file's text. */
@@ -193,10 +131,8 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
     List<String> lines = new ArrayList<>();
     for (Tree tree : trees) {
       for (Member m : tree.all()) {
-        lines.add(
-            Text.clean(
-                "%s  %s  %s: %s"
-                    .formatted(m.name(), version(m), sites.of(m, tree), role(m, tree))));
+        String where = sites.of(m, tree) + ": " + role(m, tree);
+        lines.add(Text.clean(m.name() + "  " + version(m) + "  " + where));
       }
     }
     lines.add("");
@@ -215,15 +151,13 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
   }
 
   private static String version(Member m) {
-    return m.portrait()
-        .map(p -> (p.mariaDb() ? "" : "MySQL ") + p.version())
-        .orElse("not looked at");
+    return m.portrait.map(p -> (p.mariaDb() ? "" : "MySQL ") + p.version()).orElse("not looked at");
   }
 
   private static String role(Member m, Tree tree) {
     Member source = tree.sources().get(m);
     if (m.equals(tree.primary())) {
-      return m.problem().isEmpty()
+      return m.problem.isEmpty()
           ? m.writable() ? "primary, takes the writes" : "primary, read-only now"
           : "primary by what the others say";
     }
@@ -231,31 +165,21 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
   }
 
   /** The same for scripts. */
-  public Object json() {
-    Map<String, Object> all = new LinkedHashMap<>();
-    List<Object> servers = new ArrayList<>();
-    int service = 0;
+  public void json(ObjectNode to) {
+    ArrayNode servers = to.putArray("servers");
     for (Tree tree : trees) {
-      service++;
       for (Member m : tree.all()) {
-        Map<String, Object> one = new LinkedHashMap<>();
-        one.put("node", m.name());
-        one.put("names", m.names().stream().map(Object::toString).toList());
-        one.put("service", service);
-        one.put("site", sites.of(m, tree));
-        one.put("version", m.portrait().map(Portrait::version).orElse(""));
-        one.put("primary", m.equals(tree.primary()));
-        one.put("writable", m.writable());
-        one.put("wrote", m.wrote());
+        ObjectNode one = servers.addObject().put("node", m.name());
+        m.names.stream().map(Object::toString).forEach(one.putArray("names")::add);
+        one.put("service", trees.indexOf(tree) + 1).put("site", sites.of(m, tree));
+        one.put("version", m.portrait.map(Portrait::version).orElse(""));
+        one.put("primary", m.equals(tree.primary())).put("writable", m.writable());
         Member source = tree.sources().get(m);
-        one.put("follows", source == null ? "" : source.name());
-        one.put("problem", m.problem());
-        servers.add(one);
+        one.put("wrote", m.wrote).put("follows", source == null ? "" : source.name());
+        one.put("problem", m.problem);
       }
     }
-    all.put("servers", servers);
-    all.put("changes", changes.json());
-    all.put("prepared", prepared);
-    return all;
+    changes.json(to.putArray("changes"));
+    to.put("prepared", prepared);
   }
 }

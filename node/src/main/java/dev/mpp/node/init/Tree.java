@@ -1,13 +1,14 @@
 package dev.mpp.node.init;
 
+import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.Portrait;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -23,21 +24,20 @@ import java.util.stream.Stream;
  *
  * @param members of the pools, the primary first
  * @param sources whom each one follows, or is configured to
- * @param circular the primary is configured to follow one of the others
  * @param readOnly those of the members that are never to be ACTIVE
  * @param followers outside of the pools, each with a member of the site that is to move it
  */
 record Tree(
     List<Member> members,
     Map<Member, Member> sources,
-    boolean circular,
     Set<Member> readOnly,
     Map<Member, Member> followers) {
 
-  Tree {
-    members = List.copyOf(members);
-    sources = Map.copyOf(sources);
-  }
+  /** For replication, where none is seen in use: preparing must not change anybody's password. */
+  private static final String OWN = "mpp_repl";
+
+  /** The default of {@code lag-limit}, in seconds. */
+  private static final long LAG_LIMIT = 30;
 
   Member primary() {
     return members.getFirst();
@@ -55,10 +55,64 @@ record Tree(
   /** Of the first replica that could be asked: how it logs in at its source. */
   Optional<Portrait.Source> login() {
     return members.stream()
-        .flatMap(m -> m.portrait().stream())
-        .flatMap(p -> p.sources().stream())
+        .flatMap(m -> m.sources().stream())
         .filter(s -> !s.account().isEmpty())
         .findFirst();
+  }
+
+  /** With which the servers are to follow each other; empty for a server that is alone. */
+  Optional<String> account() {
+    String account = login().map(Portrait.Source::account).filter(Tree::usable).orElse(OWN);
+    return replicas().isEmpty() ? Optional.empty() : Optional.of(account);
+  }
+
+  /** As the configuration and {@link Credentials} allow it. */
+  private static boolean usable(String account) {
+    return account.length() <= 32 && !account.matches(".*['\"`\\\\\\s].*");
+  }
+
+  /** Whether commits wait for a replica today. */
+  boolean waits() {
+    return primary().portrait.filter(Portrait::semiSync).isPresent();
+  }
+
+  /** Whether no acknowledged write may be lost: wherever another site could have them all. */
+  boolean zero(Sites sites) {
+    return sites.names().stream().filter(s -> !sites.at(s, this).isEmpty()).count() >= 2
+        || replicas().size() >= 2;
+  }
+
+  /**
+   * Sets aside the replicas that are not meant to take over:
+   *
+   * <pre>
+   * no replica would be left that could, or others follow it     stays; the checks say what to change
+   * a little delayed, at a site with a server that could         read-only in that pool
+   * filters, writable, or so late that a pool would fail it      a follower
+   * </pre>
+   *
+   * @param sites of all servers
+   */
+  Tree sorted(Sites sites) {
+    if (replicas().stream().noneMatch(m -> m.unfit().isEmpty())) {
+      return this;
+    }
+    List<Member> aside =
+        replicas().stream().filter(m -> !m.unfit().isEmpty() && !sources.containsValue(m)).toList();
+    Set<Member> late = new HashSet<>();
+    Map<Member, Member> outside = new LinkedHashMap<>();
+    for (Member m : aside) {
+      Optional<Member> beside =
+          sites.at(sites.of(m, this), this).stream().filter(o -> !aside.contains(o)).findFirst();
+      boolean whole = !m.writable() && m.source().orElseThrow().filters().isEmpty();
+      if (whole && m.delay() < LAG_LIMIT && beside.isPresent()) {
+        late.add(m);
+      } else {
+        outside.put(m, beside.orElse(primary()));
+      }
+    }
+    List<Member> pools = members.stream().filter(m -> !outside.containsKey(m)).toList();
+    return new Tree(pools, sources, late, outside);
   }
 
   static List<Tree> of(Discovery found) {
@@ -70,7 +124,7 @@ record Tree(
       if (s == null || source == null || source.equals(m)) {
         continue;
       }
-      if (s.started() || !m.writable() || source.problem().isEmpty()) {
+      if (s.started() || !m.writable() || source.problem.isEmpty()) {
         sources.put(m, source);
       }
       if (s.started()) {
@@ -78,12 +132,9 @@ record Tree(
       }
     }
     List<Tree> trees = new ArrayList<>();
-    Set<Member> placed = new HashSet<>();
     for (Member m : found.members()) {
-      if (!placed.contains(m)) {
-        List<Member> together = connected(m, found.members(), sources);
-        placed.addAll(together);
-        trees.add(tree(together, sources, replicating));
+      if (trees.stream().noneMatch(t -> t.members.contains(m))) {
+        trees.add(tree(connected(m, found.members(), sources), sources, replicating));
       }
     }
     return trees;
@@ -92,19 +143,18 @@ record Tree(
   /** In the order in which they were found. */
   private static List<Member> connected(
       Member from, List<Member> all, Map<Member, Member> sources) {
-    Set<Member> reached = new HashSet<>(Set.of(from));
-    boolean grown = true;
-    while (grown) {
-      grown = false;
-      for (Map.Entry<Member, Member> e : sources.entrySet()) {
-        if (reached.contains(e.getKey()) != reached.contains(e.getValue())) {
-          reached.add(e.getKey());
-          reached.add(e.getValue());
-          grown = true;
-        }
-      }
+    // Each has one source at most: so the ways of all that are connected meet, and no others do.
+    List<Member> way = way(from, sources);
+    return all.stream().filter(m -> way(m, sources).stream().anyMatch(way::contains)).toList();
+  }
+
+  /** The member, its source, the source of that one and so on; each once. */
+  private static List<Member> way(Member from, Map<Member, Member> sources) {
+    List<Member> way = new ArrayList<>();
+    for (Member at = from; at != null && !way.contains(at); at = sources.get(at)) {
+      way.add(at);
     }
-    return all.stream().filter(reached::contains).toList();
+    return way;
   }
 
   private static Tree tree(
@@ -116,7 +166,7 @@ record Tree(
     Member primary =
         candidates.stream()
             .max(
-                Comparator.comparing(Member::wrote)
+                Comparator.comparing((Member m) -> m.wrote)
                     .thenComparing(Member::writable)
                     .thenComparingLong(m -> sources.values().stream().filter(m::equals).count())
                     .thenComparingInt(m -> -together.indexOf(m)))
@@ -125,28 +175,16 @@ record Tree(
     own.keySet().retainAll(together);
     List<Member> members =
         together.stream().sorted(Comparator.comparingInt(m -> behind(m, primary, own))).toList();
-    return new Tree(members, own, own.containsKey(primary), Set.of(), Map.of());
+    return new Tree(members, own, Set.of(), Map.of());
   }
 
   /** How many sources lie between: who is nearer is listed, and promoted, first. */
   private static int behind(Member member, Member primary, Map<Member, Member> sources) {
-    Member at = member;
-    int steps = 0;
-    while (!at.equals(primary) && sources.containsKey(at) && steps <= sources.size()) {
-      at = Objects.requireNonNull(sources.get(at));
-      steps++;
-    }
-    return at.equals(primary) ? steps : sources.size() + 1;
+    int steps = way(member, sources).indexOf(primary);
+    return steps < 0 ? Integer.MAX_VALUE : steps;
   }
 
   private static boolean inCircle(Member member, Map<Member, Member> sources) {
-    Member at = member;
-    for (int i = 0; i < sources.size() && sources.containsKey(at); i++) {
-      at = Objects.requireNonNull(sources.get(at));
-      if (at.equals(member)) {
-        return true;
-      }
-    }
-    return false;
+    return member.equals(sources.get(way(member, sources).getLast()));
   }
 }

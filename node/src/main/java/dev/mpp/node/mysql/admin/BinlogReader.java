@@ -30,14 +30,13 @@ public final class BinlogReader {
 
   private static final Pattern GTID = Pattern.compile("GTID(?:_NEXT=)? '?([^\\s']+)");
 
+  /** Types of events that belong to no transaction with a GTID. */
+  private static final Pattern BETWEEN =
+      Pattern.compile(
+          "Rotate|Stop|Format_desc|Gtid_list|Previous_gtids|Anonymous_Gtid|Binlog_checkpoint|Start_encryption");
+
   /** It becomes an argument of mysqlbinlog, and part of commands that people copy. */
   private static final Pattern FILE = Pattern.compile("[\\p{L}\\p{N}_.][\\p{L}\\p{N}_.:+@-]*");
-
-  private final ServerSession server;
-
-  public BinlogReader(ServerSession server) {
-    this.server = server;
-  }
 
   /**
    * One transaction.
@@ -47,18 +46,29 @@ public final class BinlogReader {
    * @param statements what was executed, or the tables that were changed; in order
    */
   public record Transaction(
-      String gtid, String file, long position, long end, List<String> statements) {
-    public Transaction {
-      statements = List.copyOf(statements);
-    }
+      String gtid, String file, long position, long end, List<String> statements) {}
+
+  // The reading of one file.
+  private final String file;
+  private final Lacking wanted;
+  private final Consumer<Transaction> each;
+  private final List<String> statements = new ArrayList<>();
+  private String gtid = "";
+  private long begin;
+  private long end;
+  private boolean annotated;
+
+  private BinlogReader(String file, Lacking wanted, Consumer<Transaction> each) {
+    this.file = file;
+    this.wanted = wanted;
+    this.each = each;
   }
 
   /** Whether the session's account may read it. */
-  public boolean allowed() throws IOException {
+  public static boolean allowed(ServerSession server) throws IOException {
+    String sql = "SHOW BINLOG EVENTS LIMIT 1";
     return server.ask(
-        c ->
-            ServerError.NO_PRIVILEGE.means(
-                false, () -> !Rows.query(c, "SHOW BINLOG EVENTS LIMIT 1").isEmpty()));
+        c -> ServerError.NO_PRIVILEGE.means(false, () -> !Rows.query(c, sql).isEmpty()));
   }
 
   /** The names of its files, the oldest first. */
@@ -66,64 +76,68 @@ public final class BinlogReader {
     return Rows.list(c, "SHOW BINARY LOGS").stream().map(r -> Rows.text(r, "Log_name")).toList();
   }
 
-  /**
-   * Hands over every transaction of the ranges that the binary log still has, the oldest first.
-   *
-   * @return what the log goes back to when its beginning was purged and some may be missing
-   * @throws IOException if the server fails, or refuses; the message names it
-   */
-  public Optional<String> read(Lacking wanted, Consumer<Transaction> each) throws IOException {
-    return read(wanted, Optional.empty(), each);
+  /** All of them, the oldest first; empty unless the binary log has each. */
+  static Optional<List<Transaction>> all(ServerSession server, Lacking wanted) throws IOException {
+    List<Transaction> all = new ArrayList<>();
+    if (read(server, wanted, Optional.empty(), all::add).isPresent()) {
+      return Optional.empty();
+    }
+    List<String> gtids = all.stream().map(Transaction::gtid).toList();
+    boolean complete =
+        switch (wanted) {
+          case Lacking.OfMySql m -> GtidSet.parse(String.join(",", gtids)).contains(m.set());
+          // Numbers of a range may never have been given; its last one was.
+          case Lacking.OfMariaDb m ->
+              m.ranges().stream().allMatch(r -> gtids.contains(HarmlessErrants.gtid(r, r.to())));
+        };
+    return complete ? Optional.of(all) : Optional.empty();
   }
 
   /**
-   * The same, without searching the file once more.
+   * Hands over every transaction of the ranges that the binary log still has, the oldest first.
    *
-   * @param from the first of them, where it was found before
+   * @param from the first of them, where it was found before: its file is not searched once more
+   * @return what the log goes back to when its beginning was purged and some may be missing
+   * @throws IOException if the server fails, or refuses; the message names it
    */
-  public Optional<String> read(
-      Lacking wanted, Optional<Transaction> from, Consumer<Transaction> each) throws IOException {
+  public static Optional<String> read(
+      ServerSession server, Lacking wanted, Optional<Transaction> from, Consumer<Transaction> each)
+      throws IOException {
+    Connection c = server.connection();
     try {
-      List<String> files = files(server.connection());
+      List<String> files = files(c);
       for (String file : files) {
         if (!FILE.matcher(file).matches()) {
           throw new SQLException("\"" + PlainText.line(file, 80) + "\" is not the name of one");
         }
       }
-      int first = first(files, wanted);
+      // The newest file that begins before all of them; -1 when none does.
+      int first = files.size() - 1;
+      while (first >= 0 && !wanted.noneIn(before(c, files.get(first)))) {
+        first--;
+      }
       for (String file : files.subList(Math.max(0, first), files.size())) {
         long begin = from.filter(t -> t.file().equals(file)).map(Transaction::position).orElse(4L);
-        new File(file, wanted, each).read(server.connection(), begin);
+        new BinlogReader(file, wanted, each).pages(c, begin);
       }
       return first < 0
-          ? Optional.of(files.isEmpty() ? "nothing" : files.getFirst())
+          ? files.stream().findFirst().or(() -> Optional.of("nothing"))
           : Optional.empty();
     } catch (SQLException e) {
-      throw new IOException(
-          server.address()
-              + ": its binary log cannot be read: "
-              + e.getMessage()
-              + (ServerError.NO_PRIVILEGE.is(e)
-                  ? "; give --admin USER, an account with "
-                      + (server.mariaDb() ? "BINLOG MONITOR" : "REPLICATION SLAVE")
-                  : ""),
-          e);
+      String privilege = server.dialect().either("BINLOG MONITOR", "REPLICATION SLAVE");
+      String remedy = "; give --admin USER, an account with " + privilege;
+      throw unreadable(server, e, ServerError.NO_PRIVILEGE.is(e) ? remedy : "");
     }
   }
 
-  /** The newest file that begins before all of them; -1 when none does. */
-  private int first(List<String> files, Lacking wanted) throws SQLException {
-    for (int i = files.size() - 1; i >= 0; i--) {
-      if (wanted.noneIn(before(files.get(i)))) {
-        return i;
-      }
-    }
-    return -1;
+  static IOException unreadable(ServerSession server, Exception e, String remedy) {
+    return new IOException(
+        server.address() + ": its binary log cannot be read: " + e.getMessage() + remedy, e);
   }
 
   /** What was executed before the file began: its second event says so. */
-  private GtidSet before(String file) throws SQLException {
-    for (Map<String, String> event : events(server.connection(), file, 4, 5)) {
+  private static GtidSet before(Connection c, String file) throws SQLException {
+    for (Map<String, String> event : events(c, file, 4, 5)) {
       String type = Rows.text(event, "Event_type");
       if (type.equals("Gtid_list") || type.equals("Previous_gtids")) {
         return GtidSet.parse(Rows.text(event, "Info").replaceAll("[\\[\\]\\s]", ""));
@@ -139,97 +153,47 @@ public final class BinlogReader {
         c, "SHOW BINLOG EVENTS IN " + SqlText.literal(file) + " FROM " + from + " LIMIT " + limit);
   }
 
-  /** One file, page by page. */
-  private static final class File {
-    private final String file;
-    private final Lacking wanted;
-    private final Consumer<Transaction> each;
-    private final List<String> statements = new ArrayList<>();
-    private String gtid = "";
-    private long begin;
-    private long end;
-    private boolean annotated;
-
-    File(String file, Lacking wanted, Consumer<Transaction> each) {
-      this.file = file;
-      this.wanted = wanted;
-      this.each = each;
+  private void pages(Connection c, long from) throws SQLException {
+    List<Map<String, String>> page = events(c, file, from, PAGE);
+    page.forEach(this::event);
+    while (page.size() == PAGE) {
+      // From the last event once more: where the next one begins only it would say.
+      page = events(c, file, Rows.number(page.getLast(), "Pos"), PAGE);
+      page.stream().skip(1).forEach(this::event);
     }
+    finish();
+  }
 
-    void read(Connection c, long from) throws SQLException {
-      List<Map<String, String>> page = events(c, file, from, PAGE);
-      page.forEach(this::event);
-      while (page.size() == PAGE) {
-        // From the last event once more: where the next one begins only it would say.
-        page = events(c, file, Rows.number(page.getLast(), "Pos"), PAGE);
-        page.stream().skip(1).forEach(this::event);
-      }
+  private void event(Map<String, String> event) {
+    String type = Rows.text(event, "Event_type");
+    String info = Rows.text(event, "Info");
+    if (type.equals("Gtid") || type.equals("Gtid_tagged")) {
       finish();
-    }
-
-    private void event(Map<String, String> event) {
-      String info = Rows.text(event, "Info");
-      switch (Rows.text(event, "Event_type")) {
-        case "Gtid", "Gtid_tagged" -> {
-          finish();
-          begin(info, Rows.number(event, "Pos"));
-        }
-        case "Query" -> {
-          if (!info.equals("BEGIN") && !info.equals("COMMIT")) {
-            add(info);
-          }
-        }
-        case "Rows_query" -> {
-          annotated = true;
-          add(info.startsWith("# ") ? info.substring(2) : info);
-        }
-        case "Annotate_rows" -> {
-          annotated = true;
-          add(info);
-        }
-        case "Table_map" -> {
-          if (!annotated) {
-            add("(rows of) " + info);
-          }
-        }
-        case "Rotate",
-            "Stop",
-            "Format_desc",
-            "Gtid_list",
-            "Previous_gtids",
-            "Anonymous_Gtid",
-            "Binlog_checkpoint",
-            "Start_encryption" ->
-            finish();
-        default -> {}
-      }
-      if (!gtid.isEmpty()) {
-        end = Math.max(end, Rows.number(event, "End_log_pos"));
-      }
-    }
-
-    private void begin(String info, long position) {
       Matcher m = GTID.matcher(info);
-      if (m.find() && wanted.has(m.group(1))) {
-        gtid = m.group(1);
-        begin = position;
-        end = position;
-      }
+      gtid = m.find() && wanted.has(m.group(1)) ? m.group(1) : "";
+      begin = Rows.number(event, "Pos");
+      end = begin;
+    } else if (BETWEEN.matcher(type).matches()) {
+      finish();
+    } else if (gtid.isEmpty()) {
+      return;
+    } else if (type.equals("Rows_query") || type.equals("Annotate_rows")) {
+      annotated = true;
+      statements.add(type.equals("Rows_query") && info.startsWith("# ") ? info.substring(2) : info);
+    } else if (type.equals("Query") && !info.equals("BEGIN") && !info.equals("COMMIT")) {
+      statements.add(info);
+    } else if (type.equals("Table_map") && !annotated) {
+      statements.add("(rows of) " + info);
     }
+    end = Math.max(end, Rows.number(event, "End_log_pos"));
+  }
 
-    private void add(String statement) {
-      if (!gtid.isEmpty()) {
-        statements.add(statement);
-      }
+  private void finish() {
+    if (!gtid.isEmpty()) {
+      each.accept(new Transaction(gtid, file, begin, end, List.copyOf(statements)));
     }
-
-    private void finish() {
-      if (!gtid.isEmpty()) {
-        each.accept(new Transaction(gtid, file, begin, end, statements));
-      }
-      gtid = "";
-      annotated = false;
-      statements.clear();
-    }
+    gtid = "";
+    annotated = false;
+    statements.clear();
   }
 }

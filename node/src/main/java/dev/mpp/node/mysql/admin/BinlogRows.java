@@ -10,7 +10,6 @@ import com.mysql.cj.MysqlConnection;
 import com.mysql.cj.NativeSession;
 import com.mysql.cj.exceptions.CJException;
 import com.mysql.cj.protocol.a.NativePacketPayload;
-import com.mysql.cj.protocol.a.NativeProtocol;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.Lacking;
 import dev.mpp.node.mysql.admin.BinlogReader.Transaction;
@@ -22,6 +21,7 @@ import java.io.Serializable;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -98,21 +98,17 @@ public final class BinlogRows {
       throws IOException {
     BinlogRows rows = new BinlogRows(wanted);
     try (server) {
+      Connection c = server.connection();
       Rows.query(
-          server.connection(),
-          "SET @master_binlog_checksum = 'NONE', @source_binlog_checksum = 'NONE',"
-              + " @mariadb_slave_capability = 4");
-      NativeProtocol protocol =
-          ((NativeSession) server.connection().unwrap(MysqlConnection.class).getSession())
-              .getProtocol();
+          c,
+          "SET @master_binlog_checksum = 'NONE', @source_binlog_checksum = 'NONE', @mariadb_slave_capability = 4");
+      var protocol = ((NativeSession) c.unwrap(MysqlConnection.class).getSession()).getProtocol();
       byte[] order = order(from);
       NativePacketPayload command = new NativePacketPayload(order);
       command.setPosition(order.length);
       var unused = protocol.sendCommand(command, true, 0);
       int octets = 0;
-      for (NativePacketPayload p = protocol.readMessage(null);
-          !p.isEOFPacket();
-          p = protocol.readMessage(null)) {
+      for (var p = protocol.readMessage(null); !p.isEOFPacket(); p = protocol.readMessage(null)) {
         protocol.checkErrorMessage(p);
         octets += p.getPayloadLength();
         if (octets > MOST) {
@@ -123,8 +119,7 @@ public final class BinlogRows {
       }
       return rows;
     } catch (SQLException | CJException e) {
-      throw new IOException(
-          server.address() + ": its binary log cannot be read: " + e.getMessage(), e);
+      throw BinlogReader.unreadable(server, e, "");
     }
   }
 
@@ -170,23 +165,18 @@ public final class BinlogRows {
     byte[] body = Arrays.copyOfRange(whole, HEADER, whole.length - (checksums ? CRC : 0));
     ByteBuffer b = ByteBuffer.wrap(body).order(ByteOrder.LITTLE_ENDIAN);
     switch (type) {
-      case 33 ->
-          gtid =
-              new UUID(Long.reverseBytes(b.getLong(1)), Long.reverseBytes(b.getLong(9)))
-                  + ":"
-                  + b.getLong(17);
-      case 162 ->
-          gtid =
-              Integer.toUnsignedString(b.getInt(8))
-                  + "-"
-                  + Integer.toUnsignedString(
-                      ByteBuffer.wrap(whole).order(ByteOrder.LITTLE_ENDIAN).getInt(5))
-                  + "-"
-                  + b.getLong(0);
+      case 33 -> {
+        UUID server = new UUID(Long.reverseBytes(b.getLong(1)), Long.reverseBytes(b.getLong(9)));
+        gtid = server + ":" + b.getLong(17);
+      }
+      case 162 -> {
+        int server = ByteBuffer.wrap(whole).order(ByteOrder.LITTLE_ENDIAN).getInt(5);
+        String domain = Integer.toUnsignedString(b.getInt(8));
+        gtid = domain + "-" + Integer.toUnsignedString(server) + "-" + b.getLong(0);
+      }
       case 2 -> statement(body);
       case 19 -> {
-        TableMapEventData table =
-            new TableMapEventDataDeserializer().deserialize(new ByteArrayInputStream(body));
+        var table = new TableMapEventDataDeserializer().deserialize(new ByteArrayInputStream(body));
         tables.put(table.getTableId(), table);
         maps.put(table.getTableId(), whole);
       }
@@ -250,9 +240,8 @@ public final class BinlogRows {
     ByteArrayOutputStream undo = new ByteArrayOutputStream();
     undo.write(map);
     undo.write(undone(whole, HEADER + prefix, kind, turned));
-    changes.add(
-        new Change(
-            gtid, table.getDatabase(), table.getTable(), old, now, base64(undo.toByteArray())));
+    String event = base64(undo.toByteArray());
+    changes.add(new Change(gtid, table.getDatabase(), table.getTable(), old, now, event));
   }
 
   /** Its rows in the reverse order: what made room for another row comes back after it. */

@@ -135,9 +135,8 @@ public final class Follower implements AutoCloseable {
       }
       journal.accept(
           "",
-          "a follower must not acknowledge commits, so that was switched off; take"
-              + " rpl_semi_sync_%s_enabled out of its own file"
-                  .formatted(own.dialect().either("slave", "replica")));
+          "a follower must not acknowledge commits, so that was switched off; take rpl_semi_sync_%s_enabled out of its own file"
+              .formatted(own.dialect().either("slave", "replica")));
     }
   }
 
@@ -165,9 +164,8 @@ public final class Follower implements AutoCloseable {
   }
 
   private static String remedy(Channel now, String start) {
-    return (now.error().isEmpty() ? "; " : ": " + now.error() + "; repair that, then ")
-        + start
-        + " there";
+    String first = now.error().isEmpty() ? "; " : ": " + now.error() + "; repair that, then ";
+    return first + start + " there";
   }
 
   /** It was changed, as by {@code mpp mysql rotate-password}. */
@@ -220,11 +218,10 @@ public final class Follower implements AutoCloseable {
   }
 
   private static String keeping(ServerSession own, NodeAddress active) {
-    return own.dialect()
-        .either(
-            "SET GLOBAL gtid_slave_pos to the last GTID that both have; START SLAVE",
-            "CHANGE REPLICATION SOURCE TO SOURCE_HOST='%s', SOURCE_PORT=%d; START REPLICA"
-                .formatted(active.host(), active.port()));
+    return own.mariaDb()
+        ? "SET GLOBAL gtid_slave_pos to the last GTID that both have; START SLAVE"
+        : "CHANGE REPLICATION SOURCE TO SOURCE_HOST='%s', SOURCE_PORT=%d; START REPLICA"
+            .formatted(active.host(), active.port());
   }
 
   /**

@@ -1,6 +1,5 @@
 package dev.mpp.node.mysql.admin;
 
-import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet.Range;
 import dev.mpp.node.mysql.Lacking;
 import dev.mpp.node.mysql.admin.BinlogReader.Transaction;
@@ -23,18 +22,14 @@ import java.util.stream.Collectors;
 /**
  * Transactions that a server has and the ACTIVE lacks, of which each is a statement that changes no
  * row, as FLUSH and ANALYZE TABLE are. The server needs no new copy of the data for them.
- *
- * @param transactions at least one, in the order of the binary log
  */
-public record HarmlessErrants(List<Transaction> transactions) {
+public final class HarmlessErrants {
   /** {@code ANALYZE UPDATE …} would run the update; REPAIR may take rows away. */
   private static final Pattern STATEMENT =
       Pattern.compile(
           "(?is)(use `[^`]*`; *)?(/\\*.*?\\*/ *)*(FLUSH\\s|(ANALYZE|OPTIMIZE)\\s+TABLE\\s).*");
 
-  public HarmlessErrants {
-    transactions = List.copyOf(transactions);
-  }
+  private HarmlessErrants() {}
 
   /** Whether a statement, as the binary log shows it, changes no row. */
   public static boolean harmless(String statement) {
@@ -43,36 +38,23 @@ public record HarmlessErrants(List<Transaction> transactions) {
 
   /**
    * @param server with an account that may read its binary log
-   * @return empty when one of them may have changed something, or is not in the binary log any more
+   * @return their GTIDs and what they did, for operators; empty when one of them may have changed
+   *     something, or is not in the binary log any more
    * @throws IOException if the server fails, or refuses; the message names it
    */
-  public static Optional<HarmlessErrants> of(ServerSession server, Lacking lacking)
-      throws IOException {
-    List<Transaction> all = new ArrayList<>();
-    Optional<String> purged = new BinlogReader(server).read(lacking, all::add);
-    boolean harmless =
-        purged.isEmpty()
-            && complete(all, lacking)
-            && all.stream()
-                .allMatch(
-                    t ->
-                        !t.statements().isEmpty()
-                            && t.statements().stream().allMatch(HarmlessErrants::harmless));
-    return harmless ? Optional.of(new HarmlessErrants(all)) : Optional.empty();
+  public static Optional<String> of(ServerSession server, Lacking lacking) throws IOException {
+    List<String> all = new ArrayList<>();
+    for (Transaction t : BinlogReader.all(server, lacking).orElse(List.of())) {
+      if (t.statements().isEmpty()
+          || !t.statements().stream().allMatch(HarmlessErrants::harmless)) {
+        return Optional.empty();
+      }
+      all.add(t.gtid() + " " + String.join("; ", t.statements()));
+    }
+    return all.isEmpty() ? Optional.empty() : Optional.of(String.join(", ", all));
   }
 
-  /** Numbers of a MariaDB range may never have been given; its last one was. */
-  static boolean complete(List<Transaction> found, Lacking lacking) {
-    String all = found.stream().map(Transaction::gtid).collect(Collectors.joining(","));
-    return switch (lacking) {
-      case Lacking.OfMySql m -> GtidSet.parse(all).contains(m.set());
-      case Lacking.OfMariaDb m ->
-          m.ranges().stream()
-              .allMatch(r -> found.stream().anyMatch(t -> t.gtid().equals(gtid(r, r.to()))));
-    };
-  }
-
-  private static String gtid(Range r, long number) {
+  static String gtid(Range r, long number) {
     return r.stream().domain() + "-" + r.stream().server() + "-" + number;
   }
 
@@ -164,7 +146,7 @@ public record HarmlessErrants(List<Transaction> transactions) {
   }
 
   /** The last transaction of each domain comes last: the server goes on from there. */
-  static String sorted(List<String> gtids) {
+  private static String sorted(List<String> gtids) {
     return gtids.stream()
         .filter(s -> !s.isEmpty())
         .sorted(
@@ -172,15 +154,7 @@ public record HarmlessErrants(List<Transaction> transactions) {
         .collect(Collectors.joining(","));
   }
 
-  private static long part(String gtid, int index) {
+  static long part(String gtid, int index) {
     return Long.parseLong(gtid.split("-", -1)[index]);
-  }
-
-  /** Their GTIDs and what they did, for operators. */
-  @Override
-  public String toString() {
-    return transactions.stream()
-        .map(t -> t.gtid() + " " + String.join("; ", t.statements()))
-        .collect(Collectors.joining(", "));
   }
 }

@@ -5,12 +5,14 @@ import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.SqlText;
+import dev.mpp.node.mysql.statements.Channel;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -31,6 +33,9 @@ public record PasswordChange(ServerSession server, List<Account> accounts) {
    * administrator.
    */
   private static final int ATTEMPTS = 10;
+
+  /** For a replica to apply what it has received. */
+  private static final Duration PATIENCE = Duration.ofSeconds(10);
 
   private static final String MARIADB_SESSION =
       "SET SESSION sql_log_bin = 0, sql_log_off = 1, long_query_time = 31536000, sql_mode = ''";
@@ -129,7 +134,7 @@ public record PasswordChange(ServerSession server, List<Account> accounts) {
         apply(c, step);
       }
     } catch (SQLException e) {
-      throw new IOException("%s: %s (at: %s)".formatted(server.address(), e.getMessage(), at), e);
+      throw server.failed(e, " (at: " + at + ")");
     }
   }
 
@@ -151,6 +156,73 @@ public record PasswordChange(ServerSession server, List<Account> accounts) {
         Rows.verbatim(c, CLOSING);
       }
     }
+  }
+
+  /**
+   * Changes the password that the server itself sends to its source, if it follows with this
+   * account. That is done while the source takes both, and only where nothing that was received can
+   * be lost by it. Otherwise the server is left as it was; MPP gives it the new password when its
+   * source refuses the old one.
+   *
+   * @return what was done, as the end of a sentence that begins with the server
+   */
+  public String forSource(String user, String password) throws IOException {
+    Channel own = server.ask(this::channel);
+    if (!own.source("User").equals(user)) {
+      return "follows nobody with this account";
+    }
+    String obstacle =
+        server.ask(c -> own.mariaDb() ? mariaDb(c, own, password) : mySql(c, own, password));
+    return obstacle.isEmpty()
+        ? "has the new password for its source"
+        : "keeps the old password for its source" + obstacle;
+  }
+
+  private Channel channel(Connection c) throws SQLException {
+    return server.mariaDb()
+        ? new Channel(true, Rows.row(c, "SHOW SLAVE STATUS"))
+        : server.channel().orElse(new Channel(false, Map.of()));
+  }
+
+  /** With its applier running it keeps its relay log. */
+  private static String mySql(Connection c, Channel own, String password) throws SQLException {
+    if (!own.applies()) {
+      return ", as its applier does not run";
+    }
+    if (own.receives()) {
+      Rows.query(c, "STOP REPLICA IO_THREAD FOR CHANNEL ''");
+    }
+    try {
+      Rows.query(c, "CHANGE REPLICATION SOURCE TO SOURCE_PASSWORD = ? FOR CHANNEL ''", password);
+    } finally {
+      if (own.receives()) {
+        Rows.query(c, "START REPLICA IO_THREAD FOR CHANNEL ''");
+      }
+    }
+    return "";
+  }
+
+  /** It throws its relay log away when the source is configured anew: all is applied first. */
+  private String mariaDb(Connection c, Channel own, String password) throws SQLException {
+    if (!own.applies() || !own.receiver().equals("Yes")) {
+      return ", as its replication does not run";
+    }
+    if (Rows.isSet(c, "general_log")) {
+      return ": general_log is ON and would have the new one";
+    }
+    Rows.query(c, "SET SESSION long_query_time = 31536000");
+    Rows.query(c, "STOP SLAVE IO_THREAD");
+    if (!server.dialect().applied(c, channel(c).received(), (double) PATIENCE.toSeconds())) {
+      Rows.query(c, "START SLAVE IO_THREAD");
+      return ", as it did not apply all it had received within " + PATIENCE.toSeconds() + " s";
+    }
+    Rows.query(c, "STOP SLAVE");
+    try {
+      Rows.query(c, "CHANGE MASTER TO MASTER_PASSWORD = ?", password);
+    } finally {
+      Rows.query(c, "START SLAVE");
+    }
+    return "";
   }
 
   private static byte[] digest(String algorithm, byte[] of) {
@@ -179,12 +251,8 @@ public record PasswordChange(ServerSession server, List<Account> accounts) {
 
     /** One way to log in. */
     public record Way(String plugin, String with) {
-      String sql() {
-        return plugin + (with.isEmpty() ? "" : " USING '" + with + "'");
-      }
-
-      String shown() {
-        return plugin + (with.isEmpty() ? "" : " USING '***'");
+      String sql(boolean shown) {
+        return plugin + (with.isEmpty() ? "" : " USING '" + (shown ? "***" : with) + "'");
       }
 
       boolean password() {
@@ -249,8 +317,8 @@ public record PasswordChange(ServerSession server, List<Account> accounts) {
     private Step step(List<Way> next) {
       String begin = "ALTER USER " + name + " IDENTIFIED VIA ";
       return new Step(
-          begin + String.join(" OR ", next.stream().map(Way::shown).toList()),
-          begin + String.join(" OR ", next.stream().map(Way::sql).toList()));
+          begin + String.join(" OR ", next.stream().map(way -> way.sql(true)).toList()),
+          begin + String.join(" OR ", next.stream().map(way -> way.sql(false)).toList()));
     }
   }
 
@@ -262,14 +330,11 @@ public record PasswordChange(ServerSession server, List<Account> accounts) {
    * @param mark of the new one, empty when none was given by MPP
    */
   record OfMySql(String name, String plugin, boolean two, String mark) implements Account {
-    private static final String MARK = "mpp_password";
 
     private static final String ACCOUNTS =
         "SELECT Host AS host, plugin,"
             + " COALESCE(JSON_CONTAINS_PATH(User_attributes, 'one', '$.additional_password'), 0)"
-            + " AS two, COALESCE(User_attributes ->> '$.metadata."
-            + MARK
-            + "', '') AS mark FROM mysql.user WHERE User = ?";
+            + " AS two, COALESCE(User_attributes ->> '$.metadata.mpp_password', '') AS mark FROM mysql.user WHERE User = ?";
 
     static List<Account> read(Connection c, String user) throws SQLException {
       List<Account> accounts = new ArrayList<>();
@@ -295,16 +360,16 @@ public record PasswordChange(ServerSession server, List<Account> accounts) {
     @Override
     public Step adding(String password) {
       String begin = "ALTER USER " + name + " IDENTIFIED WITH " + plugin + " BY ";
-      String end = " RETAIN CURRENT PASSWORD ATTRIBUTE '{\"%s\": \"%s\"}'";
+      String end = " RETAIN CURRENT PASSWORD ATTRIBUTE '{\"mpp_password\": \"%s\"}'";
       return new Step(
-          begin + "'***'" + end.formatted(MARK, "***"),
-          begin + SqlText.literal(password) + end.formatted(MARK, mark(password)));
+          begin + "'***'" + end.formatted("***"),
+          begin + SqlText.literal(password) + end.formatted(mark(password)));
     }
 
     @Override
     public Optional<Step> keeping(String password) {
       String sql =
-          "ALTER USER %s DISCARD OLD PASSWORD ATTRIBUTE '{\"%s\": null}'".formatted(name, MARK);
+          "ALTER USER " + name + " DISCARD OLD PASSWORD ATTRIBUTE '{\"mpp_password\": null}'";
       return two ? Optional.of(new Step(sql, sql)) : Optional.empty();
     }
   }

@@ -1,25 +1,409 @@
 package dev.mpp.node.mysql.admin;
 
+import dev.mpp.checkpoints.mysql.Fingerprint;
+import dev.mpp.checkpoints.mysql.ServerIdentity;
+import dev.mpp.core.model.NodeAddress;
+import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.connection.ShownCertificate;
+import dev.mpp.node.mysql.sql.LinkException;
+import dev.mpp.node.mysql.sql.Privileges;
+import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
+import dev.mpp.node.mysql.sql.SqlText;
+import dev.mpp.node.mysql.statements.Dialect;
+import dev.mpp.node.mysql.statements.Fencing;
+import java.io.File;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.cert.X509Certificate;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 
-/** A way to give a server the data of another one. */
-public interface Rebuild {
+/**
+ * Gives a server the data of another one.
+ *
+ * <p><b>MySQL</b>, with the clone plugin (MySQL manual, "Cloning Remote Data"): the server drops
+ * what it had, copies, and restarts, as its configuration has it. Binary logs are not copied,
+ * accounts are: the server has those of the donor afterwards. It drops its schemas only while
+ * {@code super_read_only} is off, for as long as that takes ({@code read_only} stays on:
+ * applications cannot write). MPP and the dead-man close the server again and end every session but
+ * the manager's: so it is the manager's account that copies, with a privilege that goes with the
+ * old accounts; and what was refused is begun again.
+ *
+ * <p><b>MariaDB</b>, with its own {@code mariadb-dump} and {@code mariadb}, which run here. Nothing
+ * is written to the server's binary log, which begins anew; it stays read-only. Passwords go
+ * through files that only this user can read and that are gone afterwards, and only to servers that
+ * have shown who they are.
+ *
+ * @param account an administrator's, on both servers
+ * @param manager MPP's account, on both servers
+ * @param timeout of each step of connecting
+ * @param tls MySQL: demand an encrypted session between the two; MariaDB: tell no password to a
+ *     server that shows nothing
+ */
+public record Rebuild(
+    NodeAddress server,
+    NodeAddress donor,
+    Credentials account,
+    Credentials manager,
+    Duration timeout,
+    boolean tls) {
+  /** ER_RESTART_SERVER_FAILED: nothing supervises mysqld, which ends instead of restarting. */
+  private static final int NOT_SUPERVISED = 3707;
+
+  private static final int ATTEMPTS = 200;
+
+  private static final Duration AGAIN = Duration.ofMillis(20);
+
+  private static final Duration LOOK = Duration.ofMillis(500);
+
+  /**
+   * What MPP's account needs while it copies: a fence spares its sessions, and nobody else's. The
+   * donor's accounts come with the copy, and have neither.
+   */
+  private static final String RIGHTS = "CLONE_ADMIN, SYSTEM_VARIABLES_ADMIN";
+
+  private static final int LONGEST_ERROR = 400;
+  private static final Duration GREETING = Duration.ofSeconds(5);
+  private static final String DATA =
+      "--flush-privileges --single-transaction --master-data=1 --gtid --triggers --ignore-table=mysql.proc --ignore-table=mysql.event";
+  private static final String PROGRAMS =
+      "--no-data --no-create-db --no-create-info --skip-triggers --routines --events";
+  private static final String REVOKES = "SET GLOBAL automatic_sp_privileges = ";
+
+  /** The administrator's session at one of the two. */
+  public ServerSession open(NodeAddress at) throws IOException {
+    return ServerSession.open(at, account, timeout).staying();
+  }
+
+  /**
+   * Looks whether it can be done; changes nothing.
+   *
+   * @param here the administrator's session at the server, here and below
+   * @return the same, without {@link #tls} where a MySQL donor has none
+   * @throws IOException if it cannot; the message says what is missing where
+   */
+  public Rebuild planned(ServerSession here) throws IOException {
+    try (ServerSession there = open(donor)) {
+      if (here.mariaDb()) {
+        planDump();
+        return this;
+      }
+      boolean encrypted = tls && there.offersTls();
+      planClone(here, there);
+      return new Rebuild(server, donor, account, manager, timeout, encrypted);
+    }
+  }
+
   /**
    * Copies. From here on what the server had is lost.
    *
    * @param limit of the whole copy
+   * @return how it ended, as the end of a sentence that begins with the server: that has the
+   *     donor's data, or will once it runs again
    * @throws IOException if it failed; the server may have no data then: run it again
    */
-  End run(Duration limit) throws IOException;
+  public String run(ServerSession here, Duration limit) throws IOException {
+    return here.mariaDb() ? dump(limit) : cloneAgainstFences(limit);
+  }
 
-  /** How the copying ended; the server has the donor's data, or will once it runs again. */
-  enum End {
-    /** It restarts by itself. */
-    RESTARTS,
-    /** It has ended: somebody has to start it. */
-    ENDED,
-    /** It never went away. */
-    READY
+  /**
+   * Waits until the server answers MPP's account again, and is read-only.
+   *
+   * @throws IOException if it does not by then, or is writable and cannot be closed
+   */
+  public ServerSession await(Duration limit) throws IOException {
+    long end = System.nanoTime() + limit.toNanos();
+    IOException last = null;
+    while (System.nanoTime() < end) {
+      ServerSession session = null;
+      try {
+        session = ServerSession.open(server, manager, timeout);
+        close(session);
+        return session;
+      } catch (IOException e) {
+        last = e;
+      }
+      if (session != null) {
+        session.close();
+      }
+      LockSupport.parkNanos(LOOK.toNanos());
+    }
+    String why = last == null ? "" : " (" + last.getMessage() + ")";
+    throw new IOException(
+        "%s does not answer %d s after the copy: start it, then run mpp rejoin again%s"
+            .formatted(server, limit.toSeconds(), why),
+        last);
+  }
+
+  /** Its configuration may not have it boot read-only: MPP fences it as well. */
+  private static void close(ServerSession session) throws IOException {
+    if (session.writable()) {
+      session.tell(new Fencing(session.dialect())::close);
+    }
+  }
+
+  // MySQL
+
+  private static void planClone(ServerSession here, ServerSession there) throws IOException {
+    for (ServerSession s : List.of(here, there)) {
+      if (!s.ask(Dialect::clones)) {
+        throw new IOException(
+            s.address()
+                + ": the clone plugin is not loaded: plugin-load-add=mysql_clone.so in its configuration and a restart; or copy the data yourself (docs/repair.md)");
+      }
+    }
+    privilege(here, "CLONE ADMIN");
+    privilege(here, "SYSTEM VARIABLES ADMIN");
+    privilege(there, "BACKUP ADMIN");
+  }
+
+  private static void privilege(ServerSession session, String wanted) throws IOException {
+    if (!session.ask(c -> Privileges.may(c, wanted))) {
+      throw new IOException(
+          "%s: the account given lacks %s ON *.*, which CLONE needs"
+              .formatted(session.address(), wanted.replace(' ', '_')));
+    }
+  }
+
+  private String cloneAgainstFences(Duration limit) throws IOException {
+    boolean granted = false;
+    SQLException last = new SQLException("not begun");
+    for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+      try {
+        if (!granted) {
+          grant();
+          granted = true;
+        }
+        return cloneOnce(limit);
+      } catch (SQLException e) {
+        last = e;
+        if (!ServerError.READ_ONLY.is(e) && LinkException.of(e).kind() == LinkException.Kind.SQL) {
+          break;
+        }
+      }
+      LockSupport.parkNanos(AGAIN.toNanos());
+    }
+    revoke(last);
+    throw new IOException(
+        "%s: CLONE from %s failed: %s; it may have no data now: run this again"
+            .formatted(server, donor, last.getMessage()),
+        last);
+  }
+
+  /** A fence ends the administrator's session: each attempt has its own. */
+  private void grant() throws SQLException, IOException {
+    try (ServerSession known = ServerSession.open(server, manager, timeout);
+        ServerSession administrator = open(server)) {
+      String grantee = Privileges.account(known.connection());
+      Connection c = administrator.connection();
+      Rows.query(c, "SET SESSION sql_log_bin = 0");
+      Rows.query(c, "STOP REPLICA");
+      Rows.query(c, "SET GLOBAL clone_valid_donor_list = ?", donor.toString());
+      Rows.query(c, "SET GLOBAL super_read_only = 0;GRANT " + RIGHTS + " ON *.* TO " + grantee);
+    }
+  }
+
+  private String cloneOnce(Duration limit) throws SQLException, IOException {
+    try (ServerSession copying = ServerSession.open(server, manager, timeout)) {
+      Connection c = copying.connection();
+      c.setNetworkTimeout(Runnable::run, (int) limit.toMillis());
+      String sql =
+          "SET GLOBAL super_read_only = 0;CLONE INSTANCE FROM ?@?:%s IDENTIFIED BY ?%s"
+              .formatted(donor.port(), tls ? " REQUIRE SSL" : "");
+      Rows.query(c, sql, account.user(), donor.host(), account.password().get());
+    } catch (SQLException e) {
+      if (e.getErrorCode() == NOT_SUPERVISED) {
+        return "has the data and has ended, as nothing supervises it: start it now (for example systemctl start mysql); this goes on then";
+      }
+      // It breaks the session when it restarts.
+      if (LinkException.of(e).kind() != LinkException.Kind.LOST) {
+        throw e;
+      }
+    }
+    return "restarts with the data of " + donor;
+  }
+
+  /** The accounts are the server's own still, so that MPP's loses what it was given. */
+  private void revoke(SQLException failed) {
+    try (ServerSession known = ServerSession.open(server, manager, timeout);
+        ServerSession administrator = open(server)) {
+      Connection c = administrator.connection();
+      Rows.query(c, "SET SESSION sql_log_bin = 0");
+      String revoke = "REVOKE " + RIGHTS + " ON *.* FROM " + Privileges.account(known.connection());
+      Rows.query(c, "SET GLOBAL super_read_only = 0;" + revoke + ";SET GLOBAL super_read_only = 1");
+      close(known);
+    } catch (SQLException | IOException e) {
+      failed.addSuppressed(e); // MPP and the dead-man close it.
+    }
+  }
+
+  // MariaDB
+
+  private void planDump() throws IOException {
+    String[] path = System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1);
+    for (String tool : List.of("mariadb-dump", "mariadb")) {
+      if (Stream.of(path).noneMatch(dir -> Files.isExecutable(Path.of(dir).resolve(tool)))) {
+        throw new IOException(
+            tool
+                + " is not on the PATH here: install MariaDB's client programs (mariadb-client), or copy the data yourself (docs/repair.md)");
+      }
+    }
+    try (ServerSession here = open(server);
+        ServerSession there = open(donor)) {
+      var unused = identity(here.address()) + identity(there.address());
+    }
+  }
+
+  /** How the tools know the server, as lines of an option file. */
+  private String identity(NodeAddress to) throws IOException {
+    return switch (account.encryption().identity(to)) {
+      case ServerIdentity.Plain _ -> "skip-ssl\n";
+      case ServerIdentity.Anybody _ when !tls -> "skip-ssl\n";
+      case ServerIdentity.Anybody a ->
+          throw new IOException(
+              "%s has not shown who it is, so no tool may tell it a password: %s; or add --no-replication-tls, where servers have no TLS"
+                  .formatted(to, a.remedy()));
+      case ServerIdentity.Remembered r -> {
+        X509Certificate known =
+            ShownCertificate.certificate(to, GREETING)
+                .filter(shown -> r.prints().contains(Fingerprint.of(shown)))
+                .orElseThrow(
+                    () -> new IOException(to + " shows another certificate; " + r.remedy()));
+        // The tools of 10.11 know ssl-fp inside of a host only, and no other digest.
+        yield "host=\"host=%s;ssl-fp=%s\"\n".formatted(to.host(), Fingerprint.sha1(known));
+      }
+      case ServerIdentity.Signed s ->
+          s.authority().map(file -> "ssl-ca=" + file.toAbsolutePath() + "\n").orElse("")
+              + "ssl-verify-server-cert\n";
+    };
+  }
+
+  private String dump(Duration limit) throws IOException {
+    var mine = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
+    Path dir = Files.createTempDirectory("mpp-copy", mine);
+    try {
+      Files.writeString(dir.resolve("from"), options(donor));
+      Files.writeString(dir.resolve("to"), options(server));
+      List<String> schemas;
+      try (ServerSession session = open(donor)) {
+        schemas = schemas(session);
+      }
+      List<String> own =
+          schemas.stream().filter(name -> !List.of("mysql", "mpp").contains(name)).toList();
+      String revokes = empty();
+      // MPP's procedures last: with them it starts replication, which needs the position first.
+      if (!own.isEmpty()) {
+        // Views may call functions.
+        copy(own, "--no-data --no-create-info --skip-triggers --routines", dir, limit);
+      }
+      copy(schemas, DATA, dir, limit);
+      try (ServerSession here = open(server);
+          ServerSession there = open(donor)) {
+        var unused = ReplicaSetup.completeState(here, there, ReplicaSetup.BY_ADMINISTRATOR);
+      }
+      copy(schemas, PROGRAMS, dir, limit);
+      try (ServerSession session = open(server)) {
+        Rows.query(session.connection(), REVOKES + revokes);
+      } catch (SQLException e) {
+        throw new IOException(server + ": " + e.getMessage() + "; run " + REVOKES + revokes, e);
+      }
+      return "has the data of " + donor;
+    } finally {
+      for (String name : List.of("from", "to", "err0", "err1", "out")) {
+        Files.deleteIfExists(dir.resolve(name));
+      }
+      Files.delete(dir);
+    }
+  }
+
+  private String options(NodeAddress to) throws IOException {
+    String user = quoted(account.user());
+    return "[client]\nhost=%s\nport=%s\nprotocol=tcp\nuser=\"%s\"\npassword=\"%s\"\n%s"
+        .formatted(to.host(), to.port(), user, quoted(account.password().get()), identity(to));
+  }
+
+  /** As option files want it: backslash sequences are read inside of quotes. */
+  private static String quoted(String value) {
+    return value.replace("\\", "\\\\").replace("\"", "\\\"");
+  }
+
+  private static List<String> schemas(ServerSession at) throws IOException {
+    return at.ask(c -> Rows.column(c, "SHOW DATABASES")).stream()
+        .filter(name -> !List.of("information_schema", "performance_schema", "sys").contains(name))
+        .toList();
+  }
+
+  /**
+   * From here on what the server had is lost.
+   *
+   * @return whether dropping a procedure revokes the rights to call it, as it did before: the dump
+   *     has those rights first, and then drops each procedure before it makes it
+   */
+  private String empty() throws IOException {
+    try (ServerSession session = open(server)) {
+      Connection c = session.connection();
+      if (session.writable()) {
+        throw new IOException(server + " takes writes: nothing was done");
+      }
+      Rows.query(c, "SET SESSION sql_log_bin = 0, foreign_key_checks = 0");
+      Rows.query(c, "DROP DATABASE IF EXISTS mpp;STOP SLAVE");
+      for (String name : schemas(session)) {
+        if (!name.equals("mysql")) {
+          Rows.query(c, "DROP DATABASE " + SqlText.identifier(name));
+        }
+      }
+      Rows.query(c, "RESET MASTER;SET GLOBAL gtid_slave_pos = ''");
+      String revokes = Rows.value(c, "SELECT @@GLOBAL.automatic_sp_privileges");
+      Rows.query(c, REVOKES + 0);
+      return revokes;
+    } catch (SQLException e) {
+      throw new IOException(server + ": " + e.getMessage() + "; run this again with --copy", e);
+    }
+  }
+
+  private void copy(List<String> schemas, String options, Path dir, Duration limit)
+      throws IOException {
+    var dump = new ProcessBuilder("mariadb-dump", "--defaults-file=" + dir.resolve("from"));
+    dump.command().addAll(List.of((options + " --databases").split(" ", -1)));
+    dump.command().addAll(schemas);
+    dump.redirectError(dir.resolve("err0").toFile());
+    String unlogged = "--init-command=SET SESSION sql_log_bin = 0";
+    var load = new ProcessBuilder("mariadb", "--defaults-file=" + dir.resolve("to"), unlogged);
+    load.redirectError(dir.resolve("err1").toFile()).redirectOutput(dir.resolve("out").toFile());
+    List<ProcessBuilder> tools = List.of(dump, load);
+    List<Process> running = ProcessBuilder.startPipeline(tools);
+    long end = System.nanoTime() + limit.toNanos();
+    try {
+      for (int i = running.size() - 1; i >= 0; i--) {
+        boolean ended = running.get(i).waitFor(end - System.nanoTime(), TimeUnit.NANOSECONDS);
+        if (!ended || running.get(i).exitValue() != 0) {
+          String said =
+              Files.readString(dir.resolve("err0"), StandardCharsets.ISO_8859_1).strip()
+                  + Files.readString(dir.resolve("err1"), StandardCharsets.ISO_8859_1).strip();
+          String why =
+              ended
+                  ? said.substring(0, Math.min(said.length(), LONGEST_ERROR))
+                  : "did not end within " + limit.toMinutes() + " min";
+          throw new IOException(
+              "%s: the copy from %s failed: %s %s; it has only part of the data now: run this again with --copy"
+                  .formatted(server, donor, tools.get(i).command().getFirst(), why));
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted", e);
+    } finally {
+      running.forEach(Process::destroyForcibly);
+    }
   }
 }

@@ -37,27 +37,24 @@ public record Removal(ServerSession server, List<String> statements) {
    *     it is still managed
    */
   public static Removal plan(ServerSession administrator, String manager) throws IOException {
-    Connection c = administrator.connection();
-    try {
-      List<String> found = new ArrayList<>();
-      for (Map<String, String> row : some(c, BLOCKED)) {
-        found.add("ALTER USER " + account(row, "user", "host") + " ACCOUNT UNLOCK");
-      }
-      if (!some(c, "SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = 'mpp'")
-          .isEmpty()) {
-        found.add("DROP EVENT IF EXISTS mpp.dead_man");
-        found.add("DROP DATABASE IF EXISTS mpp");
-      }
-      String accounts =
-          "SELECT User, Host FROM mysql.user WHERE User = ? OR (User = 'mppfence' AND Host ="
-              + " 'localhost') ORDER BY User, Host";
-      for (Map<String, String> row : Rows.list(c, accounts, manager)) {
-        found.add("DROP USER IF EXISTS " + account(row, "User", "Host"));
-      }
-      return new Removal(administrator, found);
-    } catch (SQLException e) {
-      throw administrator.failed(e);
+    return new Removal(administrator, administrator.ask(c -> statements(c, manager)));
+  }
+
+  private static List<String> statements(Connection c, String manager) throws SQLException {
+    List<String> found = new ArrayList<>();
+    for (Map<String, String> row : some(c, BLOCKED)) {
+      found.add("ALTER USER " + account(row) + " ACCOUNT UNLOCK");
     }
+    if (!some(c, "SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = 'mpp'").isEmpty()) {
+      found.add("DROP EVENT IF EXISTS mpp.dead_man");
+      found.add("DROP DATABASE IF EXISTS mpp");
+    }
+    String accounts =
+        "SELECT User, Host FROM mysql.user WHERE User = ? OR (User = 'mppfence' AND Host = 'localhost') ORDER BY User, Host";
+    for (Map<String, String> row : Rows.list(c, accounts, manager)) {
+      found.add("DROP USER IF EXISTS " + account(row));
+    }
+    return found;
   }
 
   /** None where the table is not there. */
@@ -65,8 +62,8 @@ public record Removal(ServerSession server, List<String> statements) {
     return ServerError.NO_TABLE.means(List.of(), () -> Rows.list(c, sql));
   }
 
-  private static String account(Map<String, String> row, String user, String host) {
-    return SqlText.account(Rows.text(row, user), Rows.text(row, host));
+  private static String account(Map<String, String> row) {
+    return SqlText.account(Rows.text(row, "user"), Rows.text(row, "host"));
   }
 
   /** Whether the dead-man would still make the server read-only without a manager. */
@@ -98,11 +95,8 @@ public record Removal(ServerSession server, List<String> statements) {
 
   /** Whether its commits wait for a replica. */
   public static boolean waits(ServerSession server) throws IOException {
-    return server.ask(
-        c -> {
-          String source = SemiSyncNames.read(c).source();
-          return !source.isEmpty() && Rows.isSet(c, source + "_enabled");
-        });
+    String source = server.ask(SemiSyncNames::read).source();
+    return !source.isEmpty() && server.ask(c -> Rows.isSet(c, source + "_enabled"));
   }
 
   /**
@@ -157,7 +151,7 @@ public record Removal(ServerSession server, List<String> statements) {
         }
       }
     } catch (SQLException e) {
-      throw new IOException("%s: %s (at: %s)".formatted(server.address(), e.getMessage(), at), e);
+      throw server.failed(e, " (at: " + at + ")");
     }
   }
 
@@ -178,8 +172,7 @@ public record Removal(ServerSession server, List<String> statements) {
     lines.add(skip + ": take it out, or replication does not start by itself after a restart");
     if (mariaDb) {
       lines.add(
-          "init-rpl-role=SLAVE: take it out, or a restart removes transactions that no replica"
-              + " acknowledged");
+          "init-rpl-role=SLAVE: take it out, or a restart removes transactions that no replica acknowledged");
     }
     lines.add("event_scheduler=ON, the semi-synchronous settings and plugins: may stay");
     return List.copyOf(lines);

@@ -22,21 +22,21 @@ public final class ReplicaSetup {
    * @param source {@code host:port}, empty when none is configured
    * @param account it replicates with, empty when none is configured
    * @param byGtid it follows by {@code gtid_slave_pos} (MySQL: {@code SOURCE_AUTO_POSITION})
+   * @param running its receiver is connected, and its applier runs
    * @param problem the last error of its receiver or applier, empty when there is none
    * @param connecting its receiver tries to reach the source
-   * @param receiverError the number of the receiver's last error, 0 when there is none
+   * @param refusal the number of the last error of a receiver that is not connected, otherwise 0
    */
   public record Shown(
       String source,
       String account,
       boolean byGtid,
-      boolean receives,
-      boolean applies,
+      boolean running,
       String problem,
       boolean connecting,
-      long receiverError) {
+      long refusal) {
 
-    private static final Shown NONE = new Shown("", "", false, false, false, "", false, 0);
+    private static final Shown NONE = new Shown("", "", false, false, "", false, 0);
 
     /** CR_SSL_CONNECTION_ERROR: mostly the source has no TLS, and it was demanded. */
     private static final int NO_TLS = 2026;
@@ -48,18 +48,14 @@ public final class ReplicaSetup {
       return source.equals(active.toString()) && byGtid;
     }
 
-    public boolean running() {
-      return receives && applies;
-    }
-
     /** Whether it could not agree with its source about TLS. */
     public boolean withoutTls() {
-      return !receives && receiverError == NO_TLS;
+      return refusal == NO_TLS;
     }
 
     /** Whether its source refuses the account or its password. */
     public boolean denied() {
-      return !receives && receiverError == DENIED;
+      return refusal == DENIED;
     }
   }
 
@@ -76,11 +72,10 @@ public final class ReplicaSetup {
         c.address().toString(),
         c.source("User"),
         c.byGtid() && !Rows.text(c.row(), "Using_Gtid").equals("Current_Pos"),
-        c.receiver().equals("Yes"),
-        c.applies(),
+        c.receiver().equals("Yes") && c.applies(),
         c.error(),
         c.receiver().equals("Connecting"),
-        Rows.number(c.row(), "Last_IO_Errno"));
+        c.receiver().equals("Yes") ? 0 : Rows.number(c.row(), "Last_IO_Errno"));
   }
 
   public static final String BY_MPP = "CALL mpp.begin_log(?)";
@@ -121,18 +116,13 @@ public final class ReplicaSetup {
   static String before(String state, String position) {
     MariaDbGtidSet at = (MariaDbGtidSet) GtidSet.parse(position);
     Map<MariaDbGtidSet.Stream, Long> has = new TreeMap<>(at.last());
-    ((MariaDbGtidSet) GtidSet.parse(state))
-        .last()
-        .forEach(
-            (stream, number) -> {
-              boolean earlier =
-                  at.last().entrySet().stream()
-                      .anyMatch(
-                          p -> p.getKey().domain() == stream.domain() && number < p.getValue());
-              if (earlier) {
-                has.putIfAbsent(stream, number);
-              }
-            });
+    for (var e : ((MariaDbGtidSet) GtidSet.parse(state)).last().entrySet()) {
+      long domain = e.getKey().domain();
+      if (at.last().entrySet().stream()
+          .anyMatch(p -> p.getKey().domain() == domain && e.getValue() < p.getValue())) {
+        has.putIfAbsent(e.getKey(), e.getValue());
+      }
+    }
     return new MariaDbGtidSet(has).toString();
   }
 }

@@ -26,7 +26,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Values of rows out of a binary log as SQL writes them. Confined to one thread. */
-final class RowText {
+public final class RowText {
   private static final String COLUMNS =
       "SELECT COLUMN_NAME AS name, DATA_TYPE AS type, COLUMN_TYPE AS whole,"
           + " CHARACTER_SET_NAME AS charset, COLUMN_KEY AS part FROM information_schema.COLUMNS"
@@ -38,7 +38,7 @@ final class RowText {
   private final Connection server;
   private final Map<String, List<Map<String, String>>> columns = new HashMap<>();
 
-  RowText(Connection server) {
+  public RowText(Connection server) {
     this.server = server;
   }
 
@@ -47,20 +47,16 @@ final class RowText {
   }
 
   /** A line for each row, for people. */
-  List<String> lines(Change c) throws SQLException {
+  public List<String> lines(Change c) throws SQLException {
     List<Map<String, String>> names = columns(c);
     List<String> lines = new ArrayList<>();
     for (int i = 0; i < Math.max(c.before().size(), c.after().size()); i++) {
       List<@Nullable Serializable> old = c.before().isEmpty() ? List.of() : c.before().get(i);
       List<@Nullable Serializable> now = c.after().isEmpty() ? List.of() : c.after().get(i);
       String did = old.isEmpty() ? "INSERT INTO " : now.isEmpty() ? "DELETE FROM " : "UPDATE ";
-      lines.add(
-          did
-              + table(c)
-              + " "
-              + (old.isEmpty() ? "" : row(names, old, List.of()))
-              + (old.isEmpty() || now.isEmpty() ? "" : " -> ")
-              + (now.isEmpty() ? "" : row(names, now, old)));
+      String from = old.isEmpty() ? "" : row(names, old, List.of());
+      String to = now.isEmpty() ? "" : row(names, now, old);
+      lines.add(did + table(c) + " " + from + (old.isEmpty() || now.isEmpty() ? "" : " -> ") + to);
     }
     return lines;
   }
@@ -123,11 +119,8 @@ final class RowText {
       case byte[] b -> octets(b, Rows.text(column, "charset"));
       case Date d -> {
         String at = TIME.format(Instant.ofEpochMilli(d.getTime()));
-        yield "'"
-            + (type.equals("date")
-                ? at.substring(0, 10)
-                : type.equals("time") ? at.substring(11) : at)
-            + "'";
+        String time = type.equals("time") ? at.substring(11) : at;
+        yield "'" + (type.equals("date") ? at.substring(0, 10) : time) + "'";
       }
       default -> value.toString();
     };
@@ -152,9 +145,7 @@ final class RowText {
         // as octets
       }
     }
-    return (charset.isEmpty() ? "" : "_" + charset + " ")
-        + "x'"
-        + HexFormat.of().formatHex(b)
-        + "'";
+    String introducer = charset.isEmpty() ? "" : "_" + charset + " ";
+    return introducer + "x'" + HexFormat.of().formatHex(b) + "'";
   }
 }

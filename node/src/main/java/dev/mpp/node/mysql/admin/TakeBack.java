@@ -1,6 +1,7 @@
 package dev.mpp.node.mysql.admin;
 
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.MariaDbGtidSet.Range;
 import dev.mpp.core.model.MySqlGtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.Lacking;
@@ -14,7 +15,6 @@ import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.SqlText;
 import dev.mpp.node.mysql.statements.Channel;
 import java.io.IOException;
-import java.io.Serializable;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -27,7 +27,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Takes back the transactions that a server has and the ACTIVE lacks: its rows are again as they
@@ -83,15 +82,7 @@ public final class TakeBack {
    * @throws IOException if the server fails, or refuses; the message names it
    */
   public static TakeBack plan(Sessions sessions, Comparing compared) throws IOException {
-    return at(
-        sessions,
-        server -> {
-          TakeBack plan = new TakeBack(sessions, compared);
-          if (!plan.done(server.connection())) {
-            plan.look(server);
-          }
-          return plan;
-        });
+    return at(sessions, server -> new TakeBack(sessions, compared).look(server));
   }
 
   /** What may be begun anew. */
@@ -121,12 +112,14 @@ public final class TakeBack {
     }
   }
 
-  private void look(ServerSession server) throws IOException, SQLException {
-    List<Transaction> all = new ArrayList<>();
-    Optional<String> purged = new BinlogReader(server).read(compared.lacking(), all::add);
-    if (purged.isPresent() || !HarmlessErrants.complete(all, compared.lacking())) {
+  private TakeBack look(ServerSession server) throws IOException, SQLException {
+    if (done(server.connection())) {
+      return this;
+    }
+    List<Transaction> all = BinlogReader.all(server, compared.lacking()).orElse(List.of());
+    if (all.isEmpty()) {
       obstacle = Optional.of("its binary log no longer has all of them");
-      return;
+      return this;
     }
     first = Optional.of(all.getFirst());
     BinlogRows rows = BinlogRows.read(sessions.open(), compared.lacking(), all.getFirst());
@@ -142,6 +135,7 @@ public final class TakeBack {
     if (obstacle.isEmpty() && unlogged(server)) {
       obstacle = Optional.of("it may have applied changes of others since, which it does not log");
     }
+    return this;
   }
 
   private static Optional<String> table(Connection server, Change c) throws SQLException {
@@ -158,23 +152,21 @@ public final class TakeBack {
    * domain, so that what came before them is known.
    */
   private boolean unlogged(ServerSession server) throws SQLException {
-    String logged = server.mariaDb() ? "@@log_slave_updates" : "@@log_replica_updates";
-    String applied = server.mariaDb() ? "@@gtid_slave_pos" : "''";
-    var row =
-        Rows.row(
-            server.connection(), "SELECT " + logged + " AS logged, " + applied + " AS applied");
-    return !Rows.on(row, "logged")
-        && (!(compared.lacking() instanceof Lacking.OfMariaDb m)
-            || HarmlessErrants.items(Rows.text(row, "applied")).stream()
-                .filter(gtid -> !gtid.isEmpty())
-                .map(gtid -> gtid.split("-", -1))
-                .anyMatch(
-                    gtid ->
-                        m.ranges().stream()
-                            .anyMatch(
-                                r ->
-                                    r.stream().domain() == Long.parseLong(gtid[0])
-                                        && r.from() < Long.parseLong(gtid[2]))));
+    String sql =
+        server.mariaDb()
+            ? "SELECT @@log_slave_updates AS logged, @@gtid_slave_pos AS applied"
+            : "SELECT @@log_replica_updates AS logged, '' AS applied";
+    var row = Rows.row(server.connection(), sql);
+    if (Rows.on(row, "logged") || !(compared.lacking() instanceof Lacking.OfMariaDb m)) {
+      return !Rows.on(row, "logged");
+    }
+    return HarmlessErrants.items(Rows.text(row, "applied")).stream()
+        .anyMatch(gtid -> !gtid.isEmpty() && m.ranges().stream().anyMatch(r -> later(gtid, r)));
+  }
+
+  private static boolean later(String gtid, Range than) {
+    return than.stream().domain() == HarmlessErrants.part(gtid, 0)
+        && than.from() < HarmlessErrants.part(gtid, 2);
   }
 
   /** Why it needs a copy of the data instead; empty when it does not. */
@@ -199,8 +191,7 @@ public final class TakeBack {
   /** GTIDs, one by one and as they were listed; none is ever given twice. */
   private static Set<String> taken(Connection server) throws SQLException {
     String sql = "SELECT gtid FROM mpp.taken_back";
-    return Set.copyOf(
-        ServerError.NO_TABLE.means(List.<String>of(), () -> Rows.column(server, sql)));
+    return ServerError.NO_TABLE.means(Set.of(), () -> Set.copyOf(Rows.column(server, sql)));
   }
 
   /**
@@ -214,34 +205,30 @@ public final class TakeBack {
    */
   public Map<NodeAddress, String> run(ServerSession active, Map<NodeAddress, Sessions> others)
       throws IOException {
-    return at(
-        sessions,
-        server -> {
-          others.values().forEach(other -> stopFollower(other, server.address()));
-          Connection c = server.connection();
-          Deeds.replicate(c, "stop");
-          if (!done(c)) {
-            if (!Comparing.of(server, active).lacking().equals(compared.lacking())) {
-              throw new IOException("it has applied more meanwhile: run this again");
-            }
-            try {
-              apply(c, server.mariaDb());
-            } catch (SQLException e) {
-              throw new IOException("nothing was taken back: " + e.getMessage(), e);
-            }
-          }
-          return forget(server, active, others);
-        });
+    return at(sessions, server -> run(server, active, others));
   }
 
-  private Map<NodeAddress, String> forget(
+  private Map<NodeAddress, String> run(
       ServerSession server, ServerSession active, Map<NodeAddress, Sessions> others)
       throws IOException, SQLException {
+    others.values().forEach(other -> stopFollower(other, server.address()));
+    Connection c = server.connection();
+    Deeds.replicate(c, "stop");
+    if (!done(c)) {
+      if (!Comparing.of(server, active).lacking().equals(compared.lacking())) {
+        throw new IOException("it has applied more meanwhile: run this again");
+      }
+      try {
+        apply(c, server.mariaDb());
+      } catch (SQLException e) {
+        throw new IOException("nothing was taken back: " + e.getMessage(), e);
+      }
+    }
     if (!received(server).isEmpty()) { // it would apply them again, or more of them
-      Rows.query(server.connection(), "CALL mpp.new_relay_log()");
+      Rows.query(c, "CALL mpp.new_relay_log()");
     }
     if (compared.lacking() instanceof Lacking.OfMySql lacking) {
-      purge(server.connection());
+      purge(c);
       return settle(lacking.set(), active, others);
     }
     HarmlessErrants.settle(server, active, compared.lacking());
@@ -284,12 +271,8 @@ public final class TakeBack {
       }
     }
     MySqlGtidSet all = set(given);
-    kept.forEach(
-        (other, errant) -> {
-          if (!both(errant, all).isEmpty()) {
-            awaited.put(other, "has them, too");
-          }
-        });
+    kept.values().removeIf(errant -> both(errant, all).isEmpty());
+    kept.keySet().forEach(other -> awaited.put(other, "has them, too"));
     if (awaited.isEmpty()) {
       HarmlessErrants.settle(active, active, new Lacking.OfMySql(all));
     }
@@ -324,12 +307,10 @@ public final class TakeBack {
       all.add("SET SESSION gtid_next = 'AUTOMATIC'");
     }
     all.add("BEGIN");
-    Stream.concat(compared.lacking().items().stream(), changes.stream().map(Change::gtid))
-        .distinct()
-        .map(
-            gtid ->
-                "INSERT IGNORE INTO mpp.taken_back (gtid) VALUES (" + SqlText.literal(gtid) + ")")
-        .forEach(all::add);
+    Set<String> gtids = new LinkedHashSet<>(compared.lacking().items());
+    changes.forEach(change -> gtids.add(change.gtid()));
+    String note = "INSERT IGNORE INTO mpp.taken_back (gtid) VALUES (";
+    gtids.forEach(gtid -> all.add(note + SqlText.literal(gtid) + ")"));
     changes.reversed().forEach(change -> all.add("BINLOG '" + change.undo() + "'"));
     all.add("COMMIT");
     if (!mariaDb) {
@@ -371,9 +352,7 @@ public final class TakeBack {
     RowText text = new RowText(server.connection());
     Set<String> rows = new LinkedHashSet<>();
     for (Change c : changes) {
-      List<List<@Nullable Serializable>> images = new ArrayList<>(c.before());
-      images.addAll(c.after());
-      for (List<@Nullable Serializable> image : images) {
+      for (var image : Stream.concat(c.before().stream(), c.after().stream()).toList()) {
         if (rows.size() < COMPARED && !c.schema().equals("mpp")) {
           text.key(c, image)
               .ifPresent(k -> rows.add("SELECT * FROM " + RowText.table(c) + " WHERE " + k));

@@ -1,14 +1,16 @@
 package dev.mpp.node.mysql.check;
 
-import dev.mpp.node.mysql.sql.Finding;
+import static dev.mpp.node.mysql.check.Checking.PREPARE;
+
+import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.Sources;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * What the prepare SQL makes on a server: the dead-man's event, the procedures, and the version by
@@ -26,7 +28,6 @@ record ObjectCheck(
     String sources,
     Map<String, String> event,
     List<String> changed) {
-  private static final String PREPARE = " | mpp mysql prepare --all";
   private static final String DEFINER = "mppfence@localhost";
   private static final String EVENT = "mpp.dead_man";
 
@@ -38,41 +39,59 @@ record ObjectCheck(
           + " ROUTINE_DEFINITION AS body FROM information_schema.ROUTINES"
           + " WHERE ROUTINE_SCHEMA = 'mpp' AND ROUTINE_TYPE = 'PROCEDURE'";
 
+  private static final String MARIADB_EVENT =
+      """
+      SELECT definer, status, body, time_zone AS zone, last_executed IS NOT NULL AS executed,
+        COALESCE(TIMESTAMPDIFF(SECOND, last_executed, UTC_TIMESTAMP()), 0) AS age,
+        TIMESTAMPDIFF(SECOND, modified, UTC_TIMESTAMP()) AS since,
+        @@global.event_scheduler AS scheduler
+      FROM mysql.event WHERE db = 'mpp' AND name = 'dead_man'\
+      """;
+
+  private static final String MYSQL_EVENT =
+      """
+      SELECT DEFINER AS definer, STATUS AS status, EVENT_DEFINITION AS body,
+        TIME_ZONE AS zone, LAST_EXECUTED IS NOT NULL AS executed,
+        COALESCE(TIMESTAMPDIFF(SECOND, LAST_EXECUTED, UTC_TIMESTAMP()), 0) AS age,
+        TIMESTAMPDIFF(SECOND, LAST_ALTERED, UTC_TIMESTAMP()) AS since,
+        @@global.event_scheduler AS scheduler, @@global.super_read_only AS closed
+      FROM information_schema.EVENTS
+      WHERE EVENT_SCHEMA = 'mpp' AND EVENT_NAME = 'dead_man'\
+      """;
+
   static ObjectCheck of(Checking server, PrepareSql sql) throws SQLException {
-    Connection c = server.c();
-    return new ObjectCheck(
-        sql,
-        PrepareSql.outdated(c),
-        Sources.noted(c).orElse(""),
-        server.deadMan(),
-        changed(Rows.list(c, PROCEDURES), sql.bodies()));
+    String outdated = PrepareSql.outdated(server.c());
+    String sources = Sources.noted(server.c()).orElse("");
+    return new ObjectCheck(sql, outdated, sources, deadMan(server), changed(server.c(), sql));
+  }
+
+  /** What the server says of the dead-man's event; empty without one. */
+  static Map<String, String> deadMan(Checking server) throws SQLException {
+    if (server.mariaDb()) {
+      return Rows.row(server.c(), MARIADB_EVENT);
+    }
+    boolean looks = Deeds.may(server.c()).contains("look");
+    return Rows.row(server.c(), looks ? "CALL mpp.look('text')" : MYSQL_EVENT);
   }
 
   /** To an account that may only call them the server shows no bodies, and not all of them. */
-  private static List<String> changed(
-      List<Map<String, String>> procedures, Map<String, String> wanted) {
-    Map<String, Map<String, String>> there = new TreeMap<>();
-    procedures.forEach(row -> there.put(Rows.text(row, "name"), row));
-    return procedures.stream().allMatch(row -> Rows.text(row, "body").isEmpty())
-        ? List.of()
-        : wanted.entrySet().stream()
-            .filter(e -> !e.getKey().equals(EVENT))
-            .filter(e -> !made(there.getOrDefault(e.getKey(), Map.of()), e.getValue()))
-            .map(Map.Entry::getKey)
-            .toList();
+  private static List<String> changed(Connection c, PrepareSql sql) throws SQLException {
+    Map<String, String> changed = new LinkedHashMap<>(sql.bodies());
+    changed.remove(EVENT);
+    boolean shown = false;
+    for (Map<String, String> row : Rows.list(c, PROCEDURES)) {
+      String body = Rows.text(row, "body");
+      shown |= !body.isEmpty();
+      if (Rows.text(row, "definer").equals(DEFINER)
+          && Rows.text(row, "security").equals("DEFINER")
+          && PrepareSql.same(body, changed.getOrDefault(Rows.text(row, "name"), ""))) {
+        changed.remove(Rows.text(row, "name"));
+      }
+    }
+    return shown ? List.copyOf(changed.keySet()) : List.of();
   }
 
-  private static boolean made(Map<String, String> row, String body) {
-    return Rows.text(row, "definer").equals(DEFINER)
-        && Rows.text(row, "security").equals("DEFINER")
-        && PrepareSql.same(Rows.text(row, "body"), body);
-  }
-
-  private boolean deadMan() {
-    return PrepareSql.same(Rows.text(event, "body"), sql.bodies().getOrDefault(EVENT, ""));
-  }
-
-  /** A follower outside of the pools has none. */
+  /** A follower outside of the pools has no dead-man. */
   private boolean guarded() {
     return sql.bodies().containsKey(EVENT);
   }
@@ -82,11 +101,7 @@ record ObjectCheck(
     return outdated.isEmpty()
         && sources.equals(sql.sources())
         && changed.isEmpty()
-        && (!guarded()
-            || (deadMan()
-                && Rows.text(event, "definer").equals(DEFINER)
-                && Rows.text(event, "zone").equals(ZONE)
-                && Rows.text(event, "status").equals("ENABLED")));
+        && (!guarded() || wrong().isEmpty());
   }
 
   void tell(Checking server) {
@@ -94,13 +109,16 @@ record ObjectCheck(
         outdated.isEmpty()
             ? "OK PREPARED | by this version of MPP"
             : "ERROR PREPARED | it was not prepared by this version of MPP" + PREPARE);
-    if (guarded()) {
-      server.findings().add(guard());
-    } else if (event.isEmpty()) {
-      server.say("OK DEAD_MAN | a follower has none");
-    } else {
+    if (!guarded()) {
       server.say(
-          "ERROR DEAD_MAN | a follower has mpp.dead_man, which may make it read-only" + PREPARE);
+          event.isEmpty()
+              ? "OK DEAD_MAN | a follower has none"
+              : "ERROR DEAD_MAN | a follower has mpp.dead_man, which may make it read-only"
+                  + PREPARE);
+    } else if (wrong().isEmpty()) {
+      server.say(running());
+    } else {
+      server.say("ERROR DEAD_MAN | %s: MPP makes no such server writable" + PREPARE, wrong());
     }
     if (!changed.isEmpty()) {
       server.say(
@@ -120,54 +138,39 @@ record ObjectCheck(
     }
   }
 
-  private Finding guard() {
-    String wrong = wrong();
-    return wrong.isEmpty()
-        ? Finding.of(
-            "OK DEAD_MAN | mpp.dead_man is %s",
-            !Rows.on(event, "scheduler")
-                ? "as it should be; see EVENT_SCHEDULER"
-                : Rows.on(event, "closed")
-                    ? "enabled; it sleeps while super_read_only is on"
-                    : "enabled and runs")
-        : Finding.of(
-            "ERROR DEAD_MAN | %s: MPP makes no such server writable | %s",
-            wrong,
-            wrong.endsWith("not run for 5 s")
-                ? "look at the server's error log for messages of the event scheduler"
-                : "mpp mysql prepare --all");
-  }
-
-  /** What is the matter with the dead-man; empty when nothing is. */
+  /** What the prepare SQL would make otherwise of the dead-man; empty when nothing. */
   private String wrong() {
     String status = Rows.text(event, "status");
+    String zone = Rows.text(event, "zone");
     if (event.isEmpty()) {
       return "there is no event mpp.dead_man";
-    }
-    if (!status.equals("ENABLED")) {
+    } else if (status.endsWith("SIDE_DISABLED")) {
       return "mpp.dead_man is "
           + status
-          + (status.endsWith("SIDE_DISABLED")
-              ? ": it came by replication or with a copy, and does not run here"
-              : "");
-    }
-    if (!Rows.text(event, "definer").equals(DEFINER)) {
+          + ": it came by replication or with a copy, and does not run here";
+    } else if (!status.equals("ENABLED")) {
+      return "mpp.dead_man is " + status;
+    } else if (!Rows.text(event, "definer").equals(DEFINER)) {
       return "mpp.dead_man runs as " + Rows.text(event, "definer") + ", not as " + DEFINER;
-    }
-    if (!deadMan()) {
+    } else if (!PrepareSql.same(Rows.text(event, "body"), sql.bodies().getOrDefault(EVENT, ""))) {
       return "mpp.dead_man is not the one of this version of MPP";
     }
-    if (!Rows.text(event, "zone").equals(ZONE)) {
-      return "mpp.dead_man goes by the clock of the zone %s, and sleeps for an hour when summer time ends there"
-          .formatted(Rows.text(event, "zone"));
+    return zone.equals(ZONE)
+        ? ""
+        : "mpp.dead_man goes by the clock of the zone %s, and sleeps for an hour when summer time ends there"
+            .formatted(zone);
+  }
+
+  /** The finding of a dead-man that is made as it should be. */
+  private String running() {
+    if (!Rows.on(event, "scheduler")) {
+      return "OK DEAD_MAN | mpp.dead_man is as it should be; see EVENT_SCHEDULER";
+    } else if (Rows.on(event, "closed")) { // MySQL's scheduler wakes up by itself.
+      return "OK DEAD_MAN | mpp.dead_man is enabled; it sleeps while super_read_only is on";
     }
-    // MySQL's scheduler sleeps while super_read_only is on, and wakes up by itself. A clock that
-    // was
-    // set back has its last run in the future.
-    return Rows.on(event, "scheduler")
-            && !Rows.on(event, "closed")
-            && Math.abs(Rows.number(event, Rows.on(event, "executed") ? "age" : "since")) >= 5
-        ? "mpp.dead_man is enabled and has not run for 5 s"
-        : "";
+    // A clock that was set back has its last run in the future.
+    return Math.abs(Rows.number(event, Rows.on(event, "executed") ? "age" : "since")) < 5
+        ? "OK DEAD_MAN | mpp.dead_man is enabled and runs"
+        : "ERROR DEAD_MAN | mpp.dead_man is enabled and has not run for 5 s: MPP makes no such server writable | look at the server's error log for messages of the event scheduler";
   }
 }

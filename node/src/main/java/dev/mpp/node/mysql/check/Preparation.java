@@ -6,7 +6,10 @@ import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
+import dev.mpp.node.mysql.sql.SqlText;
 import dev.mpp.node.mysql.statements.Channel;
+import dev.mpp.node.mysql.statements.Dialect;
+import dev.mpp.node.mysql.statements.SemiSyncNames;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -17,7 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /**
  * What has to be done to one server before MPP can use it, and the doing. The statements are those
@@ -30,8 +33,7 @@ public final class Preparation {
   private static final int ATTEMPTS = 10;
 
   private static final String LEFT_OPEN =
-      "administrators may be able to write there until MPP polls it next: SET GLOBAL"
-          + " super_read_only = 1, then run it again";
+      "administrators may be able to write there until MPP polls it next: SET GLOBAL super_read_only = 1, then run it again";
 
   private static final Pattern ACCOUNT =
       Pattern.compile(
@@ -40,6 +42,7 @@ public final class Preparation {
   private final ServerSession server;
   private final Connection c;
   private final Checking checking;
+  private final Accounts accounts;
   private final List<String> session = new ArrayList<>();
   private final List<String> opening = new ArrayList<>();
   private final List<Step> made = new ArrayList<>();
@@ -83,13 +86,11 @@ public final class Preparation {
     MANAGED
   }
 
-  /** What the binary log says of it. */
-  public record Outcome(int done, String binaryLog) {}
-
-  private Preparation(ServerSession server) {
+  private Preparation(ServerSession server, String manager) {
     this.server = server;
     this.c = server.connection();
     this.checking = new Checking(server);
+    this.accounts = new Accounts(checking, manager);
   }
 
   /**
@@ -111,12 +112,7 @@ public final class Preparation {
       boolean startEvents,
       Optional<Boolean> switchEvents,
       boolean repairLogs,
-      boolean narrow) {
-    public Choices {
-      hosts = List.copyOf(hosts);
-      nodes = List.copyOf(nodes);
-    }
-  }
+      boolean narrow) {}
 
   /**
    * Looks what is missing; changes nothing.
@@ -131,7 +127,7 @@ public final class Preparation {
       Set<String> works,
       Choices choices)
       throws IOException {
-    Preparation p = new Preparation(administrator);
+    Preparation p = new Preparation(administrator, manager.user());
     administrator.tell(c -> p.plan(manager, wanted, works, choices));
     return p;
   }
@@ -140,15 +136,14 @@ public final class Preparation {
       Credentials manager, ServerCheck.Wanted wanted, Set<String> works, Choices choices)
       throws SQLException {
     requireFit(wanted);
-    ManagerAccounts accounts =
-        new ManagerAccounts(checking, manager.user(), checking.hosts(manager.user()));
-    List<String> hosts = accounts.hosts(choices);
+    List<String> existing = accounts.hosts(manager.user());
+    List<String> hosts = Accounts.hosts(existing, choices);
     Optional<ReplicationLogin> login = wanted.replication();
     if (login.isPresent()) {
       // Accounts for replication that are there stay; what they do not cover gets one more.
       Credentials account = login.get().account();
       List<String> from =
-          ManagerAccounts.union(checking.hosts(account.user()), List.of(), login.get().hosts());
+          Accounts.union(accounts.hosts(account.user()), List.of(), login.get().hosts());
       login = Optional.of(new ReplicationLogin(account, from));
     }
     boolean mariaDb = server.mariaDb();
@@ -171,21 +166,26 @@ public final class Preparation {
         }
       }
     }
-    if (wanted.use() == ServerCheck.Use.FOLLOWER) {
-      accounts(accounts, hosts, choices);
+    boolean follower = wanted.use() == ServerCheck.Use.FOLLOWER;
+    for (String host : follower ? List.<String>of() : hosts) {
+      accounts.grant(host, choices, this::make);
+    }
+    // It logs in with TLS only where it does so anyway; old accounts only when they are narrowed.
+    for (String host : server.encrypted() ? hosts : List.<String>of()) {
+      if (!existing.contains(host) || (choices.narrow() && !accounts.requiresTls(host))) {
+        make("ALTER USER " + SqlText.account(manager.user(), host) + " REQUIRE SSL");
+      }
+    }
+    if (choices.narrow()) {
+      accounts.narrow(existing, hosts, choices.repairLogs(), this::make);
+    } else {
+      advice = accounts.advice(existing, hosts, choices.repairLogs());
+    }
+    if (follower) {
       follower();
-      return;
+    } else {
+      settings(wanted, choices.startEvents());
     }
-    for (String host : hosts) {
-      checking.grants(accounts.user(), host, choices).forEach(this::make);
-    }
-    accounts(accounts, hosts, choices);
-    checking.plugins(wanted.semiSync()).forEach(this::make);
-    for (SettingCheck.Other o : new SettingCheck(checking).others(checking.settings(wanted))) {
-      setting(o, choices.startEvents());
-    }
-    reconnect();
-    checking.atManaged(wanted.semiSync()).forEach(l -> lines.add(new Line(When.MANAGED, l, "")));
   }
 
   /**
@@ -193,11 +193,11 @@ public final class Preparation {
    * acts, commits may wait for this very replica.
    */
   private void follower() throws SQLException {
-    if (!checking.deadMan().isEmpty()) {
+    if (!ObjectCheck.deadMan(checking).isEmpty()) {
       make("DROP EVENT IF EXISTS mpp.dead_man");
       make("DROP TABLE IF EXISTS mpp.armed");
     }
-    String line = new ReplicationCheck(checking).silence();
+    String line = ServerCheck.silence(c);
     if (!line.isEmpty()) {
       lines.add(new Line(When.NEXT, line, "it confirms commits until MPP has seen that it runs"));
     }
@@ -207,21 +207,9 @@ public final class Preparation {
     made.add(new Step(sql, sql));
   }
 
-  private void accounts(ManagerAccounts accounts, List<String> hosts, Choices choices)
-      throws SQLException {
-    if (server.encrypted()) {
-      accounts.encrypted(hosts, choices.narrow()).forEach(this::make);
-    }
-    if (choices.narrow()) {
-      accounts.narrowing(hosts, choices.repairLogs()).forEach(this::make);
-    } else {
-      advice = accounts.advice(hosts, choices.repairLogs());
-    }
-  }
-
   /** Whether an account of that name could log in from where this session does. */
   public static boolean fromHere(ServerSession administrator, String name) throws IOException {
-    return administrator.ask(c -> ManagerAccounts.fromHere(new Checking(administrator), name));
+    return administrator.ask(c -> new Accounts(new Checking(administrator), name).fromHere(name));
   }
 
   /** Refuses a server that no statement makes fit. */
@@ -243,9 +231,7 @@ public final class Preparation {
 
   /** What is to be run, in order; empty when everything is there. */
   public List<Step> steps() {
-    List<Step> steps = new ArrayList<>(made);
-    steps.addAll(set);
-    return List.copyOf(steps);
+    return Stream.concat(made.stream(), set.stream()).toList();
   }
 
   /** All that {@link #apply} runs, in order, as it may be seen. */
@@ -275,36 +261,45 @@ public final class Preparation {
     return undecided;
   }
 
-  private void setting(SettingCheck.Other o, boolean startEvents) throws SQLException {
-    Checking.Setting s = o.setting();
-    if (s.waits(checking)) {
-      return;
-    }
-    if (o.wrong() && s.live()) {
-      if (s.name().equals("event_scheduler") && !startEvents) {
-        String events = events();
-        if (!events.isEmpty()) {
-          undecided =
-              "event_scheduler is off, which the dead-man needs, and these events would begin to"
-                  + " run with it: "
-                  + events
-                  + "; disable them (ALTER EVENT … DISABLE), or say --start-events";
-          return;
+  private void settings(ServerCheck.Wanted wanted, boolean startEvents) throws SQLException {
+    // MariaDB has the plugins built in. MySQL notes those that it loads, by a SONAME of its own,
+    // and
+    // loads them at every start from then on.
+    if (!server.mariaDb() && wanted.semiSync()) {
+      SemiSyncNames loaded = SemiSyncNames.read(c);
+      for (String plugin : List.of(loaded.orMatching().replica(), loaded.orMatching().source())) {
+        if (!plugin.equals(loaded.replica()) && !plugin.equals(loaded.source())) {
+          String library = plugin.replace("rpl_semi_sync", "semisync");
+          make("INSTALL PLUGIN %s SONAME '%s.so'".formatted(plugin, library));
         }
       }
-      set.add(
-          new Step(
-              s.set() + " /* was " + (o.value().isEmpty() ? "not set" : o.value()) + " */",
-              s.set()));
     }
-    boolean unusable = o.wrong() && !s.live() && s.wrong() == Finding.Level.ERROR;
-    lines.add(new Line(unusable ? When.RESTART : When.NEXT, s.line(), s.why()));
+    SettingCheck settings = new SettingCheck(checking, wanted);
+    for (SettingCheck.Setting s : settings.missing()) {
+      if (!s.right() && s.live()) {
+        if (s.name().equals("event_scheduler") && !startEvents && wakesEvents()) {
+          continue;
+        }
+        set.add(new Step(s.set() + " /* was " + s.shown() + " */", s.set()));
+      }
+      boolean unusable = !s.right() && !s.live() && s.wrong() == Finding.Level.ERROR;
+      lines.add(new Line(unusable ? When.RESTART : When.NEXT, s.line(), s.why()));
+    }
+    reconnect();
+    settings.atManaged(wanted.semiSync()).forEach(l -> lines.add(new Line(When.MANAGED, l, "")));
   }
 
-  private String events() throws SQLException {
-    return Rows.value(
-        c,
-        "SELECT GROUP_CONCAT(EVENT_SCHEMA, '.', EVENT_NAME ORDER BY 1 SEPARATOR ', ') AS names FROM information_schema.EVENTS WHERE STATUS = 'ENABLED' AND NOT (EVENT_SCHEMA = 'mpp' AND EVENT_NAME = 'dead_man')");
+  /** Whether the scheduler would run events of others; then that is {@link #undecided}. */
+  private boolean wakesEvents() throws SQLException {
+    String sql =
+        "SELECT GROUP_CONCAT(EVENT_SCHEMA, '.', EVENT_NAME ORDER BY 1 SEPARATOR ', ') AS names FROM information_schema.EVENTS WHERE STATUS = 'ENABLED' AND NOT (EVENT_SCHEMA = 'mpp' AND EVENT_NAME = 'dead_man')";
+    String events = Rows.value(c, sql);
+    if (!events.isEmpty()) {
+      undecided =
+          "event_scheduler is off, which the dead-man needs, and these events would begin to run with it: %s; disable them (ALTER EVENT … DISABLE), or say --start-events"
+              .formatted(events);
+    }
+    return !events.isEmpty();
   }
 
   /** A receiver that runs learns only when it logs in again that it is to acknowledge. */
@@ -324,8 +319,7 @@ public final class Preparation {
   private boolean needed(String sql, boolean whole, Set<String> works) throws SQLException {
     Matcher account = ACCOUNT.matcher(sql);
     if (account.matches()) {
-      String exists =
-          "SELECT 1 FROM " + checking.accounts().table() + " WHERE User = ? AND Host = ?";
+      String exists = "SELECT 1 FROM " + accounts.table + " WHERE User = ? AND Host = ?";
       boolean none = !Rows.any(c, exists, account.group(2), account.group(3));
       // A login that works may be that of an account for another host.
       return none || (account.group(1).equals("ALTER") && !works.contains(account.group(2)));
@@ -334,15 +328,25 @@ public final class Preparation {
   }
 
   /**
-   * Runs the steps. Whatever is interrupted may be run again.
+   * Runs the steps, once. Whatever is interrupted may be planned and run again.
    *
+   * @return what the binary log says of it
    * @throws IOException at the first one that fails, with its text and how many were done; or if
    *     the binary log shows that something of it was logged
    */
-  public Outcome apply() throws IOException {
-
+  public String apply() throws IOException {
+    // "own" changes when this session writes to the binary log; MySQL's cannot with sql_log_bin=0,
+    // and must have it still. The second answer is the state of replication.
+    Dialect dialect = server.dialect();
+    String state =
+        dialect.either(
+            "@@global.gtid_binlog_state AS state, @@session.last_gtid AS own",
+            "@@global.gtid_executed AS state, '' AS own");
+    String position =
+        "SELECT %s, %s AS read_only;%s"
+            .formatted(state, dialect.closed(), Channel.statement(dialect, false));
     try {
-      List<List<Map<String, String>>> before = Rows.query(c, checking.position());
+      Map<String, String> before = Rows.row(c, position);
       for (String sql : session) {
         at = sql;
         Rows.verbatim(c, List.of(sql));
@@ -355,53 +359,39 @@ public final class Preparation {
         Rows.verbatim(c, List.of(step.sql()));
         done++;
       }
-      return new Outcome(done, binaryLog(before, Rows.query(c, checking.position())));
+      return binaryLog(before, Rows.query(c, position));
     } catch (SQLException e) {
-      throw new IOException(
-          "%s: %s (after %d of %d steps; at: %s)%s"
-              .formatted(
-                  server.address(),
-                  e.getMessage(),
-                  done,
-                  steps().size(),
-                  at.lines().findFirst().orElse(""),
-                  ServerError.READ_ONLY.is(e)
-                      ? "; MPP closes or opens this server just now: run it again"
-                      : ""),
-          e);
+      String line = at.lines().findFirst().orElse("");
+      String where = " (after %d of %d steps; at: %s)".formatted(done, steps().size(), line);
+      String again = "; MPP closes or opens this server just now: run it again";
+      throw server.failed(e, where + (ServerError.READ_ONLY.is(e) ? again : ""));
     }
   }
 
   /** Whatever happens, the server is as closed afterwards as it was before. */
   private void makeAll() throws SQLException {
-    int attempts = 0;
-    int i = 0;
-    while (i < made.size()) {
-      Sent sent = send(made.subList(i, made.size()));
-      i += sent.done();
-      done += sent.done();
-      SQLException e = sent.problem();
-      if (e == null) {
+    for (int attempt = 1; done < made.size(); attempt++) {
+      try {
+        send(made.subList(done, made.size()));
         return;
-      }
-      at = i < made.size() ? made.get(i).shown() : "";
-      // A node of MPP that polls while the flag is down closes the server again.
-      if (!ServerError.READ_ONLY.is(e) || opening.isEmpty() || ++attempts >= ATTEMPTS) {
-        closeAfter(e);
-        throw e;
+      } catch (SQLException e) {
+        at = done < made.size() ? made.get(done).shown() : "";
+        // A node of MPP that polls while the flag is down closes the server again.
+        if (!ServerError.READ_ONLY.is(e) || opening.isEmpty() || attempt >= ATTEMPTS) {
+          closeAfter(e);
+          throw e;
+        }
       }
     }
     // MariaDB lets administrators write at any time: there is nothing to close.
     Rows.verbatim(c, closing);
   }
 
-  private record Sent(int done, @Nullable SQLException problem) {}
-
   /**
    * All steps with what opens the server for them and closes it again, in one text: the server goes
    * on to its end when this process dies.
    */
-  private Sent send(List<Step> steps) {
+  private void send(List<Step> steps) throws SQLException {
     List<String> all = new ArrayList<>(opening);
     steps.forEach(step -> all.add(step.sql()));
     all.addAll(closing);
@@ -413,10 +403,11 @@ public final class Preparation {
         answered++;
         rows = s.getMoreResults();
       }
-      return new Sent(steps.size(), null);
     } catch (SQLException e) {
-      return new Sent(Math.clamp(answered - opening.size(), 0, steps.size()), e);
+      done += Math.clamp(answered - opening.size(), 0, steps.size());
+      throw e;
     }
+    done += steps.size();
   }
 
   private void closeAfter(SQLException e) throws SQLException {
@@ -430,10 +421,8 @@ public final class Preparation {
     }
   }
 
-  private String binaryLog(
-      List<List<Map<String, String>>> before, List<List<Map<String, String>>> after)
+  private String binaryLog(Map<String, String> then, List<List<Map<String, String>>> after)
       throws IOException {
-    Map<String, String> then = before.getFirst().getFirst();
     Map<String, String> now = after.getFirst().getFirst();
     String was = Rows.text(then, "state");
     String is = Rows.text(now, "state");
@@ -449,9 +438,8 @@ public final class Preparation {
         after.get(1).stream().anyMatch(r -> new Channel(server.mariaDb(), r).applies());
     if (Rows.on(now, "read_only") && !replicates) {
       throw new IOException(
-          "%s: the binary log moved from %s to %s though the server is read-only and nothing"
-                  .formatted(server.address(), was, is)
-              + " replicates");
+          "%s: the binary log moved from %s to %s though the server is read-only and nothing replicates"
+              .formatted(server.address(), was, is));
     }
     return "GTID " + was + " to " + is + " by others; this session wrote none";
   }

@@ -22,23 +22,14 @@ import java.util.Optional;
  * A session for one command of the command line. Not for the daemon, whose sessions have deadlines
  * of their own: a call here may take up to a minute. Confined to one thread.
  */
-public final class ServerSession implements AutoCloseable {
+public record ServerSession(NodeAddress address, Session session, Dialect dialect)
+    implements AutoCloseable {
   private static final int READ_MILLIS = 60_000;
 
   private static final String CIPHER = "SHOW SESSION STATUS LIKE 'Ssl_cipher'";
 
   /** Of the heap, for pages of a binary log. */
   private static final int SHARE = 4;
-
-  private final NodeAddress address;
-  private final Session session;
-  private final Dialect dialect;
-
-  private ServerSession(NodeAddress address, Session session, Dialect dialect) {
-    this.address = address;
-    this.session = session;
-    this.dialect = dialect;
-  }
 
   /**
    * @param timeout of each step of connecting
@@ -75,10 +66,6 @@ public final class ServerSession implements AutoCloseable {
   /** Whether it was a server that refused, and not silence or a closed port. */
   public static boolean refused(IOException failure) {
     return failure.getCause() instanceof LinkException e && e.kind() == LinkException.Kind.SQL;
-  }
-
-  public NodeAddress address() {
-    return address;
   }
 
   /** As the server says it, for example {@code 11.4.5-MariaDB-log}. */
@@ -140,7 +127,12 @@ public final class ServerSession implements AutoCloseable {
 
   /** The same with the server's name. */
   public IOException failed(SQLException e) {
-    return new IOException(address + ": " + e.getMessage(), e);
+    return failed(e, "");
+  }
+
+  /** The same between the server's name and what else is to be said. */
+  public IOException failed(SQLException e, String more) {
+    return new IOException(address + ": " + e.getMessage() + more, e);
   }
 
   /**
@@ -161,10 +153,6 @@ public final class ServerSession implements AutoCloseable {
   /** From whom of the service it receives; empty where no source is configured. */
   public Optional<Channel> channel() throws SQLException {
     return Channel.own(connection(), dialect);
-  }
-
-  public Dialect dialect() {
-    return dialect;
   }
 
   public Connection connection() {

@@ -67,9 +67,9 @@ public final class TraitsReader {
   private final Map<Kind, Map<String, String>> all = new EnumMap<>(Kind.class);
   private @Nullable Boolean switches;
 
-  private TraitsReader(Connection c, boolean mariaDb, String manager) {
-    this.c = c;
-    this.mariaDb = mariaDb;
+  private TraitsReader(ServerSession server, String manager) {
+    this.c = server.connection();
+    this.mariaDb = server.mariaDb();
     this.manager = manager;
   }
 
@@ -84,8 +84,8 @@ public final class TraitsReader {
       NodeAddress server, Credentials manager, Duration timeout, ServiceName service)
       throws IOException {
     try (ServerSession session = ServerSession.open(server, manager, timeout);
-        Connection c = session.connection()) { // It says goodbye, or the server logs an error.
-      TraitsReader reader = new TraitsReader(c, session.mariaDb(), manager.user());
+        Connection _ = session.connection()) { // It says goodbye, or the server logs an error.
+      TraitsReader reader = new TraitsReader(session, manager.user());
       String version = reader.settings(session);
       reader.plugins();
       reader.channels();
@@ -120,21 +120,15 @@ public final class TraitsReader {
   private String settings(ServerSession server) throws SQLException {
     Map<String, String> values = new HashMap<>();
     for (Map<String, String> row : Rows.list(c, "SHOW GLOBAL VARIABLES")) {
-      values.put(Rows.text(row, "Variable_name").toLowerCase(Locale.ROOT), Rows.text(row, "Value"));
+      String name = Rows.text(row, "Variable_name").toLowerCase(Locale.ROOT);
+      values.put(name, Rows.text(row, "Value"));
+      if (ServerTraits.compared(name)) {
+        kind(Kind.SETTING).put(name, Rows.text(row, "Value"));
+      }
     }
-    values.forEach(
-        (name, value) -> {
-          if (ServerTraits.compared(name)) {
-            kind(Kind.SETTING).put(name, value);
-          }
-        });
     kind(Kind.SETTING).put("utc_offset", Rows.value(c, OFFSET));
     kind(Kind.MEASURE);
-    long free =
-        free(
-            server.address().host(),
-            values.getOrDefault("hostname", ""),
-            values.getOrDefault("datadir", ""));
+    long free = free(server.address().host(), values);
     if (free >= 0) {
       kind(Kind.MEASURE).put(ServerTraits.DISK, Long.toString(free));
     }
@@ -145,12 +139,13 @@ public final class TraitsReader {
    * Room for its data where it runs on this machine; otherwise -1: servers do not tell. Two digits
    * of it, so that it does not change at every look.
    */
-  private static long free(String address, String host, String data) {
+  private static long free(String address, Map<String, String> variables) {
+    String data = variables.getOrDefault("datadir", "");
     try {
       InetAddress at = InetAddress.getByName(address);
       boolean here =
           (at.isLoopbackAddress() || NetworkInterface.getByInetAddress(at) != null)
-              && host.equals(InetAddress.getLocalHost().getHostName());
+              && InetAddress.getLocalHost().getHostName().equals(variables.get("hostname"));
       long bytes =
           here && !data.isEmpty() ? Files.getFileStore(Path.of(data)).getUsableSpace() : -1;
       return bytes < 8 ? bytes : bytes & -(Long.highestOneBit(bytes) >> 3);
@@ -190,9 +185,8 @@ public final class TraitsReader {
       String why =
           slow
               ? "there are so many tables that a look at them takes longer than 30 s"
-              : "mpp mysql prepare --all: it makes the procedure mpp.traits ("
-                  + e.getMessage()
-                  + ")";
+              : "mpp mysql prepare --all: it makes the procedure mpp.traits (%s)"
+                  .formatted(e.getMessage());
       kind(Kind.UNSEEN).put("accounts, privileges, events and tables", why);
       return;
     }
@@ -211,10 +205,9 @@ public final class TraitsReader {
     }
     for (Kind kind : cut) {
       all.remove(kind);
-      kind(Kind.UNSEEN)
-          .put(
-              kind.name().toLowerCase(Locale.ROOT) + "s, of which there are more than " + MOST,
-              "compare them by hand where that matters");
+      String what =
+          kind.name().toLowerCase(Locale.ROOT) + "s, of which there are more than " + MOST;
+      kind(Kind.UNSEEN).put(what, "compare them by hand where that matters");
     }
     ownAccounts();
   }
@@ -234,25 +227,20 @@ public final class TraitsReader {
 
   /** Whether a takeover enables what was enabled on the former ACTIVE server. */
   private boolean switchesEvents() throws SQLException {
-    Boolean known = switches;
-    if (known == null) {
+    if (switches == null) {
       Set<String> privileges = Privileges.granted(c, "").everywhere();
-      known =
+      switches =
           mariaDb
               ? Rows.any(c, SWITCH_EVENTS)
               : privileges.contains("SET USER ID") || privileges.contains("SET ANY DEFINER");
-      switches = known;
     }
-    return known;
+    return switches;
   }
 
   /** Each server has MPP's for itself, and a fence locks others on one side only. */
   private void ownAccounts() throws SQLException {
     for (Kind kind : List.of(Kind.ACCOUNT, Kind.GRANT)) {
-      Map<String, String> named = all.get(kind);
-      if (named != null) {
-        named.keySet().removeIf(this::own);
-      }
+      all.getOrDefault(kind, new HashMap<>()).keySet().removeIf(this::own);
     }
     Map<String, String> accounts = all.get(Kind.ACCOUNT);
     if (accounts == null || accounts.isEmpty()) {

@@ -1,0 +1,485 @@
+package dev.mpp.node.mysql.check;
+
+import static dev.mpp.node.mysql.check.Checking.PREPARE;
+
+import dev.mpp.node.mysql.sql.PrepareSql;
+import dev.mpp.node.mysql.sql.Privileges;
+import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
+import dev.mpp.node.mysql.sql.SqlText;
+import dev.mpp.node.mysql.statements.Events;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The accounts of one server: what the manager's and the event's may do and from where, who else
+ * could undo a fence, and the statements that give the manager what it needs and no more.
+ */
+final class Accounts {
+  private static final String FENCE = "'mppfence'@'localhost'";
+  private static final String HOLDER =
+      "SELECT ID AS id, USER AS user, HOST AS host FROM information_schema.PROCESSLIST"
+          + " WHERE ID = IS_USED_LOCK('mpp_lease')";
+
+  /** Privileges on everything that the manager must not have. */
+  private static final Pattern MARIADB_TOO_MUCH =
+      Pattern.compile(
+          "ALL PRIVILEGES|SUPER|BINLOG REPLAY|SELECT|REPLICATION SLAVE|FILE|READ ONLY ADMIN"
+              + "|CONNECTION ADMIN|REPLICATION SLAVE ADMIN|REPLICATION MASTER ADMIN"
+              + "|SLAVE MONITOR|BINLOG MONITOR");
+
+  private static final Pattern MYSQL_TOO_MUCH =
+      Pattern.compile(
+          "SUPER|SELECT|REPLICATION SLAVE|FILE|CREATE USER|CLONE ADMIN|EVENT"
+              + "|SYSTEM VARIABLES ADMIN|REPLICATION SLAVE ADMIN");
+
+  private final Checking server;
+  private final Connection c;
+  private final String manager;
+
+  /** Where the family keeps its accounts. */
+  final String table;
+
+  /** Expression: 1 for an account that nobody can log in with. */
+  private final String locked;
+
+  Accounts(Checking server, String manager) {
+    this.server = server;
+    this.c = server.c();
+    this.manager = manager;
+    this.table = server.mariaDb() ? "mysql.global_priv" : "mysql.user";
+    this.locked =
+        server.mariaDb()
+            ? "COALESCE(JSON_VALUE(Priv, '$.account_locked'), 0)"
+            : "account_locked = 'Y'";
+  }
+
+  /**
+   * Of a session that may be the manager's or an administrator's.
+   *
+   * @param sql has the grants that are wanted
+   * @param replication the account with which servers follow each other, where MPP configures that
+   */
+  void look(PrepareSql sql, Optional<String> replication) throws SQLException {
+    // MySQL: super_read_only stops administrators too, but they may switch it off.
+    List<String> bypass =
+        server.mariaDb() ? List.of("READ ONLY ADMIN") : List.of("SYSTEM VARIABLES ADMIN", "SUPER");
+    String does = server.mariaDb() ? "write on a fenced server" : "may switch super_read_only off";
+    if (ServerError.DENIED.means(false, () -> Rows.any(c, "SELECT 1 FROM " + table + " LIMIT 1"))) {
+      managerAccounts(sql);
+      fenceAccount(sql);
+      if (replication.isPresent()) {
+        replicationAccounts(sql, replication.get());
+      }
+      others(bypass, does);
+    } else {
+      String unseen = " is not visible to the manager's account | mpp mysql check --admin USER";
+      String undoing = String.join(" or ", bypass);
+      managerAccount(sql, "");
+      server.say("UNSEEN FENCE_ACCOUNT | the account of the event" + unseen);
+      replication.ifPresent(
+          user -> server.say("UNSEEN REPLICATION_ACCOUNT | the account '%s'" + unseen, user));
+      server.say("UNSEEN BYPASS | which accounts have %s, and so %s," + unseen, undoing, does);
+    }
+    lock();
+  }
+
+  /** Without these a server is managed as well as with them; TRAITS says that they are missing. */
+  private static boolean forComparing(String grant) {
+    return grant.contains(" mpp.traits ")
+        || grant.contains(" ON mysql.* TO ")
+        || grant.startsWith("GRANT SHOW");
+  }
+
+  /** What the prepare SQL grants that user, and is not among these; empty when nothing. */
+  private static String lacking(Privileges has, PrepareSql sql, String user) {
+    List<String> grants =
+        sql.statements().stream()
+            .filter(s -> s.startsWith("GRANT ") && !forComparing(s))
+            .filter(g -> Privileges.grantee(g).startsWith("'" + user + "'@"))
+            .toList();
+    return String.join(", ", has.missing(Privileges.of(grants)));
+  }
+
+  /** {@code account} and {@code plugin} of each of that name; a finding where there is none. */
+  private List<Map<String, String>> named(String check, String user) throws SQLException {
+    var accounts =
+        Rows.list(
+            c,
+            "SELECT CONCAT('''', User, '''@''', Host, '''') AS account, %s AS plugin FROM %s WHERE User = ? ORDER BY Host"
+                .formatted(server.mariaDb() ? "''" : "plugin", table),
+            user);
+    if (accounts.isEmpty()) {
+      server.say("ERROR %s | there is no account '%s'@…" + PREPARE, check, user);
+    }
+    return accounts;
+  }
+
+  private void managerAccounts(PrepareSql sql) throws SQLException {
+    for (Map<String, String> row : named("MANAGER", manager)) {
+      managerAccount(sql, Rows.text(row, "account"));
+      if (Rows.text(row, "plugin").equals("mysql_native_password")) {
+        server.say(
+            "WARNING MANAGER | %s logs in with mysql_native_password, which MySQL 8.4 switches off and 9 does not have | ALTER USER … IDENTIFIED WITH caching_sha2_password BY …, without the binary log",
+            Rows.text(row, "account"));
+      }
+    }
+  }
+
+  private void managerAccount(PrepareSql sql, String account) throws SQLException {
+    Privileges has = Privileges.granted(c, account);
+    String name = account.isEmpty() ? "the manager's account" : account;
+    String remedy = "mpp mysql prepare --all --narrow";
+    judge("MANAGER", name, lacking(has, sql, manager), tooMuch(has), remedy);
+  }
+
+  /** What it may read is all data: it should have nothing else. */
+  private void replicationAccounts(PrepareSql sql, String user) throws SQLException {
+    for (Map<String, String> row : named("REPLICATION_ACCOUNT", user)) {
+      String account = Rows.text(row, "account");
+      Privileges has = Privileges.granted(c, account);
+      Set<String> more = new TreeSet<>(has.everywhere());
+      more.removeAll(Set.of("REPLICATION SLAVE", "USAGE"));
+      String remedy = "REVOKE " + String.join(", ", more) + " ON *.* FROM it";
+      judge("REPLICATION_ACCOUNT", account, lacking(has, sql, user), more, remedy);
+    }
+  }
+
+  /**
+   * @param remedy for having more
+   */
+  private void judge(String check, String name, String lacking, Set<String> more, String remedy) {
+    if (!lacking.isEmpty()) {
+      server.say("ERROR %s | %s lacks %s" + PREPARE, check, name, lacking);
+    } else if (more.isEmpty()) {
+      server.say("OK %s | %s has what it needs", check, name);
+    } else {
+      server.say(
+          "WARNING %s | %s has more than it needs: %s ON *.* | %s",
+          check, name, String.join(", ", more), remedy);
+    }
+  }
+
+  private void fenceAccount(PrepareSql sql) throws SQLException {
+    Map<String, String> row =
+        Rows.row(
+            c,
+            "SELECT %s AS locked FROM %s WHERE User = 'mppfence' AND Host = 'localhost'"
+                .formatted(locked, table));
+    if (row.isEmpty()) {
+      server.say("ERROR FENCE_ACCOUNT | there is no account " + FENCE + PREPARE);
+      return;
+    }
+    String lacking = lacking(Privileges.granted(c, FENCE), sql, "mppfence");
+    if (!lacking.isEmpty()) {
+      server.say("ERROR FENCE_ACCOUNT | %s lacks %s" + PREPARE, FENCE, lacking);
+    } else if (Rows.text(row, "locked").equals("0")) {
+      server.say(
+          "ERROR FENCE_ACCOUNT | %1$s is not locked: whoever logs in with it passes the fence | ALTER USER %1$s ACCOUNT LOCK",
+          FENCE);
+    } else {
+      server.say("OK FENCE_ACCOUNT | %s is locked and has what it needs", FENCE);
+    }
+  }
+
+  /**
+   * @param bypass privileges that undo a fence
+   * @param does what others may do with them
+   */
+  private void others(List<String> bypass, String does) throws SQLException {
+    Set<String> others = new TreeSet<>();
+    String query =
+        """
+        SELECT DISTINCT p.GRANTEE AS account, g.User AS user
+        FROM information_schema.USER_PRIVILEGES p LEFT JOIN %s g
+          ON p.GRANTEE = CONCAT('''', g.User, '''@''', g.Host, '''')
+        WHERE REPLACE(p.PRIVILEGE_TYPE, '_', ' ') IN ('%s') AND NOT (%s)
+          AND g.User NOT IN (?, 'mppfence') ORDER BY p.GRANTEE\
+        """
+            .formatted(table, String.join("', '", bypass), locked);
+    for (Map<String, String> row : Rows.list(c, query, manager)) {
+      // These two have them on every MySQL server.
+      if (server.mariaDb() || !List.of("root", "mysql.session").contains(Rows.text(row, "user"))) {
+        others.add(Rows.text(row, "account"));
+      }
+    }
+    if (others.isEmpty()) {
+      server.say("OK BYPASS | no other account has %s", String.join(" or ", bypass));
+    } else {
+      server.say(
+          "WARNING BYPASS | these accounts %s: %s | keep it to administrators: REVOKE %s ON *.* FROM …; it counts for new sessions",
+          does, String.join(", ", others), String.join(", ", bypass));
+    }
+  }
+
+  private void lock() throws SQLException {
+    Map<String, String> row = Rows.row(c, HOLDER);
+    String user = Rows.text(row, "user");
+    if (row.isEmpty() || user.equals(manager) || user.equals("mppfence")) {
+      server.say("OK LOCK | %s holds mpp_lease", row.isEmpty() ? "nobody" : user);
+    } else {
+      server.say(
+          "ERROR LOCK | session %s of %s@%s holds mpp_lease, which is MPP's; the dead-man ends such sessions | find out who takes that lock, and why",
+          Rows.text(row, "id"), user, Rows.text(row, "host"));
+    }
+  }
+
+  /** What the manager has on everything, and neither an administrator nor the server wants. */
+  private Set<String> tooMuch(Privileges has) throws SQLException {
+    Set<String> more = new TreeSet<>(has.everywhere());
+    more.removeIf(
+        (server.mariaDb() ? MARIADB_TOO_MUCH : MYSQL_TOO_MUCH).asMatchPredicate().negate());
+    if (has.on().containsKey("PROCEDURE mpp.forget")) {
+      more.remove("BINLOG MONITOR");
+    }
+    if (initConnect()) {
+      more.remove("CONNECTION ADMIN");
+    }
+    if (has.everywhere().contains("SET USER ID") || has.everywhere().contains("SET ANY DEFINER")) {
+      more.remove("EVENT");
+    }
+    return more;
+  }
+
+  /**
+   * @param readsLogs it is to read binary logs, whatever it may today
+   */
+  private Set<String> tooMuch(Privileges has, boolean readsLogs) throws SQLException {
+    Set<String> more = tooMuch(has);
+    if (readsLogs) {
+      more.remove("BINLOG MONITOR");
+    } else if (has.everywhere().contains("BINLOG MONITOR")) {
+      more.add("BINLOG MONITOR");
+    }
+    return more;
+  }
+
+  /** Whether sessions of lesser accounts begin with somebody's statements. */
+  private boolean initConnect() throws SQLException {
+    return !Rows.value(c, "SELECT @@global.init_connect").isEmpty();
+  }
+
+  /** The hosts for which there are accounts of that name; of an administrator's session. */
+  List<String> hosts(String user) throws SQLException {
+    String sql = "SELECT Host AS host FROM " + table + " WHERE User = ? ORDER BY Host";
+    return Rows.column(c, sql, user);
+  }
+
+  /**
+   * The hosts for which the manager is to have accounts: none goes, unless it is narrowed.
+   *
+   * @param existing those that it has them for, here and below
+   */
+  static List<String> hosts(List<String> existing, Preparation.Choices choices)
+      throws SQLException {
+    if (!choices.narrow()) {
+      return union(existing, choices.hosts(), choices.nodes());
+    }
+    if (choices.hosts().isEmpty()) {
+      List<String> narrow = existing.stream().filter(host -> !host.equals("%")).toList();
+      return union(narrow, List.of(), choices.nodes());
+    }
+    for (String node : choices.nodes()) {
+      if (!node.equals("%") && !covers(choices.hosts(), node)) {
+        throw new SQLException(
+            "the site at %s would have no account: add --manager-host %1$s".formatted(node));
+      }
+    }
+    return choices.hosts();
+  }
+
+  /** All accounts that are there or wanted, and one for each of {@code needed} without any. */
+  static List<String> union(List<String> existing, List<String> wanted, List<String> needed) {
+    Set<String> hosts = new LinkedHashSet<>(existing);
+    hosts.addAll(wanted);
+    for (String node : needed) {
+      if (!covers(hosts, node)) {
+        hosts.add(node);
+      }
+    }
+    return List.copyOf(hosts);
+  }
+
+  /**
+   * Grants of the manager that depend on the server or on what an administrator decides, as far as
+   * they are missing. Where MariaDB's sessions begin with statements of {@code init_connect}, MPP's
+   * must not: they fail on a read-only server, or want rights that it has not.
+   */
+  void grant(String host, Preparation.Choices choices, Consumer<String> steps) throws SQLException {
+    List<String> wanted = new ArrayList<>();
+    if (server.mariaDb()) {
+      if (initConnect()) {
+        wanted.add("CONNECTION ADMIN ON *.*");
+      }
+      if (choices.repairLogs()) {
+        wanted.addAll(List.of("BINLOG MONITOR ON *.*", "EXECUTE ON PROCEDURE mpp.forget"));
+      }
+    } else {
+      String privilege = Events.privilege(c);
+      boolean switches =
+          choices.switchEvents().isEmpty() ? Events.any(c) : choices.switchEvents().get();
+      if (switches || Events.has(c, manager, privilege)) {
+        wanted.add("EVENT ON *.*");
+        wanted.add("SESSION_VARIABLES_ADMIN ON *.*"); // sql_log_bin
+        String anyDefiner = privilege.equals(Events.OLD) ? "" : ", ALLOW_NONEXISTENT_DEFINER";
+        wanted.add(privilege + anyDefiner + " ON *.*");
+      }
+    }
+    for (String rights : wanted) {
+      String grant = "GRANT " + rights + " TO " + SqlText.account(manager, host);
+      if (!Privileges.has(c, grant)) {
+        steps.accept(grant);
+      }
+    }
+  }
+
+  /** Whether the manager's account for that host logs in with TLS only. */
+  boolean requiresTls(String host) throws SQLException {
+    return Rows.value(c, "SHOW CREATE USER " + SqlText.account(manager, host))
+        .matches("(?s).* REQUIRE (SSL|X509|SUBJECT|ISSUER|CIPHER).*");
+  }
+
+  /**
+   * Takes away all that the manager does not need.
+   *
+   * @param hosts for which it keeps accounts
+   * @throws SQLException if MPP is logged in from somewhere else
+   */
+  void narrow(List<String> existing, List<String> hosts, boolean readsLogs, Consumer<String> steps)
+      throws SQLException {
+    for (String host : existing) {
+      String account = SqlText.account(manager, host);
+      if (!hosts.contains(host)) {
+        steps.accept("DROP USER " + account);
+        continue;
+      }
+      Privileges has = Privileges.granted(c, account);
+      List<String> more = tooMuch(has, readsLogs).stream().map(this::written).toList();
+      if (!more.isEmpty()) {
+        steps.accept("REVOKE " + String.join(", ", more) + " ON *.* FROM " + account);
+      }
+      for (String procedure : readsLogs ? List.of("jump") : List.of("jump", "forget")) {
+        if (has.on().containsKey("PROCEDURE mpp." + procedure)) {
+          steps.accept("REVOKE EXECUTE ON PROCEDURE mpp.%s FROM %s".formatted(procedure, account));
+        }
+      }
+    }
+    if (!hosts.containsAll(existing)) {
+      String sessions = "SELECT HOST AS host FROM information_schema.PROCESSLIST WHERE USER = ?";
+      Set<String> clients = new TreeSet<>();
+      Rows.column(c, sessions, manager)
+          .forEach(s -> clients.add(client(s.replaceFirst(":\\d+$", ""))));
+      for (String from : clients) {
+        if (!admits(hosts, from)) {
+          throw new SQLException(
+              "MPP is logged in from %s, for which it would have no account: add --manager-host %1$s"
+                  .formatted(from));
+        }
+      }
+    }
+  }
+
+  /**
+   * How a privilege is written in GRANT and REVOKE: MySQL's dynamic ones with underscores.
+   *
+   * @param words as in {@link Privileges}
+   */
+  private String written(String words) {
+    boolean spaced = Set.of("REPLICATION SLAVE", "CREATE USER", "EVENT").contains(words);
+    return server.mariaDb() || spaced ? words : words.replace(' ', '_');
+  }
+
+  /** What {@link #narrow} would change, for operators; empty when nothing. */
+  String advice(List<String> existing, List<String> hosts, boolean readsLogs) throws SQLException {
+    Set<String> more = new TreeSet<>();
+    for (String host : existing) {
+      Privileges has = Privileges.granted(c, SqlText.account(manager, host));
+      more.addAll(tooMuch(has, readsLogs || has.on().containsKey("PROCEDURE mpp.forget")));
+    }
+    List<String> advice = new ArrayList<>();
+    if (!more.isEmpty()) {
+      advice.add("has more than it needs (" + String.join(", ", more) + ")");
+    }
+    if (existing.contains("%")) {
+      advice.add("may log in from anywhere");
+    }
+    String where = hosts.equals(List.of("%")) ? " --manager-host HOST" : "";
+    String remedy = ": mpp mysql prepare --all --narrow" + where;
+    return advice.isEmpty() ? "" : "MPP's account " + String.join(" and ", advice) + remedy;
+  }
+
+  /** Whether an account of that name is for the host of this session. */
+  boolean fromHere(String name) throws SQLException {
+    String host = Rows.value(c, "SELECT SUBSTRING_INDEX(USER(), '@', -1) AS host");
+    return admits(hosts(name), client(host));
+  }
+
+  private static String client(String host) {
+    return host.equals("localhost") ? "127.0.0.1" : host;
+  }
+
+  /** Whether one of these hosts of accounts is for a client: servers may show it by its name. */
+  private static boolean admits(List<String> hosts, String client) {
+    try {
+      return client.matches("[0-9.]+|.*:.*")
+          ? covers(hosts, client)
+          : Stream.of(InetAddress.getAllByName(client))
+              .anyMatch(a -> covers(hosts, a.getHostAddress()));
+    } catch (UnknownHostException e) {
+      return covers(hosts, client); // it may be in an account's name
+    }
+  }
+
+  private static boolean covers(Collection<String> hosts, String wanted) {
+    return hosts.stream().anyMatch(host -> covers(host, wanted));
+  }
+
+  /** As the server compares them: a literal, {@code %} and {@code _}, or an address with a mask. */
+  static boolean covers(String host, String wanted) {
+    if (host.equals(wanted) || host.equals("%")) {
+      return true;
+    }
+    String address = wanted.startsWith("127.0.0.0/") ? "127.0.0.1" : wanted;
+    int mask = host.indexOf('/');
+    if (mask > 0) {
+      String[] network = host.substring(0, mask).split("\\.", -1);
+      String[] bits = dotted(host.substring(mask + 1)).split("\\.", -1);
+      String[] own = address.split("\\.", -1);
+      if (network.length != 4 || bits.length != 4 || own.length != 4) {
+        return false;
+      }
+      for (int i = 0; i < 4; i++) {
+        int m = Integer.parseInt(bits[i]);
+        if ((Integer.parseInt(own[i]) & m) != (Integer.parseInt(network[i]) & m)) {
+          return false;
+        }
+      }
+      return true;
+    }
+    String quoted = Pattern.quote(host).replace("%", "\\E.*\\Q").replace("_", "\\E.\\Q");
+    return address.matches("(?i)" + quoted);
+  }
+
+  /** A mask may be a number of bits (MySQL 8.0.23 and newer). */
+  private static String dotted(String mask) {
+    if (!mask.matches("[0-9]{1,2}")) {
+      return mask;
+    }
+    long bits = 0xFFFFFFFFL << (32 - Integer.parseInt(mask));
+    return "%d.%d.%d.%d"
+        .formatted((bits >> 24) & 255, (bits >> 16) & 255, (bits >> 8) & 255, bits & 255);
+  }
+}

@@ -453,33 +453,26 @@ final class Accounts {
       return true;
     }
     String address = wanted.startsWith("127.0.0.0/") ? "127.0.0.1" : wanted;
-    int mask = host.indexOf('/');
-    if (mask > 0) {
-      String[] network = host.substring(0, mask).split("\\.", -1);
-      String[] bits = dotted(host.substring(mask + 1)).split("\\.", -1);
-      String[] own = address.split("\\.", -1);
-      if (network.length != 4 || bits.length != 4 || own.length != 4) {
-        return false;
-      }
-      for (int i = 0; i < 4; i++) {
-        int m = Integer.parseInt(bits[i]);
-        if ((Integer.parseInt(own[i]) & m) != (Integer.parseInt(network[i]) & m)) {
-          return false;
-        }
-      }
-      return true;
+    int slash = host.indexOf('/');
+    if (slash > 0) {
+      String bits = host.substring(slash + 1);
+      // A mask may be a number of bits (MySQL 8.0.23 and newer).
+      long mask =
+          bits.matches("[0-9]{1,2}") ? 0xFFFFFFFFL << (32 - Integer.parseInt(bits)) : number(bits);
+      long network = number(host.substring(0, slash));
+      long own = number(address);
+      return mask != -1 && network != -1 && own != -1 && (own & mask) == (network & mask);
     }
     String quoted = Pattern.quote(host).replace("%", "\\E.*\\Q").replace("_", "\\E.\\Q");
     return address.matches("(?i)" + quoted);
   }
 
-  /** A mask may be a number of bits (MySQL 8.0.23 and newer). */
-  private static String dotted(String mask) {
-    if (!mask.matches("[0-9]{1,2}")) {
-      return mask;
-    }
-    long bits = 0xFFFFFFFFL << (32 - Integer.parseInt(mask));
-    return "%d.%d.%d.%d"
-        .formatted((bits >> 24) & 255, (bits >> 16) & 255, (bits >> 8) & 255, bits & 255);
+  /** Of an IPv4 address; -1 for anything else, such as a name or a pattern. */
+  private static long number(String text) {
+    return text.matches("[0-9]{1,3}(\\.[0-9]{1,3}){3}")
+        ? Stream.of(text.split("\\.", -1))
+            .mapToLong(Long::parseLong)
+            .reduce(0, (a, b) -> (a << 8) + b)
+        : -1;
   }
 }

@@ -4,12 +4,12 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -80,10 +80,8 @@ public record TokenFile(Path path) {
       Set<PosixFilePermission> permissions = Files.getPosixFilePermissions(path);
       if (permissions.contains(PosixFilePermission.GROUP_WRITE)
           || permissions.contains(PosixFilePermission.OTHERS_WRITE)) {
-        throw new IOException(
-            path
-                + " can be written by others than its owner, who could let themselves in: look at"
-                + " it, then chmod go-w it");
+        String danger = " can be written by others than its owner, who could let themselves in";
+        throw new IOException(path + danger + ": look at it, then chmod go-w it");
       }
     } catch (UnsupportedOperationException e) {
       // A file system without POSIX permissions: nothing to judge.
@@ -143,8 +141,7 @@ public record TokenFile(Path path) {
     if (view == null) {
       return; // a file system without them
     }
-    PosixFileAttributes wanted =
-        Files.readAttributes(like, PosixFileAttributes.class, new LinkOption[0]);
+    PosixFileAttributes wanted = Files.readAttributes(like, PosixFileAttributes.class);
     PosixFileAttributes is = view.readAttributes();
     if (!is.owner().equals(wanted.owner())) {
       view.setOwner(wanted.owner());
@@ -153,13 +150,9 @@ public record TokenFile(Path path) {
       view.setGroup(wanted.group());
     }
     Set<PosixFilePermission> permissions =
-        EnumSet.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
-    if (wanted.permissions().contains(PosixFilePermission.GROUP_READ)) {
-      permissions.add(PosixFilePermission.GROUP_READ);
-    }
-    if (wanted.permissions().contains(PosixFilePermission.OTHERS_READ)) {
-      permissions.add(PosixFilePermission.OTHERS_READ);
-    }
+        EnumSet.of(PosixFilePermission.GROUP_READ, PosixFilePermission.OTHERS_READ);
+    permissions.retainAll(wanted.permissions());
+    permissions.addAll(PosixFilePermissions.fromString("rw-------"));
     view.setPermissions(permissions);
   }
 }

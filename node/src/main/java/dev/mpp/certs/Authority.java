@@ -12,13 +12,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
-import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.cert.CertificateEncodingException;
 import java.security.cert.X509Certificate;
@@ -27,10 +25,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.Collection;
 import java.util.Date;
 import java.util.List;
-import java.util.Objects;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -64,7 +61,7 @@ public final class Authority {
 
   private static final Pattern OWN_URI = Pattern.compile("mpp://([^/]+)/authority");
   private static final String NAME = "authority";
-  private static final int URI_NAME = 6;
+  private static final Base64.Encoder LINES = Base64.getMimeEncoder(64, new byte[] {'\n'});
 
   private final Path directory;
   private final PrivateKey key;
@@ -84,19 +81,14 @@ public final class Authority {
       throws IOException, TlsProblem {
     // Refuses a name that no certificate could carry.
     var unused = Identity.site(deployment, "any");
-    CertificateFiles files = new CertificateFiles(directory, NAME);
-    files.requireAbsent();
+    TlsFiles files = absent(directory, NAME);
     Files.createDirectories(directory);
     KeyPair pair = pair();
     X500Name name = name(deployment, "MPP authority");
-    Draft draft = new Draft(name, name, pair.getPublic(), now, valid);
-    X509Certificate made =
-        signed(
-            draft,
-            pair.getPrivate(),
-            List.of(uri("mpp://" + deployment + "/authority")),
-            Optional.empty());
-    files.write(pair.getPrivate(), made);
+    var draft = draft(name, name, pair, now, valid);
+    var names = List.of(uri("mpp://" + deployment + "/authority"));
+    X509Certificate made = signed(draft, pair, names, Optional.empty());
+    write(files, pair.getPrivate(), made);
     return new Authority(directory, pair.getPrivate(), made, deployment);
   }
 
@@ -119,11 +111,9 @@ public final class Authority {
 
   private static String deployment(Path file, X509Certificate certificate) throws TlsProblem {
     try {
-      Collection<List<?>> names =
-          Objects.requireNonNullElse(certificate.getSubjectAlternativeNames(), List.of());
-      for (List<?> name : names) {
-        Matcher m = OWN_URI.matcher(String.valueOf(name.get(1)));
-        if (Objects.equals(name.getFirst(), URI_NAME) && m.matches()) {
+      for (String uri : Identity.uris(certificate)) {
+        Matcher m = OWN_URI.matcher(uri);
+        if (m.matches()) {
           return m.group(1);
         }
       }
@@ -154,9 +144,7 @@ public final class Authority {
     if (!identity.deployment().equals(deployment)) {
       throw new TlsProblem("this authority is of " + deployment + ", not " + identity.deployment());
     }
-    String base = baseName(identity);
-    CertificateFiles files = new CertificateFiles(to, base);
-    files.requireAbsent();
+    TlsFiles files = absent(to, baseName(identity));
     if (now.plus(valid).isAfter(expires())) {
       throw new TlsProblem(
           "the authority itself expires on %s: ask for fewer days, or make a new authority"
@@ -165,23 +153,17 @@ public final class Authority {
     KeyPair pair = pair();
     List<GeneralName> names = new ArrayList<>(List.of(uri(identity.uri().toString())));
     addresses.forEach(a -> names.add(address(a)));
-    Draft draft =
-        new Draft(
-            X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded()),
-            name(
-                deployment,
-                identity.role().name().toLowerCase(java.util.Locale.ROOT) + " " + identity.name()),
-            pair.getPublic(),
-            now,
-            valid);
-    X509Certificate made = signed(draft, key, names, Optional.of(certificate));
+    X500Name issuer = X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded());
+    String who = identity.role().name().toLowerCase(Locale.ROOT) + " " + identity.name();
+    var draft = draft(issuer, name(deployment, who), pair, now, valid);
+    X509Certificate made = signed(draft, pair, names, Optional.of(this));
     Files.createDirectories(to);
-    files.write(pair.getPrivate(), made);
+    write(files, pair.getPrivate(), made);
     if (!to.toAbsolutePath().normalize().equals(directory.toAbsolutePath().normalize())
         && !Files.exists(to.resolve("authority.crt"))) {
       Files.copy(directory.resolve("authority.crt"), to.resolve("authority.crt"));
     }
-    return TlsFiles.in(to, base);
+    return files;
   }
 
   /** Of the files, without an ending; a site's is its name, so that a configuration can say it. */
@@ -196,54 +178,45 @@ public final class Authority {
     return name;
   }
 
-  private record Draft(
-      X500Name issuer, X500Name subject, PublicKey key, Instant now, Duration valid) {}
+  private static X509v3CertificateBuilder draft(
+      X500Name issuer, X500Name subject, KeyPair pair, Instant now, Duration valid) {
+    BigInteger serial = new BigInteger(127, new SecureRandom()).setBit(126);
+    Date from = Date.from(now.minus(SKEW));
+    Date until = Date.from(now.plus(valid));
+    var certified = SubjectPublicKeyInfo.getInstance(pair.getPublic().getEncoded());
+    return new X509v3CertificateBuilder(issuer, serial, from, until, subject, certified);
+  }
 
   /**
    * @param issuer empty when it signs itself, as an authority
    */
   private static X509Certificate signed(
-      Draft draft, PrivateKey key, List<GeneralName> names, Optional<X509Certificate> issuer) {
+      X509v3CertificateBuilder draft,
+      KeyPair pair,
+      List<GeneralName> names,
+      Optional<Authority> issuer) {
     try {
-      X509v3CertificateBuilder builder =
-          new X509v3CertificateBuilder(
-              draft.issuer(),
-              new BigInteger(127, new SecureRandom()).setBit(126),
-              Date.from(draft.now().minus(SKEW)),
-              Date.from(draft.now().plus(draft.valid())),
-              draft.subject(),
-              SubjectPublicKeyInfo.getInstance(draft.key().getEncoded()));
-      JcaX509ExtensionUtils utils = new JcaX509ExtensionUtils();
+      JcaX509ExtensionUtils ids = new JcaX509ExtensionUtils();
       boolean authority = issuer.isEmpty();
       int usage = authority ? KeyUsage.keyCertSign | KeyUsage.cRLSign : KeyUsage.digitalSignature;
-      builder
-          .addExtension(
-              Extension.basicConstraints,
-              true,
-              authority ? new BasicConstraints(0) : new BasicConstraints(false))
+      var constraints = authority ? new BasicConstraints(0) : new BasicConstraints(false);
+      var alternatives = new GeneralNames(names.toArray(GeneralName[]::new));
+      var own = ids.createSubjectKeyIdentifier(pair.getPublic());
+      draft
+          .addExtension(Extension.basicConstraints, true, constraints)
           .addExtension(Extension.keyUsage, true, new KeyUsage(usage))
-          .addExtension(
-              Extension.subjectAlternativeName,
-              false,
-              new GeneralNames(names.toArray(GeneralName[]::new)))
-          .addExtension(
-              Extension.subjectKeyIdentifier, false, utils.createSubjectKeyIdentifier(draft.key()));
+          .addExtension(Extension.subjectAlternativeName, false, alternatives)
+          .addExtension(Extension.subjectKeyIdentifier, false, own);
       if (issuer.isPresent()) {
-        builder
-            .addExtension(
-                Extension.authorityKeyIdentifier,
-                false,
-                utils.createAuthorityKeyIdentifier(issuer.get().getPublicKey()))
-            .addExtension(
-                Extension.extendedKeyUsage,
-                false,
-                new ExtendedKeyUsage(
-                    new KeyPurposeId[] {
-                      KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth
-                    }));
+        var above = ids.createAuthorityKeyIdentifier(issuer.get().certificate.getPublicKey());
+        KeyPurposeId[] purposes = {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
+        draft
+            .addExtension(Extension.authorityKeyIdentifier, false, above)
+            .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes));
       }
-      return new JcaX509CertificateConverter()
-          .getCertificate(builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(key)));
+      PrivateKey signing = issuer.map(a -> a.key).orElse(pair.getPrivate());
+      var signer = new JcaContentSignerBuilder("SHA256withECDSA").build(signing);
+      return new JcaX509CertificateConverter().getCertificate(draft.build(signer));
     } catch (GeneralSecurityException | IOException | OperatorCreationException e) {
       throw new IllegalStateException("cannot sign a certificate: " + e.getMessage(), e);
     }
@@ -280,57 +253,41 @@ public final class Authority {
     }
   }
 
-  /** A certificate and its key on disk, written once. */
-  private record CertificateFiles(Path directory, String name) {
-    private static final Base64.Encoder LINES =
-        Base64.getMimeEncoder(64, "\n".getBytes(StandardCharsets.US_ASCII));
-
-    private TlsFiles files() {
-      return TlsFiles.in(directory, name);
-    }
-
-    void requireAbsent() throws TlsProblem {
-      for (Path file : new Path[] {files().certificate(), files().key()}) {
-        if (Files.exists(file)) {
-          throw new TlsProblem(
-              file + " exists and is never overwritten: move it away, or write elsewhere");
-        }
+  /** Where a certificate and its key may be written, once. */
+  private static TlsFiles absent(Path directory, String name) throws TlsProblem {
+    TlsFiles files = TlsFiles.in(directory, name);
+    for (Path file : List.of(files.certificate(), files.key())) {
+      if (Files.exists(file)) {
+        throw new TlsProblem(
+            file + " exists and is never overwritten: move it away, or write elsewhere");
       }
     }
+    return files;
+  }
 
-    void write(PrivateKey key, X509Certificate certificate) throws IOException {
-      create(files().key(), "rw-------", "PRIVATE KEY", key.getEncoded());
-      try {
-        create(files().certificate(), "rw-r--r--", "CERTIFICATE", certificate.getEncoded());
-      } catch (CertificateEncodingException e) {
-        throw new IOException("the certificate cannot be written", e);
-      }
+  private static void write(TlsFiles files, PrivateKey key, X509Certificate made)
+      throws IOException {
+    create(files.key(), "rw-------", "PRIVATE KEY", key.getEncoded());
+    try {
+      create(files.certificate(), "rw-r--r--", "CERTIFICATE", made.getEncoded());
+    } catch (CertificateEncodingException e) {
+      throw new IOException("the certificate cannot be written", e);
     }
+  }
 
-    private static void create(Path file, String permissions, String label, byte[] der)
-        throws IOException {
-      String pem =
-          "-----BEGIN %s-----%n%s%n-----END %s-----%n"
-              .formatted(label, LINES.encodeToString(der), label);
-      try (FileChannel out =
-          FileChannel.open(
-              file,
-              Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-              attributes(file, permissions))) {
-        ByteBuffer bytes = ByteBuffer.wrap(pem.getBytes(StandardCharsets.US_ASCII));
-        while (bytes.hasRemaining()) {
-          out.write(bytes);
-        }
-        out.force(true);
+  private static void create(Path file, String permissions, String label, byte[] der)
+      throws IOException {
+    String pem =
+        "-----BEGIN %s-----%n%s%n-----END %1$s-----%n".formatted(label, LINES.encodeToString(der));
+    var mode = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions));
+    boolean posix = file.getFileSystem().supportedFileAttributeViews().contains("posix");
+    var once = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+    try (var out = posix ? FileChannel.open(file, once, mode) : FileChannel.open(file, once)) {
+      ByteBuffer bytes = StandardCharsets.US_ASCII.encode(pem);
+      while (bytes.hasRemaining()) {
+        out.write(bytes);
       }
-    }
-
-    private static FileAttribute<?>[] attributes(Path file, String permissions) {
-      return file.getFileSystem().supportedFileAttributeViews().contains("posix")
-          ? new FileAttribute<?>[] {
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions))
-          }
-          : new FileAttribute<?>[0];
+      out.force(true);
     }
   }
 }

@@ -64,8 +64,10 @@ public final class JsonText {
       case MessageOrBuilder message -> {
         json.writeStartObject();
         for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
-          if (!field.hasPresence() || message.hasField(field)) {
-            field(json, field.getName(), present(message.getField(field)));
+          Object said = message.getField(field);
+          boolean unspecified = said instanceof EnumValueDescriptor e && word(e).equals(NOTHING);
+          if (!unspecified && (!field.hasPresence() || message.hasField(field))) {
+            field(json, field.getName(), said);
           }
         }
         json.writeEndObject();
@@ -100,12 +102,6 @@ public final class JsonText {
     }
   }
 
-  private static Object present(Object value) {
-    return value instanceof EnumValueDescriptor word && word(word).equals(NOTHING)
-        ? Optional.empty()
-        : value;
-  }
-
   /** A value of an enum, without the name of its type. */
   public static String word(EnumValueDescriptor value) {
     String type = name(value.getType().getName()).substring(1).toUpperCase(Locale.ROOT) + "_";
@@ -117,15 +113,10 @@ public final class JsonText {
 
   private static void field(JsonGenerator json, String name, @Nullable Object value)
       throws IOException {
-    if (value instanceof Optional<?> maybe) {
-      if (maybe.isPresent()) {
-        json.writeFieldName(name);
-        write(json, maybe.get());
-      }
-      return;
+    if (!Optional.empty().equals(value)) {
+      json.writeFieldName(name);
+      write(json, value instanceof Optional<?> present ? present.orElseThrow() : value);
     }
-    json.writeFieldName(name);
-    write(json, value);
   }
 
   private static @Nullable Object get(RecordComponent part, Record object) {

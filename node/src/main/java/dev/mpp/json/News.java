@@ -30,18 +30,12 @@ public record News(JournalEntry entry, List<JournalEntry> how) {
       List<JournalEntry> before = since.computeIfAbsent(e.getService(), s -> new ArrayList<>());
       if (!e.getNews()) {
         before.add(e);
+      } else if (e.getSinceWallMillis() == 0) {
+        all.add(new News(e, List.of()));
       } else {
         long begin = e.getSinceWallMillis() - BEFORE_MILLIS;
-        boolean story = e.getSinceWallMillis() != 0;
-        all.add(
-            new News(
-                e,
-                story
-                    ? before.stream().filter(b -> b.getWallMillis() >= begin).toList()
-                    : List.of()));
-        if (story) {
-          before.clear();
-        }
+        all.add(new News(e, before.stream().filter(b -> b.getWallMillis() >= begin).toList()));
+        before.clear();
       }
     }
     return List.copyOf(all);
@@ -57,16 +51,11 @@ public record News(JournalEntry entry, List<JournalEntry> how) {
 
   /** How it came to that, an entry a line, without the time. */
   public List<String> unfolded() {
-    return how.stream()
-        .map(
-            e ->
-                PlainText.line(
-                    "#%d %s%s: %s"
-                        .formatted(
-                            e.getSequence(),
-                            e.getSubject().isEmpty() ? "" : e.getSubject() + " ",
-                            e.getKind(),
-                            e.getText())))
-        .toList();
+    return how.stream().map(News::line).toList();
+  }
+
+  private static String line(JournalEntry e) {
+    String subject = e.getSubject().isEmpty() ? "" : e.getSubject() + " ";
+    return PlainText.line("#" + e.getSequence() + " " + subject + e.getKind() + ": " + e.getText());
   }
 }

@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Whom a certificate speaks for. It is the certificate's only URI of the scheme {@code mpp} among
@@ -58,19 +59,21 @@ public record Identity(String deployment, Role role, String name) {
    * @return empty when the certificate names nobody, or more than one
    */
   public static Optional<Identity> of(X509Certificate certificate) {
-    Collection<List<?>> names;
     try {
-      names = Objects.requireNonNullElse(certificate.getSubjectAlternativeNames(), List.of());
+      List<String> own = uris(certificate).stream().filter(n -> n.startsWith("mpp:")).toList();
+      return own.size() == 1 ? parse(own.getFirst()) : Optional.empty();
     } catch (CertificateParsingException e) {
       return Optional.empty();
     }
-    List<String> uris =
-        names.stream()
-            .filter(n -> Objects.equals(n.getFirst(), URI_NAME))
-            .map(n -> String.valueOf(n.get(1)))
-            .filter(n -> n.startsWith("mpp:"))
-            .toList();
-    return uris.size() == 1 ? parse(uris.getFirst()) : Optional.empty();
+  }
+
+  /** Those among its subject alternative names. */
+  public static List<String> uris(X509Certificate certificate) throws CertificateParsingException {
+    return Stream.ofNullable(certificate.getSubjectAlternativeNames())
+        .flatMap(Collection::stream)
+        .filter(n -> Objects.equals(n.getFirst(), URI_NAME))
+        .map(n -> String.valueOf(n.get(1)))
+        .toList();
   }
 
   static Optional<Identity> parse(String uri) {

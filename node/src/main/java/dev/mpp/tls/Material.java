@@ -17,9 +17,10 @@ import java.security.cert.TrustAnchor;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Date;
 import java.util.List;
-import java.util.Set;
+import java.util.Optional;
 import java.util.stream.Stream;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
@@ -57,10 +58,8 @@ public record Material(
       try {
         return Files.readAllBytes(file);
       } catch (IOException e) {
-        throw new TlsProblem(
-            "the %s %s cannot be read (%s)"
-                .formatted(what, file, Files.exists(file) ? e : "no such file"),
-            e);
+        Object why = Files.exists(file) ? e : "no such file";
+        throw new TlsProblem("the %s %s cannot be read (%s)".formatted(what, file, why), e);
       }
     }
 
@@ -83,15 +82,14 @@ public record Material(
     X509Certificate own = chain.getFirst();
     requirePair(files.certificate(), own, files.key(), key);
     requireValid(files.certificate(), own, now);
-    Identity identity =
-        Identity.of(own)
-            .orElseThrow(
-                () ->
-                    new TlsProblem(
-                        "%s does not say whom it is of: it needs exactly one URI like mpp://DEPLOYMENT/site/NAME among its alternative names (mpp certs issue)"
-                            .formatted(files.certificate())));
-    Material material = new Material(key, chain, authority, identity);
-    requireSigned(files, material, now);
+    Optional<Identity> identity = Identity.of(own);
+    if (identity.isEmpty()) {
+      throw new TlsProblem(
+          "%s does not say whom it is of: it needs exactly one URI like mpp://DEPLOYMENT/site/NAME among its alternative names (mpp certs issue)"
+              .formatted(files.certificate()));
+    }
+    Material material = new Material(key, chain, authority, identity.get());
+    material.requireSigned(files, now);
     return material;
   }
 
@@ -106,42 +104,38 @@ public record Material(
   }
 
   static void requireValid(Path file, X509Certificate own, Instant now) throws TlsProblem {
-    if (now.isAfter(own.getNotAfter().toInstant())) {
+    Instant begin = own.getNotBefore().toInstant();
+    if (now.isAfter(end(own))) {
       throw new TlsProblem(
-          "%s expired on %s: issue a new one (mpp certs issue)"
-              .formatted(file, own.getNotAfter().toInstant()));
+          file + " expired on " + end(own) + ": issue a new one (mpp certs issue)");
     }
-    if (now.isBefore(own.getNotBefore().toInstant())) {
-      throw new TlsProblem(
-          "%s is not valid before %s: check this machine's clock"
-              .formatted(file, own.getNotBefore().toInstant()));
+    if (now.isBefore(begin)) {
+      throw new TlsProblem(file + " is not valid before " + begin + ": check this machine's clock");
     }
   }
 
-  private static void requireSigned(TlsFiles files, Material material, Instant now)
-      throws TlsProblem {
-    Set<TrustAnchor> anchors =
-        material.authority().stream().map(a -> new TrustAnchor(a, null)).collect(toSet());
-    List<X509Certificate> path =
-        material.chain().stream().filter(c -> !material.authority().contains(c)).toList();
+  private static Instant end(X509Certificate certificate) {
+    return certificate.getNotAfter().toInstant();
+  }
+
+  private void requireSigned(TlsFiles files, Instant now) throws TlsProblem {
+    var anchors = authority.stream().map(a -> new TrustAnchor(a, null)).collect(toSet());
+    List<X509Certificate> path = chain.stream().filter(c -> !authority.contains(c)).toList();
     try {
       PKIXParameters parameters = new PKIXParameters(anchors);
       parameters.setRevocationEnabled(false);
       parameters.setDate(Date.from(now));
-      var unused =
-          CertPathValidator.getInstance("PKIX")
-              .validate(CertificateFactory.getInstance("X.509").generateCertPath(path), parameters);
+      var certificates = CertificateFactory.getInstance("X.509").generateCertPath(path);
+      var unused = CertPathValidator.getInstance("PKIX").validate(certificates, parameters);
     } catch (GeneralSecurityException e) {
-      List<X509Certificate> old =
-          material.authority().stream()
-              .filter(a -> now.isAfter(a.getNotAfter().toInstant()))
-              .toList();
+      Optional<Instant> old =
+          authority.stream().map(Material::end).filter(now::isAfter).findFirst();
       throw new TlsProblem(
           old.isEmpty()
               ? "%s is not signed by the authority in %s: take the authority that signed it"
                   .formatted(files.certificate(), files.authority())
               : "the authority in %s expired on %s: make a new one (mpp certs init)"
-                  .formatted(files.authority(), old.getFirst().getNotAfter().toInstant()),
+                  .formatted(files.authority(), old.get()),
           e);
     }
   }
@@ -169,16 +163,10 @@ public record Material(
 
   /** When the first of what is needed expires. */
   public Instant expires() {
-    return Stream.concat(chain.stream(), signer().stream())
-        .map(c -> c.getNotAfter().toInstant())
-        .min(Instant::compareTo)
-        .orElseThrow();
-  }
-
-  /** The authority that signed the last of the chain; others may wait in the file, or leave it. */
-  private List<X509Certificate> signer() {
+    // The authority that signed the last of the chain; others may wait in the file, or leave it.
     var issuer = chain.getLast().getIssuerX500Principal();
-    return authority.stream().filter(a -> a.getSubjectX500Principal().equals(issuer)).toList();
+    var signer = authority.stream().filter(a -> a.getSubjectX500Principal().equals(issuer));
+    return Collections.min(Stream.concat(chain.stream(), signer).map(Material::end).toList());
   }
 
   private static boolean belong(PrivateKey key, PublicKey certified) {

@@ -3,8 +3,9 @@ package dev.mpp.tls;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.security.cert.CertificateException;
+import java.security.cert.CertificateExpiredException;
+import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.X509Certificate;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -54,9 +55,8 @@ final class PeerTrust extends X509ExtendedTrustManager {
 
     String why =
         switch (Refusal.causes(e).getLast()) {
-          case java.security.cert.CertificateExpiredException x ->
-              "expired on " + shown.getNotAfter().toInstant();
-          case java.security.cert.CertificateNotYetValidException x ->
+          case CertificateExpiredException x -> "expired on " + shown.getNotAfter().toInstant();
+          case CertificateNotYetValidException x ->
               "is not valid before " + shown.getNotBefore().toInstant();
           default -> "is not signed by this deployment's authority (" + e.getMessage() + ")";
         };
@@ -105,17 +105,14 @@ final class PeerTrust extends X509ExtendedTrustManager {
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String authType, @Nullable Socket socket)
       throws CertificateException {
-    InetSocketAddress to =
-        socket == null ? null : (InetSocketAddress) socket.getRemoteSocketAddress();
+    var to = socket == null ? null : (InetSocketAddress) socket.getRemoteSocketAddress();
     String host = to == null ? "" : to.getHostString();
-    int port = to == null ? -1 : to.getPort();
-    check(chain, authType, false, host, port);
+    check(chain, authType, false, host, to == null ? -1 : to.getPort());
   }
 
   /** Shown to clients as a hint; also of what was rotated in last. */
   @Override
   public X509Certificate[] getAcceptedIssuers() {
-    List<X509Certificate> authority = newest.get().authority();
-    return authority.toArray(X509Certificate[]::new);
+    return newest.get().authority().toArray(X509Certificate[]::new);
   }
 }

@@ -45,9 +45,8 @@ public final class Pem {
 
   private static X509Certificate certificate(Path file, byte[] der) throws TlsProblem {
     try {
-      return (X509Certificate)
-          CertificateFactory.getInstance("X.509")
-              .generateCertificate(new ByteArrayInputStream(der));
+      CertificateFactory factory = CertificateFactory.getInstance("X.509");
+      return (X509Certificate) factory.generateCertificate(new ByteArrayInputStream(der));
     } catch (CertificateException e) {
       throw new TlsProblem(file + " holds a damaged certificate", e);
     }
@@ -62,11 +61,8 @@ public final class Pem {
         return key(file, new PKCS8EncodedKeySpec(decoded(file, m.group(2))));
       }
       if (label.endsWith("PRIVATE KEY")) {
-        throw new TlsProblem(
-            file
-                + " holds a key as \""
-                + label
-                + "\"; convert it: openssl pkcs8 -topk8 -nocrypt -in OLD -out NEW");
+        String remedy = "convert it: openssl pkcs8 -topk8 -nocrypt -in OLD -out NEW";
+        throw new TlsProblem(file + " holds a key as \"" + label + "\"; " + remedy);
       }
     }
     throw new TlsProblem(file + " holds no complete private key; it has to be PEM, PKCS #8");

@@ -1,9 +1,9 @@
 package dev.mpp.tls;
 
 import java.security.cert.CertificateException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
@@ -43,11 +43,7 @@ public final class Refusal {
 
   /** The failure and what led to it, the root last; bounded. */
   public static List<Throwable> causes(Throwable failure) {
-    List<Throwable> all = new ArrayList<>();
-    for (Throwable t = failure; t != null && all.size() < 20; t = t.getCause()) {
-      all.add(t);
-    }
-    return all;
+    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(20).toList();
   }
 
   private static Optional<String> spoken(Throwable cause) {
@@ -66,12 +62,8 @@ public final class Refusal {
   /** The engine's own sentence is often only "Unexpected exception". */
   private static String root(Throwable cause) {
     Throwable t = causes(cause).getLast();
-    return t instanceof SSLException
-        ? ""
-        : " ["
-            + t.getClass().getSimpleName()
-            + (t.getMessage() == null ? "" : ": " + t.getMessage())
-            + "]";
+    String said = t.getMessage() == null ? "" : ": " + t.getMessage();
+    return t instanceof SSLException ? "" : " [" + t.getClass().getSimpleName() + said + "]";
   }
 
   private static Optional<String> said(String text) {
@@ -83,10 +75,8 @@ public final class Refusal {
       return Optional.of("it does not speak TLS");
     }
     if (lower.contains("alert")) {
-      return Optional.of(
-          "it refused the certificate shown to it, or TLS 1.3 ("
-              + text.substring(Math.max(text.lastIndexOf(' '), text.lastIndexOf(':')) + 1)
-              + ")");
+      String alert = text.substring(Math.max(text.lastIndexOf(' '), text.lastIndexOf(':')) + 1);
+      return Optional.of("it refused the certificate shown to it, or TLS 1.3 (" + alert + ")");
     }
     return lower.contains("closed") || lower.contains("failure when writing")
         ? Optional.empty()

@@ -7,17 +7,20 @@ import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.Supplier;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows the newest certificate. A handshake asks first which, then for the chain, then for the key;
- * in between the files may be replaced, so each version has its own alias, and the last few stay.
+ * Shows the newest certificate that can be used: the files are read again when the last look is
+ * {@value SiteTls#RECHECK_MILLIS} ms old, and while they are refused the one before stays. A
+ * handshake asks first which, then for the chain, then for the key; in between the files may be
+ * replaced, so each version has its own alias, and the last few stay. Thread-safe.
  */
-final class RotatingKeys extends X509ExtendedKeyManager {
+final class RotatingKeys<T extends RotatingKeys.Shown> extends X509ExtendedKeyManager {
   /** A private key and its certificate, followed by intermediate ones. */
   interface Shown {
     PrivateKey key();
@@ -25,33 +28,67 @@ final class RotatingKeys extends X509ExtendedKeyManager {
     List<X509Certificate> chain();
   }
 
-  private static final int KEPT = 4;
-
-  private final Supplier<? extends Shown> newest;
-  private final Map<String, Shown> versions = new ConcurrentSkipListMap<>();
-  private long number;
-
-  RotatingKeys(Supplier<? extends Shown> newest) {
-    this.newest = newest;
+  /** Called by one thread at a time. */
+  interface Source<T> {
+    /**
+     * Reads the files.
+     *
+     * @param good what the last look found; empty at the first one, and after a refusal
+     */
+    T read(Optional<T> good) throws TlsProblem;
   }
 
-  private synchronized @Nullable String alias(String @Nullable [] keyTypes) {
-    Shown material = newest.get();
-    String algorithm = material.key().getAlgorithm();
-    if (keyTypes == null || !Arrays.asList(keyTypes).contains(algorithm)) {
-      return null;
-    }
-    for (Map.Entry<String, Shown> known : versions.entrySet()) {
-      if (known.getValue() == material) {
-        return known.getKey();
+  private static final int KEPT = 4;
+
+  private final Source<T> source;
+  private final Map<String, T> versions = new ConcurrentHashMap<>();
+  private long number;
+  private volatile T used;
+  private @Nullable TlsProblem problem;
+  private long checkedNanos;
+
+  RotatingKeys(Source<T> source) throws TlsProblem {
+    this.source = source;
+    this.used = source.read(Optional.empty());
+    this.checkedNanos = System.nanoTime();
+  }
+
+  /** What is in use, without a look at the files. */
+  T used() {
+    return used;
+  }
+
+  /** What is in use, after a look at the files when the last one is old. */
+  synchronized T newest() {
+    long now = System.nanoTime();
+    if (now - checkedNanos >= TimeUnit.MILLISECONDS.toNanos(SiteTls.RECHECK_MILLIS)) {
+      checkedNanos = now;
+      try {
+        used = source.read(problem == null ? Optional.of(used) : Optional.empty());
+        problem = null;
+      } catch (TlsProblem e) {
+        problem = e;
       }
     }
-    String alias = "%019d".formatted(++number);
-    versions.put(alias, material);
-    while (versions.size() > KEPT) {
-      versions.remove(versions.keySet().iterator().next());
+    return used;
+  }
+
+  /** Why what is on disk now is not in use; empty when it is. */
+  synchronized Optional<String> problem() {
+    var unused = newest();
+    return Optional.ofNullable(problem).map(Throwable::getMessage);
+  }
+
+  private synchronized @Nullable String alias(String @Nullable ... keyTypes) {
+    T shown = newest();
+    if (keyTypes == null || !Arrays.asList(keyTypes).contains(shown.key().getAlgorithm())) {
+      return null;
     }
-    return alias;
+    if (!shown.equals(versions.get(Long.toString(number)))) {
+      versions.put(Long.toString(++number), shown);
+      versions.remove(Long.toString(number - KEPT));
+    }
+    return Long.toString(number);
   }
 
   @Override
@@ -63,7 +100,7 @@ final class RotatingKeys extends X509ExtendedKeyManager {
   @Override
   public @Nullable String chooseEngineServerAlias(
       String keyType, Principal @Nullable [] issuers, @Nullable SSLEngine engine) {
-    return alias(new String[] {keyType});
+    return alias(keyType);
   }
 
   @Override
@@ -75,12 +112,12 @@ final class RotatingKeys extends X509ExtendedKeyManager {
   @Override
   public @Nullable String chooseServerAlias(
       String keyType, Principal @Nullable [] issuers, @Nullable Socket socket) {
-    return alias(new String[] {keyType});
+    return alias(keyType);
   }
 
   @Override
   public String @Nullable [] getClientAliases(String keyType, Principal @Nullable [] issuers) {
-    String alias = alias(new String[] {keyType});
+    String alias = alias(keyType);
     return alias == null ? null : new String[] {alias};
   }
 

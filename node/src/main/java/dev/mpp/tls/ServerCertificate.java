@@ -6,10 +6,8 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import javax.net.ssl.X509ExtendedKeyManager;
 
 /**
@@ -18,10 +16,7 @@ import javax.net.ssl.X509ExtendedKeyManager;
  * stay, and {@link #warning} says why. Thread-safe.
  */
 public final class ServerCertificate {
-  /** What the files held, and what was made of it. */
-  private record Pair(
-      byte[] certificate, byte[] secret, PrivateKey key, List<X509Certificate> chain)
-      implements RotatingKeys.Shown {
+  private record Pair(PrivateKey key, List<X509Certificate> chain) implements RotatingKeys.Shown {
     /** Never the key. */
     @Override
     public String toString() {
@@ -32,18 +27,15 @@ public final class ServerCertificate {
   private static final Duration WARNED = Duration.ofDays(14);
 
   private final Path certificate;
-  private final Path key;
+
   private final InstantSource wall;
-  private final RotatingKeys keys = new RotatingKeys(this::newest);
-  private Pair used;
-  private Optional<String> problem = Optional.empty();
-  private long checkedNanos = System.nanoTime();
+  private final RotatingKeys<Pair> keys;
 
   private ServerCertificate(Path certificate, Path key, InstantSource wall) throws TlsProblem {
     this.certificate = certificate;
-    this.key = key;
+
     this.wall = wall;
-    this.used = read(certificate, key, wall.instant());
+    this.keys = new RotatingKeys<>(good -> read(certificate, key, wall.instant()));
   }
 
   /**
@@ -60,36 +52,20 @@ public final class ServerCertificate {
   private static Pair read(Path certificate, Path key, Instant now) throws TlsProblem {
     byte[] shown = Material.Bytes.bytes("certificate", certificate);
     byte[] secret = Material.Bytes.bytes("key", key);
-    Pair pair = new Pair(shown, secret, Pem.key(key, secret), Pem.certificates(certificate, shown));
+    Pair pair = new Pair(Pem.key(key, secret), Pem.certificates(certificate, shown));
     Material.requirePair(certificate, pair.chain().getFirst(), key, pair.key());
     Material.requireValid(certificate, pair.chain().getFirst(), now);
     return pair;
   }
 
-  private synchronized Pair newest() {
-    long now = System.nanoTime();
-    if (now - checkedNanos >= TimeUnit.MILLISECONDS.toNanos(SiteTls.RECHECK_MILLIS)) {
-      checkedNanos = now;
-      try {
-        Pair next = read(certificate, key, wall.instant());
-        boolean same =
-            Arrays.equals(next.certificate(), used.certificate())
-                && Arrays.equals(next.secret(), used.secret());
-        used = same ? used : next;
-        problem = Optional.empty();
-      } catch (TlsProblem e) {
-        problem = Optional.of(e.getMessage() + "; the one before stays in use");
-      }
-    }
-    return used;
-  }
-
   /** What a status screen has to warn of now; empty when all is well. */
-  public synchronized Optional<String> warning() {
-    Instant end = newest().chain().getFirst().getNotAfter().toInstant();
+  public Optional<String> warning() {
+    Optional<String> problem = keys.problem();
     if (problem.isPresent()) {
-      return problem.map(p -> "https: new certificate files are not used: " + p);
+      return problem.map(
+          "https: new certificate files are not used: %s; the one before stays in use"::formatted);
     }
+    Instant end = keys.used().chain().getFirst().getNotAfter().toInstant();
     return wall.instant().plus(WARNED).isBefore(end)
         ? Optional.empty()
         : Optional.of(

@@ -6,7 +6,6 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -44,20 +43,16 @@ public final class SiteTls {
   private final TlsFiles files;
   private final Identity expected;
   private final InstantSource wall;
-  private final RotatingKeys keys = new RotatingKeys(this::material);
-  private Material.@Nullable Bytes seen;
-  private volatile Material material;
-  private volatile Optional<String> problem = Optional.empty();
-  private long checkedNanos;
+  private final RotatingKeys<Material> keys;
 
-  private SiteTls(
-      TlsFiles files, Identity expected, InstantSource wall, Material.Bytes seen, Material first) {
+  /** What the files held when they were last found good. */
+  private Material.@Nullable Bytes seen;
+
+  private SiteTls(TlsFiles files, Identity expected, InstantSource wall) throws TlsProblem {
     this.files = files;
     this.expected = expected;
     this.wall = wall;
-    this.seen = seen;
-    this.material = first;
-    this.checkedNanos = System.nanoTime();
+    this.keys = new RotatingKeys<>(this::read);
   }
 
   /**
@@ -67,49 +62,30 @@ public final class SiteTls {
    */
   public static SiteTls open(TlsFiles files, Identity expected, InstantSource wall)
       throws TlsProblem {
-    Material.Bytes bytes = Material.Bytes.read(files);
-    return new SiteTls(
-        files, expected, wall, bytes, checked(files, bytes, expected, wall.instant()));
+    return new SiteTls(files, expected, wall);
   }
 
-  private static Material checked(
-      TlsFiles files, Material.Bytes bytes, Identity expected, Instant now) throws TlsProblem {
-    Material material = Material.of(files, bytes, now);
+  /**
+   * What was refused is checked again: a certificate that is not valid yet becomes good by itself.
+   */
+  private Material read(Optional<Material> good) throws TlsProblem {
+    Material.Bytes bytes = Material.Bytes.read(files);
+    if (good.isPresent() && seen != null && bytes.same(seen)) {
+      return good.get();
+    }
+    Material material = Material.of(files, bytes, wall.instant());
     if (!material.identity().equals(expected)) {
       throw new TlsProblem(
           "%s is of %s, and this is %s"
               .formatted(files.certificate(), material.identity(), expected));
     }
+    seen = bytes;
     return material;
   }
 
   /** What is in use, after a look at the files when the last one is old. */
   public Material material() {
-    synchronized (this) {
-      long now = System.nanoTime();
-      if (now - checkedNanos >= TimeUnit.MILLISECONDS.toNanos(RECHECK_MILLIS)) {
-        checkedNanos = now;
-        refresh();
-      }
-    }
-    return material;
-  }
-
-  private void refresh() {
-    try {
-      Material.Bytes before = seen;
-      seen = null;
-      Material.Bytes bytes = Material.Bytes.read(files);
-      seen = bytes;
-      // What was refused may become good by itself: a certificate that is not valid yet.
-      if (before == null || !bytes.same(before) || problem.isPresent()) {
-        material = checked(files, bytes, expected, wall.instant());
-        problem = Optional.empty();
-      }
-    } catch (TlsProblem e) {
-      problem =
-          Optional.of(e.getMessage() + "; the certificate until " + expires() + " stays in use");
-    }
+    return keys.newest();
   }
 
   /** Whom this party's certificate speaks for. */
@@ -119,13 +95,12 @@ public final class SiteTls {
 
   /** When what is in use expires. */
   public Instant expires() {
-    return material.expires();
+    return keys.used().expires();
   }
 
   /** Why what is on disk now is not in use; empty when it is. */
   public Optional<String> problem() {
-    var unused = material();
-    return problem;
+    return keys.problem().map(p -> p + "; the certificate until " + expires() + " stays in use");
   }
 
   /** Shows this party's certificate. */
@@ -192,11 +167,9 @@ public final class SiteTls {
    */
   public static Identity peer(SSLSession session) throws SSLPeerUnverifiedException {
     Certificate[] chain = session.getPeerCertificates();
-    return Optional.of(chain[0])
-        .filter(X509Certificate.class::isInstance)
-        .map(X509Certificate.class::cast)
-        .flatMap(Identity::of)
-        .orElseThrow(() -> new SSLPeerUnverifiedException("the certificate names nobody"));
+    Optional<Identity> named =
+        chain[0] instanceof X509Certificate own ? Identity.of(own) : Optional.empty();
+    return named.orElseThrow(() -> new SSLPeerUnverifiedException("the certificate names nobody"));
   }
 
   /** As {@link #peer}; empty when it showed no certificate that names anybody. */

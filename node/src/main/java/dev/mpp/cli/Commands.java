@@ -4,9 +4,7 @@ import dev.mpp.access.OrderKind;
 import dev.mpp.cli.certs.CertsCommands;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
-import dev.mpp.cli.config.ConfigDiffCommand;
-import dev.mpp.cli.config.ConfigExplainCommand;
-import dev.mpp.cli.config.ReloadCommand;
+import dev.mpp.cli.config.ConfigCommands;
 import dev.mpp.cli.dns.DnsCommand;
 import dev.mpp.cli.dns.DnsKeys;
 import dev.mpp.cli.dns.DnsQuestions;
@@ -20,26 +18,18 @@ import dev.mpp.cli.mysql.MySqlRotatePasswordCommand;
 import dev.mpp.cli.mysql.MySqlTrustCommand;
 import dev.mpp.cli.mysql.RejoinCommand;
 import dev.mpp.cli.mysql.ReleaseCommand;
-import dev.mpp.cli.order.NodeRestartCommand;
 import dev.mpp.cli.order.OrderCommand;
-import dev.mpp.cli.order.ServerSetCommand;
-import dev.mpp.cli.order.SwitchoverCommand;
-import dev.mpp.cli.order.TakeoverCommand;
+import dev.mpp.cli.order.OrderCommands;
 import dev.mpp.cli.plan.IntegrationsCommand;
 import dev.mpp.cli.plan.JournalVerifyCommand;
 import dev.mpp.cli.plan.PlanTimingCommand;
 import dev.mpp.cli.plan.SimulatePoolCommand;
-import dev.mpp.cli.show.CheckpointCommand;
-import dev.mpp.cli.show.ContextCommand;
-import dev.mpp.cli.show.IsActiveCommand;
-import dev.mpp.cli.show.ListCommand;
-import dev.mpp.cli.show.MembersCommand;
 import dev.mpp.cli.show.NamesCommand;
-import dev.mpp.cli.show.PlanFailoverCommand;
-import dev.mpp.cli.show.ReadyCommand;
-import dev.mpp.cli.show.WhyNotCommand;
+import dev.mpp.cli.show.ReadinessCommands;
+import dev.mpp.cli.show.ShowCommands;
 import dev.mpp.cli.status.StatusCommand;
 import dev.mpp.cli.status.WatchCommand;
+import dev.mpp.cli.terminal.Page;
 import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.cli.token.TokenCommands;
@@ -65,7 +55,6 @@ import picocli.CommandLine.UnmatchedArgumentException;
 
 /** The command line: every command, where help shows it, and what all have in common. */
 public final class Commands {
-  private static final int COLUMNS = 100;
 
   /** A node's line of a scenario is wider than the help of the others. */
   private static final int SIMULATION_COLUMNS = 160;
@@ -129,29 +118,23 @@ public final class Commands {
   private static final Predicate<String> HELP = word -> word.matches("--?h(elp)?|help");
   private static final String[] FIRST_AND_REST = OVERVIEW.split("----\n");
 
-  private final Cli cli;
-  private final Supplier<Object> daemon;
-
-  private Commands(Cli cli, Supplier<Object> daemon) {
-    this.cli = cli;
-    this.daemon = daemon;
-  }
-
   private static final List<String> NAMES =
       Stream.concat(
               OVERVIEW.lines().filter(l -> l.startsWith("  ")).map(l -> l.strip().split(" ")[0]),
               Stream.of("help", "names"))
           .toList();
 
-  private Object command(String name) {
+  private Commands() {}
+
+  private static Object command(String name, Cli cli, Supplier<Object> daemon) {
     return switch (name) {
       case "status" -> new StatusCommand();
       case "watch" -> new WatchCommand();
-      case "why-not" -> new WhyNotCommand();
+      case "why-not" -> new ReadinessCommands.WhyNot();
       case "journal" -> with(new JournalCommand(), new JournalVerifyCommand());
-      case "takeover" -> new TakeoverCommand();
-      case "ready" -> new ReadyCommand();
-      case "switchover" -> new SwitchoverCommand();
+      case "takeover" -> new OrderCommands.Takeover();
+      case "ready" -> new ReadinessCommands.Ready();
+      case "switchover" -> new OrderCommands.Switchover();
       case "init" -> new InitCommand(cli);
       case "mysql" ->
           group(
@@ -160,49 +143,49 @@ public final class Commands {
               new MySqlTrustCommand(cli),
               new MySqlRotatePasswordCommand(cli),
               new MySqlCheckCommand(cli));
-      case "node" -> orders(name, with(daemon.get(), new NodeRestartCommand()));
-      case "list" -> new ListCommand();
+      case "node" -> with(with(daemon.get(), new OrderCommands.RestartNode()), orders(name, cli));
+      case "list" -> new ShowCommands.Rows();
       case "plan" ->
           group(
               "Computes what would happen, before it does.",
               new PlanTimingCommand(),
-              new PlanFailoverCommand());
-      case "is-active" -> new IsActiveCommand();
-      case "checkpoint" -> new CheckpointCommand();
-      case "site" -> orders(name, "Keeps a site from taking roles, and lets it again.");
-      case "drill" -> new DrillCommand(cli);
+              new ReadinessCommands.PlanFailover());
+      case "is-active" -> new ShowCommands.IsActive();
+      case "checkpoint" -> new ShowCommands.Checkpoint();
+      case "site" -> group("Keeps a site from taking roles, and lets it again.", orders(name, cli));
+      case "drill" -> new DrillCommand();
       case "rejoin" -> new RejoinCommand(cli);
       case "errant" -> new ErrantCommand(cli);
       case "server" ->
-          orders(
-              name,
-              "Overrides what MPP thinks of one MySQL server, and ends that.",
-              new ServerSetCommand());
+          group("Overrides what MPP thinks of one MySQL server, and ends that.", orders(name, cli))
+              .addSubcommand(new OrderCommands.SetServer());
       case "certs" ->
           group(
               "Makes and checks certificates, for those without a PKI; needs no node.",
               new CertsCommands.Init(),
               new CertsCommands.Issue(),
               new CertsCommands.Check());
-      case "reload" -> new ReloadCommand();
+      case "reload" -> new ConfigCommands.Reload();
       case "config" ->
           group(
               "Explains the keys of mpp.yml, and compares what the sites run with.",
-              new ConfigExplainCommand(),
-              new ConfigDiffCommand());
-      case "observe" -> orders(name, "Orders about services that MPP only watches.");
+              new ConfigCommands.Explain(),
+              new ConfigCommands.Diff());
+      case "observe" -> group("Orders about services that MPP only watches.", orders(name, cli));
       case "release" -> new ReleaseCommand(cli);
       case "member" ->
-          orders(name, "Lists and changes the voters of the ledger.", new MembersCommand());
-      case "twin" -> orders(name, "Orders about the two instances of a site.");
-      case "notify" -> orders(name, "Tests who is told of events (notify: in mpp.yml).");
+          group("Lists and changes the voters of the ledger.", orders(name, cli))
+              .addSubcommand(new ShowCommands.Members());
+      case "twin" -> group("Orders about the two instances of a site.", orders(name, cli));
+      case "notify" ->
+          group("Tests who is told of events (notify: in mpp.yml).", orders(name, cli));
       case "token" ->
           group(
               "Says who may log in to the dashboard and the HTTP API of a site.",
               new TokenCommands.Add(),
               new TokenCommands.Show(),
               new TokenCommands.Remove());
-      case "context" -> new ContextCommand();
+      case "context" -> new ShowCommands.Deployments();
       case "integrations" -> new IntegrationsCommand();
       case "help" -> new HelpCommand();
       case "names" -> new NamesCommand(cli);
@@ -220,22 +203,16 @@ public final class Commands {
                   "Plays what-if scenarios on this machine; needs no node.",
                   new SimulatePoolCommand())
               .setUsageHelpWidth(SIMULATION_COLUMNS);
-      default -> OrderCommand.named(name, cli);
+      default -> orders(name, cli)[0];
     };
   }
 
-  /** A command whose subcommands are the orders that begin with its name, and these. */
-  private CommandLine orders(String name, String description, Object... subcommands) {
-    return with(orders(name, group(description)), subcommands);
-  }
-
-  private CommandLine orders(String name, CommandLine parent) {
-    for (OrderKind kind : OrderKind.values()) {
-      if (kind.command().size() == 2 && kind.command().getFirst().equals(name)) {
-        parent.addSubcommand(OrderCommand.named(String.join(" ", kind.command()), cli));
-      }
-    }
-    return parent;
+  /** The commands of the orders that begin with this word. */
+  private static Object[] orders(String word, Cli cli) {
+    return Stream.of(OrderKind.values())
+        .filter(kind -> kind.command().indexOf(word) == 0)
+        .map(kind -> new OrderCommand(kind, cli).line())
+        .toArray();
   }
 
   private static CommandLine with(Object command, Object... subcommands) {
@@ -269,12 +246,12 @@ public final class Commands {
   public static CommandLine commandLine(
       Terminal terminal, Supplier<Object> daemon, String... words) {
     Cli cli = new Cli(terminal);
-    Commands commands = new Commands(cli, daemon);
+
     CommandLine all = new CommandLine(cli);
     Set<String> named = named(List.of(words));
     NAMES.stream()
         .filter(name -> named.isEmpty() || named.contains(name))
-        .forEach(name -> all.addSubcommand(name, commands.command(name)));
+        .forEach(name -> all.addSubcommand(name, command(name, cli, daemon)));
     widen(all);
     UsageMessageSpec help = all.getCommandSpec().usageMessage();
     help.abbreviateSynopsis(true);
@@ -286,15 +263,9 @@ public final class Commands {
         order.indexOf(UsageMessageSpec.SECTION_KEY_PARAMETER_LIST_HEADING),
         UsageMessageSpec.SECTION_KEY_COMMAND_LIST);
     help.sectionKeys(order);
+    String count = "\nAll " + (NAMES.size() - 2) + " commands: mpp help all\n";
     help.sectionMap()
-        .put(
-            UsageMessageSpec.SECTION_KEY_COMMAND_LIST,
-            h ->
-                "\n"
-                    + FIRST_AND_REST[0]
-                    + "\nAll "
-                    + (NAMES.size() - 2)
-                    + " commands: mpp help all\n");
+        .put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, h -> "\n" + FIRST_AND_REST[0] + count);
     if (Stream.of(words).anyMatch(HELP)) {
       explainConnectionOnce(all);
     }
@@ -368,7 +339,7 @@ public final class Commands {
   /** Help has 100 columns, or more where a command wants more. */
   private static void widen(CommandLine command) {
     var usage = command.getCommandSpec().usageMessage();
-    usage.width(Math.max(COLUMNS, usage.width()));
+    usage.width(Math.max(Page.COLUMNS, usage.width()));
     command.getSubcommands().values().forEach(Commands::widen);
   }
 

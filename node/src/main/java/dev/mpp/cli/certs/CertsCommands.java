@@ -38,7 +38,7 @@ public abstract class CertsCommands extends Subcommand {
     try {
       return run() ? 0 : CliFailure.REFUSED;
     } catch (TlsProblem | IllegalArgumentException e) {
-      throw CliFailure.refused(String.valueOf(e.getMessage()));
+      throw CliFailure.refused(e.getMessage());
     } catch (IOException e) {
       throw CliFailure.refused("cannot read or write: " + e);
     }
@@ -77,13 +77,10 @@ public abstract class CertsCommands extends Subcommand {
       if (!deployment.matches("[a-z]([a-z0-9-]{0,61}[a-z0-9])?")) {
         throw CliFailure.refused(
             "no mpp.yml can name a deployment \"%s\": lower-case letters, digits and hyphens, a letter first, at most 63"
-                .formatted(Text.clean(deployment)));
+                .formatted(deployment));
       }
       Authority made = Authority.init(directory, deployment, Duration.ofDays(days), now);
-      terminal()
-          .print(
-              "authority of %s until %s in %s%n"
-                  .formatted(made.deployment(), made.expires(), directory));
+      line("authority of %s until %s in %s", made.deployment(), made.expires(), directory);
       return true;
     }
   }
@@ -96,13 +93,13 @@ public abstract class CertsCommands extends Subcommand {
         "Copy them with authority.crt to where they are used; a running node takes them within"
             + " seconds.",
       },
-      footer = {
-        "",
-        "Examples:",
-        "  mpp certs issue /root/mpp-authority --site site1 --address 10.1.0.10",
-        "  mpp certs issue /root/mpp-authority --operator ann --days 90",
-        "  mpp certs issue /root/mpp-authority --site site1 --out /root/next    # to replace one",
-      })
+      footer =
+          """
+
+          Examples:
+            mpp certs issue /root/mpp-authority --site site1 --address 10.1.0.10
+            mpp certs issue /root/mpp-authority --operator ann --days 90
+            mpp certs issue /root/mpp-authority --site site1 --out /root/next    # to replace one""")
   public static final class Issue extends CertsCommands {
     @Parameters(paramLabel = "DIR", description = "The authority's directory.")
     private Path directory = Path.of(".");
@@ -144,13 +141,12 @@ public abstract class CertsCommands extends Subcommand {
         throw CliFailure.usage("mpp certs issue needs --site NAME or --operator NAME, one of them");
       }
       Authority authority = Authority.open(directory);
-      Identity identity =
-          site.isPresent()
-              ? Identity.site(authority.deployment(), site.get())
-              : Identity.operator(authority.deployment(), operator.orElseThrow());
+      Identity.Role role = site.isPresent() ? Identity.Role.SITE : Identity.Role.OPERATOR;
+      String name = site.or(() -> operator).orElseThrow();
+      Identity identity = new Identity(authority.deployment(), role, name);
       TlsFiles made =
           authority.issue(identity, addresses, Duration.ofDays(days), now, out.orElse(directory));
-      terminal().print("%s: %s, %s%n".formatted(identity, made.certificate(), made.key()));
+      line("%s: %s, %s", identity, made.certificate(), made.key());
       return true;
     }
   }
@@ -162,10 +158,11 @@ public abstract class CertsCommands extends Subcommand {
             + " theirs and nobody else can read it, and that the authority (authority.crt beside them)"
             + " signed them.",
       },
-      footer = {
-        "",
-        "Exit status: 0 usable, 1 something is wrong, 2 wrong usage. An end within 30 days is a warning.",
-      })
+      footer =
+          """
+
+          Exit status: 0 usable, 1 something is wrong, 2 wrong usage. An end within 30 days is a \
+          warning.""")
   public static final class Check extends CertsCommands {
     private static final Duration SOON = Duration.ofDays(30);
 
@@ -185,14 +182,12 @@ public abstract class CertsCommands extends Subcommand {
     boolean run() throws IOException {
       boolean good = true;
       for (Path file : certificates()) {
-        String verdict;
         try {
-          verdict = verdict(file);
+          line("%s: %s", file, verdict(file));
         } catch (TlsProblem e) {
           good = false;
-          verdict = "WRONG: " + Text.clean(String.valueOf(e.getMessage()));
+          line("%s: WRONG: %s", file, Text.clean(String.valueOf(e.getMessage())));
         }
-        terminal().print(file + ": " + verdict + "\n");
       }
       return good;
     }

@@ -2,15 +2,26 @@ package dev.mpp.cli.client;
 
 import dev.mpp.access.OrderKind;
 import dev.mpp.cli.terminal.Terminal;
+import dev.mpp.proto.v1.OperatorGrpc.OperatorBlockingStub;
 import dev.mpp.proto.v1.Order;
 import dev.mpp.proto.v1.OrderAnswer;
 import dev.mpp.proto.v1.OrderAnswer.Outcome;
 import dev.mpp.proto.v1.OrderReply;
+import dev.mpp.proto.v1.SwitchoverEnd;
+import dev.mpp.proto.v1.SwitchoverEvent;
+import dev.mpp.proto.v1.SwitchoverRequest;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.io.PrintWriter;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 
-/** Orders, and what became of them. */
+/** Orders, switchovers among them, and what became of them. */
 public final class Answers {
   /** A little more than it takes until an observed server is asked for everything again. */
   private static final long LOOKS_AGAIN = TimeUnit.SECONDS.toNanos(13);
@@ -48,20 +59,18 @@ public final class Answers {
       // A question may be asked twice; whether an order was carried out may be unknown.
       return nodes.ask(stub -> stub.preview(order));
     }
-    long seconds = seconds(OrderKind.of(order));
-    return nodes.order(
-        stub ->
-            (seconds == 0 ? stub : stub.withDeadlineAfter(seconds, TimeUnit.SECONDS)).give(order));
+    return nodes.order(stub -> patient(stub, OrderKind.of(order)).give(order));
   }
 
-  /** How long an answer may take; 0: as long as any. */
-  private static long seconds(OrderKind kind) {
+  /** Some answers take longer than {@code --timeout} allows. */
+  private static OperatorBlockingStub patient(OperatorBlockingStub stub, OrderKind kind) {
     return switch (kind) {
       // What a new voter may need to catch up, and the way back.
-      case ADD_MEMBER, REMOVE_MEMBER, REPLACE_MEMBER -> 30;
+      case ADD_MEMBER, REMOVE_MEMBER, REPLACE_MEMBER ->
+          stub.withDeadlineAfter(30, TimeUnit.SECONDS);
       // The longest deadline of a target, and a moment.
-      case TEST_NOTIFY -> 65;
-      default -> 0;
+      case TEST_NOTIFY -> stub.withDeadlineAfter(65, TimeUnit.SECONDS);
+      default -> stub;
     };
   }
 
@@ -73,7 +82,7 @@ public final class Answers {
     }
     accepted.forEach(a -> terminal.out().println((dryRun ? "  " : "OK: ") + a.getText()));
     reply.getWarningsList().forEach(w -> terminal.out().println("WARNING: " + w));
-    terminal.out().flush();
+
     unlessRefused(reply);
   }
 
@@ -88,5 +97,46 @@ public final class Answers {
     if (!refused.isEmpty()) {
       throw CliFailure.refused(refused);
     }
+  }
+
+  /**
+   * Orders a switchover, or joins one, and follows it to its end. A node that is lost on the way is
+   * no end: another one goes on to tell.
+   *
+   * @param what gets an id of its own here
+   * @param told of each event as it comes, the end included
+   */
+  public static SwitchoverEnd switchover(
+      Cli cli, SwitchoverRequest.Builder what, Consumer<SwitchoverEvent> told) {
+    SwitchoverRequest request = what.setId(UUID.randomUUID().toString()).build();
+    while (true) {
+      Optional<SwitchoverEnd> end = cli.nodes().on(stub -> end(stub.switchover(request), told));
+      if (end.isPresent()) {
+        return end.get();
+      }
+      PrintWriter err = cli.terminal().err();
+      err.println("mpp: the asked node was lost; asking on (move " + request.getId() + ")");
+    }
+  }
+
+  /** Empty when the node is lost before it. */
+  private static Optional<SwitchoverEnd> end(
+      Iterator<SwitchoverEvent> events, Consumer<SwitchoverEvent> told) {
+    boolean any = false;
+    try {
+      while (events.hasNext()) {
+        any = true;
+        SwitchoverEvent e = events.next();
+        told.accept(e);
+        if (e.hasEnd()) {
+          return Optional.of(e.getEnd());
+        }
+      }
+    } catch (StatusRuntimeException e) {
+      if (!any || e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
+        throw e;
+      }
+    }
+    return Optional.empty();
   }
 }

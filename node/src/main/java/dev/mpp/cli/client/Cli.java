@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.Writer;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
@@ -28,24 +29,31 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     versionProvider = Cli.Version.class,
     synopsisSubcommandLabel = "COMMAND",
-    footer = {
-      "",
-      "Every command asks one node; its site's snapshot includes what the other sites told it.",
-      "Which one, and with which certificate, is said once: mpp context.",
-      "Exit status: 0 done, 1 refused, 2 wrong usage, 3 no node can be reached, or an order was not"
-          + " answered.",
-      "",
-      "Examples:",
-      "  mpp status",
-      "  mpp why-not db.example.com site2",
-      "  mpp --node 10.1.0.10:7402 --node 10.2.0.10:7402 list",
-      "  mpp recover 10.1.0.2:3306 --reason \"disk replaced\"",
-      "  mpp server set 10.1.0.2:3306 --weight 0 --for 2h --reason \"slow disk\"",
-      "  mpp switchover db.example.com --to site2 --reason \"rack maintenance\"",
-      "  mpp pause --reason \"switch firmware\"",
-      "Every command explains itself: mpp COMMAND --help.",
-    })
+    footer =
+        """
+
+        Every command asks one node; its site's snapshot includes what the other sites told it.
+        Which one, and with which certificate, is said once: mpp context.
+        Exit status: 0 done, 1 refused, 2 wrong usage, 3 no node can be reached, or an order was \
+        not answered.
+
+        Examples:
+          mpp status
+          mpp why-not db.example.com site2
+          mpp --node 10.1.0.10:7402 --node 10.2.0.10:7402 list
+          mpp recover 10.1.0.2:3306 --reason "disk replaced"
+          mpp server set 10.1.0.2:3306 --weight 0 --for 2h --reason "slow disk"
+          mpp switchover db.example.com --to site2 --reason "rack maintenance"
+          mpp pause --reason "switch firmware"
+        Every command explains itself: mpp COMMAND --help.""")
 public final class Cli implements Runnable {
+
+  /** What every screen says as long as it is so. */
+  public static final String INSECURE =
+      "INSECURE: sites and operators are not authenticated and nothing is encrypted.";
+
+  private static final Map<Character, Long> SECONDS =
+      Map.of('s', 1L, 'm', 60L, 'h', 3_600L, 'd', 86_400L);
 
   private final Terminal terminal;
 
@@ -85,7 +93,7 @@ public final class Cli implements Runnable {
   /** For listings that other programs read: what a screen shows on top goes to the error stream. */
   public void warnInsecure(StatusReply reply) {
     if (reply.getInsecure()) {
-      terminal.err().println("mpp: " + OptionValues.INSECURE);
+      terminal.err().println("mpp: " + INSECURE);
     }
   }
 
@@ -93,6 +101,19 @@ public final class Cli implements Runnable {
     if (value < 1) {
       throw CliFailure.usage(option + " " + value + " is less than 1");
     }
+  }
+
+  /** {@code 90s}, {@code 30m}, {@code 2h}, {@code 3d}; 1 s to 30 days. */
+  public static long seconds(String option, String word) {
+    if (!word.matches("[0-9]{1,7}[smhd]")) {
+      throw CliFailure.usage(option + " " + word + " is not a duration; write 90s, 30m, 2h or 3d");
+    }
+    int unit = word.length() - 1;
+    long seconds = Long.parseLong(word, 0, unit, 10) * SECONDS.getOrDefault(word.charAt(unit), 0L);
+    if (seconds < 1 || seconds > 30 * 86_400L) {
+      throw CliFailure.usage(option + " " + word + " is outside 1s to 30d");
+    }
+    return seconds;
   }
 
   @Override
@@ -112,7 +133,7 @@ public final class Cli implements Runnable {
     private static final String WRITTEN_BY_MAVEN =
         "/META-INF/maven/dev.mpp/mpp-node/pom.properties";
 
-    @java.lang.Override
+    @Override
     public String[] getVersion() throws IOException {
       Properties build = new Properties();
       try (InputStream in = Version.class.getResourceAsStream(WRITTEN_BY_MAVEN)) {

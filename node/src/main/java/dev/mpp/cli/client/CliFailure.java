@@ -5,8 +5,11 @@ import dev.mpp.proto.v1.OrderAnswer;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
-/** Ends a command with lines on the error stream, and an exit status. */
+/**
+ * Ends a command with lines on the error stream, which are made plain there, and an exit status.
+ */
 public final class CliFailure extends RuntimeException {
   /** Exit status: refused, or the answer is no. */
   public static final int REFUSED = 1;
@@ -24,18 +27,14 @@ public final class CliFailure extends RuntimeException {
   /** Of a refused order; the message has all of them. */
   private final transient List<OrderAnswer> reasons;
 
-  private CliFailure(int exitCode, String message) {
-    this(exitCode, message, List.of());
-  }
-
-  private CliFailure(int exitCode, String message, List<OrderAnswer> reasons) {
-    super(message);
+  private CliFailure(int exitCode, @Nullable String message, List<OrderAnswer> reasons) {
+    super(String.valueOf(message));
     this.exitCode = exitCode;
     this.reasons = reasons;
   }
 
-  public static CliFailure refused(String message) {
-    return new CliFailure(REFUSED, message);
+  public static CliFailure refused(@Nullable String message) {
+    return new CliFailure(REFUSED, message, List.of());
   }
 
   /** Of an order: a line for each reason, and its remedy below it. */
@@ -44,12 +43,12 @@ public final class CliFailure extends RuntimeException {
     return new CliFailure(REFUSED, "refused: " + all, reasons);
   }
 
-  public static CliFailure usage(String message) {
-    return new CliFailure(USAGE, message);
+  public static CliFailure usage(@Nullable String message) {
+    return new CliFailure(USAGE, message, List.of());
   }
 
   public static CliFailure unreachable(String message) {
-    return new CliFailure(UNREACHABLE, message);
+    return new CliFailure(UNREACHABLE, message, List.of());
   }
 
   public int exitCode() {

@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
@@ -73,7 +72,41 @@ final class Connection {
       description = "How long to wait for each node's answer (default: ${DEFAULT-VALUE}).")
   private int timeoutSeconds = 5;
 
-  @Mixin private Certificates certificates = new Certificates();
+  // The operator's own certificate; without one, plaintext, for nodes on this machine.
+
+  @Option(
+      names = "--tls",
+      paramLabel = "DIR",
+      scope = ScopeType.INHERIT,
+      defaultValue = "${env:MPP_TLS}",
+      description =
+          "Directory with your certificate: operator-NAME.crt and .key (one of them), authority.crt"
+              + " (default: environment MPP_TLS).")
+  private Optional<Path> directory = Optional.empty();
+
+  @Option(
+      names = "--tls-cert",
+      paramLabel = "FILE",
+      scope = ScopeType.INHERIT,
+      defaultValue = "${env:MPP_TLS_CERT}",
+      description = "Your certificate, PEM, in place of the directory's (MPP_TLS_CERT).")
+  private Optional<Path> certificate = Optional.empty();
+
+  @Option(
+      names = "--tls-key",
+      paramLabel = "FILE",
+      scope = ScopeType.INHERIT,
+      defaultValue = "${env:MPP_TLS_KEY}",
+      description = "Its key, PEM, PKCS #8 (MPP_TLS_KEY).")
+  private Optional<Path> key = Optional.empty();
+
+  @Option(
+      names = "--tls-authority",
+      paramLabel = "FILE",
+      scope = ScopeType.INHERIT,
+      defaultValue = "${env:MPP_TLS_AUTHORITY}",
+      description = "Who signs the sites' certificates, PEM (MPP_TLS_AUTHORITY).")
+  private Optional<Path> authority = Optional.empty();
 
   /** The file, whether it exists or not. */
   Contexts contexts() {
@@ -86,143 +119,87 @@ final class Connection {
 
   Nodes nodes(PrintWriter err) {
     Cli.positive("--timeout", timeoutSeconds);
-    Map<String, String> environment = System.getenv();
-    String here = environment.getOrDefault("MPP_NODE", "");
-    Optional<Context> chosen =
-        context.isEmpty()
-            ? nodes.isEmpty() && here.isEmpty() ? usual(environment) : Optional.empty()
-            : Optional.of(contexts().named(context));
-    List<String> asked =
-        !nodes.isEmpty()
-            ? nodes
-            : chosen
-                .map(Context::nodes)
-                .orElseGet(() -> List.of((here.isEmpty() ? HERE : here).split(",")));
-    ChannelCredentials credentials = certificates.credentials(chosen.flatMap(Context::tls));
-    return new Nodes(
-        asked.stream().map(Nodes.Address::parse).toList(), timeoutSeconds, credentials, err);
+    String here = System.getenv().getOrDefault("MPP_NODE", "");
+    Optional<Context> chosen = chosen(!nodes.isEmpty() || !here.isEmpty());
+    List<String> usual = List.of((here.isEmpty() ? HERE : here).split(","));
+    List<String> asked = nodes.isEmpty() ? chosen.map(Context::nodes).orElse(usual) : nodes;
+    ChannelCredentials credentials = credentials(directory.or(() -> chosen.flatMap(Context::tls)));
+    List<Nodes.Address> addresses = asked.stream().map(Nodes.Address::parse).toList();
+    return new Nodes(addresses, timeoutSeconds * 1_000L, credentials, err);
   }
 
   /** The library that reads the file is not there for a quick status, which has none. */
-  private Optional<Context> usual(Map<String, String> environment) {
-    String named = environment.getOrDefault("MPP_CONTEXT", "");
+  private Optional<Context> chosen(boolean nodesAreNamed) {
+    if (context.isEmpty() && nodesAreNamed) {
+      return Optional.empty();
+    }
+    String named = context.isEmpty() ? System.getenv().getOrDefault("MPP_CONTEXT", "") : context;
     if (!named.isEmpty()) {
       return Optional.of(contexts().named(named));
     }
     return Files.exists(path()) ? contexts().chosen() : Optional.empty();
   }
 
-  /** The operator's own certificate; without one, plaintext, for nodes on this machine. */
-  static final class Certificates {
-    @Option(
-        names = "--tls",
-        paramLabel = "DIR",
-        scope = ScopeType.INHERIT,
-        defaultValue = "${env:MPP_TLS}",
-        description =
-            "Directory with your certificate: operator-NAME.crt and .key (one of them), authority.crt"
-                + " (default: environment MPP_TLS).")
-    private Optional<Path> directory = Optional.empty();
-
-    @Option(
-        names = "--tls-cert",
-        paramLabel = "FILE",
-        scope = ScopeType.INHERIT,
-        defaultValue = "${env:MPP_TLS_CERT}",
-        description = "Your certificate, PEM, in place of the directory's (MPP_TLS_CERT).")
-    private Optional<Path> certificate = Optional.empty();
-
-    @Option(
-        names = "--tls-key",
-        paramLabel = "FILE",
-        scope = ScopeType.INHERIT,
-        defaultValue = "${env:MPP_TLS_KEY}",
-        description = "Its key, PEM, PKCS #8 (MPP_TLS_KEY).")
-    private Optional<Path> key = Optional.empty();
-
-    @Option(
-        names = "--tls-authority",
-        paramLabel = "FILE",
-        scope = ScopeType.INHERIT,
-        defaultValue = "${env:MPP_TLS_AUTHORITY}",
-        description = "Who signs the sites' certificates, PEM (MPP_TLS_AUTHORITY).")
-    private Optional<Path> authority = Optional.empty();
-
-    /**
-     * A node must show the certificate of a site of the operator's own deployment.
-     *
-     * @param usual the directory when none is given
-     */
-    ChannelCredentials credentials(Optional<Path> usual) {
-      Optional<TlsFiles> files = files(directory.or(() -> usual));
-      if (files.isEmpty()) {
-        return InsecureChannelCredentials.create();
-      }
-      try {
-        Identity own = Material.load(files.get(), InstantSource.system().instant()).identity();
-        SiteTls tls = SiteTls.open(files.get(), own, InstantSource.system());
-        return TlsChannelCredentials.newBuilder()
-            .keyManager(tls.keys())
-            .trustManager(tls.trust(PeerRule.anySite(own.deployment())))
-            .build();
-      } catch (TlsProblem e) {
-        throw CliFailure.usage(String.valueOf(e.getMessage()));
-      }
+  /**
+   * A node must show the certificate of a site of the operator's own deployment.
+   *
+   * @param folder has the files that no option names
+   */
+  private ChannelCredentials credentials(Optional<Path> folder) {
+    if (folder.isEmpty() && certificate.isEmpty() && key.isEmpty() && authority.isEmpty()) {
+      return InsecureChannelCredentials.create();
     }
-
-    private Optional<TlsFiles> files(Optional<Path> folder) {
-      if (folder.isEmpty() && certificate.isEmpty() && key.isEmpty() && authority.isEmpty()) {
-        return Optional.empty();
-      }
-      Optional<TlsFiles> there =
-          folder.map(d -> TlsFiles.in(d, certificate.isPresent() ? "operator" : only(d)));
-      return Optional.of(
-          new TlsFiles(
-              given("--tls-cert", certificate.or(() -> there.map(TlsFiles::certificate))),
-              given("--tls-key", key.or(() -> there.map(TlsFiles::key))),
-              given("--tls-authority", authority.or(() -> there.map(TlsFiles::authority)))));
+    Optional<TlsFiles> there =
+        folder.map(d -> TlsFiles.in(d, certificate.isPresent() ? "operator" : only(d)));
+    TlsFiles files =
+        new TlsFiles(
+            given("--tls-cert", certificate, there.map(TlsFiles::certificate)),
+            given("--tls-key", key, there.map(TlsFiles::key)),
+            given("--tls-authority", authority, there.map(TlsFiles::authority)));
+    try {
+      Identity own = Material.load(files, InstantSource.system().instant()).identity();
+      SiteTls tls = SiteTls.open(files, own, InstantSource.system());
+      return TlsChannelCredentials.newBuilder()
+          .keyManager(tls.keys())
+          .trustManager(tls.trust(PeerRule.anySite(own.deployment())))
+          .build();
+    } catch (TlsProblem e) {
+      throw CliFailure.usage(e.getMessage());
     }
+  }
 
-    private static Path given(String option, Optional<Path> file) {
-      return file.orElseThrow(
-          () ->
-              CliFailure.usage(
-                  option
-                      + " is missing: certificate, key and authority belong together (or --tls DIR)"));
-    }
+  private static Path given(String option, Optional<Path> named, Optional<Path> there) {
+    String missing = " is missing: certificate, key and authority belong together (or --tls DIR)";
+    return named.or(() -> there).orElseThrow(() -> CliFailure.usage(option + missing));
+  }
 
-    /** The name, without its ending, of the only operator's certificate in a directory. */
-    private static String only(Path directory) {
-      try (Stream<Path> files = Files.list(directory)) {
-        List<String> names =
-            files
-                .map(f -> f.getFileName().toString())
-                .filter(n -> n.startsWith("operator-") && n.endsWith(".crt"))
-                .sorted()
-                .toList();
-        if (names.size() != 1) {
-          throw CliFailure.usage(
-              "--tls "
-                  + directory
-                  + (names.isEmpty()
-                      ? " holds no operator-NAME.crt (mpp certs issue DIR --operator NAME)"
-                      : " holds several operators, name one with --tls-cert and --tls-key"));
-        }
-        return names.getFirst().replaceFirst("\\.crt$", "");
-      } catch (IOException e) {
-        throw CliFailure.usage("--tls " + directory + " cannot be read: " + e.getMessage());
+  /** The name, without its ending, of the only operator's certificate in a directory. */
+  private static String only(Path directory) {
+    try (Stream<Path> files = Files.list(directory)) {
+      List<String> names =
+          files
+              .map(f -> f.getFileName().toString())
+              .filter(n -> n.startsWith("operator-") && n.endsWith(".crt"))
+              .sorted()
+              .toList();
+      if (names.size() != 1) {
+        String holds =
+            names.isEmpty()
+                ? "no operator-NAME.crt (mpp certs issue DIR --operator NAME)"
+                : "several operators, name one with --tls-cert and --tls-key";
+        throw CliFailure.usage("--tls " + directory + " holds " + holds);
       }
+      return names.getFirst().replaceFirst("\\.crt$", "");
+    } catch (IOException e) {
+      throw CliFailure.usage("--tls " + directory + " cannot be read: " + e.getMessage());
     }
   }
 
   /** {@code ~/.config/mpp/contexts.yml}, or below {@code XDG_CONFIG_HOME}. */
   static Path usualFile(Map<String, String> environment) {
     String configured = environment.getOrDefault("XDG_CONFIG_HOME", "");
-    Path base =
-        configured.isEmpty()
-            ? Path.of(
-                environment.getOrDefault("HOME", System.getProperty("user.home", "/")), ".config")
-            : Path.of(configured);
-    return base.resolve("mpp").resolve("contexts.yml");
+    String home = environment.getOrDefault("HOME", System.getProperty("user.home", "/"));
+    Path base = configured.isEmpty() ? Path.of(home, ".config") : Path.of(configured);
+    return base.resolve("mpp", "contexts.yml");
   }
 }

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
-import dev.mpp.cli.terminal.Text;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
-import java.util.stream.Collectors;
 
 /**
  * The deployments that an operator works with, by name.
@@ -42,7 +40,7 @@ public record Contexts(Path file, String current, List<Context> all) {
       JsonNode root = new ObjectMapper(new YAMLFactory()).readTree(Files.readString(file));
       only(file, "", root, List.of("current", "contexts"));
       List<Context> all = new ArrayList<>();
-      for (Map.Entry<String, JsonNode> e : root.path("contexts").properties()) {
+      for (var e : root.path("contexts").properties()) {
         all.add(context(file, e.getKey(), e.getValue()));
       }
       return new Contexts(file, root.path("current").asText(""), List.copyOf(all));
@@ -55,42 +53,31 @@ public record Contexts(Path file, String current, List<Context> all) {
 
   private static Context context(Path file, String name, JsonNode c) {
     only(file, name + ": ", c, List.of("nodes", "tls"));
-    List<String> nodes = new ArrayList<>();
-    c.path("nodes").forEach(n -> nodes.add(n.asText()));
+    List<String> nodes = c.path("nodes").valueStream().map(JsonNode::asText).toList();
     if (nodes.isEmpty()) {
       throw CliFailure.usage(file + ": " + name + " needs nodes: [HOST:PORT, …]");
     }
     return new Context(
-        name,
-        List.copyOf(nodes),
-        c.has("tls") ? Optional.of(Path.of(c.get("tls").asText())) : Optional.empty());
+        name, nodes, Optional.ofNullable(c.get("tls")).map(t -> Path.of(t.asText())));
   }
 
   private static void only(Path file, String where, JsonNode node, List<String> keys) {
     for (Map.Entry<String, JsonNode> e : node.properties()) {
       if (!keys.contains(e.getKey())) {
-        throw CliFailure.usage(
-            "%s: %s%s is unknown; there is %s"
-                .formatted(file, where, Text.clean(e.getKey()), String.join(", ", keys)));
+        String there = String.join(", ", keys);
+        throw CliFailure.usage(file + ": " + where + e.getKey() + " is unknown; there is " + there);
       }
     }
   }
 
   /** The one of that name. */
   public Context named(String name) {
-    return all.stream()
-        .filter(c -> c.name().equals(name))
-        .findFirst()
-        .orElseThrow(
-            () ->
-                CliFailure.usage(
-                    "there is no context " + Text.clean(name) + " in " + file + there()));
-  }
-
-  private String there() {
-    return all.isEmpty()
-        ? ", which has none"
-        : "; there is " + all.stream().map(Context::name).collect(Collectors.joining(", "));
+    List<String> names = all.stream().map(Context::name).toList();
+    if (!names.contains(name)) {
+      String there = all.isEmpty() ? ", which has none" : "; there is " + String.join(", ", names);
+      throw CliFailure.usage("there is no context " + name + " in " + file + there);
+    }
+    return all.get(names.indexOf(name));
   }
 
   /** Empty without a current one. */
@@ -122,9 +109,5 @@ public record Contexts(Path file, String current, List<Context> all) {
    * @param nodes as after {@code --node}
    * @param tls as after {@code --tls}
    */
-  public record Context(String name, List<String> nodes, Optional<Path> tls) {
-    public Context {
-      nodes = List.copyOf(nodes);
-    }
-  }
+  public record Context(String name, List<String> nodes, Optional<Path> tls) {}
 }

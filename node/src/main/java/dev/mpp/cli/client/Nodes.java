@@ -1,7 +1,6 @@
 package dev.mpp.cli.client;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
-import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
 import com.google.protobuf.Message;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.core.text.PlainText;
@@ -31,6 +30,8 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.io.PrintWriter;
 import java.net.ConnectException;
+import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -47,11 +48,13 @@ import java.util.function.Function;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The nodes that may be asked, in turn, until one answers. */
 public final class Nodes {
   static final int DEFAULT_PORT = 7402;
+  private static final StatusRequest STATUS = StatusRequest.getDefaultInstance();
   private static final int MAX_MESSAGE_BYTES = 64 << 20;
   private static final long QUICK_MILLIS = 1_000;
 
@@ -101,8 +104,7 @@ public final class Nodes {
       if (bracketed && host.endsWith("]")) {
         host = host.substring(1, host.length() - 1);
       } else if (host.isEmpty() || host.indexOf(':') >= 0 || bracketed) {
-        throw CliFailure.usage(
-            what + " " + Text.clean(text) + " is not HOST:PORT ([ADDRESS]:PORT for IPv6)");
+        throw CliFailure.usage(what + " " + text + " is not HOST:PORT ([ADDRESS]:PORT for IPv6)");
       }
       try {
         int port = hasPort ? Integer.parseInt(t.substring(colon + 1)) : defaultPort;
@@ -111,7 +113,7 @@ public final class Nodes {
         }
         return new Address(host, port);
       } catch (NumberFormatException e) {
-        throw CliFailure.usage(what + " " + Text.clean(text) + ": the port is not 1 to 65535");
+        throw CliFailure.usage(what + " " + text + ": the port is not 1 to 65535");
       }
     }
 
@@ -134,12 +136,12 @@ public final class Nodes {
 
   Nodes(
       List<Address> addresses,
-      int timeoutSeconds,
+      long timeoutMillis,
       ChannelCredentials credentials,
       PrintWriter err) {
     this.credentials = credentials;
     this.addresses = List.copyOf(addresses);
-    this.timeoutMillis = TimeUnit.SECONDS.toMillis(timeoutSeconds);
+    this.timeoutMillis = timeoutMillis;
     this.err = err;
   }
 
@@ -149,13 +151,12 @@ public final class Nodes {
   }
 
   private Nodes alone(Address address) {
-    return new Nodes(
-        List.of(address), (int) TimeUnit.MILLISECONDS.toSeconds(timeoutMillis), credentials, err);
+    return new Nodes(List.of(address), timeoutMillis, credentials, err);
   }
 
   /** As {@link #ask}: everything that a node knows now. */
   public StatusReply status() {
-    return ask(stub -> stub.status(StatusRequest.getDefaultInstance()));
+    return ask(stub -> stub.status(STATUS));
   }
 
   /**
@@ -211,13 +212,14 @@ public final class Nodes {
 
   private <T> T once(OperatorBlockingStub stub, Function<OperatorBlockingStub, T> order) {
     // It can be reached, is an MPP node and takes our certificate: what fails now was sent.
-    var unused = stub.status(StatusRequest.getDefaultInstance());
+    var unused = stub.status(STATUS);
     try {
       return order.apply(stub);
     } catch (StatusRuntimeException e) {
       Status.Code code = e.getStatus().getCode();
       boolean late = code == Status.Code.DEADLINE_EXCEEDED;
-      if ((!late && code != Status.Code.UNAVAILABLE) || root(e) instanceof ConnectException) {
+      boolean unsent = Refusal.causes(e).getLast() instanceof ConnectException;
+      if ((!late && code != Status.Code.UNAVAILABLE) || unsent) {
         throw e;
       }
       String node = stub.getChannel().authority();
@@ -233,25 +235,25 @@ public final class Nodes {
     return inTurn(question, true);
   }
 
+  /** As {@link #ask}, with a deadline of its own. */
+  public <T> T on(Duration patience, Function<OperatorBlockingStub, T> question) {
+    return on(stub -> question.apply(within(stub, patience.toMillis())));
+  }
+
   private <T> T inTurn(Function<OperatorBlockingStub, T> question, boolean stream) {
     failures.clear();
     refusals.clear();
     withoutQuorum.clear();
-    boolean several = addresses.size() > 1;
-    List<Address> present = several ? present() : addresses;
-    for (Address address : present) {
-      Optional<T> answer =
-          call(
-              address,
-              timeoutMillis,
-              stub -> {
-                if (stream) {
-                  var unused =
-                      within(stub, timeoutMillis).status(StatusRequest.getDefaultInstance());
-                }
-                tell(address);
-                return question.apply(stream ? stub : within(stub, timeoutMillis));
-              });
+    for (Address address : addresses.size() > 1 ? present() : addresses) {
+      Function<OperatorBlockingStub, T> asking =
+          stub -> {
+            if (stream) {
+              var unused = within(stub, timeoutMillis).status(STATUS);
+            }
+            tell(address);
+            return question.apply(stream ? stub : within(stub, timeoutMillis));
+          };
+      Optional<T> answer = call(address, timeoutMillis, asking);
       if (answer.isPresent()) {
         answered = address;
         return answer.get();
@@ -266,10 +268,8 @@ public final class Nodes {
     }
     // Set by the launcher of the sources: an installation has no demo.
     String demo = System.getenv("MPP_DEMO");
-    throw CliFailure.unreachable(
-        unreached
-            + " (set --node or MPP_NODE"
-            + (demo == null ? ")" : "; for the demo: " + demo + ")"));
+    String orDemo = demo == null ? "" : "; for the demo: " + demo;
+    throw CliFailure.unreachable(unreached + " (set --node or MPP_NODE" + orDemo + ")");
   }
 
   /** What came of the roll call for one node, the best first. */
@@ -323,10 +323,7 @@ public final class Nodes {
   private Presence look(Address address, long patience) {
     try {
       Optional<StatusReply> status =
-          call(
-              address,
-              patience,
-              stub -> within(stub, patience).status(StatusRequest.getDefaultInstance()));
+          call(address, patience, stub -> within(stub, patience).status(STATUS));
       if (status.isEmpty()) {
         return Presence.UNREACHABLE;
       }
@@ -348,34 +345,25 @@ public final class Nodes {
 
   /** Why the ones that were named before it do not answer instead. */
   private void tell(Address answering) {
-    String passed =
-        addresses.stream()
-            .takeWhile(a -> !a.equals(answering))
-            .map(
-                a ->
-                    withoutQuorum.contains(a)
-                        ? a + " (it has lost quorum)"
-                        : failures.getOrDefault(a, a + " (no answer yet)"))
-            .collect(Collectors.joining(", "));
+    List<String> passed = new ArrayList<>();
+    for (Address a : addresses.subList(0, addresses.indexOf(answering))) {
+      String silent = failures.getOrDefault(a, a + " (no answer yet)");
+      passed.add(withoutQuorum.contains(a) ? a + " (it has lost quorum)" : silent);
+    }
     if (!passed.isEmpty() && refusals.isEmpty()) {
-      err.println("mpp: " + passed + "; " + answering + " answers instead");
+      err.println("mpp: " + String.join(", ", passed) + "; " + answering + " answers instead");
     }
   }
 
   /** Empty when this node cannot answer and another one might. */
   private <T> Optional<T> call(
       Address address, long patience, Function<OperatorBlockingStub, T> question) {
-    EventLoopGroup loop =
-        new MultiThreadIoEventLoopGroup(
-            1,
-            Thread.ofPlatform().daemon().name("ask " + address).factory(),
-            NioIoHandler.newFactory());
+    var thread = Thread.ofPlatform().daemon().name("ask " + address).factory();
+    EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, thread, NioIoHandler.newFactory());
     ManagedChannel channel = channel(address, loop);
     try {
-      return Optional.of(
-          question.apply(
-              OperatorGrpc.newBlockingStub(
-                  ClientInterceptors.intercept(channel, new PlainAnswers()))));
+      Channel plain = ClientInterceptors.intercept(channel, new PlainAnswers());
+      return Optional.of(question.apply(OperatorGrpc.newBlockingStub(plain)));
     } catch (StatusRuntimeException e) {
       Status.Code code = e.getStatus().getCode();
       if (code == Status.Code.DEADLINE_EXCEEDED) {
@@ -393,14 +381,6 @@ public final class Nodes {
       // Java waits 300 ms at its end for a thread that still listens to the network.
       var unused = loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(1_000);
     }
-  }
-
-  private static Throwable root(Throwable e) {
-    Throwable cause = e;
-    while (cause.getCause() != null && cause.getCause() != cause) {
-      cause = cause.getCause();
-    }
-    return cause;
   }
 
   private static OperatorBlockingStub within(OperatorBlockingStub stub, long millis) {
@@ -426,10 +406,8 @@ public final class Nodes {
     Status status = e.getStatus();
     String all = (status.getDescription() + " " + e.getCause()).toLowerCase(Locale.ROOT);
     return status.getCode() == Status.Code.UNIMPLEMENTED
-        || all.contains("not settings")
-        || all.contains("content-type")
-        || all.contains("http status code")
-        || all.contains("protobuf");
+        || Stream.of("not settings", "content-type", "http status code", "protobuf")
+            .anyMatch(all::contains);
   }
 
   private static String describe(Status status) {
@@ -450,20 +428,16 @@ public final class Nodes {
     if (strange(e)) {
       return "not an MPP node, or an older one";
     }
-    Throwable cause = root(e);
+    Throwable cause = Refusal.causes(e).getLast();
     String text = String.valueOf(cause.getMessage());
     if (text.contains("closed for unknown reason")) {
-      return "it closes the connection: "
-          + (certified ? "" : "it wants your certificate (--tls)? ")
-          + "not an MPP node?";
+      String wants = certified ? "" : "it wants your certificate (--tls)? ";
+      return "it closes the connection: " + wants + "not an MPP node?";
     }
     if (text.contains("onnection refused")) {
       return "connection refused";
     }
-    if (cause instanceof java.net.UnknownHostException) {
-      return "unknown host";
-    }
-    return Text.clean(text);
+    return cause instanceof UnknownHostException ? "unknown host" : Text.clean(text);
   }
 
   /**
@@ -480,15 +454,15 @@ public final class Nodes {
       return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
         @Override
         public void start(Listener<A> answers, Metadata headers) {
-          super.start(
+          Listener<A> plain =
               new SimpleForwardingClientCallListener<>(answers) {
                 @Override
                 @SuppressWarnings("unchecked") // a message of the same type
                 public void onMessage(A message) {
                   super.onMessage(message instanceof Message m ? (A) plain(m) : message);
                 }
-              },
-              headers);
+              };
+          super.start(plain, headers);
         }
       };
     }
@@ -496,25 +470,18 @@ public final class Nodes {
     /** The same message with plain texts. */
     static Message plain(Message message) {
       Message.Builder plain = message.toBuilder();
-      for (Map.Entry<FieldDescriptor, Object> field : message.getAllFields().entrySet()) {
-        FieldDescriptor f = field.getKey();
-        if (f.getJavaType() == JavaType.STRING || f.getJavaType() == JavaType.MESSAGE) {
-          plain.setField(
-              f,
-              field.getValue() instanceof List<?> all
-                  ? all.stream().map(each -> plain(f, each)).toList()
-                  : plain(f, field.getValue()));
-        }
-      }
+      message.getAllFields().forEach((field, value) -> plain.setField(field, plain(field, value)));
       return plain.build();
     }
 
     private static Object plain(FieldDescriptor field, Object value) {
-      if (value instanceof Message message) {
-        return plain(message);
+      if (value instanceof String text) {
+        return field.getFullName().equals(LINES) ? PlainText.lines(text) : PlainText.line(text);
       }
-      String text = (String) value;
-      return field.getFullName().equals(LINES) ? PlainText.lines(text) : PlainText.line(text);
+      if (value instanceof List<?> all) {
+        return all.stream().map(each -> plain(field, each)).toList();
+      }
+      return value instanceof Message message ? plain(message) : value;
     }
   }
 }

@@ -2,6 +2,7 @@ package dev.mpp.cli.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mpp.cli.terminal.Json;
+import dev.mpp.cli.terminal.Table;
 import dev.mpp.cli.terminal.Terminal;
 import java.util.Locale;
 import java.util.function.Supplier;
@@ -50,8 +51,13 @@ public final class OutputOptions {
     terminal.print(
         switch (format()) {
           case TABLE -> screen.get();
-          case JSON -> Json.pretty(data.get());
+          case JSON -> data.get().toPrettyString() + "\n";
           case YAML -> Json.yaml(data.get());
         });
+  }
+
+  /** For people they are a table. */
+  public void print(Terminal terminal, JsonNode rows) {
+    print(terminal, () -> rows, () -> Table.of(rows));
   }
 }

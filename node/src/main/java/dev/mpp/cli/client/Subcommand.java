@@ -4,13 +4,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.Message;
 import dev.mpp.cli.terminal.Json;
 import dev.mpp.cli.terminal.Page;
-import dev.mpp.cli.terminal.Table;
 import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.proto.v1.Order;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -22,6 +22,13 @@ import picocli.CommandLine.Spec;
 /** A command below {@link Cli}. It has {@code --help}, and returns its exit status. */
 @Command(mixinStandardHelpOptions = true)
 public abstract class Subcommand implements Callable<Integer> {
+  /** Of a {@code SERVICE} that may be left out. */
+  protected static final String THE_SERVICE =
+      "Name of the service; may be left out when there is one only.";
+
+  /** Of {@code --dry-run}. */
+  public static final String DRY_RUN = "Only say what would happen, or what is in the way.";
+
   @Spec private @Nullable CommandSpec spec;
 
   protected final CommandSpec spec() {
@@ -40,14 +47,17 @@ public abstract class Subcommand implements Callable<Integer> {
     return terminal().out();
   }
 
+  protected final PrintWriter err() {
+    return terminal().err();
+  }
+
   protected final Nodes nodes() {
     return cli().nodes();
   }
 
   /** One line, at once. */
-  protected final void println(String line) {
-    out().println(line);
-    out().flush();
+  protected final void line(String format, Object... arguments) {
+    out().printf(format + "%n", arguments);
   }
 
   /** A wrong usage, told with where the help is. */
@@ -70,19 +80,16 @@ public abstract class Subcommand implements Callable<Integer> {
     @Mixin protected OutputOptions output = new OutputOptions();
 
     /** The message for programs, or the screen for people. */
-    protected final void show(Message reply, Supplier<String> screen) {
-      output.print(terminal(), () -> Json.of(reply), screen);
+    protected final void show(Message reply, Consumer<Page> screen) {
+      show(() -> Json.of(reply), screen);
     }
 
-    /** For people it is a table. */
-    protected final void show(JsonNode rows) {
-      output.print(terminal(), () -> rows, () -> Table.of(rows));
-    }
-
-    /** Begins with the warning that every screen has as long as it is so. */
-    protected final Page page(boolean insecure) {
-      Page page = new Page(terminal());
-      return insecure ? page.text(0, "! " + OptionValues.INSECURE, page.paint::warning) : page;
+    protected final void show(Supplier<JsonNode> data, Consumer<Page> screen) {
+      Page page = new Page(terminal(), Page.COLUMNS);
+      if (!output.data()) {
+        screen.accept(page);
+      }
+      output.print(terminal(), data, page::toString);
     }
   }
 

@@ -14,6 +14,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -43,6 +44,9 @@ import org.xbill.DNS.Type;
 final class DnsCheck {
   static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final int MOST_OF_PARENT = 4;
+  private static final Duration LEAST_LEFT = Duration.ofHours(12);
+  private static final Set<Integer> DIGESTS =
+      Set.of(DNSSEC.Digest.SHA1, DNSSEC.Digest.SHA256, DNSSEC.Digest.SHA384);
 
   /** A finding: what is well, or what is wrong and what to do. */
   record Line(boolean good, String text) {}
@@ -65,11 +69,10 @@ final class DnsCheck {
    */
   static List<Line> run(
       MppConfig config, List<Server> servers, Optional<InetSocketAddress> resolver, Instant now) {
-    DnsConfig dns =
-        config
-            .dns()
-            .orElseThrow(
-                () -> new IllegalArgumentException("the configuration has no dns: section"));
+    if (config.dns().isEmpty()) {
+      throw new IllegalArgumentException("the configuration has no dns: section");
+    }
+    DnsConfig dns = config.dns().get();
     DnsCheck check = new DnsCheck(name(dns.zone()), dns.nameServers());
     List<Server> alive = servers.stream().filter(check::answers).toList();
     List<Name> services = new ArrayList<>();
@@ -79,7 +82,9 @@ final class DnsCheck {
       check.agree(alive, services.getLast(), Type.AAAA);
     }
     Optional<DnsClient> client = resolver.map(a -> new DnsClient(a, TIMEOUT));
-    check.new DnssecCheck(dns.dnssec().isPresent(), now).run(alive, services, client);
+    boolean signed = dns.dnssec().isPresent();
+    Set<DNSKEYRecord> keys = check.keys(alive, services, signed, now);
+    client.ifPresent(c -> check.ds(c, keys, signed));
     client.ifPresentOrElse(
         check::delegation, () -> check.well("delegation not looked at (--resolver none)"));
     return check.lines;
@@ -107,7 +112,7 @@ final class DnsCheck {
 
   private boolean answers(Server server) {
     DnsClient client = new DnsClient(server.address(), TIMEOUT);
-    boolean good = true;
+    int before = lines.size();
     for (String way : List.of("UDP", "TCP")) {
       String how = server.text() + " over " + way;
       try {
@@ -117,10 +122,10 @@ final class DnsCheck {
           wrong(
               "%s: %s for %s SOA, not an authoritative answer; does MPP with this dns: section run there?",
               how, Rcode.string(m.getRcode()), zone);
-          good = false;
+
         } else if (m.getOPT() == null) {
           wrong("%s: answers without EDNS; what stands between rewrites DNS", how);
-          good = false;
+
         } else {
           well("%s: authoritative for %s", how, zone);
         }
@@ -128,9 +133,9 @@ final class DnsCheck {
         wrong(
             "%s: %s; is it running, and does every firewall let port %d %s in?",
             how, e.getMessage(), server.address().getPort(), way);
-        good = false;
       }
     }
+    boolean good = lines.stream().skip(before).allMatch(Line::good);
     if (good) {
       nameServers(server, client);
     }
@@ -139,11 +144,11 @@ final class DnsCheck {
 
   private void nameServers(Server server, DnsClient client) {
     try {
-      Message said = ask(client, zone, Type.NS, false);
-      if (!data(said, zone, Type.NS).equals(names())) {
+      Set<String> said = data(ask(client, zone, Type.NS, false), zone, Type.NS);
+      if (!said.equals(names())) {
         wrong(
             "%s: says NS %s, the configuration %s; give every site the same dns.name-servers",
-            server.text(), data(said, zone, Type.NS), names());
+            server.text(), said, names());
       }
     } catch (IOException e) {
       wrong("%s: %s", server.text(), e.getMessage());
@@ -270,10 +275,8 @@ final class DnsCheck {
       Name name = Name.fromString(server);
       for (int type : new int[] {Type.A, Type.AAAA}) {
         Set<String> addresses = data(ask(resolver, name, type, true), name, type);
-        if (!addresses.isEmpty()
-            && compare(
-                server,
-                new InetSocketAddress(InetAddress.ofLiteral(addresses.iterator().next()), port))) {
+        Optional<InetAddress> first = addresses.stream().findFirst().map(InetAddress::ofLiteral);
+        if (first.isPresent() && compare(server, new InetSocketAddress(first.get(), port))) {
           answered = true;
           break;
         }
@@ -319,170 +322,149 @@ final class DnsCheck {
     return client.ask(DnsClient.question(name, type, recursive)).message();
   }
 
-  /** Follows the chain from the parent's DS to the answers, as validators do. */
-  private final class DnssecCheck {
-    private static final Duration LEAST_LEFT = Duration.ofHours(12);
-    private static final Set<Integer> DIGESTS =
-        Set.of(DNSSEC.Digest.SHA1, DNSSEC.Digest.SHA256, DNSSEC.Digest.SHA384);
+  // ---- from the parent's DS to the answers, as validators do ---------------------------------
 
-    private final boolean signed;
-    private final Instant now;
-
-    private Instant firstToExpire = Instant.MAX;
-
-    /**
-     * @param signed whether the zone is meant to be signed
-     */
-    DnssecCheck(boolean signed, Instant now) {
-      this.signed = signed;
-      this.now = now;
+  /**
+   * The keys that the servers publish.
+   *
+   * @param services names with addresses
+   * @param signed whether the zone is meant to be signed
+   */
+  private Set<DNSKEYRecord> keys(
+      List<Server> servers, List<Name> services, boolean signed, Instant now) {
+    Map<String, Set<Integer>> tags = new LinkedHashMap<>();
+    Set<DNSKEYRecord> all = new TreeSet<>();
+    for (Server server : servers) {
+      List<DNSKEYRecord> keys = keys(server, services, signed, now);
+      all.addAll(keys);
+      tags.put(
+          server.name(), new TreeSet<>(keys.stream().map(DNSKEYRecord::getFootprint).toList()));
     }
-
-    /**
-     * @param services names with addresses
-     * @param resolver whom to ask for the parent's DS; empty: nobody
-     */
-    void run(List<Server> servers, List<Name> services, Optional<DnsClient> resolver) {
-      Map<String, Set<Integer>> tags = new LinkedHashMap<>();
-      Set<DNSKEYRecord> all = new TreeSet<>();
-      for (Server server : servers) {
-        List<DNSKEYRecord> keys = keys(server, services);
-        all.addAll(keys);
-        tags.put(
-            server.name(),
-            keys.stream()
-                .map(DNSKEYRecord::getFootprint)
-                .collect(Collectors.toCollection(TreeSet::new)));
-      }
-      if (Set.copyOf(tags.values()).size() > 1) {
-        wrong(
-            "the servers publish different keys: %s; copy the key directory to every site, and compare their clocks",
-            tags);
-      }
-      resolver.ifPresent(client -> ds(client, all));
+    if (Set.copyOf(tags.values()).size() > 1) {
+      wrong(
+          "the servers publish different keys: %s; copy the key directory to every site, and compare their clocks",
+          tags);
     }
+    return all;
+  }
 
-    private static <R extends Record> List<R> records(Message message, Class<R> type) {
-      return message.getSection(Section.ANSWER).stream()
-          .filter(type::isInstance)
-          .map(type::cast)
-          .toList();
-    }
+  private static <R extends Record> List<R> records(Message message, Class<R> type) {
+    return message.getSection(Section.ANSWER).stream()
+        .filter(type::isInstance)
+        .map(type::cast)
+        .toList();
+  }
 
-    /** The keys of a server, its signatures checked with them. */
-    private List<DNSKEYRecord> keys(Server server, List<Name> services) {
-      DnsClient client = new DnsClient(server.address(), TIMEOUT);
-      try {
-        Message message = askSigned(client, zone, Type.DNSKEY, false);
-        List<DNSKEYRecord> keys = records(message, DNSKEYRecord.class);
-        if (keys.isEmpty()) {
-          if (signed) {
-            wrong(
-                "%s: says %s and no DNSKEY; was it restarted with dns.dnssec, and is its clock right?",
-                server.text(), Rcode.string(message.getRcode()));
-          }
-          return keys;
-        }
-        firstToExpire = Instant.MAX;
-        verify(
-            message,
-            Section.ANSWER,
-            keys.stream().filter(k -> (k.getFlags() & DNSKEYRecord.Flags.SEP_KEY) != 0).toList());
-        verify(askSigned(client, zone, Type.SOA, false), Section.ANSWER, keys);
-        Name none = Name.fromString("mpp-dns-check-no-such-name", zone);
-        verify(askSigned(client, none, Type.A, false), Section.AUTHORITY, keys);
-        for (Name service : services) {
-          Message answer = askSigned(client, service, Type.A, false);
-          if (answer.getRcode() == Rcode.NOERROR) {
-            boolean empty = answer.getSection(Section.ANSWER).isEmpty();
-            verify(answer, empty ? Section.AUTHORITY : Section.ANSWER, keys);
-          }
-        }
-        Duration left = Duration.between(now, firstToExpire);
-        if (left.compareTo(LEAST_LEFT) < 0) {
+  /** The keys of a server, its signatures checked with them. */
+  private List<DNSKEYRecord> keys(Server server, List<Name> services, boolean signed, Instant now) {
+    DnsClient client = new DnsClient(server.address(), TIMEOUT);
+    try {
+      Message message = askSigned(client, zone, Type.DNSKEY, false);
+      List<DNSKEYRecord> keys = records(message, DNSKEYRecord.class);
+      if (keys.isEmpty()) {
+        if (signed) {
           wrong(
-              "%s: a signature has %d h left; they are replaced long before: is its clock right, or its process stuck?",
-              server.text(), left.toHours());
-        } else {
-          well(
-              "%s: signatures are valid, the first to expire for %d h",
-              server.text(), left.toHours());
+              "%s: says %s and no DNSKEY; was it restarted with dns.dnssec, and is its clock right?",
+              server.text(), Rcode.string(message.getRcode()));
         }
         return keys;
-      } catch (IOException | DNSSEC.DNSSECException e) {
+      }
+      var entryPoints =
+          keys.stream().filter(k -> (k.getFlags() & DNSKEYRecord.Flags.SEP_KEY) != 0).toList();
+      List<Instant> ends = verify(message, Section.ANSWER, entryPoints, now);
+      ends.addAll(verify(askSigned(client, zone, Type.SOA, false), Section.ANSWER, keys, now));
+      Name none = Name.fromString("mpp-dns-check-no-such-name", zone);
+      ends.addAll(verify(askSigned(client, none, Type.A, false), Section.AUTHORITY, keys, now));
+      for (Name service : services) {
+        Message answer = askSigned(client, service, Type.A, false);
+        if (answer.getRcode() == Rcode.NOERROR) {
+          boolean empty = answer.getSection(Section.ANSWER).isEmpty();
+          ends.addAll(verify(answer, empty ? Section.AUTHORITY : Section.ANSWER, keys, now));
+        }
+      }
+      Duration left = Duration.between(now, Collections.min(ends));
+      if (left.compareTo(LEAST_LEFT) < 0) {
         wrong(
-            "%s: %s; compare its clock and its key directory with the others' (mpp dns keys)",
-            server.text(), e.getMessage());
-        return List.of();
-      }
-    }
-
-    private static Message askSigned(DnsClient client, Name name, int type, boolean recursive)
-        throws IOException {
-      return client.ask(DnsClient.signedQuestion(name, type, recursive)).message();
-    }
-
-    private void verify(Message message, int section, List<DNSKEYRecord> keys)
-        throws IOException, DNSSEC.DNSSECException {
-      List<RRset> sets = message.getSectionRRsets(section);
-      if (sets.isEmpty()) {
-        throw new IOException("nothing to validate for " + message.getQuestion());
-      }
-      for (RRset set : sets) {
-        String what = set.getName() + " " + Type.string(set.getType());
-        if (set.sigs().isEmpty()) {
-          throw new IOException(what + " is not signed");
-        }
-        for (RRSIGRecord signature : set.sigs()) {
-          int tag = signature.getFootprint();
-          Optional<DNSKEYRecord> key =
-              keys.stream().filter(k -> k.getFootprint() == tag).findFirst();
-          if (key.isEmpty()) {
-            throw new IOException(
-                "%s is signed by key %d, which it does not publish".formatted(what, tag));
-          }
-          DNSSEC.verify(set, signature, key.get(), now);
-          if (signature.getExpire().isBefore(firstToExpire)) {
-            firstToExpire = signature.getExpire();
-          }
-        }
-      }
-    }
-
-    private void ds(DnsClient resolver, Set<DNSKEYRecord> keys) {
-      List<DSRecord> parent;
-      try {
-        Message answer = askSigned(resolver, zone, Type.DS, true);
-        if (answer.getRcode() != Rcode.NOERROR && answer.getRcode() != Rcode.NXDOMAIN) {
-          throw new IOException("the resolver says " + Rcode.string(answer.getRcode()));
-        }
-        parent = records(answer, DSRecord.class);
-      } catch (IOException e) {
-        wrong("DS at the parent: %s; name another with --resolver", e.getMessage());
-        return;
-      }
-      long matching =
-          parent.stream().filter(ds -> keys.stream().anyMatch(k -> pointsTo(ds, k))).count();
-      if (!parent.isEmpty() && matching == 0) {
-        wrong(
-            "the parent's DS records point to %s, and no such key is published: validating resolvers fail for the whole zone; correct them at the parent now (mpp dns ds ZONE --dir DIR), or take them out",
-            parent.stream().map(DSRecord::getFootprint).distinct().toList());
-      } else if (!parent.isEmpty()) {
+            "%s: a signature has %d h left; they are replaced long before: is its clock right, or its process stuck?",
+            server.text(), left.toHours());
+      } else {
         well(
-            "DS at the parent: %d of %d point to a key that is published", matching, parent.size());
-      } else if (signed) {
-        well(
-            "no DS at the parent yet: validators take the zone as unsigned; give it: mpp dns ds ZONE --dir DIR");
+            "%s: signatures are valid, the first to expire for %d h",
+            server.text(), left.toHours());
+      }
+      return keys;
+    } catch (IOException | DNSSEC.DNSSECException e) {
+      wrong(
+          "%s: %s; compare its clock and its key directory with the others' (mpp dns keys)",
+          server.text(), e.getMessage());
+      return List.of();
+    }
+  }
+
+  private static Message askSigned(DnsClient client, Name name, int type, boolean recursive)
+      throws IOException {
+    return client.ask(DnsClient.signedQuestion(name, type, recursive)).message();
+  }
+
+  /** Returns when each signature expires; there is at least one. */
+  private static List<Instant> verify(
+      Message message, int section, List<DNSKEYRecord> keys, Instant now)
+      throws IOException, DNSSEC.DNSSECException {
+    List<RRset> sets = message.getSectionRRsets(section);
+    if (sets.isEmpty()) {
+      throw new IOException("nothing to validate for " + message.getQuestion());
+    }
+    List<Instant> ends = new ArrayList<>();
+    for (RRset set : sets) {
+      String what = set.getName() + " " + Type.string(set.getType());
+      if (set.sigs().isEmpty()) {
+        throw new IOException(what + " is not signed");
+      }
+      for (RRSIGRecord signature : set.sigs()) {
+        int tag = signature.getFootprint();
+        var key = keys.stream().filter(k -> k.getFootprint() == tag).findFirst();
+        if (key.isEmpty()) {
+          throw new IOException(what + " is signed by key " + tag + ", which it does not publish");
+        }
+        DNSSEC.verify(set, signature, key.get(), now);
+        ends.add(signature.getExpire());
       }
     }
+    return ends;
+  }
 
-    private static boolean pointsTo(DSRecord ds, DNSKEYRecord key) {
-      return ds.getFootprint() == key.getFootprint()
-          && ds.getAlgorithm() == key.getAlgorithm()
-          && DIGESTS.contains(ds.getDigestID())
-          && Arrays.equals(
-              new DSRecord(ds.getName(), DClass.IN, ds.getTTL(), ds.getDigestID(), key).getDigest(),
-              ds.getDigest());
+  private void ds(DnsClient resolver, Set<DNSKEYRecord> keys, boolean signed) {
+    List<DSRecord> parent;
+    try {
+      Message answer = askSigned(resolver, zone, Type.DS, true);
+      if (answer.getRcode() != Rcode.NOERROR && answer.getRcode() != Rcode.NXDOMAIN) {
+        throw new IOException("the resolver says " + Rcode.string(answer.getRcode()));
+      }
+      parent = records(answer, DSRecord.class);
+    } catch (IOException e) {
+      wrong("DS at the parent: %s; name another with --resolver", e.getMessage());
+      return;
     }
+    long matching =
+        parent.stream().filter(ds -> keys.stream().anyMatch(k -> pointsTo(ds, k))).count();
+    if (!parent.isEmpty() && matching == 0) {
+      wrong(
+          "the parent's DS records point to %s, and no such key is published: validating resolvers fail for the whole zone; correct them at the parent now (mpp dns ds ZONE --dir DIR), or take them out",
+          parent.stream().map(DSRecord::getFootprint).distinct().toList());
+    } else if (!parent.isEmpty()) {
+      well("DS at the parent: %d of %d point to a key that is published", matching, parent.size());
+    } else if (signed) {
+      well(
+          "no DS at the parent yet: validators take the zone as unsigned; give it: mpp dns ds ZONE --dir DIR");
+    }
+  }
+
+  private static boolean pointsTo(DSRecord ds, DNSKEYRecord key) {
+    return ds.getFootprint() == key.getFootprint()
+        && ds.getAlgorithm() == key.getAlgorithm()
+        && DIGESTS.contains(ds.getDigestID())
+        && Arrays.equals(
+            new DSRecord(ds.getName(), DClass.IN, ds.getTTL(), ds.getDigestID(), key).getDigest(),
+            ds.getDigest());
   }
 }

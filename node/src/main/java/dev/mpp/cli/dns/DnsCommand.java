@@ -25,7 +25,6 @@ import dev.mpp.node.dns.ZoneNotify;
 import dev.mpp.node.resolve.HostPort;
 import dev.mpp.node.wiring.DnsSettings;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +39,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code mpp dns --zone FILE}: the responder alone, without a node. */
@@ -52,21 +50,22 @@ import picocli.CommandLine.Option;
       "A changed file is read again within a second; a broken one is reported, and what was served"
           + " before goes on being served.",
     },
-    footer = {
-      "",
-      "Examples:",
-      "  mpp dns --zone example.com.zone --check",
-      "  mpp dns --zone example.com.zone --listen 192.0.2.53 --listen '[2001:db8::53]:53'",
-      "  mpp dns keygen example.com --dir /etc/mpp/dnssec",
-      "  mpp dns --zone example.com.zone --dnssec /etc/mpp/dnssec",
-      "  mpp dns query db.example.com --config /etc/mpp/mpp.yml",
-      "  mpp dns check --config /etc/mpp/mpp.yml",
-      "",
-      "Exit status: 0 checked; 143 or 130 ended by a signal; 1 a zone file is wrong or an address"
-          + " cannot be had; 2 wrong usage.",
-    })
+    footer =
+        """
+
+        Examples:
+          mpp dns --zone example.com.zone --check
+          mpp dns --zone example.com.zone --listen 192.0.2.53 --listen '[2001:db8::53]:53'
+          mpp dns keygen example.com --dir /etc/mpp/dnssec
+          mpp dns --zone example.com.zone --dnssec /etc/mpp/dnssec
+          mpp dns query db.example.com --config /etc/mpp/mpp.yml
+          mpp dns check --config /etc/mpp/mpp.yml
+
+        Exit status: 0 checked; 143 or 130 ended by a signal; 1 a zone file is wrong or an address \
+        cannot be had; 2 wrong usage.""")
 public final class DnsCommand extends Subcommand {
   private static final int FAILED = 1;
+  private static final int TRANSFERS_AT_ONCE = 8;
   private static final long LOOK_EVERY_MILLIS = 1000;
   private static final long HOUR_MILLIS = 3_600_000;
 
@@ -127,7 +126,27 @@ public final class DnsCommand extends Subcommand {
       description = "How long a signature is valid, 1 to 30 days. Default: ${DEFAULT-VALUE}.")
   private int validityDays = 7;
 
-  @Mixin private TransferOptions transfers = new TransferOptions();
+  @Option(
+      names = "--allow-transfer",
+      paramLabel = "NETWORK",
+      description =
+          "Who may transfer the zones (AXFR, IXFR); may be given several times. Default: nobody, or"
+              + " with --transfer-key whoever signs with it.")
+  private List<String> networks = new ArrayList<>();
+
+  @Option(
+      names = "--transfer-key",
+      paramLabel = "FILE",
+      description =
+          "A TSIG key as tsig-keygen or keymgr -t write it. Transfers must be signed with it, and"
+              + " NOTIFY is.")
+  private Optional<Path> keyFile = Optional.empty();
+
+  @Option(
+      names = "--notify",
+      paramLabel = "ADDRESS[:PORT]",
+      description = "Whom to tell of each new serial; may be given several times.")
+  private List<String> notify = new ArrayList<>();
 
   @Option(names = "--check", description = "Read the zone files, report, and end.")
   private boolean check;
@@ -137,8 +156,8 @@ public final class DnsCommand extends Subcommand {
   /** The zone files and all that they include: what is looked at for changes. */
   private final Set<Path> files = new LinkedHashSet<>();
 
-  /** How the files were when they were read first. */
-  private String read = "";
+  private @Nullable TransferZones handedOut;
+  private final Map<String, List<ZoneNotify>> told = new HashMap<>();
 
   /** A zone keeps its signer, and with it the signatures, when its file is read again. */
   private final Map<DnsName, ZoneSigner> signers = new HashMap<>();
@@ -155,43 +174,41 @@ public final class DnsCommand extends Subcommand {
     if (first.isEmpty()) {
       return FAILED;
     }
-    read = stamp();
+    String stamp = stamp();
     table = first.get();
     if (check) {
       String how = dnssec.isPresent() ? " can be served, signed" : " can be served";
-      table.zones().forEach(z -> println(z.apex() + how));
+      table.zones().forEach(z -> out().println(z.apex() + how));
       return 0;
     }
-    return serve();
+    return serve(stamp);
   }
 
-  private int serve() throws InterruptedException {
+  /**
+   * @param stamp how the files were when they were read
+   */
+  private int serve(String stamp) throws InterruptedException {
     DnsResponderConfig config;
-    TransferZones handedOut;
     try {
       config = config();
-      handedOut = transfers.open();
+      handedOut = transfers();
     } catch (IllegalArgumentException e) {
-      throw wrong(String.valueOf(e.getMessage()));
+      throw wrong(e.getMessage());
     }
-    try (TransferOptions told = transfers;
-        DnsResponder responder =
-            new DnsResponder(
-                config,
-                () -> table,
-                System::nanoTime,
-                () -> System.currentTimeMillis() / 1000,
-                handedOut)) {
+    try (var responder =
+        new DnsResponder(config, () -> table, System::nanoTime, DnsCommand::unixTime, handedOut)) {
       responder.start();
-      told.publish(table);
-      PrintWriter out = out();
-      responder.addresses().forEach(a -> out.println("answering at " + text(a)));
-      out.flush();
-      follow();
+      publish(table);
+      for (InetSocketAddress a : responder.addresses()) {
+        line("answering at %s", Text.hostPort(a.getAddress().getHostAddress(), a.getPort()));
+      }
+      follow(stamp);
       return 0;
     } catch (DnsBindException e) {
-      terminal().err().println("mpp dns: " + e.getMessage());
+      err().println("mpp dns: " + e.getMessage());
       return FAILED;
+    } finally {
+      told.values().forEach(all -> all.forEach(ZoneNotify::end));
     }
   }
 
@@ -209,8 +226,8 @@ public final class DnsCommand extends Subcommand {
     return rateLimit == 0 ? config : config.withLimit(DnsSettings.limit(rateLimit, List.of()));
   }
 
-  private static String text(InetSocketAddress a) {
-    return Text.hostPort(a.getAddress().getHostAddress(), a.getPort());
+  private static long unixTime() {
+    return System.currentTimeMillis() / 1000;
   }
 
   private Zone signed(Zone zone) throws KeyFileException {
@@ -219,26 +236,23 @@ public final class DnsCommand extends Subcommand {
     }
     ZoneSigner signer = signers.get(zone.apex());
     if (signer == null) {
-      SigningPolicy policy =
-          new SigningPolicy(
-              Duration.ofDays(validityDays), SigningPolicy.DEFAULT.denialsPerSecond());
+      Duration validity = Duration.ofDays(validityDays);
+      var policy = new SigningPolicy(validity, SigningPolicy.DEFAULT.denialsPerSecond());
       KeyDirectory keys = new KeyDirectory(dnssec.get());
-      signer = ZoneSigner.open(keys, zone.apex(), policy, () -> System.currentTimeMillis() / 1000);
+      signer = ZoneSigner.open(keys, zone.apex(), policy, DnsCommand::unixTime);
       signers.put(zone.apex(), signer);
     }
     return zone.signedBy(signer);
   }
 
-  private boolean signedCopies() {
-    return dnssec.isPresent() && transfers.any();
-  }
-
   /**
    * Secondaries need new signatures and keys also when no file changes: so their serial grows every
-   * hour. Servers with the same files and about the same clock have the same.
+   * hour. Servers with the same files and about the same clock have the same. 0 where no signed
+   * zone is copied.
    */
-  private static long hours() {
-    return Math.max(0, (System.currentTimeMillis() - SERIALS_FROM) / HOUR_MILLIS);
+  private long hours() {
+    long since = Math.max(0, (System.currentTimeMillis() - SERIALS_FROM) / HOUR_MILLIS);
+    return dnssec.isPresent() && hasSecondaries() ? since : 0;
   }
 
   /** All zones, or the problems of every file on standard error. */
@@ -247,7 +261,7 @@ public final class DnsCommand extends Subcommand {
     List<String> problems = new ArrayList<>();
     for (Path file : zones) {
       try {
-        builder.zone(signed(ZoneFile.read(file, signedCopies() ? hours() : 0, files::add)));
+        builder.zone(signed(ZoneFile.read(file, hours(), files::add)));
       } catch (ZoneFileException e) {
         e.problems().forEach(p -> problems.add(String.valueOf(p)));
       } catch (KeyFileException e) {
@@ -259,13 +273,15 @@ public final class DnsCommand extends Subcommand {
     if (problems.isEmpty()) {
       try {
         AnswerTable all = builder.build();
-        transfers.requireCopyable(all);
+        if (hasSecondaries()) {
+          all.zones().forEach(TransferZones::requireCopyable);
+        }
         return Optional.of(all);
       } catch (IllegalArgumentException e) {
         problems.add("mpp dns: " + e.getMessage());
       }
     }
-    problems.forEach(terminal().err()::println);
+    problems.forEach(err()::println);
     return Optional.empty();
   }
 
@@ -273,8 +289,8 @@ public final class DnsCommand extends Subcommand {
    * Until the process is told to end. Files are read when two looks have found them alike: half a
    * file may be a good zone, too.
    */
-  private void follow() throws InterruptedException {
-    String served = read;
+  private void follow(String first) throws InterruptedException {
+    String served = first;
     String before = served;
     while (true) {
       Thread.sleep(LOOK_EVERY_MILLIS);
@@ -283,25 +299,18 @@ public final class DnsCommand extends Subcommand {
         Optional<AnswerTable> next = read();
         served = stamp().equals(now) ? now : ""; // changed while it was read
         if (!served.isEmpty()) {
-          next.ifPresent(this::use);
-          terminal()
-              .err()
-              .println(
-                  next.isPresent() ? "zone files read again" : "the zones from before are kept");
+          next.ifPresent(this::publish);
+          String kept = "the zones from before are kept";
+          err().println(next.isPresent() ? "zone files read again" : kept);
         }
       }
       before = now;
     }
   }
 
-  private void use(AnswerTable next) {
-    table = next;
-    transfers.publish(next);
-  }
-
   /** Of the files, and of the hour where that makes another serial. */
   private String stamp() {
-    StringBuilder stamp = new StringBuilder().append(signedCopies() ? hours() : 0);
+    StringBuilder stamp = new StringBuilder().append(hours());
     for (Path file : files) {
       try {
         stamp.append(' ').append(Files.getLastModifiedTime(file)).append(Files.size(file));
@@ -312,110 +321,61 @@ public final class DnsCommand extends Subcommand {
     return stamp.toString();
   }
 
-  /** The secondaries of {@code mpp dns --zone}. */
-  static final class TransferOptions implements AutoCloseable {
-    private static final int AT_ONCE = 8;
+  // ---- secondaries --------------------------------------------------------------------------
 
-    @Option(
-        names = "--allow-transfer",
-        paramLabel = "NETWORK",
-        description =
-            "Who may transfer the zones (AXFR, IXFR); may be given several times. Default: nobody, or"
-                + " with --transfer-key whoever signs with it.")
-    private List<String> networks = new ArrayList<>();
+  private boolean hasSecondaries() {
+    return !networks.isEmpty() || keyFile.isPresent() || !notify.isEmpty();
+  }
 
-    @Option(
-        names = "--transfer-key",
-        paramLabel = "FILE",
-        description =
-            "A TSIG key as tsig-keygen or keymgr -t write it. Transfers must be signed with it, and"
-                + " NOTIFY is.")
-    private Optional<Path> keyFile = Optional.empty();
-
-    @Option(
-        names = "--notify",
-        paramLabel = "ADDRESS[:PORT]",
-        description = "Whom to tell of each new serial; may be given several times.")
-    private List<String> notify = new ArrayList<>();
-
-    private final Map<String, List<ZoneNotify>> told = new HashMap<>();
-    private @Nullable TransferZones zones;
-
-    /** Whether there are secondaries. */
-    boolean any() {
-      return !networks.isEmpty() || keyFile.isPresent() || !notify.isEmpty();
+  /**
+   * Reads the key and prepares what is handed out; null where nobody may have it.
+   *
+   * @throws IllegalArgumentException with what is wrong
+   */
+  private @Nullable TransferZones transfers() {
+    Optional<TsigKey> key = keyFile.map(DnsCommand::key);
+    TransferZones copies = null;
+    if (!networks.isEmpty() || key.isPresent()) {
+      Optional<AccessList> from =
+          networks.isEmpty() ? Optional.empty() : Optional.of(AccessList.of(networks));
+      copies =
+          new TransferZones(List.of(new TransferRule(from, key)), List.of(), TRANSFERS_AT_ONCE);
+    } else if (!notify.isEmpty()) {
+      throw new IllegalArgumentException(
+          "--notify tells secondaries that may not transfer anything; add --allow-transfer or"
+              + " --transfer-key");
     }
+    notify.forEach(at -> HostPort.literal(at, 53));
+    return copies;
+  }
 
-    /**
-     * Reads the key and prepares what is handed out; null where nobody may have it.
-     *
-     * @throws IllegalArgumentException with what is wrong
-     */
-    @Nullable TransferZones open() {
-      Optional<TsigKey> key = keyFile.map(TransferOptions::read);
-      if (!networks.isEmpty() || key.isPresent()) {
-        Optional<AccessList> from =
-            networks.isEmpty() ? Optional.empty() : Optional.of(AccessList.of(networks));
-        zones = new TransferZones(List.of(new TransferRule(from, key)), List.of(), AT_ONCE);
-      } else if (!notify.isEmpty()) {
-        throw new IllegalArgumentException(
-            "--notify tells secondaries that may not transfer anything; add --allow-transfer or"
-                + " --transfer-key");
-      }
-      notify.forEach(at -> HostPort.literal(at, 53));
-      return zones;
+  private static TsigKey key(Path file) {
+    try {
+      return TsigKey.parse(Files.readString(file));
+    } catch (IOException e) {
+      throw new IllegalArgumentException("--transfer-key: " + file + " cannot be read", e);
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException("--transfer-key: " + file + ": " + e.getMessage(), e);
     }
+  }
 
-    private static TsigKey read(Path file) {
-      try {
-        return TsigKey.parse(Files.readString(file));
-      } catch (IOException e) {
-        throw new IllegalArgumentException("--transfer-key: " + file + " cannot be read", e);
-      } catch (IllegalArgumentException e) {
-        throw new IllegalArgumentException("--transfer-key: " + file + ": " + e.getMessage(), e);
+  /** What is answered, and what secondaries get, from now on. */
+  private void publish(AnswerTable next) {
+    table = next;
+    for (Zone zone : next.zones()) {
+      if (handedOut != null && handedOut.publish(zone, OptionalLong.empty())) {
+        told.computeIfAbsent(zone.apex().toString(), this::notifiers)
+            .forEach(n -> n.announce(zone.serial()));
       }
     }
+  }
 
-    /**
-     * Looks whether secondaries could serve the zones.
-     *
-     * @throws IllegalArgumentException with what is in the way
-     */
-    void requireCopyable(AnswerTable table) {
-      if (any()) {
-        table.zones().forEach(TransferZones::requireCopyable);
-      }
-    }
-
-    /** What secondaries get from now on. */
-    void publish(AnswerTable table) {
-      if (zones != null) {
-        for (Zone zone : table.zones()) {
-          if (zones.publish(zone, OptionalLong.empty())) {
-            servers(zone.apex().toString()).forEach(n -> n.announce(zone.serial()));
-          }
-        }
-      }
-    }
-
-    private List<ZoneNotify> servers(String zone) {
-      Optional<DnsOutbound.KeySource> key = keyFile.map(f -> () -> read(f));
-      return told.computeIfAbsent(
-          zone,
-          z ->
-              notify.stream()
-                  .map(
-                      at -> {
-                        ZoneNotify one = new ZoneNotify(z, HostPort.literal(at, 53), key);
-                        Thread.ofVirtual().name("dns-notify").start(one);
-                        return one;
-                      })
-                  .toList());
-    }
-
-    @Override
-    public void close() {
-      told.values().forEach(all -> all.forEach(ZoneNotify::end));
-    }
+  /** One for each secondary, started. */
+  private List<ZoneNotify> notifiers(String zone) {
+    Optional<DnsOutbound.KeySource> key = keyFile.map(f -> () -> key(f));
+    var all =
+        notify.stream().map(at -> new ZoneNotify(zone, HostPort.literal(at, 53), key)).toList();
+    all.forEach(Thread.ofVirtual().name("dns-notify")::start);
+    return all;
   }
 }

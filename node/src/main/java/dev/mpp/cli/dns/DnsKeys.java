@@ -51,12 +51,12 @@ public abstract class DnsKeys extends Subcommand {
   public final Integer call() {
     try {
       run(new KeyDirectory(directory), DnsName.of(zone));
-      out().flush();
+
       return 0;
     } catch (KeyFileException e) {
-      e.problems().forEach(terminal().err()::println);
+      e.problems().forEach(err()::println);
     } catch (IOException e) {
-      terminal().err().println(spec().qualifiedName() + ": cannot write: " + e);
+      err().println(spec().qualifiedName() + ": cannot write: " + e);
     } catch (IllegalArgumentException e) {
       throw wrong(e.getMessage());
     }
@@ -82,12 +82,12 @@ public abstract class DnsKeys extends Subcommand {
         "Make keys on one site and copy the directory to all others before the date that is"
             + " printed.",
       },
-      footer = {
-        "",
-        "Examples:",
-        "  mpp dns keygen example.com --dir /etc/mpp/dnssec",
-        "  mpp dns keygen example.com --dir /etc/mpp/dnssec --zsk --count 8 --every 90",
-      })
+      footer =
+          """
+
+          Examples:
+            mpp dns keygen example.com --dir /etc/mpp/dnssec
+            mpp dns keygen example.com --dir /etc/mpp/dnssec --zsk --count 8 --every 90""")
   public static final class Make extends DnsKeys {
     private static final int MOST = 50;
 
@@ -138,20 +138,17 @@ public abstract class DnsKeys extends Subcommand {
         SigningKey made = keys.next(zone, !zsk, chosen.get(), now, from, everyDays);
         from = OptionalLong.empty();
         long begins = made.times().active();
-        out()
-            .printf(
-                "%s.private: %s %s, %s%n",
-                keys.path().resolve(made.fileName()),
-                zsk ? "ZSK" : "CSK",
-                made.key().tag(),
-                begins > now
-                    ? "signs the zone from %s; every site needs it before %s"
-                        .formatted(shown(begins), shown(begins - KeyDirectory.COPIED_BEFORE))
-                    : "signs at once");
+        String copied = shown(begins - KeyDirectory.COPIED_BEFORE);
+        String signs =
+            begins > now
+                ? "signs the zone from %s; every site needs it before %s"
+                    .formatted(shown(begins), copied)
+                : "signs at once";
+        Path file = keys.path().resolve(made.fileName());
+        line("%s.private: %s %s, %s", file, zsk ? "ZSK" : "CSK", made.key().tag(), signs);
         if (made.key().secureEntryPoint()) {
-          out()
-              .println(
-                  "then: copy to every site, mpp dns check, and give the parent: mpp dns ds ZONE --dir DIR");
+          line(
+              "then: copy to every site, mpp dns check, and give the parent: mpp dns ds ZONE --dir DIR");
         }
       }
     }
@@ -177,20 +174,14 @@ public abstract class DnsKeys extends Subcommand {
       KeyRing ring = keys.read(zone);
       KeyRing.Stage stage = ring.at(now);
       for (SigningKey key : ring.keys()) {
-        out()
-            .printf(
-                "%-32s %-10s from %s  %s%n",
-                key.fileName(),
-                key.key().secureEntryPoint() ? "KSK or CSK" : "ZSK",
-                shown(key.times().active()),
-                does(key, stage));
+        String kind = key.key().secureEntryPoint() ? "KSK or CSK" : "ZSK";
+        String from = shown(key.times().active());
+        line("%-32s %-10s from %s  %s", key.fileName(), kind, from, does(key, stage));
       }
-      OptionalLong next = ring.nextRoll(now);
-      out()
-          .println(
-              next.isPresent()
-                  ? "next key takes over " + shown(next.getAsLong())
-                  : "no key is there to take over");
+      ring.nextRoll(now)
+          .ifPresentOrElse(
+              next -> line("next key takes over %s", shown(next)),
+              () -> line("no key is there to take over"));
     }
 
     private static String does(SigningKey key, KeyRing.Stage stage) {
@@ -256,10 +247,9 @@ public abstract class DnsKeys extends Subcommand {
     void run(KeyDirectory keys, DnsName zone) throws KeyFileException, IOException {
       require(afterDays >= 3 && afterDays <= 365, "--after takes 3 to 365 days");
       SigningKey key = keys.retire(zone, tag, now, afterDays * 86_400L);
-      out()
-          .printf(
-              "%s.private changed: not for DS any more, gone %s; copy it to every site%n",
-              key.fileName(), shown(key.times().delete().orElseThrow()));
+      line(
+          "%s.private changed: not for DS any more, gone %s; copy it to every site",
+          key.fileName(), shown(key.times().delete().orElseThrow()));
     }
   }
 }

@@ -45,9 +45,7 @@ public abstract class DnsQuestions extends Subcommand {
   public final Integer call() {
     try {
       Optional<MppConfig> config = servers.config();
-      boolean good = ask(config, servers.chosen(config));
-      out().flush();
-      return good ? 0 : CliFailure.REFUSED;
+      return ask(config, servers.chosen(config)) ? 0 : CliFailure.REFUSED;
     } catch (ConfigException e) {
       ConfigReport.print(System.err, e);
       return CliFailure.USAGE;
@@ -61,14 +59,14 @@ public abstract class DnsQuestions extends Subcommand {
       description =
           "Checks the zone as the world sees it: every name server over UDP and TCP, whether they"
               + " agree, their keys and signatures, the delegation at the parent, its glue and DS.",
-      footer = {
-        "",
-        "Examples:",
-        "  mpp dns check --config /etc/mpp/mpp.yml",
-        "  mpp dns check --config /etc/mpp/mpp.yml --resolver 9.9.9.9",
-        "",
-        "Exit status: 0 nothing is wrong, 1 something is, 2 wrong usage.",
-      })
+      footer =
+          """
+
+          Examples:
+            mpp dns check --config /etc/mpp/mpp.yml
+            mpp dns check --config /etc/mpp/mpp.yml --resolver 9.9.9.9
+
+          Exit status: 0 nothing is wrong, 1 something is, 2 wrong usage.""")
   public static final class Check extends DnsQuestions {
     @Option(
         names = "--resolver",
@@ -110,18 +108,18 @@ public abstract class DnsQuestions extends Subcommand {
   @Command(
       name = "query",
       description = "Asks every name server of the deployment, side by side, as resolvers do.",
-      footer = {
-        "",
-        "Each server answers from its own replica of the ledger. A TTL of 0 means that nobody's lease"
-            + " stands behind the address at that moment; SERVFAIL that the server's replica is older"
-            + " than a lease.",
-        "",
-        "Examples:",
-        "  mpp dns query db.example.com --config /etc/mpp/mpp.yml",
-        "  mpp dns query db.example.com TXT --server 192.0.2.53",
-        "",
-        "Exit status: 0 every server answered without an error, 1 one did not, 2 wrong usage.",
-      })
+      footer =
+          """
+
+          Each server answers from its own replica of the ledger. A TTL of 0 means that nobody's \
+          lease stands behind the address at that moment; SERVFAIL that the server's replica is \
+          older than a lease.
+
+          Examples:
+            mpp dns query db.example.com --config /etc/mpp/mpp.yml
+            mpp dns query db.example.com TXT --server 192.0.2.53
+
+          Exit status: 0 every server answered without an error, 1 one did not, 2 wrong usage.""")
   public static final class Query extends DnsQuestions {
     @Parameters(index = "0", paramLabel = "NAME", description = "The name; absolute, dot or not.")
     private String name = "";
@@ -144,26 +142,19 @@ public abstract class DnsQuestions extends Subcommand {
         DnsClient.Answer answer = new DnsClient(server.address(), DnsCheck.TIMEOUT).ask(query);
         Message m = answer.message();
         String weak = m.getHeader().getFlag(Flags.AA) ? "" : ", not authoritative";
-        out()
-            .printf(
-                Locale.ROOT,
-                "%s  %s%s  %.1f ms%n",
-                server.text(),
-                Rcode.string(m.getRcode()),
-                weak,
-                answer.nanos() / 1e6);
+        String took = String.format(Locale.ROOT, "%.1f ms", answer.nanos() / 1e6);
+        line("%s  %s%s  %s", server.text(), Rcode.string(m.getRcode()), weak, took);
         List<Record> answers = m.getSection(Section.ANSWER);
-        (answers.isEmpty() ? m.getSection(Section.AUTHORITY) : answers).forEach(this::print);
+        for (Record r : answers.isEmpty() ? m.getSection(Section.AUTHORITY) : answers) {
+          line(
+              "  %s  %d  %s  %s",
+              r.getName(), r.getTTL(), Type.string(r.getType()), r.rdataToString());
+        }
         return m.getRcode() == Rcode.NOERROR;
       } catch (IOException e) {
         out().println(server.text() + "  " + e.getMessage());
         return false;
       }
-    }
-
-    private void print(Record r) {
-      String type = Type.string(r.getType());
-      out().printf("  %s  %d  %s  %s%n", r.getName(), r.getTTL(), type, r.rdataToString());
     }
   }
 }

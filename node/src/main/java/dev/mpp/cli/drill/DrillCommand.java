@@ -1,24 +1,38 @@
 package dev.mpp.cli.drill;
 
-import dev.mpp.cli.client.Cli;
+import dev.mpp.cli.client.Answers;
 import dev.mpp.cli.client.CliFailure;
-import dev.mpp.cli.client.OperatorOptions;
-import dev.mpp.cli.drill.Drill.Failure;
+import dev.mpp.cli.client.Nodes;
+import dev.mpp.cli.client.Subcommand;
+import dev.mpp.cli.drill.DrillReport.Mark;
 import dev.mpp.cli.drill.DrillReport.Step;
 import dev.mpp.cli.drill.DrillReport.Writes;
-import dev.mpp.cli.terminal.Text;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.wiring.ConfiguredServers;
+import dev.mpp.proto.v1.Order;
+import dev.mpp.proto.v1.ReadyRequest;
 import dev.mpp.proto.v1.ServiceReadiness;
+import dev.mpp.proto.v1.SitePart;
+import dev.mpp.proto.v1.SiteReadiness;
+import dev.mpp.proto.v1.State;
+import dev.mpp.proto.v1.SwitchoverEnd;
+import dev.mpp.proto.v1.SwitchoverEnd.Result;
+import dev.mpp.proto.v1.SwitchoverEvent;
+import dev.mpp.proto.v1.SwitchoverRequest;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
-import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -27,41 +41,51 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "drill",
-    mixinStandardHelpOptions = true,
     description = {
       "Rehearses failures of a service that is in use, in production or staging, and reports what"
           + " they cost. Refused unless \"mpp ready\" says that a failover would work now.",
       "The role goes back to where it was, also after Ctrl-C and after a step that failed.",
     },
-    footer = {
-      "",
-      "Failures (--failures, in the order given; default: switchover):",
-      "  switchover  ACTIVE moves to the other site, stays there, and moves back",
-      "  manager     the process of MPP at the ACTIVE site ends; its supervisor (systemd) has to",
-      "              start the next one, and the role stays. Needs that site's address in --node",
-      "  standby     the server that would take over is stopped and started again, by the commands",
-      "              that you give; the role stays, and nobody could take over meanwhile",
-      "",
-      "With --writer two clients write a row every 50 ms all the time, and the report says how many"
-          + " writes failed, for how long there were none (RTO), and how many confirmed ones were"
-          + " lost (RPO). The account needs CREATE, DROP, INSERT and SELECT in --schema.",
-      "",
-      "Examples:",
-      "  mpp drill db.example.com --reason \"quarterly test\" --report drill.html",
-      "  mpp drill --failures standby --stop-standby \"ssh db2 systemctl stop mysql\""
-          + " --start-standby \"ssh db2 systemctl start mysql\" --reason \"quarterly test\"",
-      "",
-      "Exit status: 0 all went as it should, and nothing was lost; 1 refused, or something did not;"
-          + " 2 wrong usage; 3 no node can be reached.",
-    })
-public final class DrillCommand implements Callable<Integer> {
-  private final Cli cli;
+    footer =
+        """
 
-  @Parameters(
-      paramLabel = "SERVICE",
-      arity = "0..1",
-      description = "Name of the service; may be left out when there is one only.")
-  private String service = "";
+        Failures (--failures, in the order given; default: switchover):
+          switchover  ACTIVE moves to the other site, stays there, and moves back
+          manager     the process of MPP at the ACTIVE site ends; its supervisor (systemd) has to
+                      start the next one, and the role stays. Needs that site's address in --node
+          standby     the server that would take over is stopped and started again, by the commands
+                      that you give; the role stays, and nobody could take over meanwhile
+
+        With --writer two clients write a row every 50 ms all the time, and the report says how \
+        many writes failed, for how long there were none (RTO), and how many confirmed ones were \
+        lost (RPO). The account needs CREATE, DROP, INSERT and SELECT in --schema.
+
+        Examples:
+          mpp drill db.example.com --reason "quarterly test" --report drill.html
+          mpp drill --failures standby --stop-standby "ssh db2 systemctl stop mysql" \
+        --start-standby "ssh db2 systemctl start mysql" --reason "quarterly test"
+
+        Exit status: 0 all went as it should, and nothing was lost; 1 refused, or something did \
+        not; 2 wrong usage; 3 no node can be reached.""")
+public final class DrillCommand extends Subcommand.Ordering {
+  /** What can be rehearsed. */
+  private enum Failure {
+    SWITCHOVER(
+        "%s → %s, %d s there, and back: writes pause twice, each time for well under a second"),
+    MANAGER("the process of MPP at %s is restarted: the role and the writes stay"),
+    STANDBY(
+        "the server of %2$s is stopped by --stop-standby for %3$d s: writes at %1$s may wait for some seconds until it is given up, and without a third server nobody could take over meanwhile");
+
+    /** One line for the operator, before anything happens. */
+    final String plan;
+
+    Failure(String plan) {
+      this.plan = plan;
+    }
+  }
+
+  @Parameters(paramLabel = "SERVICE", arity = "0..1", description = THE_SERVICE)
+  private String named = "";
 
   @Option(
       names = "--failures",
@@ -105,13 +129,8 @@ public final class DrillCommand implements Callable<Integer> {
 
   @Mixin private ConfiguredServers servers = new ConfiguredServers();
   @Mixin private StandbyServer standby = new StandbyServer();
-  @Mixin private OperatorOptions who = new OperatorOptions();
 
-  public DrillCommand(Cli cli) {
-    this.cli = cli;
-  }
-
-  @java.lang.Override
+  @Override
   public Integer call() {
     List<Failure> wanted = failures.stream().distinct().toList();
     if (stay < 1 || stay > 3600) {
@@ -122,31 +141,28 @@ public final class DrillCommand implements Callable<Integer> {
     }
     standby.check(wanted.contains(Failure.STANDBY));
     reports.forEach(DrillCommand::checkReport);
-    String reason = dryRun ? "" : who.needReason("mpp drill", cli.terminal());
-    ServiceReadiness before = Drill.readiness(cli, service);
-    String name = Text.clean(before.getService());
-    Optional<String> other = Drill.next(before);
+    String reason = dryRun ? "" : who.needReason("mpp drill", terminal());
+    ServiceReadiness before = ask(named);
+    String name = before.getService();
+    Optional<String> other = next(before);
     if (!before.getWorks() || other.isEmpty()) {
       throw CliFailure.refused(
           "no drill now: %s (mpp ready %s)".formatted(before.getSentence(), name));
     }
     if (wanted.contains(Failure.MANAGER)) {
-      var unused = cli.nodes().at(before.getActive()); // or it would be found missing half-way
+      var unused = nodes().at(before.getActive()); // or it would be found missing half-way
     }
-    PrintWriter out = cli.terminal().out();
-    out.println(name + ": " + before.getSentence());
-    wanted.forEach(
-        f -> out.println("  " + f.plan.formatted(before.getActive(), other.get(), stay)));
+
+    out().println(name + ": " + before.getSentence());
+    wanted.forEach(f -> line("  " + f.plan, before.getActive(), other.get(), stay));
     if (dryRun) {
       return 0;
     }
-    if (!yes && !cli.terminal().confirms("Type the name of the service to begin: ", name)) {
+    if (!yes && !terminal().confirms("Type the name of the service to begin: ", name)) {
       throw CliFailure.refused("nothing was done");
     }
-    DrillReport report =
-        new Drill(cli, before, who.user(), reason, Duration.ofSeconds(stay), standby)
-            .run(wanted, began -> writer(name, began));
-    summary(out, report);
+    DrillReport report = new Drill(before, reason).run(wanted);
+    summary(report);
     reports.forEach(file -> write(report, file));
     return report.passed() ? 0 : CliFailure.REFUSED;
   }
@@ -171,7 +187,7 @@ public final class DrillCommand implements Callable<Integer> {
     try {
       String secret = Files.readString(file).lines().findFirst().orElse("");
       List<ConfiguredServers.Server> all =
-          servers.all(cli.terminal().err()).values().stream()
+          servers.all(err()).values().stream()
               .filter(s -> s.service().name().name().equals(name) && !s.follower())
               .toList();
       if (all.isEmpty()) {
@@ -182,32 +198,330 @@ public final class DrillCommand implements Callable<Integer> {
           new Credentials(writer.get(), () -> secret).with(all.getFirst().encryption());
       return Optional.of(new DrillWriter(addresses, account, servers.timeout(), schema, began));
     } catch (ConfiguredServers.Unusable e) {
-      throw CliFailure.usage(String.valueOf(e.getMessage()));
+      throw CliFailure.usage(e.getMessage());
     } catch (IOException | IllegalArgumentException e) {
       throw CliFailure.refused("--writer: " + e.getMessage());
     }
   }
 
-  private static void summary(PrintWriter out, DrillReport report) {
+  private void summary(DrillReport report) {
     for (Step s : report.steps()) {
-      out.println("%-4s %s: %s".formatted(s.ok() ? "ok" : "NO", s.name(), s.end()));
+      line("%-4s %s: %s", s.ok() ? "ok" : "NO", s.name(), s.end());
     }
-    report.writes().map(Writes::text).ifPresent(out::println);
+    report.writes().map(Writes::text).ifPresent(out()::println);
     String home = report.home();
-    out.println(
-        report.restored()
-            ? "%s; %s is ACTIVE as before".formatted(report.passed() ? "passed" : "FAILED", home)
-            : "FAILED, and not all is as before: look at mpp status. The role belongs to %s: mpp switchover %s --to %1$s"
-                .formatted(home, report.service()));
-    out.flush();
+    if (report.restored()) {
+      line("%s; %s is ACTIVE as before", report.passed() ? "passed" : "FAILED", home);
+    } else {
+      line(
+          "FAILED, and not all is as before: look at mpp status. The role belongs to %s: mpp switchover %s --to %1$s",
+          home, report.service());
+    }
   }
 
   private void write(DrillReport report, Path file) {
     try {
       boolean json = file.toString().endsWith(".json");
-      Files.writeString(file, json ? report.json() : report.html(cli.terminal().zone()));
+      Files.writeString(file, json ? report.json() : report.html(terminal().zone()));
     } catch (IOException e) {
       throw CliFailure.refused("the report cannot be written: " + e);
+    }
+  }
+
+  /** What would happen if the ACTIVE site were lost now. */
+  private ServiceReadiness ask(String service) {
+    ReadyRequest request = ReadyRequest.newBuilder().setService(service).build();
+    List<ServiceReadiness> all = nodes().ask(stub -> stub.ready(request)).getServicesList();
+    if (all.size() != 1) {
+      throw all.isEmpty()
+          ? CliFailure.refused("there is no service " + service)
+          : CliFailure.usage("there are several services: name one");
+    }
+    return all.getFirst();
+  }
+
+  /** The site that would take over now. */
+  private static Optional<String> next(ServiceReadiness service) {
+    return service.getSitesList().stream()
+        .filter(site -> site.getPart() == SitePart.SITE_PART_NEXT)
+        .map(SiteReadiness::getSite)
+        .findFirst();
+  }
+
+  /**
+   * One drill from its first step until everything is as before, however it ends. Each step goes by
+   * orders that operators have anyway.
+   */
+  private final class Drill {
+    private static final long LOOK = 250_000_000L;
+
+    /** How long a site may need until it is ready again. */
+    private static final Duration READY = Duration.ofMinutes(2);
+
+    /** Nodes may be busy, or restarted, in the middle of a drill. */
+    private static final Duration PATIENCE = Duration.ofSeconds(20);
+
+    private final String service;
+    private final String home;
+    private final String other;
+
+    private final String reason;
+
+    private final long began = System.nanoTime();
+    private final List<Step> steps = new ArrayList<>();
+    private boolean restored;
+
+    Drill(ServiceReadiness before, String reason) {
+      this.service = before.getService();
+      this.home = before.getActive();
+      this.other = next(before).orElse("");
+      this.reason = reason;
+    }
+
+    DrillReport run(List<Failure> wanted) {
+      long wall = System.currentTimeMillis();
+      announce("A drill of %s begins: %s".formatted(service, wanted).toLowerCase(Locale.ROOT));
+      Optional<DrillWriter> client = writer(service, began);
+      // Ctrl-C, SIGTERM and the end of a remote session.
+      Thread interrupted = Thread.ofPlatform().unstarted(() -> interrupted(client));
+      Runtime.getRuntime().addShutdownHook(interrupted);
+      for (Failure f : wanted) {
+        steps.add(
+            switch (f) {
+              case SWITCHOVER -> step("switchover", other, marks -> move(marks, other, stay));
+              case MANAGER -> step("restart of MPP", home, this::managerLost);
+              case STANDBY -> step("loss of the standby", home, this::standbyLost);
+            });
+        if (!steps.getLast().ok() || !restore()) {
+          break;
+        }
+      }
+      restore();
+      Optional<Writes> writes = client.flatMap(this::end);
+      try {
+        boolean unused = Runtime.getRuntime().removeShutdownHook(interrupted);
+      } catch (IllegalStateException e) {
+        // It is at work.
+      }
+      boolean wrote = client.isPresent();
+      var report =
+          new DrillReport(
+              service, home, who.user(), reason, wall, now(), steps, wrote, writes, restored);
+      String verdict = report.passed() ? "passed" : "FAILED";
+      announce("The drill of %s has ended: %s; %s".formatted(service, verdict, state()));
+      return report;
+    }
+
+    private void interrupted(Optional<DrillWriter> client) {
+      err().println("mpp drill: interrupted; putting everything back");
+      restore();
+      Optional<Writes> unused = client.flatMap(this::end);
+      announce("The drill of %s was interrupted; %s".formatted(service, state()));
+    }
+
+    private synchronized String state() {
+      return restored ? home + " is ACTIVE as before" : "not all is as before";
+    }
+
+    /** For the journal, and for people who would wonder. */
+    private void announce(String what) {
+      try {
+        Order.Announce.Builder said = Order.Announce.newBuilder().setService(service).setText(what);
+        give(nodes(), Order.newBuilder().setAnnounceDrill(said));
+      } catch (CliFailure e) {
+        err().println("mpp drill: this could not be announced: " + e.getMessage());
+      }
+    }
+
+    private void give(Nodes nodes, Order.Builder order) {
+      Answers.give(nodes, order.setReason(why()).setUser(who.user()).build());
+    }
+
+    private String why() {
+      return "drill: " + reason;
+    }
+
+    private Optional<Writes> end(DrillWriter client) {
+      try {
+        return Optional.of(client.end());
+      } catch (IOException e) {
+        err().println("mpp drill: the writes could not be counted: " + e.getMessage());
+        return Optional.empty();
+      }
+    }
+
+    private long now() {
+      return (System.nanoTime() - began) / 1_000_000;
+    }
+
+    private void mark(List<Mark> marks, String text) {
+      Mark mark = new Mark(now(), text);
+      marks.add(mark);
+      out().printf(Locale.ROOT, "%8.3f s  %s%n", mark.atMs() / 1e3, text);
+    }
+
+    // ---- what the nodes say -------------------------------------------------------------------
+
+    /** Servers of the other site that stand by. */
+    private long standbys(ServiceReadiness r) {
+      return r.getSitesList().stream()
+          .filter(site -> site.getSite().equals(other))
+          .flatMap(site -> site.getServersList().stream())
+          .filter(server -> server.getState() == State.STATE_STANDBY)
+          .count();
+    }
+
+    private ServiceReadiness readiness() {
+      return patiently(() -> ask(service));
+    }
+
+    /** A node that cannot answer for a moment ends no drill. */
+    private static <T> T patiently(Supplier<T> question) {
+      long until = System.nanoTime() + PATIENCE.toNanos();
+      while (true) {
+        try {
+          return question.get();
+        } catch (CliFailure e) {
+          if (System.nanoTime() - until > 0) {
+            throw e;
+          }
+          LockSupport.parkNanos(LOOK);
+        }
+      }
+    }
+
+    /** Looks until it is so, for two minutes at most; the last word then. */
+    private ServiceReadiness await(Predicate<ServiceReadiness> so) {
+      long until = System.nanoTime() + READY.toNanos();
+      ServiceReadiness last = readiness();
+      while (!so.test(last) && System.nanoTime() - until < 0) {
+        LockSupport.parkNanos(LOOK);
+        last = readiness();
+      }
+      return last;
+    }
+
+    // ---- the steps ----------------------------------------------------------------------------
+
+    /**
+     * One step, over when another site would take over again; what keeps it from that is its end.
+     *
+     * @param what returns for how many milliseconds nobody took writes, as MPP measured it
+     */
+    private Step step(String title, String to, ToLongFunction<List<Mark>> what) {
+      List<Mark> marks = new ArrayList<>();
+      long at = now();
+      try {
+        long pause = what.applyAsLong(marks);
+        ServiceReadiness after = await(ServiceReadiness::getWorks);
+        boolean there = after.getActive().equals(to);
+        String sentence =
+            there
+                ? after.getSentence().replaceFirst("\\.$", "")
+                : "the role is not at %s but at %s".formatted(to, after.getActive());
+        boolean ok = there && after.getWorks();
+        return new Step(title, at, now() - at, ok, sentence, after.getActive(), pause, marks);
+      } catch (CliFailure e) {
+        return new Step(title, at, now() - at, false, String.valueOf(e.getMessage()), "", 0, marks);
+      }
+    }
+
+    /** Moves the role, and stays. */
+    private long move(List<Mark> marks, String to, long seconds) {
+      var request = SwitchoverRequest.newBuilder().setReason(why()).setUser(who.user());
+      request.getWhatBuilder().setService(service).setSite(to);
+      SwitchoverEnd end = Answers.switchover(cli(), request, e -> phase(marks, e));
+      mark(marks, end.getText());
+      if (end.getResult() != Result.DONE && end.getResult() != Result.NOTHING_TO_DO) {
+        throw CliFailure.refused(end.getText());
+      }
+      LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(seconds));
+      return end.getPauseMillis();
+    }
+
+    private void phase(List<Mark> marks, SwitchoverEvent event) {
+      if (event.hasPhase()) {
+        mark(marks, event.getPhase().getName() + " at " + event.getPhase().getSite());
+      }
+    }
+
+    /** The process of MPP at the ACTIVE site ends, and its supervisor starts the next one. */
+    private long managerLost(List<Mark> marks) {
+      var restart = Order.newBuilder().setRestartNode(Order.Forced.getDefaultInstance());
+      give(nodes().at(home), restart);
+      mark(marks, "the node of " + home + " ends; its supervisor starts the next one");
+      LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(stay));
+      return 0;
+    }
+
+    /**
+     * The standby's server is down for a while; the role stays, and MPP has to say what is missing.
+     */
+    private long standbyLost(List<Mark> marks) {
+      long before = standbys(readiness());
+      Predicate<ServiceReadiness> missesOne =
+          r -> !next(r).equals(Optional.of(other)) || standbys(r) < before;
+      mark(marks, "the server of " + other + " is being stopped");
+      standby.stop();
+      mark(marks, "it is stopped");
+      ServiceReadiness missed = await(missesOne);
+      if (!missesOne.test(missed)) {
+        throw CliFailure.refused(
+            other + " would still take over: does --stop-standby stop its server?");
+      }
+      mark(marks, missed.getSentence());
+      LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(stay));
+      mark(marks, "it is being started");
+      standby.start();
+      mark(marks, "it is started");
+      await(r -> before == 1 || standbys(r) >= before);
+      return 0;
+    }
+
+    // ---- and back -----------------------------------------------------------------------------
+
+    /** The standby's server runs, and the role goes back to where it was. */
+    private synchronized boolean restore() {
+      restored = true;
+      try {
+        standby.start();
+      } catch (CliFailure e) {
+        restored = false;
+        err().printf("mpp drill: the server of %s may still be down: %s%n", other, e.getMessage());
+      }
+      try {
+        endSwitchover();
+        if (!readiness().getActive().equals(home)) {
+          steps.add(step("switchover back", home, marks -> move(marks, home, 0)));
+          restored &= steps.getLast().active().equals(home);
+        }
+      } catch (CliFailure e) {
+        restored = false;
+        err().println("mpp drill: " + e.getMessage());
+      }
+      return restored;
+    }
+
+    /** One that is under way is ended, or waited for when it cannot be ended any more. */
+    private void endSwitchover() {
+      Order.OfService.Builder which = Order.OfService.newBuilder().setService(service);
+      long until = System.nanoTime() + READY.toNanos();
+      while (moving()) {
+        try {
+          give(nodes(), Order.newBuilder().setCancelSwitchover(which));
+        } catch (CliFailure e) {
+          // It was handed over already, or has just ended.
+        }
+        if (System.nanoTime() - until > 0) {
+          throw CliFailure.refused("a switchover does not end");
+        }
+        LockSupport.parkNanos(LOOK);
+      }
+    }
+
+    private boolean moving() {
+      return patiently(() -> nodes().status()).getServicesList().stream()
+          .anyMatch(s -> s.getService().equals(service) && s.hasMoving());
     }
   }
 }

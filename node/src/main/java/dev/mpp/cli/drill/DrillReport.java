@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /**
  * What a drill did and what came of it. Instants are milliseconds since its beginning. Public for
@@ -130,29 +129,17 @@ public record DrillReport(
         restored
             ? home + " is ACTIVE as before."
             : "Not all is as before; the role belongs to " + home + ".";
-    String lines =
-        steps.stream()
-            .map(
-                s ->
-                    text(s.name())
-                        + line(
-                            bar(s.atMs(), s.atMs() + s.tookMs(), s.ok() ? "#9ec9b0" : "#e7a6a1")))
-            .collect(Collectors.joining());
-    String written =
-        writes
-            .map(
-                w ->
-                    "<p>%s</p>writes%s"
-                        .formatted(
-                            text(w.text()),
-                            line(
-                                bar(0, tookMs, "#9ec9b0")
-                                    + w.gaps().stream()
-                                        .map(g -> bar(g.fromMs(), g.toMs(), "#b3261e"))
-                                        .collect(Collectors.joining()))))
-            .orElse("");
+    String about = "%s, %s, by %s: %s. %s".formatted(began, seconds(tookMs), by, reason, now);
+    StringBuilder lines = new StringBuilder();
+    if (writes.isPresent()) {
+      StringBuilder bars = new StringBuilder(bar(0, tookMs, "#9ec9b0"));
+      writes.get().gaps().forEach(g -> bars.append(bar(g.fromMs(), g.toMs(), "#b3261e")));
+      lines.append("<p>" + text(writes.get().text()) + "</p>writes" + line(bars.toString()));
+    }
     StringBuilder rows = new StringBuilder();
     for (Step s : steps) {
+      String colour = s.ok() ? "#9ec9b0" : "#e7a6a1";
+      lines.append(text(s.name()) + line(bar(s.atMs(), s.atMs() + s.tookMs(), colour)));
       row(rows, s.atMs(), "", s.name());
       s.events().forEach(m -> row(rows, m.atMs(), "", m.text()));
       row(rows, s.atMs() + s.tookMs(), s.ok() ? "ok" : "no", s.end());
@@ -166,13 +153,7 @@ public record DrillReport(
     <table>
     %6$s</table></body></html>
     """
-        .formatted(
-            text(service),
-            STYLE,
-            verdict,
-            text("%s, %s, by %s: %s. %s".formatted(began, seconds(tookMs), by, reason, now)),
-            written + lines,
-            rows);
+        .formatted(text(service), STYLE, verdict, text(about), lines, rows);
   }
 
   private static String line(String bars) {
@@ -182,13 +163,10 @@ public record DrillReport(
   /** A stretch of the time that the drill took. */
   private String bar(long from, long to, String colour) {
     double all = Math.max(1, tookMs) / 100.0;
-    return String.format(
-        Locale.ROOT,
-        "<i style=\"left: %.2f%%; width: %.2f%%; background: %s\" title=\"%s\"></i>",
-        from / all,
-        (to - from) / all,
-        colour,
-        seconds(from));
+    String place =
+        String.format(Locale.ROOT, "left: %.2f%%; width: %.2f%%", from / all, (to - from) / all);
+    return "<i style=\"%s; background: %s\" title=\"%s\"></i>"
+        .formatted(place, colour, seconds(from));
   }
 
   private static void row(StringBuilder rows, long at, String style, String what) {

@@ -1,12 +1,9 @@
 package dev.mpp.cli.journal;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.Nodes;
-import dev.mpp.cli.client.OptionValues;
 import dev.mpp.cli.client.Subcommand;
-import dev.mpp.cli.show.WatchLines;
 import dev.mpp.cli.terminal.Json;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.proto.v1.JournalEntry;
@@ -18,7 +15,6 @@ import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeFormatter;
-import java.time.temporal.TemporalAccessor;
 import java.util.Iterator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -32,21 +28,21 @@ import picocli.CommandLine.Option;
       "Prints the journal of a node, oldest entry first: every decision with its reason.",
       "Without --since and --after the newest ones.",
     },
-    footer = {
-      "",
-      "(by NAME) at the end: an operator ordered it; without it the node acted by itself.",
-      "Every node has a journal of its own: ask the one whose decisions you want (--node).",
-      "",
-      "Examples:",
-      "  mpp journal -n 100",
-      "  mpp journal --since 10m --service db.example.com",
-      "  mpp journal --since 2026-11-21T10:00 --kind promotion",
-      "  mpp journal --follow",
-      "  mpp journal --json -n 1000 | jq 'select(.kind == \"operator\")'",
-      "  mpp journal verify",
-      "",
-      "Exit status: 0 printed, 1 refused, 2 wrong usage, 3 no node can be reached.",
-    })
+    footer =
+        """
+
+        (by NAME) at the end: an operator ordered it; without it the node acted by itself.
+        Every node has a journal of its own: ask the one whose decisions you want (--node).
+
+        Examples:
+          mpp journal -n 100
+          mpp journal --since 10m --service db.example.com
+          mpp journal --since 2026-11-21T10:00 --kind promotion
+          mpp journal --follow
+          mpp journal --json -n 1000 | jq 'select(.kind == "operator")'
+          mpp journal verify
+
+        Exit status: 0 printed, 1 refused, 2 wrong usage, 3 no node can be reached.""")
 public final class JournalCommand extends Subcommand.Showing {
   private static final int DEFAULT_LINES = 20;
   private static final int PAGE = 1_000;
@@ -101,7 +97,14 @@ public final class JournalCommand extends Subcommand.Showing {
     if (since != null && after >= 0) {
       throw CliFailure.usage("--since and --after exclude each other");
     }
-    JournalRequest first = request();
+    JournalRequest.Builder first = request();
+    if (since != null) {
+      since(first, since);
+    } else if (after >= 0) {
+      first.setAfter(after);
+    } else {
+      first.setNewest(true);
+    }
     if (follow) {
       follow(first);
     } else {
@@ -110,12 +113,8 @@ public final class JournalCommand extends Subcommand.Showing {
     return 0;
   }
 
-  private JournalRequest request() {
-    JournalRequest.Builder b = JournalRequest.newBuilder().setService(service).setKind(kind);
-    if (since != null) {
-      return since(b, since).build();
-    }
-    return after >= 0 ? b.setAfter(after).build() : b.setNewest(true).build();
+  private JournalRequest.Builder request() {
+    return JournalRequest.newBuilder().setService(service).setKind(kind);
   }
 
   /** How long ago by the asked node's clock, an instant, or an entry itself. */
@@ -124,34 +123,32 @@ public final class JournalCommand extends Subcommand.Showing {
       return request.setAfter(Math.max(0, Long.parseLong(text) - 1));
     }
     if (text.matches("[0-9]{1,7}[smhd]")) {
-      return request.setSinceAgeMillis(OptionValues.seconds("--since", text) * 1_000);
+      return request.setSinceAgeMillis(Cli.seconds("--since", text) * 1_000);
     }
     String instant = text.matches("[0-9]{4}-[0-9]{2}-[0-9]{2}") ? text + "T00:00" : text;
     try {
-      TemporalAccessor said =
+      var said =
           DateTimeFormatter.ISO_DATE_TIME.parseBest(
               instant, OffsetDateTime::from, LocalDateTime::from);
       Instant begin =
-          said instanceof LocalDateTime local
-              ? local.atZone(terminal().zone()).toInstant()
-              : Instant.from(said);
+          Instant.from(said instanceof LocalDateTime t ? t.atZone(terminal().zone()) : said);
       return request.setSinceWallMillis(begin.toEpochMilli());
     } catch (DateTimeException e) {
       throw CliFailure.usage(
           "--since %s is none of: 10m (also s, h, d), 2026-11-21T10:00 (local time, or with Z or an offset), 2026-11-21, or the sequence of an entry"
-              .formatted(Text.clean(text)));
+              .formatted(text));
     }
   }
 
   // ---- once ---------------------------------------------------------------------------------
 
-  private void print(JournalRequest first) {
+  private void print(JournalRequest.Builder request) {
     long left = lines != null ? lines : since != null ? Long.MAX_VALUE : DEFAULT_LINES;
-    JournalRequest request = first;
+
     Nodes nodes = nodes();
     boolean any = false;
     while (left > 0) {
-      JournalRequest next = request.toBuilder().setMax((int) Math.min(left, PAGE)).build();
+      JournalRequest next = request.setMax((int) Math.min(left, PAGE)).build();
       JournalPage page = nodes.ask(stub -> stub.journal(next));
       page.getEntriesList().forEach(this::print);
       left -= page.getEntriesCount();
@@ -164,7 +161,7 @@ public final class JournalCommand extends Subcommand.Showing {
       }
       // Sequences are one node's: the one that answered goes on.
       nodes = nodes.answered();
-      request = request.toBuilder().setAfter(page.getThrough()).build();
+      request.setAfter(page.getThrough());
     }
   }
 
@@ -177,27 +174,33 @@ public final class JournalCommand extends Subcommand.Showing {
             .distinct()
             .sorted()
             .collect(Collectors.joining(", "));
-    terminal()
-        .err()
+    err()
         .printf(
             "mpp: no entry of kind %s; kinds among the newest %d entries: %s%n",
-            Text.clean(kind), PAGE, Text.clean(seen));
+            Text.clean(kind), PAGE, seen);
   }
 
   private void print(JournalEntry e) {
     switch (output.format()) {
-      case TABLE -> out().println(WatchLines.entry(e, terminal(), true));
-      case JSON -> out().println(Json.line(Json.of(e)));
-      case YAML ->
-          terminal().print(Json.yaml(JsonNodeFactory.instance.arrayNode().add(Json.of(e))));
+      case TABLE -> out().println(terminal().time(e.getWallMillis()) + "  " + text(e));
+      case JSON -> out().println(Json.of(e));
+      case YAML -> terminal().print(Json.yaml(Json.array().add(Json.of(e))));
     }
+  }
+
+  /** An entry in one line, without its time. */
+  public static String text(JournalEntry e) {
+    String subject = e.getSubject().isEmpty() ? "" : " " + e.getSubject();
+    String epoch = e.getEpoch() == 0 ? "" : " epoch " + e.getEpoch();
+    String by = e.getUser().isEmpty() ? "" : " (by " + e.getUser() + ")";
+    return "#" + e.getSequence() + " " + e.getKind() + subject + epoch + ": " + e.getText() + by;
   }
 
   // ---- and on -------------------------------------------------------------------------------
 
-  private void follow(JournalRequest first) {
+  private void follow(JournalRequest.Builder first) {
     JournalRequest request =
-        first.toBuilder().setMax(lines != null ? Math.min(lines, PAGE) : DEFAULT_LINES).build();
+        first.setMax(lines != null ? Math.min(lines, PAGE) : DEFAULT_LINES).build();
     Nodes nodes = nodes();
     while (true) {
       try {
@@ -207,28 +210,17 @@ public final class JournalCommand extends Subcommand.Showing {
         if (e.exitCode() != CliFailure.UNREACHABLE || through < 0) {
           throw e;
         }
-        lost(String.valueOf(e.getMessage()));
+        if (!lost) { // said once until it answers again
+          lost = true;
+          err().println("mpp: " + e.getMessage() + "; trying again every second");
+        }
       }
       if (through >= 0) {
         // Sequences are one node's: the same one goes on.
         nodes = nodes.answered();
-        request =
-            JournalRequest.newBuilder()
-                .setService(service)
-                .setKind(kind)
-                .setMax(PAGE)
-                .setAfter(through)
-                .build();
+        request = request().setMax(PAGE).setAfter(through).build();
       }
       pause();
-    }
-  }
-
-  /** Said once until it answers again. */
-  private void lost(String why) {
-    if (!lost) {
-      lost = true;
-      terminal().err().println("mpp: " + why + "; trying again every second");
     }
   }
 
@@ -254,7 +246,7 @@ public final class JournalCommand extends Subcommand.Showing {
               .formatted(page.getSite(), page.getHead().getSequence(), through));
     }
     page.getEntriesList().forEach(this::print);
-    out().flush();
+
     through = page.getThrough();
   }
 }

@@ -8,12 +8,12 @@ import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.Nodes;
 import dev.mpp.cli.client.OperatorOptions;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.proto.v1.Order;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
@@ -31,27 +31,16 @@ public final class OrderCommand implements Runnable {
   private final String name;
   private final OperatorOptions who = new OperatorOptions();
   private final Map<Argument, ArgSpec> given = new LinkedHashMap<>();
-  private final ArgSpec dryRun =
-      flag("--dry-run", "Only say what would happen, or what is in the way.");
+  private final ArgSpec dryRun = flag("--dry-run", Subcommand.DRY_RUN);
 
-  private OrderCommand(OrderKind kind, Cli cli) {
+  public OrderCommand(OrderKind kind, Cli cli) {
     this.kind = kind;
     this.cli = cli;
     this.name = "mpp " + String.join(" ", kind.command());
   }
 
-  /**
-   * @param command the words after {@code mpp}
-   */
-  public static CommandLine named(String command, Cli cli) {
-    return Stream.of(OrderKind.values())
-        .filter(kind -> !command.isEmpty() && String.join(" ", kind.command()).equals(command))
-        .findFirst()
-        .map(kind -> new OrderCommand(kind, cli).line())
-        .orElseThrow(() -> new IllegalArgumentException(command));
-  }
-
-  private CommandLine line() {
+  /** The command, named by the last of its words. */
+  public CommandLine line() {
     CommandSpec spec =
         CommandSpec.wrapWithoutInspection(this)
             .name(kind.command().getLast())
@@ -103,24 +92,26 @@ public final class OrderCommand implements Runnable {
   public void run() {
     Order.Builder order = Order.newBuilder();
     Message.Builder what = order.newBuilderForField(kind.field());
-    given.forEach(
-        (argument, arg) -> {
-          Object value = arg.getValue();
-          if (value != null && !argument.field().isEmpty()) {
-            what.setField(what.getDescriptorForType().findFieldByName(argument.field()), value);
-          }
-        });
+    for (var each : given.entrySet()) {
+      String field = each.getKey().field();
+      Object value = each.getValue().getValue();
+      if (value != null && !field.isEmpty()) {
+        what.setField(what.getDescriptorForType().findFieldByName(field), value);
+      }
+    }
     order.setField(kind.field(), what.build());
     complete(order);
+    // As a rule whoever answers first; for an order about the asked node itself, the only one.
+    boolean itself = kind.field().getMessageType().equals(Order.OfNode.getDescriptor());
+    Nodes nodes = itself ? cli.nodes().only(name) : cli.nodes();
     boolean dry = Boolean.TRUE.equals(dryRun.getValue());
-    Answers.give(cli.terminal(), nodes(), who.sign(order, name, dry, cli.terminal()), dry);
+    Answers.give(cli.terminal(), nodes, who.sign(order, name, dry, cli.terminal()), dry);
   }
 
   /** What the parser cannot see. */
   private void complete(Order.Builder order) {
-    if (order.hasRecover()
-        && order.getRecover().getServer().isEmpty()
-        && order.getRecover().getPool().isEmpty()) {
+    Order.Recover recover = order.getRecover();
+    if (order.hasRecover() && recover.getServer().isEmpty() && recover.getPool().isEmpty()) {
       throw CliFailure.usage(name + " needs HOST:PORT, or --pool NAME for a whole pool");
     }
     boolean none =
@@ -130,11 +121,5 @@ public final class OrderCommand implements Runnable {
     if (order.hasPrefer() && none != order.getPrefer().getSite().isEmpty()) {
       throw CliFailure.usage(name + " SERVICE needs a SITE, or --none");
     }
-  }
-
-  /** As a rule whoever answers first; for an order about the asked node itself, the only one. */
-  private Nodes nodes() {
-    boolean itself = kind.field().getMessageType().equals(Order.OfNode.getDescriptor());
-    return itself ? cli.nodes().only(name) : cli.nodes();
   }
 }

@@ -14,7 +14,6 @@ import dev.mpp.node.config.read.ConfigReport;
 import dev.mpp.node.config.yaml.ConfigException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,15 +50,15 @@ import picocli.CommandLine.Option;
           + " addresses of mpp.yml: HAProxy, keepalived, ldirectord, ProxySQL, dnsmasq, unbound,"
           + " BIND. Without --out it says which there are.",
     },
-    footer = {
-      "",
-      "Examples:",
-      "  mpp integrations",
-      "  mpp integrations --out /etc/mpp/integrations",
-      "  mpp integrations --config mpp.yml --service db.example.com --out . --overwrite",
-      "",
-      "Exit status: 0 done, 1 nothing was written, 2 wrong usage or wrong configuration.",
-    })
+    footer =
+        """
+
+        Examples:
+          mpp integrations
+          mpp integrations --out /etc/mpp/integrations
+          mpp integrations --config mpp.yml --service db.example.com --out . --overwrite
+
+        Exit status: 0 done, 1 nothing was written, 2 wrong usage or wrong configuration.""")
 public final class IntegrationsCommand extends Subcommand {
   private static final Map<String, String> FILES = new LinkedHashMap<>();
 
@@ -76,7 +75,7 @@ public final class IntegrationsCommand extends Subcommand {
 
   private static final List<String> RESOLVERS =
       List.of("dnsmasq.conf", "unbound.conf", "named.conf");
-  private static final int FRONT_PORT = 3306;
+
   private static final String SERVICE = "db.example.com";
   private static final Pattern FIRST = Pattern.compile("\\b10\\.1\\.0\\.10?\\b");
   private static final Pattern FURTHER = Pattern.compile("\\b10\\.[23]\\.0\\.10?\\b");
@@ -85,7 +84,7 @@ public final class IntegrationsCommand extends Subcommand {
   private static final Pattern EXAMPLE =
       Pattern.compile(
           "10\\.1\\.0\\.10?(?:(?<between>\\D{1,4})(?:3306|7480|53)\\b)?"
-              + "|(?<name>db\\.example\\.com)|\\b330(?<front>[67])\\b");
+              + "|(?<name>db\\.example\\.com)|\\b(?<front>330[67])\\b");
 
   @Option(names = "--config", paramLabel = "FILE", description = "Default: ${DEFAULT-VALUE}")
   private Path config = Path.of("/etc/mpp/mpp.yml");
@@ -104,11 +103,10 @@ public final class IntegrationsCommand extends Subcommand {
 
   @Override
   public Integer call() {
-    PrintWriter screen = out();
+
     if (out.isEmpty()) {
-      FILES.forEach((name, what) -> screen.printf("%-16s %s%n", name, what));
-      screen.println("Written with the addresses of " + config + " by: mpp integrations --out DIR");
-      screen.flush();
+      FILES.forEach((name, what) -> line("%-16s %s", name, what));
+      line("Written with the addresses of %s by: mpp integrations --out DIR", config);
       return 0;
     }
     MppConfig read;
@@ -118,16 +116,14 @@ public final class IntegrationsCommand extends Subcommand {
       ConfigReport.print(System.err, e);
       return CliFailure.USAGE;
     }
-    Map<String, String> files = files(read, chosen(read));
     try {
-      write(files, out.get(), screen);
+      write(files(read, chosen(read)), out.get());
     } catch (IOException e) {
       throw CliFailure.refused("cannot write to " + out.get() + ": " + e);
     }
     if (read.dns().isEmpty()) {
-      screen.println("Nothing for resolvers: " + config + " has no dns:");
+      line("Nothing for resolvers: %s has no dns:", config);
     }
-    screen.flush();
     return 0;
   }
 
@@ -144,8 +140,7 @@ public final class IntegrationsCommand extends Subcommand {
         .toList();
   }
 
-  private void write(Map<String, String> files, Path folder, PrintWriter screen)
-      throws IOException {
+  private void write(Map<String, String> files, Path folder) throws IOException {
     List<String> there = new ArrayList<>();
     for (Map.Entry<String, String> file : files.entrySet()) {
       Path path = folder.resolve(file.getKey());
@@ -165,7 +160,7 @@ public final class IntegrationsCommand extends Subcommand {
       if (file.getValue().startsWith("#!")) {
         Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwxr-xr-x"));
       }
-      screen.println("written: " + path);
+      line("written: %s", path);
     }
   }
 
@@ -223,29 +218,29 @@ public final class IntegrationsCommand extends Subcommand {
       List<String> paragraphs = new ArrayList<>();
       for (String paragraph : example.strip().split("\n\n")) {
         List<String> lines = paragraph.lines().toList();
-        if (zone.isEmpty() && paragraph.contains(SERVICE)) {
-          for (int i = 0; i < services.size(); i++) {
-            paragraphs.add(String.join("\n", lines(lines, services.get(i), i)));
-          }
-        } else {
-          paragraphs.add(String.join("\n", lines(lines, services.getFirst(), 0)));
+        int copies = zone.isEmpty() && paragraph.contains(SERVICE) ? services.size() : 1;
+        for (int i = 0; i < copies; i++) {
+          paragraphs.add(String.join("\n", lines(lines, i)));
         }
       }
       return String.join("\n\n", paragraphs) + "\n";
     }
 
-    private List<String> lines(List<String> lines, ServiceConfig service, int number) {
+    /**
+     * @param service its number among those that are wanted
+     */
+    private List<String> lines(List<String> lines, int service) {
       List<String> all = new ArrayList<>();
       for (int i = 0; i < lines.size(); ) {
         int end = end(lines, i);
         String head = lines.get(i);
         if (FIRST.matcher(head).find()) {
           for (NodeAddress each : head.contains("10.1.0.10") ? nodes : servers(service)) {
-            lines.subList(i, end).forEach(l -> all.add(line(l, each, service, number)));
+            lines.subList(i, end).forEach(l -> all.add(line(l, each, service)));
           }
         } else if (!FURTHER.matcher(head).find()) {
-          all.add(line(head, nodes.getFirst(), service, number));
-          all.addAll(lines(lines.subList(i + 1, end), service, number));
+          all.add(line(head, nodes.getFirst(), service));
+          all.addAll(lines(lines.subList(i + 1, end), service));
         }
         i = end;
       }
@@ -266,31 +261,34 @@ public final class IntegrationsCommand extends Subcommand {
       return line.length() - line.stripLeading().length();
     }
 
-    private static List<NodeAddress> servers(ServiceConfig service) {
-      return service.sites().stream()
+    private List<NodeAddress> servers(int service) {
+      return services.get(service).sites().stream()
           .flatMap(s -> s.pool().nodes().stream())
           .map(PoolConfig.Member::address)
           .toList();
     }
 
-    private String line(String line, NodeAddress address, ServiceConfig service, int number) {
-      return EXAMPLE.matcher(line).replaceAll(m -> quoted(m, address, service, number));
+    private String line(String line, NodeAddress address, int service) {
+      return EXAMPLE
+          .matcher(line)
+          .replaceAll(m -> Matcher.quoteReplacement(own(m, address, service)));
     }
 
-    private String quoted(MatchResult m, NodeAddress address, ServiceConfig service, int number) {
-      String text;
+    /** What stands in place of the example's. */
+    private String own(MatchResult m, NodeAddress address, int service) {
       if (m.group("name") != null) {
-        text = zone.isEmpty() ? service.name().name() : zone;
-      } else if (m.group("front") != null) {
-        text = String.valueOf(FRONT_PORT + 10 * number + Integer.parseInt(m.group("front")) - 6);
-      } else if (m.group("between") == null) {
-        text = address.host();
-      } else if (m.group("between").equals(":") && !name.equals("haproxy.cfg")) {
-        text = address.toString();
-      } else { // HAProxy takes what is behind the last colon for the port, and no brackets in names
-        text = address.host() + m.group("between") + address.port();
+        return zone.isEmpty() ? services.get(service).name().name() : zone;
       }
-      return Matcher.quoteReplacement(text);
+      if (m.group("front") != null) {
+        return String.valueOf(Integer.parseInt(m.group("front")) + 10 * service);
+      }
+      String between = m.group("between");
+      if (between == null) {
+        return address.host();
+      }
+      // HAProxy takes what is behind the last colon for the port, and no brackets in names.
+      boolean usual = between.equals(":") && !name.equals("haproxy.cfg");
+      return usual ? address.toString() : address.host() + between + address.port();
     }
   }
 }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.Json;
+import dev.mpp.cli.terminal.Page;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.config.read.ConfigReport;
@@ -30,20 +31,22 @@ import picocli.CommandLine.Option;
           + " (--node, MPP_NODE, else 127.0.0.1:7402), what that node measured of the last change"
           + " of the role stands beside it.",
     },
-    footer = {
-      "",
-      "Measured are, since that node was started and as far as it saw them: detection (first failed"
-          + " poll to FAILED), takeover (FAILED to the next server ACTIVE at the same site),"
-          + " release (FAILED to the role given up), claim (role free to claimed), promotion"
-          + " (claimed to serving). Not measured is the time until the first poll that fails, and"
-          + " how long clients keep an old address.",
-      "",
-      "Example:",
-      "  mpp plan timing --config /etc/mpp/mpp.yml --site site2",
-      "",
-      "Exit status: 0 printed, 2 wrong usage or wrong configuration.",
-    })
+    footer =
+        """
+
+        Measured are, since that node was started and as far as it saw them: detection (first \
+        failed poll to FAILED), takeover (FAILED to the next server ACTIVE at the same site), \
+        release (FAILED to the role given up), claim (role free to claimed), promotion (claimed to \
+        serving). Not measured is the time until the first poll that fails, and how long clients \
+        keep an old address.
+
+        Example:
+          mpp plan timing --config /etc/mpp/mpp.yml --site site2
+
+        Exit status: 0 printed, 2 wrong usage or wrong configuration.""")
 public final class PlanTimingCommand extends Subcommand.Showing {
+  /** A term, its time, and its formula. */
+  private static final String ROW = "  %-13s %9s  %s";
 
   @Option(names = "--config", paramLabel = "FILE", required = true, description = "mpp.yml")
   private Path file = Path.of("mpp.yml");
@@ -53,6 +56,9 @@ public final class PlanTimingCommand extends Subcommand.Showing {
       paramLabel = "NAME",
       description = "For the pools of this site, in place of the file's site:.")
   private Optional<String> site = Optional.empty();
+
+  /** What a node has measured; empty when none can be reached. */
+  private Optional<MeasuredReply> measured = Optional.empty();
 
   @Override
   public Integer call() {
@@ -64,56 +70,43 @@ public final class PlanTimingCommand extends Subcommand.Showing {
       return CliFailure.USAGE;
     }
     List<TimingPlan> plans = TimingPlan.of(config);
-    Optional<MeasuredReply> measured = measured();
-    String name = config.site().name();
-    output.print(terminal(), () -> json(name, plans, measured), () -> text(name, plans, measured));
-    return 0;
-  }
-
-  /** Empty when no node can be reached. */
-  private Optional<MeasuredReply> measured() {
     try {
-      return Optional.of(nodes().ask(stub -> stub.measured(MeasuredRequest.getDefaultInstance())));
+      var request = MeasuredRequest.getDefaultInstance();
+      measured = Optional.of(nodes().ask(stub -> stub.measured(request)));
     } catch (CliFailure e) {
       if (e.exitCode() == CliFailure.USAGE) {
         throw e;
       }
-      return Optional.empty();
     }
+    String name = config.site().name();
+    show(() -> json(name, plans), page -> print(page, name, plans));
+    return 0;
   }
 
-  private static String text(
-      String site, List<TimingPlan> plans, Optional<MeasuredReply> measured) {
-    StringBuilder out = new StringBuilder();
+  private void print(Page page, String here, List<TimingPlan> plans) {
     if (plans.isEmpty()) {
-      out.append(site).append(" has no pool: nothing fails over from it (--site for another)\n");
+      page.line(here + " has no pool: nothing fails over from it (--site for another)");
     }
     for (TimingPlan plan : plans) {
-      out.append("%s at %s: %s%n".formatted(plan.service(), site, plan.failure()));
+      page.line(plan.service() + " at " + here + ": " + plan.failure());
       for (TimingPlan.Term t : plan.terms()) {
-        line(out, t.name(), seconds(t.worst()), t.formula());
+        page.line(ROW.formatted(t.name(), seconds(t.worst()), t.formula()));
         if (!t.stage().isEmpty()) {
-          String time =
-              find(plan, t, measured)
-                  .map(m -> seconds(Duration.ofMillis(m.getMillis())) + ", " + m.getText())
-                  .orElse("not measured yet");
-          line(out, "", "", "measured: " + time);
+          Optional<String> time =
+              find(plan, t)
+                  .map(m -> seconds(Duration.ofMillis(m.getMillis())) + ", " + m.getText());
+          page.line(ROW.formatted("", "", "measured: " + time.orElse("not measured yet")));
         }
       }
-      line(out, "WORST", seconds(plan.worst()), "and beyond it: " + plan.beyond() + "\n");
+      page.line(ROW.formatted("WORST", seconds(plan.worst()), "and beyond it: " + plan.beyond()));
+      page.line("");
     }
     if (measured.isEmpty()) {
-      out.append("No node could be asked for what it measured (--node HOST:PORT).\n");
+      page.line("No node could be asked for what it measured (--node HOST:PORT).");
     }
-    return out.toString();
   }
 
-  private static void line(StringBuilder out, String name, String time, String text) {
-    out.append("  %-13s %9s  %s%n".formatted(name, time, text));
-  }
-
-  private static Optional<MeasuredTime> find(
-      TimingPlan plan, TimingPlan.Term term, Optional<MeasuredReply> measured) {
+  private Optional<MeasuredTime> find(TimingPlan plan, TimingPlan.Term term) {
     return measured.stream()
         .flatMap(m -> m.getTimesList().stream())
         .filter(m -> m.getService().equals(plan.service().name()))
@@ -125,9 +118,8 @@ public final class PlanTimingCommand extends Subcommand.Showing {
     return String.format(Locale.ROOT, "%.3f s", d.toNanos() / 1e9);
   }
 
-  private static ObjectNode json(
-      String site, List<TimingPlan> plans, Optional<MeasuredReply> measured) {
-    ObjectNode root = Json.object().put("site", site).put("node_asked", measured.isPresent());
+  private ObjectNode json(String here, List<TimingPlan> plans) {
+    ObjectNode root = Json.object().put("site", here).put("node_asked", measured.isPresent());
     ArrayNode all = root.putArray("plans");
     for (TimingPlan plan : plans) {
       ArrayNode terms =
@@ -138,7 +130,7 @@ public final class PlanTimingCommand extends Subcommand.Showing {
               .put("beyond", plan.beyond())
               .putArray("terms");
       for (TimingPlan.Term t : plan.terms()) {
-        Optional<MeasuredTime> seen = find(plan, t, measured);
+        Optional<MeasuredTime> seen = find(plan, t);
         terms
             .addObject()
             .put("term", t.name())

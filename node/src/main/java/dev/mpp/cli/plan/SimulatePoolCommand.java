@@ -1,5 +1,6 @@
 package dev.mpp.cli.plan;
 
+import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.Subcommand;
 import dev.mpp.core.pool.Scenario;
 import dev.mpp.core.text.PlainText;
@@ -7,7 +8,6 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
-import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -121,8 +121,6 @@ public final class SimulatePoolCommand extends Subcommand {
            9  10.0.0.2:3306          S       0  OK       ACTIVE
       """;
 
-  private static final int WRONG = 2;
-
   @Parameters(
       paramLabel = "FILE",
       arity = "0..1",
@@ -136,13 +134,8 @@ public final class SimulatePoolCommand extends Subcommand {
     String name = file.equals("-") ? "stdin" : file;
     String wrong;
     try (BufferedReader script = open()) {
-      PrintWriter out = out();
-      Scenario.run(
-          script.lines().iterator(), // one by one: the next is read when the one before is answered
-          line -> {
-            out.println(line);
-            out.flush();
-          });
+      // One by one: the next is read when the one before is answered.
+      Scenario.run(script.lines().iterator(), out()::println);
       return 0;
     } catch (NoSuchFileException e) {
       wrong = "mpp: " + name + ": there is no such file";
@@ -154,8 +147,8 @@ public final class SimulatePoolCommand extends Subcommand {
       String message = String.valueOf(e.getMessage());
       wrong = name + (": " + message).replaceFirst("^: line ([0-9]+): ", ":$1: ");
     }
-    terminal().err().println(PlainText.line(wrong, 2_000));
-    return WRONG;
+    err().println(PlainText.line(wrong, 2_000));
+    return CliFailure.USAGE;
   }
 
   private static String unreadable(String name, Throwable e) {

@@ -1,15 +1,18 @@
 package dev.mpp.cli.plan;
 
+import static dev.mpp.node.config.yaml.Durations.print;
+import static java.time.Duration.ZERO;
+
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.pool.RoleRule;
 import dev.mpp.node.config.DnsConfig;
 import dev.mpp.node.config.LeaseConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
-import dev.mpp.node.config.yaml.Durations;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The longest an outage may last by the configuration, term by term, for each kind of failure
@@ -32,7 +35,7 @@ record TimingPlan(ServiceName service, String failure, List<Term> terms, String 
 
   /** The sum of the terms. */
   Duration worst() {
-    return terms.stream().map(Term::worst).reduce(Duration.ZERO, Duration::plus);
+    return terms.stream().map(Term::worst).reduce(ZERO, Duration::plus);
   }
 
   /** The plans of every service that has a pool at the configured site. */
@@ -48,79 +51,50 @@ record TimingPlan(ServiceName service, String failure, List<Term> terms, String 
   private record Terms(MppConfig config, ServiceConfig service) {
     /** Inside a site nothing is released. */
     void add(List<TimingPlan> plans, ServiceConfig.ServiceSite here) {
+      String dies = "mysqld dies at ACTIVE";
+      String silent = "the ACTIVE server's host goes silent";
       boolean local = here.pool().nodes().size() > 1;
       if (local) {
+        boolean cluster = here.pool().roles() instanceof RoleRule.Cluster;
         String next =
-            here.pool().roles() instanceof RoleRule.Cluster
-                ? ", the other servers go on"
-                : ", another server of the pool takes over";
-        Term takeOver =
-            new Term("takeover", "takeover", "the next server is made writable", Duration.ZERO);
-        Term same = new Term("names", "", "the site's address stays the same", Duration.ZERO);
-        plans.add(
-            plan(
-                "mysqld dies at ACTIVE" + next,
-                RECEIVED,
-                detection(false),
-                gone(""),
-                takeOver,
-                same));
-        plans.add(
-            plan(
-                "the ACTIVE server's host goes silent" + next,
-                RECEIVED,
-                detection(true),
-                deadMan(""),
-                takeOver,
-                same));
+            cluster ? ", the other servers go on" : ", another server of the pool takes over";
+        plans.add(within(dies + next, detection(false), gone("")));
+        plans.add(within(silent + next, detection(true), deadMan("")));
       }
       if (service.sites().size() < 2) {
         return;
       }
       String alone = local ? ", no other server is left" : ", its only node here";
+      plans.add(between(dies + alone, detection(false), gone("release")));
+      plans.add(between(silent + alone, detection(true), deadMan("release")));
+      String killed =
+          "MPP killed or frozen at the ACTIVE site (its servers fence themselves: %s, before the lease ends)"
+              .formatted(deadMan("").formula());
+      plans.add(between(killed, election(), lease()));
       Duration budget = config.lease().fenceBudget();
-      plans.add(between("mysqld dies at ACTIVE" + alone, detection(false), gone("release")));
-      plans.add(
-          between(
-              "the ACTIVE server's host goes silent" + alone, detection(true), deadMan("release")));
-      plans.add(
-          between(
-              "MPP killed or frozen at the ACTIVE site (its servers fence themselves: %s, before the lease ends)"
-                  .formatted(deadMan("").formula()),
-              election(),
-              lease()));
-      plans.add(
-          between(
-              "the ACTIVE site is cut off (it fences itself %s before its lease ends)"
-                  .formatted(print(budget)),
-              election(),
-              lease()));
-      plans.add(
-          between(
-              "planned: MPP at the ACTIVE site is told to end",
-              new Term("fence", "", "lease.fence-budget = " + print(budget), budget)));
+      String fences = "it fences itself " + print(budget) + " before its lease ends";
+      plans.add(between("the ACTIVE site is cut off (" + fences + ")", election(), lease()));
+      Term fence = new Term("fence", "", "lease.fence-budget = " + print(budget), budget);
+      plans.add(between("planned: MPP at the ACTIVE site is told to end", fence));
     }
 
-    private TimingPlan plan(String failure, String beyond, Term... terms) {
-      return new TimingPlan(service.name(), failure, List.of(terms), beyond);
+    /** The site keeps the role. */
+    private TimingPlan within(String failure, Term detection, Term fence) {
+      Term opens = new Term("takeover", "takeover", "the next server is made writable", ZERO);
+      Term names = new Term("names", "", "the site's address stays the same", ZERO);
+      return new TimingPlan(
+          service.name(), failure, List.of(detection, fence, opens, names), RECEIVED);
     }
 
     /** Another site takes over, after these. */
     private TimingPlan between(String failure, Term... first) {
       List<Term> terms = new ArrayList<>(List.of(first));
       terms.add(claim());
-      terms.add(
-          new Term(
-              "promotion",
-              "promotion",
-              "the former site's servers are fenced directly, at most 500ms",
-              Duration.ofMillis(500)));
-      terms.add(
-          config
-              .dns()
-              .map(DnsConfig::ttl)
-              .map(ttl -> new Term("names", "", "dns.ttl = " + print(ttl), ttl))
-              .orElse(new Term("names", "", "this deployment answers no DNS", Duration.ZERO)));
+      String fenced = "the former site's servers are fenced directly, at most 500ms";
+      terms.add(new Term("promotion", "promotion", fenced, Duration.ofMillis(500)));
+      Optional<Duration> ttl = config.dns().map(DnsConfig::ttl);
+      String names = ttl.map(t -> "dns.ttl = " + print(t)).orElse("this deployment answers no DNS");
+      terms.add(new Term("names", "", names, ttl.orElse(ZERO)));
       return new TimingPlan(service.name(), failure, List.copyOf(terms), COMMITS);
     }
 
@@ -132,40 +106,35 @@ record TimingPlan(ServiceName service, String failure, List<Term> terms, String 
           "poll.interval + %d x poll.retry-interval = %s + %1$d x %s"
               .formatted(failures - 1, print(p.interval()), print(p.retryInterval()));
       Duration worst = p.interval().plus(p.retryInterval().multipliedBy(failures - 1L));
-      return silent
-          ? new Term(
-              "detection",
-              "detection",
-              "%s, and %d polls that wait poll.timeout = %s"
-                  .formatted(formula, failures, print(p.timeout())),
-              worst.plus(p.timeout().multipliedBy(failures)))
-          : new Term("detection", "detection", formula, worst);
+      if (silent) {
+        formula +=
+            ", and %d polls that wait poll.timeout = %s".formatted(failures, print(p.timeout()));
+        worst = worst.plus(p.timeout().multipliedBy(failures));
+      }
+      return new Term("detection", "detection", formula, worst);
     }
 
     private static Term gone(String stage) {
-      return new Term(
-          "fence", stage, "nothing listens at the address: verified at once", Duration.ZERO);
+      return new Term("fence", stage, "nothing listens at the address: verified at once", ZERO);
     }
 
     /** A fence that nobody confirms is waited out. */
     private Term deadMan(String stage) {
       LeaseConfig.DeadMan d = config.deadMan();
-      return new Term(
-          "dead-man",
-          stage,
+      String formula =
           "dead-man.timeout + period + kill-budget = %s + %s + %s"
-              .formatted(print(d.timeout()), print(d.period()), print(d.killBudget())),
-          d.timeout().plus(d.period()).plus(d.killBudget()));
+              .formatted(print(d.timeout()), print(d.period()), print(d.killBudget()));
+      return new Term(
+          "dead-man", stage, formula, d.timeout().plus(d.period()).plus(d.killBudget()));
     }
 
     private Term lease() {
       LeaseConfig l = config.lease();
       long nanos = l.duration().toNanos();
-      return new Term(
-          "lease expiry",
-          "",
-          "lease.duration x (1 + drift) = %s x %s".formatted(print(l.duration()), 1 + l.drift()),
-          Duration.ofNanos(nanos + (long) Math.ceil(nanos * l.drift())));
+      String formula =
+          "lease.duration x (1 + drift) = " + print(l.duration()) + " x " + (1 + l.drift());
+      Duration worst = Duration.ofNanos(nanos + (long) Math.ceil(nanos * l.drift()));
+      return new Term("lease expiry", "", formula, worst);
     }
 
     /**
@@ -174,29 +143,20 @@ record TimingPlan(ServiceName service, String failure, List<Term> terms, String 
      */
     private Term election() {
       Duration max = config.election().max();
-      return new Term(
-          "election",
-          "",
-          "election.max = %s: the holder led the ledger, and its last renewal is applied under the next leader"
-              .formatted(print(max)),
-          max);
+      String why =
+          "the holder led the ledger, and its last renewal is applied under the next leader";
+      return new Term("election", "", "election.max = " + print(max) + ": " + why, max);
     }
 
     private Term claim() {
       int others = service.sites().size() - 1;
       Duration stagger = config.lease().stagger();
-      return new Term(
-          "claim",
-          "claim",
+      String formula =
           others == 1
               ? "one site can take over: no stagger"
               : "%d x lease.stagger = %1$d x %s, when the best ones do not claim"
-                  .formatted(others - 1, print(stagger)),
-          stagger.multipliedBy(others - 1L));
-    }
-
-    private static String print(Duration value) {
-      return Durations.print(value);
+                  .formatted(others - 1, print(stagger));
+      return new Term("claim", "claim", formula, stagger.multipliedBy(others - 1L));
     }
   }
 }

@@ -5,6 +5,7 @@ import com.google.protobuf.Message;
 import dev.mpp.cli.terminal.Json;
 import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.cli.terminal.Text;
+import dev.mpp.core.text.Elapsed;
 import dev.mpp.proto.v1.CheckpointView;
 import dev.mpp.proto.v1.ConfiguredPool;
 import dev.mpp.proto.v1.LinkView;
@@ -17,11 +18,11 @@ import dev.mpp.proto.v1.SiteView;
 import dev.mpp.proto.v1.State;
 import dev.mpp.proto.v1.StatusReply;
 import dev.mpp.proto.v1.StoredNode;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * A row for each site, pool, MySQL server and checkpoint: whoever prints some chooses rows and
@@ -35,88 +36,80 @@ public record Listing(StatusReply reply, PoolsReply configured, Terminal termina
       Set.of(State.STATE_FAILED_ONLINE, State.STATE_FAILED_OFFLINE);
 
   /** All there are. */
-  public Stream<ObjectNode> rows() {
-    return Stream.of(
-            SiteSection.of(reply).stream().flatMap(this::site),
-            reply.getPeersList().stream().filter(p -> !p.hasView()).map(Listing::unheard),
-            configured.getStoredList().stream().map(this::former))
-        .flatMap(rows -> rows);
+  public List<ObjectNode> rows() {
+    List<ObjectNode> rows = new ArrayList<>();
+    for (SiteSection site : SiteSection.of(reply)) {
+      rows.add(site(site));
+      for (PoolView p : site.view().getPoolsList()) {
+        List<ObjectNode> own = new ArrayList<>(List.of(pool(site, p)));
+        p.getNodesList().forEach(n -> own.add(server(site, p.getService(), n)));
+        own.forEach(row -> rows.add(row.put("service", p.getService()).put("pool", p.getName())));
+      }
+      site.view().getCheckpointsList().forEach(c -> rows.add(checkpoint(site, c)));
+    }
+    reply.getPeersList().stream().filter(p -> !p.hasView()).forEach(p -> rows.add(unheard(p)));
+    configured.getStoredList().forEach(s -> rows.add(former(s)));
+    return rows;
   }
 
-  private Stream<ObjectNode> site(SiteSection site) {
+  private ObjectNode site(SiteSection site) {
     SiteView v = site.view();
     boolean asked = v.getSite().equals(reply.getLocal().getSite());
     String state = asked ? site.mark("ASKED") : site.stale() ? "SILENT" : "HEARD";
     String hears = v.getLinksList().stream().map(Listing::link).collect(Collectors.joining(", "));
     SiteView own = v.toBuilder().clearPools().clearCheckpoints().build();
     String kind = v.getWitness() ? "witness" : "site";
-    ObjectNode row =
-        row(site, kind, v.getSite(), state, Text.name(v.getReach()), hears, own)
-            .put("heard", asked ? "" : Text.duration(site.ageMillis()) + " ago")
-            .put("version", v.getVersion());
-    return Stream.concat(
-        Stream.of(row),
-        Stream.concat(
-            v.getPoolsList().stream().flatMap(p -> pool(site, p)),
-            v.getCheckpointsList().stream().map(c -> checkpoint(site, c))));
+    return row(site, kind, v.getSite(), state, Text.name(v.getReach()), hears, own)
+        .put("heard", asked ? "" : Elapsed.text(site.ageMillis()) + " ago")
+        .put("version", v.getVersion());
   }
 
   private static String link(LinkView l) {
     if (l.getUp()) {
-      String rtt = l.getRttMicros() < 0 ? "" : " in " + Text.rtt(l.getRttMicros());
-      return "hears " + l.getPeer() + rtt;
+      String rtt = String.format(Locale.ROOT, " in %.2f ms", l.getRttMicros() / 1000.0);
+      return "hears " + l.getPeer() + (l.getRttMicros() < 0 ? "" : rtt);
     }
-    String since = l.getAgeMillis() < 0 ? "" : " for " + Text.duration(l.getAgeMillis());
+    String since = l.getAgeMillis() < 0 ? "" : " for " + Elapsed.text(l.getAgeMillis());
     return "does NOT hear " + l.getPeer() + since;
   }
 
-  private Stream<ObjectNode> pool(SiteSection site, PoolView p) {
+  private ObjectNode pool(SiteSection site, PoolView p) {
     boolean serves =
         reply.getServicesList().stream()
-            .filter(s -> s.getService().equals(p.getService()))
-            .anyMatch(s -> Verdicts.serves(s, site.view(), p));
+            .anyMatch(
+                s -> s.getService().equals(p.getService()) && Verdicts.serves(s, site.view(), p));
     String state = serves ? "SERVES" : p.getEligible() ? "ELIGIBLE" : "NOT_ELIGIBLE";
     PoolView own = p.toBuilder().clearNodes().build();
     String status = Text.name(p.getStatus());
     ObjectNode row = row(site, "pool", p.getName(), site.mark(state), status, p.getReason(), own);
-    configured.getPoolsList().stream()
-        .filter(c -> c.getSite().equals(site.view().getSite()))
-        .filter(c -> c.getService().equals(p.getService()))
-        .forEach(c -> row.set("configured", configuration(c)));
-    return Stream.concat(
-            Stream.of(row), p.getNodesList().stream().map(n -> server(site, p.getService(), n)))
-        .map(each -> each.put("service", p.getService()).put("pool", p.getName()));
-  }
-
-  private static ObjectNode configuration(ConfiguredPool c) {
-    ObjectNode all = Json.object().put("logic", c.getLogic()).put("line", c.getLine());
-    c.getPoliciesList().forEach(s -> all.put(s.getKey(), s.getValue()));
-    return all;
+    for (ConfiguredPool c : configured.getPoolsList()) {
+      if (c.getSite().equals(site.view().getSite()) && c.getService().equals(p.getService())) {
+        var all = row.putObject("configured").put("logic", c.getLogic()).put("line", c.getLine());
+        c.getPoliciesList().forEach(s -> all.put(s.getKey(), s.getValue()));
+      }
+    }
+    return row;
   }
 
   private ObjectNode server(SiteSection site, String service, NodeView n) {
     Replication replication = n.getFacts().getReplication();
-    StringBuilder message = new StringBuilder();
+    String message = "";
     if (n.hasOverride()) {
       String measured =
           n.getMeasured() == n.getStatus() ? "" : "; measured " + Text.name(n.getMeasured());
-      message
-          .append("[override ")
-          .append(OverrideText.of(n.getOverride()))
-          .append(measured)
-          .append("] ");
+      message += "[override " + Text.override(n.getOverride()) + measured + "] ";
     }
     if (n.getSkipped() > 0) {
-      message.append("[skipped ").append(n.getSkipped()).append(" polls] ");
+      message += "[skipped " + n.getSkipped() + " polls] ";
     }
     if (!n.getFacts().getLoginsClosed().isEmpty()) {
-      message.append("[logins closed: ").append(n.getFacts().getLoginsClosed()).append("] ");
+      message += "[logins closed: " + n.getFacts().getLoginsClosed() + "] ";
     }
     if (astray(service, n, replication.getSource())) {
-      message.append("[follows ").append(replication.getSource()).append("] ");
+      message += "[follows " + replication.getSource() + "] ";
     }
     String kind = Text.name(n.getType()).toLowerCase(Locale.ROOT).replace('_', '-');
-    String name = Text.hostPort(n.getHost(), n.getPort());
+    String name = SiteSection.address(n);
     String state = site.state(n.getState());
     String status = Text.name(n.getStatus());
     ObjectNode row = row(site, kind, name, state, status, message + n.getMessage(), n);
@@ -133,7 +126,7 @@ public record Listing(StatusReply reply, PoolsReply configured, Terminal termina
         SiteSection.of(reply).stream()
             .flatMap(site -> site.servers(service).stream())
             .filter(each -> each.getState() == State.STATE_ACTIVE)
-            .map(each -> Text.hostPort(each.getHost(), each.getPort()))
+            .map(SiteSection::address)
             .toList();
     return !source.isEmpty()
         && !active.isEmpty()
@@ -154,12 +147,11 @@ public record Listing(StatusReply reply, PoolsReply configured, Terminal termina
   }
 
   private static ObjectNode unheard(PeerStatus p) {
-    SiteSection nobody =
-        new SiteSection(SiteView.newBuilder().setSite(p.getSite()).build(), true, -1);
+    var nobody = new SiteSection(SiteView.newBuilder().setSite(p.getSite()).build(), true, -1);
     String kind = p.getWitness() ? "witness" : "site";
     String message =
         p.hasHeardAgeMillis()
-            ? "last heard " + Text.duration(p.getHeardAgeMillis()) + " ago"
+            ? "last heard " + Elapsed.text(p.getHeardAgeMillis()) + " ago"
             : "never heard since the asked node started";
     return row(nobody, kind, p.getSite(), "SILENT", "", "", p).put("message", message);
   }
@@ -181,16 +173,14 @@ public record Listing(StatusReply reply, PoolsReply configured, Terminal termina
       String status,
       String message,
       Message facts) {
-    ObjectNode row =
-        Json.object()
-            .put("site", site.view().getSite())
-            .put("kind", kind)
-            .put("name", name)
-            .put("state", state)
-            .put("status", status)
-            .put("stale", site.stale())
-            .put("message", site.message(message));
-    row.set("facts", Json.of(facts));
-    return row;
+    return Json.object()
+        .put("site", site.view().getSite())
+        .put("kind", kind)
+        .put("name", name)
+        .put("state", state)
+        .put("status", status)
+        .put("stale", site.stale())
+        .put("message", site.message(message))
+        .set("facts", Json.of(facts));
   }
 }

@@ -1,7 +1,6 @@
 package dev.mpp.cli.show;
 
 import dev.mpp.cli.client.Cli;
-import dev.mpp.cli.terminal.Text;
 import dev.mpp.proto.v1.ServiceStatus;
 import dev.mpp.proto.v1.SiteView;
 import dev.mpp.proto.v1.StatusReply;
@@ -48,7 +47,7 @@ public final class NamesCommand implements Callable<Integer> {
           default ->
               SiteSection.of(reply).stream()
                   .flatMap(SiteSection::servers)
-                  .map(n -> Text.hostPort(n.getHost(), n.getPort()).replaceFirst(":3306$", ""));
+                  .map(n -> SiteSection.address(n).replaceFirst(":3306$", ""));
         };
     names.distinct().forEach(cli.terminal().out()::println);
     return 0;

@@ -1,6 +1,7 @@
 package dev.mpp.cli.show;
 
 import dev.mpp.cli.terminal.Text;
+import dev.mpp.core.text.Elapsed;
 import dev.mpp.proto.v1.NodeView;
 import dev.mpp.proto.v1.PeerStatus;
 import dev.mpp.proto.v1.PoolView;
@@ -23,19 +24,18 @@ public record SiteSection(SiteView view, boolean stale, long ageMillis) {
   public static final long SILENT_MILLIS = 3_000;
 
   public static List<SiteSection> of(StatusReply reply) {
-    List<SiteSection> all = new ArrayList<>();
-    all.add(local(reply));
-    reply.getPeersList().stream().filter(PeerStatus::hasView).forEach(p -> all.add(of(p)));
+    List<SiteSection> all = new ArrayList<>(List.of(local(reply)));
+    for (PeerStatus p : reply.getPeersList()) {
+      if (p.hasView()) {
+        long age = p.hasHeardAgeMillis() ? p.getHeardAgeMillis() : -1;
+        all.add(new SiteSection(p.getView(), p.getStale(), age));
+      }
+    }
     return all;
   }
 
   public static SiteSection local(StatusReply reply) {
     return new SiteSection(reply.getLocal(), reply.getStale(), reply.getAgeMillis());
-  }
-
-  public static SiteSection of(PeerStatus p) {
-    long age = p.hasHeardAgeMillis() ? p.getHeardAgeMillis() : -1;
-    return new SiteSection(p.getView(), p.getStale(), age);
   }
 
   /** Its pool of a service, if it has one. */
@@ -45,6 +45,11 @@ public record SiteSection(SiteView view, boolean stale, long ageMillis) {
 
   public List<NodeView> servers(String service) {
     return pool(service).map(PoolView::getNodesList).orElse(List.of());
+  }
+
+  /** As operators name a server. */
+  public static String address(NodeView server) {
+    return Text.hostPort(server.getHost(), server.getPort());
   }
 
   /** Of all services. */
@@ -71,7 +76,7 @@ public record SiteSection(SiteView view, boolean stale, long ageMillis) {
     if (!stale) {
       return message;
     }
-    String age = ageMillis < 0 ? "old" : Text.duration(ageMillis) + " old";
+    String age = ageMillis < 0 ? "old" : Elapsed.text(ageMillis) + " old";
     return message.isEmpty() ? age : age + ": " + message;
   }
 }

@@ -1,8 +1,9 @@
 package dev.mpp.cli.show;
 
-import dev.mpp.cli.client.OptionValues;
+import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.terminal.Paint;
 import dev.mpp.cli.terminal.Text;
+import dev.mpp.core.text.Elapsed;
 import dev.mpp.proto.v1.PeerStatus;
 import dev.mpp.proto.v1.PoolView;
 import dev.mpp.proto.v1.ServiceStatus;
@@ -39,15 +40,12 @@ public final class Verdicts {
   }
 
   public static List<String> lines(StatusReply reply) {
-    return reply.getServicesCount() == 0
-        ? List.of("OK  no service is configured")
-        : worstFirst(reply).stream().map(Verdicts::line).toList();
-  }
-
-  private static String line(ServiceStatus s) {
-    Verdict v = s.getVerdict();
-    String level = Text.left(v.getLevel().name(), 3);
-    return Text.clean(level + " " + s.getService() + " " + v.getSentence());
+    List<String> lines = new ArrayList<>();
+    for (ServiceStatus s : worstFirst(reply)) {
+      Verdict v = s.getVerdict();
+      lines.add(Text.left(v.getLevel().name(), 3) + " " + s.getService() + " " + v.getSentence());
+    }
+    return lines.isEmpty() ? List.of("OK  no service is configured") : lines;
   }
 
   /**
@@ -76,30 +74,10 @@ public final class Verdicts {
     };
   }
 
-  /** Somebody was given the role, but no lease stands behind it any more: nobody is ACTIVE. */
-  public static boolean lapsed(ServiceStatus s) {
-    return !s.getHolder().isEmpty() && s.getActive().isEmpty();
-  }
-
-  public static boolean nobody(ServiceStatus s) {
-    return s.getActive().isEmpty();
-  }
-
-  /** {@code NOBODY ACTIVE (last: site1)} or {@code ACTIVE at site1, serving}. */
-  public static String role(ServiceStatus s) {
-    if (s.getObserved()) {
-      return "OBSERVING: MPP changes nothing";
-    }
-    if (nobody(s)) {
-      String last = s.getHolder().isEmpty() ? s.getServedBy() : s.getHolder();
-      return "NOBODY ACTIVE" + (last.isEmpty() ? "" : " (last: " + last + ")");
-    }
-    return "ACTIVE at " + s.getHolder() + (s.getServing() ? ", serving" : ", not serving yet");
-  }
-
   /** This pool's site has the role and uses it: whether it could take it is no question. */
   public static boolean serves(ServiceStatus s, SiteView site, PoolView pool) {
-    return !nobody(s) && s.getServing() && s.getHolder().equals(site.getSite()) && !fails(pool);
+    boolean holds = s.getHolder().equals(site.getSite());
+    return !s.getActive().isEmpty() && s.getServing() && holds && !fails(pool);
   }
 
   /** What is not known of a pool is not well either. */
@@ -115,13 +93,12 @@ public final class Verdicts {
       all.add("the other instance is not there: nobody of this site takes over.");
     }
     if (reply.getInsecure()) {
-      all.add(OptionValues.INSECURE);
+      all.add(Cli.INSECURE);
     }
     all.addAll(reply.getAlarmsList());
     if (reply.getAgeMillis() > SiteSection.SILENT_MILLIS) {
-      all.add(
-          "%s has decided nothing for %s: its loop is stuck."
-              .formatted(local.getSite(), Text.duration(reply.getAgeMillis())));
+      String age = Elapsed.text(reply.getAgeMillis());
+      all.add(local.getSite() + " has decided nothing for " + age + ": its loop is stuck.");
     }
     for (PeerStatus peer : reply.getPeersList()) {
       if (!peer.getConnected()) {
@@ -141,7 +118,7 @@ public final class Verdicts {
   private static String silent(PeerStatus peer) {
     return peer.hasHeardAgeMillis()
         ? "%s is silent: last heard %s ago; what is shown of it is that old."
-            .formatted(peer.getSite(), Text.duration(peer.getHeardAgeMillis()))
+            .formatted(peer.getSite(), Elapsed.text(peer.getHeardAgeMillis()))
         : peer.getSite() + " was never heard since this node started.";
   }
 }

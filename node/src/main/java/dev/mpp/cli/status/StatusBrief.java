@@ -1,6 +1,5 @@
 package dev.mpp.cli.status;
 
-import dev.mpp.cli.show.OverrideText;
 import dev.mpp.cli.show.SiteSection;
 import dev.mpp.cli.show.Verdicts;
 import dev.mpp.cli.terminal.Paint;
@@ -12,6 +11,7 @@ import dev.mpp.proto.v1.Health;
 import dev.mpp.proto.v1.NodeType;
 import dev.mpp.proto.v1.NodeView;
 import dev.mpp.proto.v1.PeerStatus;
+import dev.mpp.proto.v1.Replication;
 import dev.mpp.proto.v1.ServiceStatus;
 import dev.mpp.proto.v1.State;
 import dev.mpp.proto.v1.StatusReply;
@@ -23,7 +23,7 @@ import java.util.List;
  * The verdict, what needs attention and who serves, on a terminal of 80 columns and 24 lines. What
  * is well takes one line; what finds no room is counted ({@code mpp status --all} has it).
  */
-public final class StatusBrief {
+public record StatusBrief(StatusReply reply, Terminal terminal, Paint paint) {
   static final int COLUMNS = 80;
 
   /** The prompt takes the last one. */
@@ -35,35 +35,21 @@ public final class StatusBrief {
   /** So many services have a line each. */
   private static final int FEW = 10;
 
-  private final StatusReply reply;
-  private final Terminal terminal;
-  private final Paint paint;
-
-  private StatusBrief(StatusReply reply, Terminal terminal) {
-    this.reply = reply;
-    this.terminal = terminal;
-    this.paint = new Paint(terminal.colour());
-  }
-
   /** Prints it, and returns the exit status. */
   public static int print(StatusReply reply, Terminal terminal) {
-    terminal.print(render(reply, terminal));
+    terminal.print(
+        String.join("\n", new StatusBrief(reply, terminal, terminal.paint()).lines()) + "\n");
     return Verdicts.exit(reply);
   }
 
-  static String render(StatusReply reply, Terminal terminal) {
-    return String.join("\n", new StatusBrief(reply, terminal).lines()) + "\n";
-  }
-
   private List<String> lines() {
-    List<String> verdicts = verdicts();
-    List<String> end = new ArrayList<>(List.of(""));
-    end.add(well());
+    List<String> all = verdicts();
+    List<String> end = new ArrayList<>(List.of("", well()));
     Verdicts.closing(reply, COLUMNS).forEach(v -> end.add(Verdicts.paint(v, paint)));
-    int room = LINES - verdicts.size() - end.size();
+    int room = LINES - all.size() - end.size();
     List<String> servers = servers(room - 3);
     List<String> troubles = troubles(room - servers.size() - 1);
-    List<String> all = new ArrayList<>(verdicts);
+
     if (!troubles.isEmpty()) {
       all.add("");
       all.addAll(troubles);
@@ -77,17 +63,13 @@ public final class StatusBrief {
   private List<String> verdicts() {
     List<String> lines = Verdicts.lines(reply);
     List<String> all = new ArrayList<>();
-    if (lines.size() > FEW) {
-      lines.stream()
-          .limit(FEW)
-          .forEach(line -> all.add(Verdicts.paint(Text.cut(line, COLUMNS), paint)));
-      all.add("and " + (lines.size() - FEW) + " more, none worse: mpp status --short");
-      return all;
-    }
-    for (String line : lines) {
+    for (String line : lines.subList(0, Math.min(lines.size(), FEW))) {
       List<String> whole =
           lines.size() > TOLD ? List.of(Text.cut(line, COLUMNS)) : Text.hanging(line, COLUMNS);
       whole.forEach(each -> all.add(Verdicts.paint(each, paint)));
+    }
+    if (lines.size() > FEW) {
+      all.add("and " + (lines.size() - FEW) + " more, none worse: mpp status --short");
     }
     return all;
   }
@@ -97,7 +79,14 @@ public final class StatusBrief {
   private List<String> troubles(int room) {
     List<String> all = new ArrayList<>(Verdicts.troubles(reply));
     for (ServiceStatus s : Verdicts.worstFirst(reply)) {
-      orders(s, all);
+      // Why, and how to end it: that it is so is in the verdict.
+      if (s.hasPaused()) {
+        String why = s.getPaused().getReason();
+        all.add("paused for: " + why + "; to end it: mpp resume " + s.getService());
+      }
+      if (s.hasMoving()) {
+        all.add("switchover by " + s.getMoving().getBy() + " for: " + s.getMoving().getReason());
+      }
       if (s.getVerdict().getLevel() == Verdict.Level.DOWN) {
         all.add(s.getSentence());
       }
@@ -114,31 +103,18 @@ public final class StatusBrief {
     }
     List<String> lines = new ArrayList<>();
     for (String t : all) {
-      Text.hanging("! " + Text.clean(t), COLUMNS).forEach(each -> lines.add(paint.warning(each)));
+      Text.hanging("! " + t, COLUMNS).forEach(each -> lines.add(paint.warning(each)));
     }
     if (lines.size() <= room) {
       return lines;
     }
     lines.clear();
     int shown = all.size() <= room ? all.size() : Math.max(0, room - 1);
-    all.stream()
-        .limit(shown)
-        .forEach(t -> lines.add(paint.warning(Text.cut("! " + Text.clean(t), COLUMNS))));
+    all.subList(0, shown).forEach(t -> lines.add(paint.warning(Text.cut("! " + t, COLUMNS))));
     if (shown < all.size()) {
       lines.add(paint.warning("! and " + (all.size() - shown) + " more: mpp status --all"));
     }
     return lines;
-  }
-
-  /** Why, and how to end it: that it is so is in the verdict. */
-  private static void orders(ServiceStatus s, List<String> all) {
-    if (s.hasPaused()) {
-      all.add(
-          "paused for: " + s.getPaused().getReason() + "; to end it: mpp resume " + s.getService());
-    }
-    if (s.hasMoving()) {
-      all.add("switchover by " + s.getMoving().getBy() + " for: " + s.getMoving().getReason());
-    }
   }
 
   // ---- who serves ---------------------------------------------------------------------------
@@ -158,8 +134,7 @@ public final class StatusBrief {
   }
 
   private List<String> servers(ServiceStatus s) {
-    List<String> rows = new ArrayList<>();
-    rows.add("");
+    List<String> rows = new ArrayList<>(List.of(""));
     if (reply.getServicesCount() > 1) {
       rows.add(paint.bold(s.getService()));
     }
@@ -171,7 +146,7 @@ public final class StatusBrief {
       }
     }
     if (s.getInSyncCount() > 0) {
-      rows.add(Text.cut(Text.clean(inSync(s)), COLUMNS));
+      rows.add(Text.cut(inSync(s), COLUMNS));
     }
     return rows;
   }
@@ -190,15 +165,12 @@ public final class StatusBrief {
   }
 
   private String row(String name, SiteSection site, NodeView node) {
-    String head =
-        Text.left(Text.clean(name), 8)
-            + " "
-            + Text.left(Text.clean(Text.hostPort(node.getHost(), node.getPort())), 21)
-            + " ";
+    String head = Text.left(name, 8) + " " + Text.left(SiteSection.address(node), 21) + " ";
     String state = Text.left(site.told(node.getState()), 14);
-    String rest =
-        Text.cut(" " + Text.clean(notes(site, node)), COLUMNS - head.length() - state.length());
-    return (head + paint.state(node.getState(), state, site.stale()) + rest).stripTrailing();
+    String rest = Text.cut(" " + notes(site, node), COLUMNS - head.length() - state.length());
+    boolean old = site.stale() && node.getState() == State.STATE_ACTIVE;
+    return (head + paint.as(old ? "ACTIVE?" : Text.name(node.getState()), state) + rest)
+        .stripTrailing();
   }
 
   /** Since when it is so, how far it is behind, and what is unusual. */
@@ -208,14 +180,14 @@ public final class StatusBrief {
       notes.add("never ACTIVE");
     }
     if (node.hasOverride()) {
-      notes.add("override " + OverrideText.of(node.getOverride()));
+      notes.add("override " + Text.override(node.getOverride()));
     }
     if (node.getSinceWallMillis() > 0 && !site.stale()) {
       notes.add("for " + Elapsed.whole(reply.getWallMillis() - node.getSinceWallMillis()));
     }
-    if (node.getFacts().getReplication().hasLagSeconds()
-        && node.getState() == State.STATE_STANDBY) {
-      notes.add(node.getFacts().getReplication().getLagSeconds() + " s behind");
+    Replication replication = node.getFacts().getReplication();
+    if (replication.hasLagSeconds() && node.getState() == State.STATE_STANDBY) {
+      notes.add(replication.getLagSeconds() + " s behind");
     }
     if (!node.getFacts().getLoginsClosed().isEmpty()) {
       notes.add("logins closed: " + node.getFacts().getLoginsClosed());
@@ -246,6 +218,6 @@ public final class StatusBrief {
     if (!checkpoints.isEmpty() && checkpoints.stream().allMatch(h -> h == Health.HEALTH_OK)) {
       facts.add(checkpoints.size() + " checkpoints OK");
     }
-    return Text.cut(Text.clean(String.join(", ", facts)), COLUMNS);
+    return Text.cut(String.join(", ", facts), COLUMNS);
   }
 }

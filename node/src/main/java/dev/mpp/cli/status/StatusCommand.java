@@ -1,25 +1,43 @@
 package dev.mpp.cli.status;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mpp.cli.client.Subcommand;
+import dev.mpp.cli.show.Listing;
+import dev.mpp.cli.show.SiteSection;
 import dev.mpp.cli.show.Verdicts;
+import dev.mpp.cli.terminal.Page;
+import dev.mpp.cli.terminal.Table;
+import dev.mpp.cli.terminal.Terminal;
+import dev.mpp.cli.terminal.Text;
+import dev.mpp.core.text.Elapsed;
+import dev.mpp.proto.v1.Health;
+import dev.mpp.proto.v1.LedgerStatus;
+import dev.mpp.proto.v1.NodeView;
+import dev.mpp.proto.v1.PoolsReply;
+import dev.mpp.proto.v1.ServiceStatus;
+import dev.mpp.proto.v1.SiteView;
+import dev.mpp.proto.v1.State;
 import dev.mpp.proto.v1.StatusReply;
+import dev.mpp.proto.v1.TwinStatus;
+import java.util.List;
+import java.util.StringJoiner;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(
     name = "status",
     description = "Says whether the services are all right, what needs attention, and who serves.",
-    footer = {
-      "",
-      "  OK        writable, and another site or server is ready to take over",
-      "  DEGRADED  writable, and the next failure may need a person",
-      "  DOWN      not writable, by what the asked node knows",
-      "What is shown of another site is what it last said of itself; what is old is marked with ?.",
-      "With --all, T: P primary, S secondary. REQ: consecutive failed polls. LAG: replication lag.",
-      "",
-      "Exit status: 0 OK, 1 DEGRADED, 2 DOWN (the worst of all services; 0 with -o json or yaml),"
-          + " 3 no node can be reached.",
-    })
+    footer =
+        """
+
+          OK        writable, and another site or server is ready to take over
+          DEGRADED  writable, and the next failure may need a person
+          DOWN      not writable, by what the asked node knows
+        What is shown of another site is what it last said of itself; what is old is marked with ?.
+        With --all, T: P primary, S secondary. REQ: consecutive failed polls. LAG: replication lag.
+
+        Exit status: 0 OK, 1 DEGRADED, 2 DOWN (the worst of all services; 0 with -o json or yaml), \
+        3 no node can be reached.""")
 public final class StatusCommand extends Subcommand.Showing {
 
   @Option(names = "--short", description = "Only the verdict, one line a service.")
@@ -37,17 +55,200 @@ public final class StatusCommand extends Subcommand.Showing {
   public Integer call() {
     StatusReply reply = nodes().status();
     if (output.data()) {
-      show(reply, () -> "");
+      show(reply, page -> {});
       return 0;
     }
-    if (!brief && !all && !wide) {
+    if (brief) {
+      Verdicts.lines(reply).forEach(out()::println);
+    } else if (all || wide) {
+      String when = terminal().timeAndZone(reply.getWallMillis());
+      terminal().print(new Everything(reply, terminal(), wide).render(when));
+    } else {
       return StatusBrief.print(reply, terminal());
     }
-    terminal()
-        .print(
-            brief
-                ? String.join("\n", Verdicts.lines(reply)) + "\n"
-                : StatusScreen.render(reply, terminal(), wide));
     return Verdicts.exit(reply);
+  }
+
+  /** Everything there is, at most 100 columns wide unless asked to be wide. */
+  private static final class Everything {
+    private final StatusReply reply;
+    private final int columns;
+    private final Page page;
+    private final List<ObjectNode> rows;
+
+    Everything(StatusReply reply, Terminal terminal, boolean wide) {
+      this.reply = reply;
+      this.columns = wide ? Integer.MAX_VALUE : Page.COLUMNS;
+      this.page = new Page(terminal, columns);
+      this.rows = new Listing(reply, PoolsReply.getDefaultInstance(), terminal).rows();
+    }
+
+    /**
+     * @param when the reply was made, as the terminal writes times
+     */
+    String render(String when) {
+      verdicts(Verdicts.lines(reply));
+      page.line("");
+      head(when);
+      reply.getServicesList().forEach(this::service);
+      table("kind", List.of("site", "witness"), "site kind state heard status version message");
+      table("kind", List.of("checkpoint"), "site name status req message");
+      page.title("LEDGER").text(0, "  " + ledger(reply.getLedger())).line("");
+      verdicts(Verdicts.closing(reply, columns));
+      return page.toString();
+    }
+
+    private void verdicts(List<String> lines) {
+      for (String line : lines) {
+        Text.hanging(line, columns).forEach(each -> page.line(Verdicts.paint(each, page.paint)));
+      }
+    }
+
+    private void head(String when) {
+      SiteView local = reply.getLocal();
+      String instance = local.getInstance().isEmpty() ? "" : " instance " + local.getInstance();
+      String who = local.getSite() + instance + (local.getWitness() ? " (witness)" : "");
+      page.text(0, "MPP %s at %s, %s%s".formatted(local.getVersion(), who, when, observing()));
+      if (reply.hasTwin()) {
+        twin(reply.getTwin());
+      }
+      Verdicts.troubles(reply).forEach(page::warning);
+      reply.getOutboundDnsList().forEach(text -> page.text(0, text));
+    }
+
+    private String observing() {
+      List<String> observed =
+          reply.getServicesList().stream()
+              .filter(ServiceStatus::getObserved)
+              .map(ServiceStatus::getService)
+              .toList();
+      boolean all = observed.size() == reply.getServicesCount();
+      return observed.isEmpty()
+          ? ""
+          : ", OBSERVING" + (all ? "" : " " + String.join(", ", observed));
+    }
+
+    /** Both instances, and which of them acts. */
+    private void twin(TwinStatus twin) {
+      page.text(0, "TWIN " + twin.getSentence());
+      if (twin.hasView()) {
+        SiteView other = twin.getView();
+        String acts = other.getInstance() + ": " + (other.getPassive() ? "passive" : "acts");
+        String age = Elapsed.text(twin.getHeardAgeMillis());
+        page.text(0, "     %s, version %s, heard %s ago".formatted(acts, other.getVersion(), age));
+      }
+    }
+
+    private void service(ServiceStatus s) {
+      String name = page.paint.bold("SERVICE " + s.getService());
+      page.line("").line(name + "   " + role(s) + "   epoch " + s.getEpoch() + lease(s));
+      // Somebody was given the role, but no lease stands behind it any more.
+      if (!s.getHolder().isEmpty() && s.getActive().isEmpty() && cutOff()) {
+        page.warning("this node has lost quorum: another site may be ACTIVE; ask one there.");
+      }
+      if (s.hasPaused()) {
+        page.warning(
+            "PAUSED by %s: %s — the roles stay where they are, whatever fails, until mpp resume %s"
+                .formatted(s.getPaused().getBy(), s.getPaused().getReason(), s.getService()));
+      }
+      if (!s.getReleasing().isEmpty()) {
+        page.warning(
+            "BEING RELEASED: " + s.getReleasing() + " disarms its server; nobody fails over.");
+      }
+      if (s.hasMoving()) {
+        var move = s.getMoving();
+        String to = move.getTarget() + (move.getHandedOver() ? " (handed over)" : "");
+        page.warning("SWITCHOVER to %s, by %s: %s".formatted(to, move.getBy(), move.getReason()));
+      }
+      SiteSection.of(reply)
+          .forEach(site -> site.servers(s.getService()).forEach(n -> failing(s, n)));
+      page.text(2, s.getSentence());
+      if (!s.getPreferred().isEmpty()) {
+        page.text(2, "preferred site: " + s.getPreferred());
+      }
+      if (s.getInSyncCount() > 0) {
+        page.text(2, "in sync: " + String.join(", ", s.getInSyncList()));
+      }
+      if (!s.getDiffers().isEmpty()) {
+        page.warning(s.getDiffers() + " (mpp ready " + s.getService() + ")");
+      }
+      if (s.getAddressesCount() > 0) {
+        StringJoiner all = new StringJoiner(", ", "addresses: ", "");
+        for (var a : s.getAddressesList()) {
+          all.add(a.getSite() + " " + String.join(" ", a.getAddressesList()));
+        }
+        page.text(2, all.toString());
+      }
+      table("service", List.of(s.getService()), "site kind name state status req lag message");
+    }
+
+    /** {@code NOBODY ACTIVE (last: site1)} or {@code ACTIVE at site1, serving}. */
+    private String role(ServiceStatus s) {
+      if (s.getObserved()) {
+        return page.paint.warning("OBSERVING: MPP changes nothing");
+      }
+      if (s.getActive().isEmpty()) {
+        String last = s.getHolder().isEmpty() ? s.getServedBy() : s.getHolder();
+        return page.paint.bad("NOBODY ACTIVE" + (last.isEmpty() ? "" : " (last: " + last + ")"));
+      }
+      return s.getServing()
+          ? page.paint.good("ACTIVE at " + s.getHolder() + ", serving")
+          : page.paint.warning("ACTIVE at " + s.getHolder() + ", not serving yet");
+    }
+
+    /**
+     * The rows that have one of these values in a field.
+     *
+     * @param shown columns, with spaces between them
+     */
+    private void table(String field, List<String> values, String shown) {
+      var some = rows.stream().filter(row -> values.contains(row.path(field).asText())).toList();
+      if (!some.isEmpty()) {
+        page.line("").add(Table.of(some, List.of(shown.split(" ")), columns, page.paint));
+      }
+    }
+
+    /** A pause or an override keeps a server ACTIVE whatever its polls say. */
+    private void failing(ServiceStatus s, NodeView n) {
+      boolean critical =
+          n.getMeasured() == Health.HEALTH_OK_CRITICAL || n.getMeasured() == Health.HEALTH_FAIL;
+      if (n.getState() == State.STATE_ACTIVE && critical) {
+        String why = s.hasPaused() ? "the service is paused" : "an override pins it";
+        String stays = s.hasPaused() || n.hasOverride() ? ", and nobody takes over: " + why : "";
+        String server = SiteSection.address(n);
+        page.warning("ACTIVE %s failed its last %s polls%s".formatted(server, n.getReq(), stays));
+      }
+    }
+
+    /** The lease's evidence comes through the ledger: with that one stale it says nothing. */
+    private boolean cutOff() {
+      LedgerStatus ledger = reply.getLedger();
+      return !ledger.hasFreshAgeMillis() || ledger.getFreshAgeMillis() > SiteSection.SILENT_MILLIS;
+    }
+
+    private static String lease(ServiceStatus s) {
+      if (s.getHolding() && s.hasOwnLeftMillis()) {
+        return "   own lease " + Elapsed.text(s.getOwnLeftMillis());
+      }
+      if (!s.hasLeaseLeftMillis()) {
+        return "";
+      }
+      return s.getLeaseLeftMillis() > 0
+          ? "   lease " + Elapsed.text(s.getLeaseLeftMillis())
+          : "   lease lapsed " + Elapsed.text(-s.getLeaseLeftMillis()) + " ago";
+    }
+
+    private static String ledger(LedgerStatus ledger) {
+      boolean fresh = ledger.hasFreshAgeMillis();
+      String ago = Elapsed.text(ledger.getFreshAgeMillis()) + " ago";
+      String role = ledger.getRole();
+      if (role.startsWith("pair") || role.equals("solo")) {
+        return role + (fresh ? ", agreed " + ago : ", nothing agreed since the start");
+      }
+      String leader = ledger.getLeader().isEmpty() ? "unknown" : ledger.getLeader();
+      String age = fresh ? "fresh " + ago : "nothing applied since the start";
+      return "leader %s, this node %s, term %s, applied %s, %s"
+          .formatted(leader, role, ledger.getTerm(), ledger.getAppliedIndex(), age);
+    }
   }
 }

@@ -4,13 +4,19 @@ import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.Nodes;
 import dev.mpp.cli.client.Subcommand;
-import dev.mpp.cli.show.WatchLines;
+import dev.mpp.cli.journal.JournalCommand;
 import dev.mpp.cli.terminal.LiveScreen;
+import dev.mpp.cli.terminal.Paint;
+import dev.mpp.cli.terminal.Text;
+import dev.mpp.proto.v1.JournalEntry;
 import dev.mpp.proto.v1.JournalPage;
 import dev.mpp.proto.v1.JournalRequest;
+import dev.mpp.proto.v1.NodeChange;
+import dev.mpp.proto.v1.RoleChange;
 import dev.mpp.proto.v1.StatusReply;
 import dev.mpp.proto.v1.WatchEvent;
 import dev.mpp.proto.v1.WatchRequest;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,12 +36,12 @@ import sun.misc.Signal;
       "Without a terminal, or with --lines: a line for each change of a role or a server and each"
           + " entry of the journal, until Ctrl-C.",
     },
-    footer = {
-      "",
-      "Keys: up and down choose an event, Enter unfolds it, r draws anew, q ends.",
-      "A node that does not answer, at the beginning or later, is tried again every second, and the"
-          + " others in turn."
-    })
+    footer =
+        """
+
+        Keys: up and down choose an event, Enter unfolds it, r draws anew, q ends.
+        A node that does not answer, at the beginning or later, is tried again every second, and \
+        the others in turn.""")
 public final class WatchCommand extends Subcommand {
 
   @Option(
@@ -62,7 +68,11 @@ public final class WatchCommand extends Subcommand {
   @Override
   public Integer call() {
     if (count == null && after < 0 && terminal().live()) {
-      live();
+      try {
+        new LiveWatch(cli()).run();
+      } catch (IOException e) {
+        throw CliFailure.refused("no live screen here (" + e.getMessage() + "): mpp watch --lines");
+      }
       return 0;
     }
     lines = count == null ? 0 : count;
@@ -74,7 +84,13 @@ public final class WatchCommand extends Subcommand {
         if (!connected) {
           cli().warnInsecure(nodes().status());
         }
-        follow();
+        WatchRequest.Builder request = WatchRequest.newBuilder();
+        if (after >= 0) {
+          request.setAfter(after);
+        }
+        if (!nodes().on(stub -> events(stub.watch(request.build())))) {
+          pause();
+        }
       } catch (CliFailure e) {
         if (e.exitCode() != CliFailure.UNREACHABLE) {
           throw e;
@@ -86,20 +102,11 @@ public final class WatchCommand extends Subcommand {
     return 0;
   }
 
-  private void live() {
-    try {
-      new LiveWatch(cli()).run();
-    } catch (IOException e) {
-      throw CliFailure.refused("no live screen here (" + e.getMessage() + "): mpp watch --lines");
-    }
-  }
-
   /** Once, until it is another one or something came. */
   private void tell(String trouble) {
     if (!trouble.equals(told)) {
       told = trouble;
-      terminal().err().println(trouble);
-      terminal().err().flush();
+      err().println(trouble);
     }
   }
 
@@ -107,39 +114,63 @@ public final class WatchCommand extends Subcommand {
     return lines > 0 && printed >= lines;
   }
 
-  private void follow() {
-    WatchRequest.Builder request = WatchRequest.newBuilder();
-    if (after >= 0) {
-      request.setAfter(after);
-    }
-    long ended = nodes().on(stub -> events(stub.watch(request.build())));
-    if (ended < lines || lines == 0) {
-      pause();
-    }
-  }
-
-  /** Prints them, and returns how many lines there are by now. */
-  private long events(Iterator<WatchEvent> events) {
+  /** Prints them, and returns whether there are enough by now. */
+  private boolean events(Iterator<WatchEvent> events) {
     try {
       while (!enough() && events.hasNext()) {
         connected = true;
         told = "";
-        print(events.next());
+        WatchEvent event = events.next();
+        if (event.hasEntry()) {
+          after = Math.max(after, event.getEntry().getSequence());
+        }
+        out().println(text(event));
+        printed++;
       }
     } catch (StatusRuntimeException e) {
-      if (e.getStatus().getCode() != io.grpc.Status.Code.CANCELLED) {
+      if (e.getStatus().getCode() != Status.Code.CANCELLED) {
         throw e;
       }
     }
-    return printed;
+    return enough();
   }
 
-  private void print(WatchEvent event) {
-    if (event.hasEntry()) {
-      after = Math.max(after, event.getEntry().getSequence());
-    }
-    println(WatchLines.line(event, terminal()));
-    printed++;
+  /** One line for each thing that happens. */
+  private String text(WatchEvent event) {
+    Paint paint = terminal().paint();
+    String time = terminal().clock(event.getWallMillis()) + "  ";
+    String peer = event.getPeer().getSite();
+    boolean heard = event.getPeer().getConnected();
+    JournalEntry entry = event.getEntry();
+    return switch (event.getEventCase()) {
+      case ENTRY -> terminal().clock(entry.getWallMillis()) + "  " + JournalCommand.text(entry);
+      case ROLE -> time + role(event.getRole(), paint);
+      case NODE -> time + server(event.getNode(), paint);
+      case PEER -> time + (heard ? peer + " is heard again" : paint.bad(peer + " is silent"));
+      case LOST ->
+          time + paint.warning(event.getLost() + " entries were left out; see mpp journal");
+      case EVENT_NOT_SET -> time + "something this mpp is too old to know";
+    };
+  }
+
+  private static String role(RoleChange r, Paint paint) {
+    boolean nobody = r.getHolder().isEmpty();
+    String serving = r.getServing() ? ", serving" : ", not serving yet";
+    String where = nobody ? "NOBODY ACTIVE" : "ACTIVE at " + r.getHolder() + serving;
+    String text =
+        r.getService() + ": " + where + ", epoch " + r.getEpoch() + ". " + r.getSentence();
+    return nobody ? paint.bad(text) : paint.bold(text);
+  }
+
+  private static String server(NodeChange n, Paint paint) {
+    String to = Text.name(n.getTo());
+    String change = n.getFrom() == n.getTo() ? to : Text.name(n.getFrom()) + " -> " + to;
+    String status = Text.name(n.getStatus());
+    String lifted = n.getOverrideChanged() ? "  [override lifted]" : "";
+    return "%s %s %s ".formatted(n.getSite(), n.getNode(), paint.as(to, change))
+        + (status.startsWith("OK") ? paint.as(status, status) : paint.bad(status))
+        + (n.hasOverride() ? "  [override " + Text.override(n.getOverride()) + "]" : lifted)
+        + (n.getMessage().isEmpty() ? "" : "  " + n.getMessage());
   }
 
   /**
@@ -193,17 +224,13 @@ public final class WatchCommand extends Subcommand {
       live.forget();
     }
 
-    private void pressed(char key) {
-      tell(live -> key(key, live));
-    }
-
-    private void key(char key, LiveScreen live) {
+    private void press(char key) {
       switch (key) {
-        case 'q', 'Q' -> goesOn = false;
-        case 'k' -> screen.choose(-1);
-        case 'j' -> screen.choose(1);
-        case '\n', '\r', ' ' -> screen.unfold();
-        case 'r', '\f' -> live.forget();
+        case 'q', 'Q' -> tell(live -> goesOn = false);
+        case 'k' -> tell(live -> screen.choose(-1));
+        case 'j' -> tell(live -> screen.choose(1));
+        case '\n', '\r', ' ' -> tell(live -> screen.unfold());
+        case 'r', '\f' -> tell(LiveScreen::forget);
         default -> {}
       }
     }
@@ -223,16 +250,16 @@ public final class WatchCommand extends Subcommand {
       try {
         for (int c = in.read(); c >= 0; c = in.read()) {
           if (c != ESCAPE) {
-            pressed((char) c);
+            press((char) c);
           } else if (in.read() == '[') {
             int arrow = in.read();
-            pressed(arrow == 'A' ? 'k' : arrow == 'B' ? 'j' : '?');
+            press(arrow == 'A' ? 'k' : arrow == 'B' ? 'j' : '?');
           }
         }
       } catch (IOException e) {
         // The terminal is gone.
       }
-      pressed('q');
+      press('q');
     }
 
     // ---- the node -----------------------------------------------------------------------------
@@ -248,8 +275,7 @@ public final class WatchCommand extends Subcommand {
           boolean another = !status.getLocal().getSite().equals(asked);
           asked = status.getLocal().getSite();
           JournalRequest.Builder entries = JournalRequest.newBuilder().setMax(OLDER);
-          JournalRequest request =
-              another ? entries.setNewest(true).build() : entries.setAfter(through).build();
+          var request = (another ? entries.setNewest(true) : entries.setAfter(through)).build();
           JournalPage page = nodes.ask(stub -> stub.journal(request));
           through = Math.max(another ? 0 : through, page.getThrough());
           tell(live -> screen.heard(status, page.getEntriesList()));

@@ -44,7 +44,7 @@ final class WatchScreen {
 
   WatchScreen(Terminal terminal) {
     this.terminal = terminal;
-    this.paint = new Paint(terminal.colour());
+    this.paint = terminal.paint();
   }
 
   /** A node answered. */
@@ -83,12 +83,8 @@ final class WatchScreen {
   }
 
   private int index() {
-    for (int i = 0; i < happened.size(); i++) {
-      if (happened.get(i).entry().getSequence() == chosen) {
-        return i;
-      }
-    }
-    return 0;
+    List<Long> numbers = happened.stream().map(h -> h.entry().getSequence()).toList();
+    return Math.max(0, numbers.indexOf(chosen));
   }
 
   List<String> render(Size size) {
@@ -125,13 +121,11 @@ final class WatchScreen {
     if (!trouble.isEmpty()) {
       return paint.bad(Text.cut("NOT LIVE: " + Text.clean(trouble), columns));
     }
-    String live =
-        now == null
-            ? ""
-            : "live from %s, %s   "
-                .formatted(
-                    Text.clean(now.getLocal().getSite()),
-                    terminal.timeAndZone(now.getWallMillis()));
+    String live = "";
+    if (now != null) {
+      String when = terminal.timeAndZone(now.getWallMillis());
+      live = "live from " + now.getLocal().getSite() + ", " + when + "   ";
+    }
     return Text.cut(live + "up/down choose, Enter unfolds, q ends", columns);
   }
 
@@ -139,33 +133,31 @@ final class WatchScreen {
 
   private void sites(StatusReply now, int columns, List<String> lines) {
     for (SiteSection site : SiteSection.of(now)) {
-      String name = Text.left(Text.clean(site.view().getSite()), 8) + " ";
+      String name = Text.left(site.view().getSite(), 8) + " ";
       String servers = site.view().getWitness() ? "witness" : servers(site);
       lines.add(Text.cut(name + (site.stale() ? "SILENT? " : "") + servers, columns));
     }
     for (PeerStatus p : now.getPeersList()) {
       if (!p.hasView()) {
-        lines.add(paint.warning(Text.left(Text.clean(p.getSite()), 8) + " not heard"));
+        lines.add(paint.warning(Text.left(p.getSite(), 8) + " not heard"));
       }
     }
-    for (ServiceStatus s : now.getServicesList()) {
-      lines.add(Text.cut(lease(s), columns));
-    }
+    now.getServicesList().forEach(s -> lines.add(Text.cut(lease(s), columns)));
   }
 
   private static String servers(SiteSection site) {
     return site.servers()
-        .map(n -> Text.clean(n.getHost()) + " " + site.told(n.getState()))
+        .map(n -> n.getHost() + " " + site.told(n.getState()))
         .collect(Collectors.joining(", "));
   }
 
   /** In whole seconds, so that it is not sent more often than it says something. */
   private static String lease(ServiceStatus s) {
     long left = s.getHolding() ? s.getOwnLeftMillis() : s.getLeaseLeftMillis();
-    String of = Text.clean(s.getService()) + " epoch " + s.getEpoch() + ": ";
+    String of = s.getService() + " epoch " + s.getEpoch() + ": ";
     return s.getActive().isEmpty()
         ? of + "no lease"
-        : of + "lease of " + Text.clean(s.getActive()) + ", " + left / 1000 + " s left";
+        : of + "lease of " + s.getActive() + ", " + left / 1000 + " s left";
   }
 
   // ---- what happened ------------------------------------------------------------------------
@@ -173,19 +165,17 @@ final class WatchScreen {
   private void events(Size size, List<String> lines) {
     int selected = index();
     // The chosen one is seen with one before it.
-    for (int i = Math.max(0, selected - 1);
-        i < happened.size() && lines.size() < size.lines();
-        i++) {
+    int first = Math.max(0, selected - 1);
+    for (int i = first; i < happened.size() && lines.size() < size.lines(); i++) {
       News h = happened.get(i);
       String time = terminal.time(h.entry().getWallMillis());
       String mark = i == selected ? "> " : "  ";
       String head = mark + time.substring(Math.max(0, time.length() - 8)) + " ";
-      List<String> text = Text.wrap(h.text(), size.columns() - head.length());
-      text = new ArrayList<>(text.subList(0, Math.min(text.size(), TOLD)));
+      int width = size.columns() - head.length();
+      List<String> told = Text.wrap(h.text(), width);
+      List<String> text = new ArrayList<>(told.subList(0, Math.min(told.size(), TOLD)));
       if (unfolded.contains(h.entry().getSequence())) {
-        for (String entry : h.unfolded()) {
-          text.addAll(Text.wrap(entry, size.columns() - head.length()));
-        }
+        h.unfolded().forEach(entry -> text.addAll(Text.wrap(entry, width)));
       }
       for (int j = 0; j < text.size(); j++) {
         String margin = j == 0 ? head : " ".repeat(head.length());

@@ -3,10 +3,11 @@ package dev.mpp.cli.terminal;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.util.TokenBuffer;
 import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
-import com.fasterxml.jackson.dataformat.yaml.YAMLGenerator;
+import com.fasterxml.jackson.dataformat.yaml.YAMLGenerator.Feature;
 import com.google.protobuf.Message;
 import dev.mpp.json.JsonText;
 import java.io.IOException;
@@ -18,33 +19,26 @@ public final class Json {
 
   private Json() {}
 
+  public static ArrayNode array() {
+    return MAPPER.createArrayNode();
+  }
+
   public static ObjectNode object() {
     return MAPPER.createObjectNode();
   }
 
-  /** On several lines, with a final newline. */
-  public static String pretty(JsonNode node) {
-    return node.toPrettyString() + "\n";
-  }
-
-  /** The same as YAML. */
+  /** With a final newline. */
   public static String yaml(JsonNode node) {
+    YAMLFactory factory =
+        YAMLFactory.builder()
+            .disable(Feature.WRITE_DOC_START_MARKER, Feature.SPLIT_LINES)
+            .enable(Feature.MINIMIZE_QUOTES, Feature.ALWAYS_QUOTE_NUMBERS_AS_STRINGS)
+            .build();
     try {
-      return new ObjectMapper(
-              YAMLFactory.builder()
-                  .disable(YAMLGenerator.Feature.WRITE_DOC_START_MARKER)
-                  .disable(YAMLGenerator.Feature.SPLIT_LINES)
-                  .enable(YAMLGenerator.Feature.MINIMIZE_QUOTES)
-                  .enable(YAMLGenerator.Feature.ALWAYS_QUOTE_NUMBERS_AS_STRINGS)
-                  .build())
-          .writeValueAsString(node);
+      return new ObjectMapper(factory).writeValueAsString(node);
     } catch (JsonProcessingException e) {
       throw new UncheckedIOException(e);
     }
-  }
-
-  public static String line(JsonNode node) {
-    return node.toString();
   }
 
   /** A message, as the HTTP API shows it too. */

@@ -52,9 +52,7 @@ public final class LiveScreen implements AutoCloseable {
     // A line of a library would scroll the screen, and nothing would be where it was drawn.
     PrintStream err = System.err;
     System.setErr(new PrintStream(OutputStream.nullOutputStream()));
-    return new LiveScreen(
-        System.out,
-        colour,
+    Runnable restore =
         () -> {
           System.setErr(err);
           try {
@@ -62,7 +60,8 @@ public final class LiveScreen implements AutoCloseable {
           } catch (IOException e) {
             // The terminal is gone.
           }
-        });
+        };
+    return new LiveScreen(System.out, colour, restore);
   }
 
   /** 80 by 24 when the terminal does not say. */
@@ -101,13 +100,7 @@ public final class LiveScreen implements AutoCloseable {
     for (int i = 0; i < Math.max(lines.size(), shown.size()); i++) {
       String line = i < lines.size() ? lines.get(i) : "";
       if (i >= shown.size() || !shown.get(i).equals(line)) {
-        changes
-            .append(ESC)
-            .append(i + 1)
-            .append(";1H")
-            .append(PlainWriter.plain(line, false, colour))
-            .append(ESC)
-            .append('K');
+        changes.append(ESC + (i + 1) + ";1H" + PlainWriter.plain(line, false, colour) + ESC + "K");
       }
     }
     shown = List.copyOf(lines);

@@ -3,23 +3,40 @@ package dev.mpp.cli.terminal;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** What a command prints for people, 100 columns wide; a longer text goes on below itself. */
+/** What a command prints for people; a text that is wider than the page goes on below itself. */
 public final class Page {
-  private static final int COLUMNS = 100;
+  /** The usual width. */
+  public static final int COLUMNS = 100;
 
   private final StringBuilder out = new StringBuilder();
+  private final int columns;
 
   /** For the colours of the other methods. */
   public final Paint paint;
 
-  public Page(Terminal terminal) {
-    this.paint = new Paint(terminal.colour());
+  public Page(Terminal terminal, int columns) {
+    this.paint = terminal.paint();
+    this.columns = columns;
+  }
+
+  /** Whole lines, as they are. */
+  public Page add(String lines) {
+    out.append(lines);
+    return this;
+  }
+
+  /** One line, however long. */
+  public Page line(String text) {
+    return add(text + "\n");
   }
 
   /** An empty line, unless it is the first, and a line above what belongs together. */
   public Page title(String text) {
-    out.append(out.isEmpty() ? "" : "\n");
-    return text(0, text, paint::bold);
+    return add(out.isEmpty() ? "" : "\n").text(0, text, paint::bold);
+  }
+
+  public Page warning(String text) {
+    return text(0, "! " + text, paint::warning);
   }
 
   public Page text(int indent, String text) {
@@ -27,22 +44,19 @@ public final class Page {
   }
 
   public Page text(int indent, String text, UnaryOperator<String> colour) {
-    for (String line : Text.wrap(Text.clean(text), COLUMNS - indent)) {
-      out.append(" ".repeat(indent)).append(colour.apply(line)).append('\n');
+    for (String each : Text.wrap(Text.clean(text), columns - indent)) {
+      line((" ".repeat(indent) + colour.apply(each)).stripTrailing());
     }
     return this;
   }
 
   /** A word, and beside it what there is to say of it. */
   public Page item(int indent, String word, UnaryOperator<String> colour, String text) {
-    String margin = " ".repeat(indent);
-    String head = text.isEmpty() ? word.stripTrailing() : word;
-    List<String> lines = Text.wrap(Text.clean(text), COLUMNS - indent - word.length() - 2);
-    out.append(margin).append(colour.apply(Text.clean(head)));
-    out.append(text.isEmpty() ? "" : "  " + lines.getFirst()).append('\n');
-    for (String line : lines.subList(1, lines.size())) {
-      out.append(margin).append(" ".repeat(word.length() + 2)).append(line).append('\n');
-    }
+    int margin = indent + word.length() + 2;
+    List<String> lines = Text.wrap(Text.clean(text), columns - margin);
+    String head = colour.apply(Text.clean(text.isEmpty() ? word.stripTrailing() : word));
+    line(" ".repeat(indent) + head + (text.isEmpty() ? "" : "  " + lines.getFirst()));
+    lines.stream().skip(1).forEach(each -> line(" ".repeat(margin) + each));
     return this;
   }
 

@@ -3,14 +3,14 @@ package dev.mpp.cli.terminal;
 import dev.mpp.core.text.PlainText;
 import java.io.PrintWriter;
 import java.util.Locale;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The last thing before a terminal, so that no command has to think of it: whatever a server, a
  * site or a file calls itself, it does not steer the terminal, and does not make up a line. {@code
  * println} prints one line; {@code printf} gets one line from each of its arguments; {@code print}
- * keeps lines.
+ * keeps lines. The first two flush.
  */
 final class PlainWriter extends PrintWriter {
   /** Bold, colours, and back to normal: what commands and their help use. Nothing that hides. */
@@ -23,25 +23,14 @@ final class PlainWriter extends PrintWriter {
     this.colour = colour;
   }
 
-  private String plain(String text, boolean lines) {
-    return plain(text, lines, colour);
-  }
-
   /** The text without anything that steers a terminal, but for colours where they are wanted. */
   static String plain(String text, boolean lines, boolean colour) {
-    if (!colour || text.indexOf('\u001b') < 0) {
-      return lines ? PlainText.lines(text) : PlainText.line(text);
+    // Every second part is a colour.
+    String[] parts = colour ? COLOUR.splitWithDelimiters(text, -1) : new String[] {text};
+    for (int i = 0; i < parts.length; i += 2) {
+      parts[i] = lines ? PlainText.lines(parts[i]) : PlainText.line(parts[i]);
     }
-    StringBuilder plain = new StringBuilder(text.length());
-    Matcher m = COLOUR.matcher(text);
-    int from = 0;
-    while (m.find()) {
-      String before = text.substring(from, m.start());
-      plain.append(lines ? PlainText.lines(before) : PlainText.line(before)).append(m.group());
-      from = m.end();
-    }
-    String rest = text.substring(from);
-    return plain.append(lines ? PlainText.lines(rest) : PlainText.line(rest)).toString();
+    return String.join("", parts);
   }
 
   @Override
@@ -56,13 +45,13 @@ final class PlainWriter extends PrintWriter {
 
   @Override
   public void write(String text, int from, int length) {
-    String plain = plain(text.substring(from, from + length), true);
+    String plain = plain(text.substring(from, from + length), true, colour);
     super.write(plain, 0, plain.length());
   }
 
   @Override
   public void println(String line) {
-    super.println(plain(String.valueOf(line), false));
+    super.println(plain(String.valueOf(line), false, colour));
   }
 
   @Override
@@ -81,14 +70,12 @@ final class PlainWriter extends PrintWriter {
   }
 
   private Object[] plain(Object... arguments) {
-    Object[] plain = new Object[arguments.length];
-    for (int i = 0; i < arguments.length; i++) {
-      Object a = arguments[i];
-      plain[i] =
-          a instanceof Number || a instanceof Boolean || a == null
-              ? a
-              : plain(String.valueOf(a), false);
-    }
-    return plain;
+    return Stream.of(arguments)
+        .map(
+            a ->
+                a instanceof Number || a instanceof Boolean
+                    ? a
+                    : plain(String.valueOf(a), false, colour))
+        .toArray();
   }
 }

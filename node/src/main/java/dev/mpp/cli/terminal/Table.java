@@ -33,8 +33,8 @@ public final class Table {
    */
   public static String of(
       Iterable<? extends JsonNode> objects, List<String> fields, int width, Paint paint) {
-    Table table =
-        new Table(fields.stream().map(f -> f.toUpperCase(Locale.ROOT)).toArray(String[]::new));
+    String[] head = fields.stream().map(f -> f.toUpperCase(Locale.ROOT)).toArray(String[]::new);
+    Table table = new Table(head);
     objects.forEach(o -> table.row(fields.stream().map(f -> o.path(f).asText()).toList()));
     return table.render(width, paint);
   }
@@ -61,7 +61,7 @@ public final class Table {
       StringBuilder line = new StringBuilder();
       for (int i = 0; i < last; i++) {
         String cell = Text.left(row.get(i).isEmpty() ? "-" : row.get(i), width[i]);
-        line.append(paint.word(cell)).append("  ");
+        line.append(paint.as(cell.strip(), cell)).append("  ");
         used += cell.length() + 2;
       }
       String end = row.getLast();

@@ -59,6 +59,10 @@ public record Terminal(
         live);
   }
 
+  public Paint paint() {
+    return new Paint(colour);
+  }
+
   /** With the zone's name. */
   public String timeAndZone(long wallMillis) {
     return ZONED.format(Instant.ofEpochMilli(wallMillis).atZone(zone));

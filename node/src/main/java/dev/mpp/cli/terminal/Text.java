@@ -1,10 +1,15 @@
 package dev.mpp.cli.terminal;
 
-import dev.mpp.core.text.Elapsed;
 import dev.mpp.core.text.PlainText;
+import dev.mpp.proto.v1.Health;
+import dev.mpp.proto.v1.NodeType;
+import dev.mpp.proto.v1.Override;
+import dev.mpp.proto.v1.State;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.StringJoiner;
 
 /** Words and widths. */
 public final class Text {
@@ -49,15 +54,6 @@ public final class Text {
     return text.length() <= width ? text : text.substring(0, Math.max(0, width - 1)) + "…";
   }
 
-  /** {@code 0.4 s}, {@code 12 s}, {@code 3 min}, {@code 5 h}. */
-  public static String duration(long millis) {
-    return Elapsed.text(millis);
-  }
-
-  public static String rtt(long micros) {
-    return micros < 0 ? "-" : String.format(Locale.ROOT, "%.2f ms", micros / 1000.0);
-  }
-
   public static String hostPort(String host, int port) {
     return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
   }
@@ -67,5 +63,27 @@ public final class Text {
     String type = constant.getDeclaringClass().getSimpleName().replaceAll("(?<=.)([A-Z])", "_$1");
     String prefix = type.toUpperCase(Locale.ROOT) + "_";
     return constant.name().startsWith(prefix) ? constant.name().substring(prefix.length()) : "?";
+  }
+
+  /** {@code state=STANDBY weight=0 until 2026-11-21T10:00:00Z by ann: …}. */
+  public static String override(Override o) {
+    StringJoiner text = new StringJoiner(" ");
+    if (o.getState() != State.STATE_UNSPECIFIED) {
+      text.add("state=" + name(o.getState()));
+    }
+    if (o.getStatus() != Health.HEALTH_UNSPECIFIED) {
+      text.add("status=" + name(o.getStatus()));
+    }
+    if (o.getType() != NodeType.NODE_TYPE_UNSPECIFIED) {
+      text.add("type=" + name(o.getType()));
+    }
+    if (o.hasWeight()) {
+      text.add("weight=" + o.getWeight());
+    }
+    if (o.getUntilWallMillis() != 0) {
+      text.add("until " + Instant.ofEpochMilli(o.getUntilWallMillis()));
+    }
+    String why = o.getReason().isEmpty() ? "" : ": " + o.getReason();
+    return text.add("by " + o.getBy()) + why;
   }
 }

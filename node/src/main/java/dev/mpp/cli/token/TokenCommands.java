@@ -9,7 +9,6 @@ import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.OutputOptions;
 import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.Json;
-import dev.mpp.cli.terminal.Table;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.config.yaml.ConfigException;
 import java.io.IOException;
@@ -34,22 +33,22 @@ public abstract class TokenCommands extends Subcommand {
       names = "--config",
       paramLabel = "FILE",
       description = "The site's configuration (default: ${DEFAULT-VALUE}).")
-  private Path config = Path.of("/etc/mpp/mpp.yml");
+  Path config = Path.of("/etc/mpp/mpp.yml");
 
   @Option(names = "--site", paramLabel = "NAME", description = "In place of the file's site:.")
   private Optional<String> site = Optional.empty();
 
   /** What it does with the file. */
-  abstract void run(TokenFile file, Path config) throws IOException;
+  abstract void run(TokenFile file) throws IOException;
 
   @Override
   public final Integer call() {
     try {
-      run(new TokenFile(ConfigFile.load(config, site).config().tokens()), config);
+      run(new TokenFile(ConfigFile.load(config, site).config().tokens()));
     } catch (FileSystemException e) {
       throw CliFailure.refused("cannot write the file of tokens: " + e);
     } catch (ConfigException | IOException e) {
-      throw CliFailure.refused(String.valueOf(e.getMessage()));
+      throw CliFailure.refused(e.getMessage());
     }
     return 0;
   }
@@ -61,16 +60,16 @@ public abstract class TokenCommands extends Subcommand {
         "It is shown once, on a line of its own: only its SHA-256 is kept. The running node takes it"
             + " at once.",
       },
-      footer = {
-        "",
-        "Roles: viewer reads; operator also gives the everyday orders (switchover, pause, recover,"
-            + " drain); admin also forces a takeover.",
-        "Each site has its own file of tokens: copy it to the others for one login everywhere.",
-        "",
-        "Examples:",
-        "  mpp token add alice --role operator",
-        "  mpp token add grafana --role viewer --days 365",
-      })
+      footer =
+          """
+
+          Roles: viewer reads; operator also gives the everyday orders (switchover, pause, \
+          recover, drain); admin also forces a takeover.
+          Each site has its own file of tokens: copy it to the others for one login everywhere.
+
+          Examples:
+            mpp token add alice --role operator
+            mpp token add grafana --role viewer --days 365""")
   public static final class Add extends TokenCommands {
     @Parameters(
         paramLabel = "NAME",
@@ -91,28 +90,26 @@ public abstract class TokenCommands extends Subcommand {
     private Optional<Integer> days = Optional.empty();
 
     @Override
-    void run(TokenFile file, Path config) throws IOException {
+    void run(TokenFile file) throws IOException {
       days.ifPresent(n -> Cli.positive("--days", n));
       Instant now = InstantSource.system().instant().truncatedTo(ChronoUnit.SECONDS);
       Optional<Instant> ends = days.map(n -> now.plus(Duration.ofDays(n)));
       String secret = Token.secret();
       Token token = token(secret, ends);
-      file.change(
-          config,
-          before -> {
-            if (before.stream().anyMatch(t -> t.name().equals(name))) {
-              throw CliFailure.refused(
-                  "%s has a token: to replace it, first mpp token remove %1$s".formatted(name));
-            }
-            return Stream.concat(before.stream(), Stream.of(token)).toList();
-          });
+      file.change(config, before -> with(before, token));
       out().println(secret);
       String until = ends.map(e -> " until " + e).orElse("");
-      terminal()
-          .err()
-          .println(
-              "OK: %s is %s%s; the token above is not shown again"
-                  .formatted(name, token.role(), until));
+      err()
+          .printf(
+              "OK: %s is %s%s; the token above is not shown again%n", name, token.role(), until);
+    }
+
+    private List<Token> with(List<Token> before, Token token) {
+      if (before.stream().anyMatch(t -> t.name().equals(name))) {
+        throw CliFailure.refused(
+            name + " has a token: to replace it, first mpp token remove " + name);
+      }
+      return Stream.concat(before.stream(), Stream.of(token)).toList();
     }
 
     private Token token(String secret, Optional<Instant> ends) {
@@ -129,9 +126,9 @@ public abstract class TokenCommands extends Subcommand {
     @Mixin private OutputOptions output = new OutputOptions();
 
     @Override
-    void run(TokenFile file, Path config) throws IOException {
+    void run(TokenFile file) throws IOException {
       Instant now = InstantSource.system().instant();
-      ArrayNode rows = Json.object().putArray("tokens");
+      ArrayNode rows = Json.array();
       for (Token t : file.read()) {
         String ends = t.ends().map(Instant::toString).orElse("never");
         rows.addObject()
@@ -139,7 +136,7 @@ public abstract class TokenCommands extends Subcommand {
             .put("role", t.role().toString())
             .put("ends", t.valid(now) ? ends : ends + " (over)");
       }
-      output.print(terminal(), () -> rows, () -> Table.of(rows));
+      output.print(terminal(), rows);
     }
   }
 
@@ -152,17 +149,17 @@ public abstract class TokenCommands extends Subcommand {
     private String name = "";
 
     @Override
-    void run(TokenFile file, Path config) throws IOException {
-      file.change(
-          config,
-          before -> {
-            List<Token> left = before.stream().filter(t -> !t.name().equals(name)).toList();
-            if (left.size() == before.size()) {
-              throw CliFailure.refused("nobody called " + name + " has a token (mpp token list)");
-            }
-            return left;
-          });
-      out().println("OK: the token of " + name + " is not valid any more");
+    void run(TokenFile file) throws IOException {
+      file.change(config, this::without);
+      line("OK: the token of %s is not valid any more", name);
+    }
+
+    private List<Token> without(List<Token> before) {
+      List<Token> left = before.stream().filter(t -> !t.name().equals(name)).toList();
+      if (left.size() == before.size()) {
+        throw CliFailure.refused("nobody called " + name + " has a token (mpp token list)");
+      }
+      return left;
     }
   }
 }

@@ -254,7 +254,7 @@ final class CliTest {
                   + " (no answer yet); "
                   + alive
                   + " answers instead\nmpp: "
-                  + OptionValues.INSECURE
+                  + Cli.INSECURE
                   + "\n"),
           result);
       Result alone = plain(false, "status", "--timeout", "1", "--node", hangs);

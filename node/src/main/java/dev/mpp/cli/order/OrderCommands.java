@@ -1,0 +1,524 @@
+package dev.mpp.cli.order;
+
+import dev.mpp.cli.client.Answers;
+import dev.mpp.cli.client.Cli;
+import dev.mpp.cli.client.CliFailure;
+import dev.mpp.cli.client.Nodes;
+import dev.mpp.cli.client.Subcommand;
+import dev.mpp.cli.terminal.Json;
+import dev.mpp.cli.terminal.Text;
+import dev.mpp.core.text.Elapsed;
+import dev.mpp.proto.v1.Guard;
+import dev.mpp.proto.v1.GuardKind;
+import dev.mpp.proto.v1.Health;
+import dev.mpp.proto.v1.NodeType;
+import dev.mpp.proto.v1.Order;
+import dev.mpp.proto.v1.PeerStatus;
+import dev.mpp.proto.v1.ServiceStatus;
+import dev.mpp.proto.v1.State;
+import dev.mpp.proto.v1.StatusReply;
+import dev.mpp.proto.v1.SwitchoverEnd;
+import dev.mpp.proto.v1.SwitchoverEnd.Result;
+import dev.mpp.proto.v1.SwitchoverEvent;
+import dev.mpp.proto.v1.SwitchoverGate;
+import dev.mpp.proto.v1.SwitchoverPhase;
+import dev.mpp.proto.v1.SwitchoverRequest;
+import java.util.Collection;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The orders that need more than {@link OrderCommand} makes of their row. */
+public final class OrderCommands {
+  private OrderCommands() {}
+
+  @Command(
+      name = "switchover",
+      description = {
+        "Moves ACTIVE to another site, or to one server, as planned: no acknowledged write is lost,"
+            + " and writes pause for well under a second.",
+        "The source is fenced only when the target is ready and close behind. If anything fails"
+            + " before the role is handed over, the source takes it back by itself.",
+      },
+      footer =
+          """
+
+          Phases: CATCH_UP (writes go on), FENCE, POSITION, DRAIN (writes pause; the target \
+          executes the rest), HANDOVER (the ledger gives the role away; no way back), TAKE_OVER \
+          (the target opens), ACKNOWLEDGE (the DNS answers and checks of all sites follow).
+
+          The switchover goes on if this command is interrupted or the asked node dies. The same \
+          command again, at any node, joins it; --cancel ends it unless it was handed over.
+          With --timeout the target may take so many seconds to catch up before anything is fenced \
+          (default here: 30).
+
+          Examples:
+            mpp switchover db.example.com --to site2 --dry-run   # check the preconditions only
+            mpp switchover db.example.com --to site2 --reason "rack maintenance"
+            mpp switchover --to 10.1.0.2:3306 --reason "new disks"   # a server of the same site
+            mpp switchover db.example.com --cancel --reason "wrong site"
+
+          Exit status: 0 done (or nothing to do, or a dry run that could begin), 1 refused, rolled \
+          back or unknown, 2 wrong usage, 3 unreachable.""")
+  public static final class Switchover extends Subcommand.Ordering {
+    private static final int CATCH_UP_SECONDS = 30;
+    private static final Set<Result> GOOD =
+        Set.of(Result.DONE, Result.NOTHING_TO_DO, Result.POSSIBLE);
+
+    @Parameters(paramLabel = "SERVICE", arity = "0..1", description = THE_SERVICE)
+    private String service = "";
+
+    @Option(
+        names = "--to",
+        paramLabel = "SITE|HOST:PORT",
+        description = "The site, or the server, that shall be ACTIVE.")
+    private String target = "";
+
+    @Option(names = "--dry-run", description = "Only judge whether it could begin (or end) now.")
+    private boolean dryRun;
+
+    @Option(
+        names = "--ignore-silent",
+        description = "Begin although members other than source and target do not answer.")
+    private boolean ignoreSilent;
+
+    @Option(
+        names = "--force",
+        description = "Also where the server that is ACTIVE now could not follow the new one.")
+    private boolean force;
+
+    @Option(names = "--cancel", description = "End the switchover that is under way.")
+    private boolean cancel;
+
+    @Option(names = "--json", description = "One JSON object for each gate, phase and the end.")
+    private boolean json;
+
+    @Override
+    public Integer call() {
+      if (cancel) {
+        Order.Builder order = Order.newBuilder();
+        order.getCancelSwitchoverBuilder().setService(service);
+        give(nodes(), order, "mpp switchover --cancel", dryRun);
+        return 0;
+      }
+      if (target.isEmpty()) {
+        throw CliFailure.usage("mpp switchover needs --to SITE or --to HOST:PORT");
+      }
+      int seconds =
+          spec().commandLine().getParseResult().matchedOptionValue("--timeout", CATCH_UP_SECONDS);
+      Cli.positive("--timeout", seconds);
+      String reason = dryRun ? who.reason() : who.needReason("mpp switchover", terminal());
+      var request = SwitchoverRequest.newBuilder().setReason(reason).setUser(who.user());
+      var what = request.setDryRun(dryRun).getWhatBuilder().setService(service).setSite(target);
+      what.setIgnoreSilent(ignoreSilent).setForce(force).setTimeoutMillis(seconds * 1000L);
+      SwitchoverEnd end = Answers.switchover(cli(), request, this::print);
+      if (!GOOD.contains(end.getResult())) {
+        throw CliFailure.refused(outcome(end));
+      }
+      return 0;
+    }
+
+    private void print(SwitchoverEvent e) {
+      String line = json ? Json.of(e).toString() : text(e);
+      if (!line.isEmpty()) {
+        out().println(line);
+      }
+    }
+
+    private static String text(SwitchoverEvent e) {
+      SwitchoverGate gate = e.getGate();
+      SwitchoverPhase phase = e.getPhase();
+      SwitchoverEnd end = e.getEnd();
+      String what =
+          switch (e.getEventCase()) {
+            case GATE ->
+                "%-4s %-9s %s"
+                    .formatted(gate.getOk() ? "ok" : "NO", gate.getName(), gate.getText());
+            case PHASE ->
+                "%-12s at %s: %s".formatted(phase.getName(), phase.getSite(), phase.getText());
+            case END -> GOOD.contains(end.getResult()) ? outcome(end) + pause(end) : "";
+            case EVENT_NOT_SET -> "";
+          };
+      return what.isEmpty() // a bad end is said on the way out
+          ? ""
+          : String.format(Locale.ROOT, "%8.3f s  %s", e.getElapsedMillis() / 1e3, what);
+    }
+
+    private static String pause(SwitchoverEnd end) {
+      if (end.getPauseMillis() == 0) {
+        return "";
+      }
+      return end.getResult() == Result.POSSIBLE
+          ? "; the last one paused writes for " + end.getPauseMillis() + " ms"
+          : "; writes paused for about " + end.getPauseMillis() + " ms";
+    }
+
+    private static String outcome(SwitchoverEnd end) {
+      String word = end.getResult().name().toLowerCase(Locale.ROOT).replace('_', ' ');
+      return word + ": " + end.getText();
+    }
+  }
+
+  @Command(
+      name = "takeover",
+      description = {
+        "Makes the asked site take a service over where MPP leaves that to an operator: you say that"
+            + " the former server is gone for good, and that what only it has is given up.",
+        "Pair mode: the other site is silent, and nothing proves that it is gone. If it still serves,"
+            + " two sites become writable and their data diverges: make sure first, by other means"
+            + " (call there, cut its power, unplug it).",
+        "rpo: zero and rpo: bounded: the role is free, and no site may take it because more could be"
+            + " lost than the policy allows (mpp why-not SERVICE SITE).",
+        "Before the first ACTIVE: a server of another site was not seen, or has transactions that"
+            + " this site's lack.",
+      },
+      footer =
+          """
+
+          It shows what is known, with the transactions that would be lost, and asks you to type \
+          the service's name. It is refused while a site that is heard holds the role, and when \
+          this site cannot serve. The order is over after 60 s, or when a lost site is back before \
+          this one took the role: its data may be there, too.
+
+          Example:
+            mpp --node 10.2.0.10 takeover db.example.com --force --reason "site1 burnt down"
+
+          Exit status: 0 begun (mpp watch shows the rest), 1 refused, 2 wrong usage, 3 unreachable.""")
+  public static final class Takeover extends Subcommand.Ordering {
+    /** What an operator who forces a takeover decides about. */
+    private static final Set<GuardKind> TELLING =
+        Set.of(
+            GuardKind.GUARD_KIND_PAUSED,
+            GuardKind.GUARD_KIND_RPO_BOUND,
+            GuardKind.GUARD_KIND_NOT_IN_SYNC,
+            GuardKind.GUARD_KIND_RECEIVER,
+            GuardKind.GUARD_KIND_INCOMPLETE,
+            GuardKind.GUARD_KIND_PEER_NOT_PROVEN_DOWN,
+            GuardKind.GUARD_KIND_FIRST_ACTIVE);
+
+    @Parameters(paramLabel = "SERVICE", description = "Name of the service.")
+    private String service = "";
+
+    @Option(names = "--force", required = true, description = "Required: there is no other way.")
+    private boolean force;
+
+    @Option(
+        names = "--dry-run",
+        description = "Show what is known, judge it, and take nothing over.")
+    private boolean dryRun;
+
+    @Override
+    public Integer call() {
+      String reason = dryRun ? who.reason() : who.needReason("mpp takeover", terminal());
+      Nodes nodes = nodes();
+      StatusReply status = nodes.status();
+      Nodes shown = nodes.answered();
+      ServiceStatus known =
+          status.getServicesList().stream()
+              .filter(s -> s.getService().equals(service))
+              .findFirst()
+              .orElseThrow(() -> CliFailure.refused("no service " + service + " there"));
+      show(status, known);
+      Order.Builder order = Order.newBuilder().setReason(reason).setUser(who.user());
+      order.getTakeoverBuilder().setService(service).setSite(status.getLocal().getSite());
+      if (!dryRun) {
+        if (!terminal().confirms("Type the service's name to go on: ", service)) {
+          throw CliFailure.refused("not confirmed; nothing was done");
+        }
+        order.getTakeoverBuilder().setConfirm(service);
+      }
+      Answers.give(terminal(), shown, order.build(), dryRun);
+      return 0;
+    }
+
+    private void show(StatusReply status, ServiceStatus s) {
+      String here = status.getLocal().getSite();
+      line("%s would take %s over. What %s knows:", here, s.getService(), here);
+      String holder = s.getHolder().isEmpty() ? "nobody" : s.getHolder();
+      String serving = s.getServing() ? ", which was serving" : "";
+      line("  epoch %d, held by %s%s", s.getEpoch(), holder, serving);
+      for (PeerStatus p : status.getPeersList()) {
+        if (p.hasHeardAgeMillis()) {
+          line("  %s was heard %s ago", p.getSite(), Elapsed.text(p.getHeardAgeMillis()));
+        } else {
+          line("  %s was never heard since this node started", p.getSite());
+        }
+      }
+      line("  %s", s.getSentence());
+      line(
+          s.getInSyncList().contains(here)
+              ? "  %s had every acknowledged write when it was stated last"
+              : "  acknowledged writes that did not reach %s are lost to clients",
+          here);
+      List<Guard> guards =
+          status.getLocal().getPoolsList().stream()
+              .filter(p -> p.getService().equals(s.getService()))
+              .flatMap(p -> p.getGuardsList().stream())
+              .toList();
+      guards.stream()
+          .filter(g -> TELLING.contains(g.getKind()))
+          .forEach(g -> line("  %s", g.getWhat()));
+      if (!s.getActive().isEmpty()) {
+        line("%s holds the role now: a takeover is refused meanwhile.", s.getActive());
+        return;
+      }
+      boolean alone = status.getPeersCount() == 1 && !status.getPeers(0).getConnected();
+      boolean agreed =
+          !alone
+              && guards.stream().noneMatch(g -> g.getKind() == GuardKind.GUARD_KIND_FIRST_ACTIVE);
+      line(
+          agreed
+              ? "No other site holds the role. What is named here is lost to clients, unless you take it from the former server later."
+              : "If the other site still serves, both accept writes and their data diverges.");
+    }
+  }
+
+  @Command(
+      name = "set",
+      description = {
+        "Overrides what MPP thinks of one MySQL server: its state, status, type or weight.",
+        "Polling goes on beneath it, and the override is shown wherever the server is. It survives a"
+            + " restart of MPP and ends with --for or mpp server unset. Parts that are set already"
+            + " stay; the new --for, --reason and --user then hold for all of them.",
+      },
+      footer =
+          """
+
+          An override never makes two servers writable: a server that is to become ACTIVE waits \
+          until the other is fenced and this site holds the lease; one that is held away from \
+          ACTIVE is fenced first.
+          Ask a node of the server's site; of several --node the one that has it is found.
+
+          Examples:
+            mpp server set 10.1.0.2:3306 --weight 0 --reason "slow disk"
+            mpp server set 10.1.0.2:3306 --state STANDBY --for 2h --reason "schema change"
+            mpp server set 10.1.0.2:3306 --state ACTIVE --for 30m --reason "PRIMARY is drained"
+            mpp server set 10.1.0.1:3306 --status FAIL --reason "out of the load balancer"
+
+          Exit status: 0 in force, 1 refused, 2 wrong usage, 3 no node can be reached.""")
+  public static final class SetServer extends Subcommand.Ordering {
+
+    @Parameters(paramLabel = "HOST:PORT", description = "The MySQL server, as mpp list prints it.")
+    private String node = "";
+
+    @Option(
+        names = "--state",
+        paramLabel = "STATE",
+        description =
+            "ACTIVE pins the role to it: made ACTIVE as soon as that is safe, and no failure moves"
+                + " the role away. STANDBY, FAILED_ONLINE (FAIL_ONLINE) and FAILED_OFFLINE"
+                + " (FAIL_OFFLINE) hold it there, fenced.")
+    private @Nullable String state;
+
+    @Option(
+        names = "--status",
+        paramLabel = "STATUS",
+        description =
+            "OK, OK_INFO, OK_WARN, OK_CRITICAL or FAIL: shown, and given to load balancers, in place"
+                + " of the measured one. FAIL also keeps it from being promoted; no value makes a"
+                + " failed server eligible.")
+    private @Nullable String status;
+
+    @Option(
+        names = "--type",
+        paramLabel = "TYPE",
+        description = "PRIMARY or SECONDARY: who counts as the PRIMARY of the pool.")
+    private @Nullable String type;
+
+    @Option(
+        names = "--weight",
+        paramLabel = "N",
+        description =
+            "0 to 1000, 100 without an override: among SECONDARYs the higher is promoted first; 0 is"
+                + " never promoted by itself.")
+    private @Nullable String weight;
+
+    @Option(
+        names = "--for",
+        paramLabel = "TIME",
+        description = "How long: 90s, 30m, 2h, 3d; 1s to 30d (default: until mpp server unset).")
+    private @Nullable String lasts;
+
+    @Option(
+        names = "--pool",
+        paramLabel = "NAME",
+        description = "Needed when the server is in several pools.")
+    private String pool = "";
+
+    @Option(names = "--dry-run", description = DRY_RUN)
+    private boolean dryRun;
+
+    @Override
+    public Integer call() {
+      Order.Builder order = Order.newBuilder();
+      Order.SetServer.Builder set = order.getSetServerBuilder().setServer(node).setPool(pool);
+      var what = set.getWhatBuilder();
+      if (state != null) {
+        what.setState(state(state));
+      }
+      if (status != null) {
+        var none = EnumSet.of(Health.HEALTH_UNSPECIFIED, Health.UNRECOGNIZED);
+        what.setStatus(choice("--status", status, EnumSet.complementOf(none)));
+      }
+      if (type != null) {
+        var types = List.of(NodeType.NODE_TYPE_PRIMARY, NodeType.NODE_TYPE_SECONDARY);
+        what.setType(choice("--type", type, types));
+      }
+      if (weight != null) {
+        if (!weight.matches("[0-9]{1,4}") || Integer.parseInt(weight) > 1000) {
+          throw CliFailure.usage("--weight " + weight + " is not a whole number from 0 to 1000");
+        }
+        what.setWeight(Integer.parseInt(weight));
+      }
+      if (state == null && status == null && type == null && weight == null) {
+        throw CliFailure.usage("nothing to set: give --state, --status, --type or --weight");
+      }
+      set.setForSeconds(lasts == null ? 0 : Cli.seconds("--for", lasts));
+      give(nodes(), order, "mpp server set", dryRun);
+      return 0;
+    }
+
+    /** ACTIVE pins, the others hold; the names of 2007 are accepted. */
+    private static State state(String word) {
+      String upper = word.toUpperCase(Locale.ROOT);
+      if (upper.equals("UNKNOWN")) {
+        throw CliFailure.usage(
+            "--state %s: a server cannot be held UNKNOWN; to have it judged anew: mpp recover HOST:PORT"
+                .formatted(word));
+      }
+      String name = upper.matches("FAIL_(ON|OFF)LINE") ? upper.replace("FAIL", "FAILED") : word;
+      return choice(
+          "--state",
+          name,
+          List.of(
+              State.STATE_ACTIVE,
+              State.STATE_STANDBY,
+              State.STATE_FAILED_ONLINE,
+              State.STATE_FAILED_OFFLINE));
+    }
+
+    /** In upper or lower case; a wrong word is a wrong usage. */
+    private static <E extends Enum<E>> E choice(String option, String word, Collection<E> values) {
+      StringJoiner allowed = new StringJoiner(", ");
+      for (E value : values) {
+        if (Text.name(value).equalsIgnoreCase(word)) {
+          return value;
+        }
+        allowed.add(Text.name(value));
+      }
+      throw CliFailure.usage(option + " " + word + " is not one of " + allowed);
+    }
+  }
+
+  @Command(
+      name = "restart",
+      description = {
+        "Ends the asked node's process so that its supervisor starts it again.",
+        "A server that is ACTIVE there takes writes all the while, and the role stays where it is, if"
+            + " the next process has started within lease.restart-grace. The command waits for it.",
+      },
+      footer =
+          """
+
+          The process ends with status 10: a supervisor has to start it again (systemd: \
+          Restart=on-failure or always). Refused when the restart would cost writes, with the \
+          reason. Before a long stop: mpp site drain.
+          Exit status: 0 restarted, and every role is where it was; 1 refused, or a role moved; 2 \
+          wrong usage; 3 not reachable, or it did not come back.""")
+  public static final class RestartNode extends Subcommand.Ordering {
+
+    @Option(
+        names = "--force",
+        description = "Restart even if it costs writes: what cannot stay is given up.")
+    private boolean force;
+
+    @Option(
+        names = "--wait",
+        paramLabel = "SECONDS",
+        description = "How long the next process may need (default: 60).")
+    private int wait = 60;
+
+    @Option(names = "--dry-run", description = DRY_RUN)
+    private boolean dryRun;
+
+    @Override
+    public Integer call() {
+      Nodes nodes = nodes().only("mpp node restart");
+      Order.Builder order = Order.newBuilder();
+      order.getRestartNodeBuilder().setForce(force);
+      if (dryRun) {
+        give(nodes, order, "mpp node restart", true);
+        return 0;
+      }
+      StatusReply before = nodes.status();
+      Nodes one = nodes.answered();
+      give(one, order, "mpp node restart", false);
+      long began = System.nanoTime();
+      StatusReply after = await(one, before, began);
+      double seconds = (System.nanoTime() - began) / 1e9;
+      String back = "%s is back after %.1f s".formatted(after.getLocal().getSite(), seconds);
+      Set<String> lost = held(before);
+      lost.removeAll(held(after));
+      if (!lost.isEmpty()) {
+        throw CliFailure.refused(
+            "%s, and does not hold %s any more: mpp status"
+                .formatted(back, String.join(", ", lost)));
+      }
+      String roles = String.join(", ", held(after));
+      String holds = roles.isEmpty() ? "" : " and holds " + roles + " as before";
+      out().println("OK: " + back + holds);
+      return 0;
+    }
+
+    /** The next process, when it has found out what it holds. */
+    private StatusReply await(Nodes node, StatusReply before, long began) {
+      @Nullable StatusReply last = null;
+      while (System.nanoTime() - began < TimeUnit.SECONDS.toNanos(wait)) {
+        try {
+          StatusReply now = node.status();
+          if (!now.getLocal().getIncarnation().equals(before.getLocal().getIncarnation())) {
+            last = now;
+            if (held(now).containsAll(held(before)) || takenElsewhere(now, held(before))) {
+              return now;
+            }
+          }
+        } catch (CliFailure e) {
+          // It starts.
+        }
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(300));
+      }
+      if (last == null) {
+        throw CliFailure.unreachable(
+            "it did not come back within %d s: start it on its host (systemctl start). What it held is taken over by another site when lease.restart-grace is over"
+                .formatted(wait));
+      }
+      return last;
+    }
+
+    /** While it still reads its ledger from the beginning, it sees roles of long ago. */
+    private static boolean takenElsewhere(StatusReply reply, Set<String> services) {
+      String here = reply.getLocal().getSite();
+      return reply.getLedger().hasFreshAgeMillis()
+          && reply.getServicesList().stream()
+              .filter(s -> services.contains(s.getService()))
+              .anyMatch(s -> !s.getHolder().isEmpty() && !s.getHolder().equals(here));
+    }
+
+    private static Set<String> held(StatusReply reply) {
+      return reply.getServicesList().stream()
+          .filter(ServiceStatus::getHolding)
+          .map(ServiceStatus::getService)
+          .collect(Collectors.toCollection(TreeSet::new));
+    }
+  }
+}

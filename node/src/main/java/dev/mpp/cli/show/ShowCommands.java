@@ -1,0 +1,270 @@
+package dev.mpp.cli.show;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import dev.mpp.cli.client.CliFailure;
+import dev.mpp.cli.client.Contexts;
+import dev.mpp.cli.client.Contexts.Context;
+import dev.mpp.cli.client.Nodes;
+import dev.mpp.cli.client.Subcommand;
+import dev.mpp.cli.terminal.Json;
+import dev.mpp.cli.terminal.LiveScreen;
+import dev.mpp.cli.terminal.Table;
+import dev.mpp.cli.terminal.Text;
+import dev.mpp.core.text.Elapsed;
+import dev.mpp.proto.v1.MembersReply;
+import dev.mpp.proto.v1.MembersRequest;
+import dev.mpp.proto.v1.NodeView;
+import dev.mpp.proto.v1.PoolView;
+import dev.mpp.proto.v1.PoolsReply;
+import dev.mpp.proto.v1.PoolsRequest;
+import dev.mpp.proto.v1.State;
+import dev.mpp.proto.v1.StatusReply;
+import dev.mpp.proto.v1.StatusRequest;
+import dev.mpp.proto.v1.TestCheckpointRequest;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** What there is, in rows or in one line: for people, and for scripts. */
+public final class ShowCommands {
+  private ShowCommands() {}
+
+  @Command(
+      name = "list",
+      description = {
+        "Lists sites, pools, MySQL servers and checkpoints, one a line.",
+        "With words only the rows that have all of them: a site, a service, a pool, a server, a state,"
+            + " or a kind (site, witness, pool, primary, secondary, read-only, checkpoint, former).",
+      },
+      footer =
+          """
+
+          A site says which other sites it hears. What is old has ? behind it. REQ: consecutive \
+          failed polls. former: a server that is not in mpp.yml any more; mpp forget POOL forgets \
+          it.
+
+          Exit status: 0 there are such rows, 1 there are none, 2 wrong usage, 3 no node can be \
+          reached.
+
+          Examples:
+            mpp list site                    # who hears whom
+            mpp list 10.1.0.2:3306 --all     # everything about one server
+            mpp list primary ACTIVE -o json""")
+  public static final class Rows extends Subcommand.Showing {
+    private static final String NARROW = "site kind name state status message";
+    private static final String WIDE =
+        "site service pool kind name state status req last lag message";
+
+    @Parameters(paramLabel = "NAME", arity = "0..*", description = "What the rows have to have.")
+    private List<String> wanted = List.of();
+
+    @Option(
+        names = {"-w", "--wide"},
+        description = "All columns; a row is one line, however long.")
+    private boolean wide;
+
+    @Option(
+        names = {"-a", "--all"},
+        description = "All that is known of each, a fact a line.")
+    private boolean all;
+
+    @Override
+    public Integer call() {
+      Nodes nodes = nodes();
+      StatusReply reply = nodes.status();
+      cli().warnInsecure(reply);
+      PoolsReply pools =
+          nodes.answered().ask(stub -> stub.pools(PoolsRequest.getDefaultInstance()));
+      ArrayNode rows = Json.array();
+      new Listing(reply, pools, terminal())
+          .rows().stream()
+              .filter(row -> wanted.stream().allMatch(word -> has(row, word)))
+              .forEach(rows::add);
+      if (rows.isEmpty()) {
+        throw CliFailure.refused("nothing has all of " + wanted + "; mpp list shows what there is");
+      }
+      output.print(terminal(), () -> rows, () -> all ? Json.yaml(rows) : table(rows));
+      return 0;
+    }
+
+    private static boolean has(JsonNode row, String word) {
+      return Stream.of("site", "service", "pool", "kind", "name", "state", "status")
+          .map(field -> row.path(field).asText())
+          .anyMatch(text -> text.equalsIgnoreCase(word) || text.equalsIgnoreCase(word + ":3306"));
+    }
+
+    /** For programs nothing is broken. */
+    private String table(ArrayNode rows) {
+      int width = wide || !terminal().live() ? Integer.MAX_VALUE : LiveScreen.size().columns();
+      return Table.of(rows, List.of((wide ? WIDE : NARROW).split(" ")), width, terminal().paint());
+    }
+  }
+
+  @Command(
+      name = "is-active",
+      description = {
+        "Says whether a MySQL server is ACTIVE now: yes only from its own site's MPP, while that"
+            + " holds the lease.",
+        "What is old is never a yes: a stuck loop, a lapsed lease and second-hand data count as no.",
+      },
+      footer =
+          """
+
+          Ask a node of the server's site; of several --node the one that has it is found.
+
+          Example, in a cron job on the database's host:
+            mpp is-active 10.1.0.1:3306 --quiet && run-the-backup
+
+          Exit status: 0 yes, 1 no, 2 wrong usage, 3 no node can be reached.""")
+  public static final class IsActive extends Subcommand {
+
+    @Parameters(
+        paramLabel = "HOST:PORT",
+        description = "The server; the port 3306 may be left out.")
+    private String node = "";
+
+    @Option(
+        names = {"-q", "--quiet"},
+        description = "Print nothing; only the exit status.")
+    private boolean quiet;
+
+    @Override
+    public Integer call() {
+      String wanted = Nodes.Address.parse(node, 3306).toString();
+      String no = nodes().ask(stub -> why(stub.status(StatusRequest.getDefaultInstance()), wanted));
+      if (!quiet) {
+        out().println(Text.clean(wanted + (no.isEmpty() ? " is ACTIVE" : " is not ACTIVE: " + no)));
+      }
+      return no.isEmpty() ? 0 : CliFailure.REFUSED;
+    }
+
+    /** Why not; empty for yes. Another site's server is left to the next node that may be asked. */
+    private static String why(StatusReply reply, String wanted) {
+      for (PoolView pool : reply.getLocal().getPoolsList()) {
+        for (NodeView n : pool.getNodesList()) {
+          if (SiteSection.address(n).equals(wanted)) {
+            return why(reply, pool, n);
+          }
+        }
+      }
+      String site = reply.getLocal().getSite();
+      String no = wanted + " is not a server of " + site + ": ask a node of its own site (--node)";
+      throw Status.NOT_FOUND.withDescription(no).asRuntimeException();
+    }
+
+    private static String why(StatusReply reply, PoolView pool, NodeView n) {
+      if (reply.getStale()) {
+        return "the asked node decided nothing for " + Elapsed.text(reply.getAgeMillis());
+      }
+      if (n.getState() != State.STATE_ACTIVE) {
+        return "it is " + Text.name(n.getState());
+      }
+      if (Verdicts.fails(pool)) {
+        return "its pool is FAIL";
+      }
+      boolean holds =
+          reply.getServicesList().stream()
+              .filter(s -> s.getService().equals(pool.getService()))
+              .anyMatch(s -> s.getHolding() && s.getOwnLeftMillis() > 0);
+      return holds ? "" : reply.getLocal().getSite() + " does not hold the lease";
+    }
+  }
+
+  @Command(
+      name = "checkpoint",
+      description = {
+        "Probes a checkpoint once, now, from the asked site; the result counts nowhere.",
+        "It prints OK or FAIL, the time it took and what answered.",
+      },
+      footer =
+          """
+
+          It takes the checkpoint's time-out and a second at most, whatever --timeout says.
+
+          Example:
+            mpp checkpoint external:http:www.example.com:default
+
+          Exit status: 0 OK, 1 FAIL or refused, 2 wrong usage, 3 no node can be reached.""")
+  public static final class Checkpoint extends Subcommand.Showing {
+    /** The longest time-out a profile may have, the probe's own second, and the way back. */
+    private static final Duration LONGEST_PROBE = Duration.ofSeconds(63);
+
+    @Parameters(
+        paramLabel = "CHECKPOINT",
+        description =
+            "class:method:target:profile, as mpp list checkpoint prints it, or any other.")
+    private String checkpoint = "";
+
+    @Override
+    public Integer call() {
+      var request = TestCheckpointRequest.newBuilder().setCheckpoint(checkpoint).build();
+      var r = nodes().on(LONGEST_PROBE, stub -> stub.testCheckpoint(request));
+      String said = r.getMessage().isEmpty() ? "" : ": " + r.getMessage();
+      String took = String.format(Locale.ROOT, " after %.1f ms", r.getMicros() / 1e3);
+      show(r, page -> page.line((r.getOk() ? "OK " : "FAIL ") + r.getCheckpoint() + took + said));
+      return r.getOk() ? 0 : CliFailure.REFUSED;
+    }
+  }
+
+  @Command(
+      name = "list",
+      description = {
+        "Lists the voters of the ledger as agreed, and what does not fit the asked node's mpp.yml.",
+        "ID is the name under which a site's disk votes: another disk has another name.",
+      })
+  public static final class Members extends Subcommand.Showing {
+
+    @Override
+    public Integer call() {
+      MembersReply reply = nodes().ask(stub -> stub.members(MembersRequest.getDefaultInstance()));
+      output.print(terminal(), Json.of(reply).path("voters"));
+      return 0;
+    }
+  }
+
+  @Command(
+      name = "context",
+      description = {
+        "Lists the contexts: names for the nodes and the certificate of a deployment.",
+        "With a NAME every later command asks the nodes of that one, unless it says otherwise.",
+        "They are in ~/.config/mpp/contexts.yml, which you write yourself:",
+      },
+      footer = {
+        "",
+        "  current: shop",
+        "  contexts:",
+        "    shop: {nodes: [10.1.0.10, 10.2.0.10], tls: /home/ann/mpp/shop}",
+        "    test: {nodes: [127.0.0.1]}",
+      })
+  public static final class Deployments extends Subcommand.Showing {
+
+    @Parameters(paramLabel = "NAME", arity = "0..1", description = "The one that shall be current.")
+    private Optional<String> name = Optional.empty();
+
+    @Override
+    public Integer call() {
+      name.ifPresent(cli().contexts()::use);
+      Contexts contexts = cli().contexts();
+      if (contexts.all().isEmpty()) {
+        err().println("mpp: no contexts in " + contexts.file() + " (mpp context --help)");
+      }
+      ArrayNode rows = Json.array();
+      for (Context c : contexts.all()) {
+        rows.addObject()
+            .put("name", c.name())
+            .put("current", c.name().equals(contexts.current()) ? "*" : "")
+            .put("nodes", String.join(",", c.nodes()))
+            .put("tls", c.tls().map(Object::toString).orElse(""));
+      }
+      output.print(terminal(), rows);
+      return 0;
+    }
+  }
+}

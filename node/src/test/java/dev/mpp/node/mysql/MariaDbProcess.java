@@ -1,6 +1,7 @@
 package dev.mpp.node.mysql;
 
 import dev.mpp.certs.Authority;
+import dev.mpp.node.mysql.sql.DataFolders;
 import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import dev.mpp.servers.InstalledServer;
@@ -16,57 +17,43 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * MariaDB, the installed one unless the property {@code mpp.mariadb.base} names another one's
  * folder. Without TLS, unless the options say {@code --ssl}.
  */
 public final class MariaDbProcess extends ServerProcess {
-  private MariaDbProcess(int serverId, List<String> options) throws IOException {
-    super(serverId, command(), template(), work(server()), withKey(options));
-  }
+  private static final PrepareSql PREPARE = PrepareSql.of(true, MANAGER, List.of("%"));
+  private static @Nullable Path prepared;
 
-  private MariaDbProcess(Path parent, int serverId, List<String> options) throws IOException {
-    super(serverId, command(), template(), withKey(options), parent);
-  }
-
-  private MariaDbProcess(List<String> command, int serverId) throws IOException {
-    super(serverId, command, template(), work(server()), List.of());
+  private MariaDbProcess(
+      int serverId, List<String> command, Path template, Path data, String... options)
+      throws IOException {
+    super(serverId, command, template, data, withKey(List.of(options)));
   }
 
   /** A read-only, prepared server with the application's account and table {@code app.t}. */
   public static MariaDbProcess start(int serverId, String... options) throws Exception {
-    MariaDbProcess server = new MariaDbProcess(serverId, Arrays.asList(options));
-    server.prepare();
-    return server;
+    return up(new MariaDbProcess(serverId, command(), prepared(), DataFolders.fresh(), options));
   }
 
   /**
    * @param parent of the data directory
    */
-  static MariaDbProcess startIn(Path parent, int serverId, String... options) throws Exception {
-    MariaDbProcess server = new MariaDbProcess(parent, serverId, Arrays.asList(options));
-    server.prepare();
-    return server;
-  }
-
-  @Override
-  public PrepareSql prepareSql() {
-    return PrepareSql.of(true, MANAGER, List.of("%"));
+  static MariaDbProcess startIn(Path parent, int serverId) throws Exception {
+    return up(new MariaDbProcess(serverId, command(), prepared(), parent.resolve("data")));
   }
 
   /** One that was just installed: nothing is prepared, and root has no password. */
   public static MariaDbProcess bare(int serverId, String... options) throws Exception {
-    MariaDbProcess server = new MariaDbProcess(serverId, Arrays.asList(options));
-    try {
-      server.awaitUp();
-      return server;
-    } catch (Exception | Error e) {
-      server.close();
-      throw e;
-    }
+    return up(new MariaDbProcess(serverId, command(), template(), DataFolders.fresh(), options));
+  }
+
+  @Override
+  public PrepareSql prepareSql() {
+    return PREPARE;
   }
 
   /** As distributions install it, with a binary log: nobody thought of MPP. */
@@ -81,14 +68,7 @@ public final class MariaDbProcess extends ServerProcess {
             "--rpl-semi-sync-slave-enabled=1",
             "--gtid-strict-mode=ON",
             "--sync-binlog=1"));
-    MariaDbProcess server = new MariaDbProcess(plain, serverId);
-    server.awaitUp();
-    return server;
-  }
-
-  /** Puts the data aside and begins with none, at the same address. */
-  public void reinstall() throws Exception {
-    restartWith(template());
+    return up(new MariaDbProcess(serverId, plain, template(), DataFolders.fresh()));
   }
 
   @Override
@@ -216,23 +196,29 @@ public final class MariaDbProcess extends ServerProcess {
     return all;
   }
 
-  /** An initialised data directory, made once from its own scripts. */
-  private static synchronized Path template() throws IOException {
-    return alone(work(server()), MariaDbProcess::made);
+  private static synchronized Path prepared() throws Exception {
+    if (prepared == null) {
+      Path template = template();
+      prepared =
+          prepared(
+              work(server()),
+              PREPARE,
+              data -> up(new MariaDbProcess(1, command(), template, data)));
+    }
+    return prepared;
   }
 
-  private static Path made() throws IOException {
+  /** An initialised data directory, made once from its own scripts. */
+  private static Path template() throws Exception {
     Path work = work(server());
-    Path template = work.resolve("template");
-    if (Files.exists(template)) {
-      return template;
-    }
-    Path script = Files.writeString(work.resolve("bootstrap.sql"), server().systemTables());
-    return template(
-        template,
+    return DataFolders.template(
+        work.resolve("template"),
         data -> {
+          Path script = Files.writeString(work.resolve("bootstrap.sql"), server().systemTables());
           List<String> command = binary();
-          command.addAll(List.of("--datadir=" + data, "--bootstrap", "--log-warnings=0"));
+          command.addAll(
+              List.of(
+                  "--datadir=" + Files.createDirectory(data), "--bootstrap", "--log-warnings=0"));
           run(
               new ProcessBuilder(command).redirectInput(script.toFile()),
               work.resolve("bootstrap.log"),

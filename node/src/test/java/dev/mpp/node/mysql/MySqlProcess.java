@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql;
 
+import dev.mpp.node.mysql.sql.DataFolders;
 import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import dev.mpp.servers.InstalledServer;
@@ -11,8 +12,8 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
 
 /**
@@ -20,44 +21,37 @@ import org.junit.jupiter.api.Assumptions;
  * Where there is none, the tests with it are skipped.
  */
 public final class MySqlProcess extends ServerProcess {
-  private MySqlProcess(int serverId, List<String> options) throws IOException {
-    super(serverId, command(), template(), work(server()), options);
-  }
+  private static final PrepareSql PREPARE = PrepareSql.of(false, MANAGER, List.of("%"));
+  private static @Nullable Path prepared;
 
-  private MySqlProcess(Path parent, int serverId, List<String> options) throws IOException {
-    super(serverId, command(), template(), options, parent);
-  }
-
-  private MySqlProcess(List<String> command, int serverId) throws IOException {
-    super(serverId, command, template(), work(server()), List.of());
+  private MySqlProcess(
+      int serverId, List<String> command, Path template, Path data, String... options)
+      throws IOException {
+    super(serverId, command, template, data, List.of(options));
   }
 
   /** A read-only, prepared server with the application's account and table {@code app.t}. */
   public static MySqlProcess start(int serverId, String... options) throws Exception {
-    MySqlProcess server = new MySqlProcess(serverId, Arrays.asList(options));
-    server.prepare();
-    return server;
+    return justPrepared(
+        new MySqlProcess(serverId, command(), prepared(), DataFolders.fresh(), options));
   }
 
   /**
    * @param parent of the data directory
    */
-  static MySqlProcess startIn(Path parent, int serverId, String... options) throws Exception {
-    MySqlProcess server = new MySqlProcess(parent, serverId, Arrays.asList(options));
-    server.prepare();
+  static MySqlProcess startIn(Path parent, int serverId) throws Exception {
+    return justPrepared(new MySqlProcess(serverId, command(), prepared(), parent.resolve("data")));
+  }
+
+  /** Preparing switches the flag, after which MySQL no longer says what it was at its start. */
+  private static MySqlProcess justPrepared(MySqlProcess server) throws Exception {
+    up(server).run("SET GLOBAL super_read_only = 0; SET GLOBAL super_read_only = 1");
     return server;
   }
 
-  /** Neither prepared nor with accounts but root. */
+  /** One that was just installed: nothing is prepared, and root has no password. */
   public static MySqlProcess bare(int serverId, String... options) throws Exception {
-    MySqlProcess server = new MySqlProcess(serverId, Arrays.asList(options));
-    try {
-      server.awaitUp();
-      return server;
-    } catch (Exception | Error e) {
-      server.close();
-      throw e;
-    }
+    return up(new MySqlProcess(serverId, command(), template(), DataFolders.fresh(), options));
   }
 
   /** As distributions install it, with GTIDs: nobody thought of MPP. */
@@ -69,14 +63,12 @@ public final class MySqlProcess extends ServerProcess {
                 || o.startsWith("--rpl-semi-sync")
                 || o.startsWith("--relay-log")
                 || o.startsWith("--super-read-only"));
-    MySqlProcess server = new MySqlProcess(plain, serverId);
-    server.awaitUp();
-    return server;
+    return up(new MySqlProcess(serverId, plain, template(), DataFolders.fresh()));
   }
 
   @Override
   public PrepareSql prepareSql() {
-    return PrepareSql.of(false, MANAGER, List.of("%"));
+    return PREPARE;
   }
 
   @Override
@@ -168,14 +160,37 @@ public final class MySqlProcess extends ServerProcess {
                 "--innodb-redo-log-capacity=8M",
                 "--mysqlx=OFF",
                 "--secure-file-priv=NULL",
-                // A quarter of what a start takes goes into memory that no test needs.
+                // Half of what a start takes goes into memory that no test needs.
                 "--innodb-log-buffer-size=1M",
                 "--table-open-cache=200",
+                // Of 16 parts each would be too small for the tables of the dictionary.
+                "--table-open-cache-instances=1",
                 "--performance-schema-digests-size=200",
                 "--performance-schema-events-waits-history-long-size=100",
                 "--performance-schema-events-stages-history-long-size=100",
                 "--performance-schema-events-statements-history-long-size=100",
-                "--performance-schema-events-transactions-history-long-size=100"));
+                "--performance-schema-events-transactions-history-long-size=100",
+                "--performance-schema-events-waits-history-size=0",
+                "--performance-schema-events-stages-history-size=0",
+                "--performance-schema-events-statements-history-size=0",
+                "--performance-schema-events-transactions-history-size=0",
+                "--performance-schema-error-size=0",
+                "--performance-schema-accounts-size=0",
+                "--performance-schema-hosts-size=0",
+                "--performance-schema-users-size=0",
+                "--performance-schema-max-digest-length=0",
+                "--performance-schema-max-memory-classes=0",
+                "--performance-schema-max-program-instances=0",
+                "--performance-schema-max-file-instances=0",
+                "--performance-schema-max-table-instances=0",
+                "--performance-schema-max-table-handles=0",
+                "--innodb-buffer-pool-load-at-startup=OFF",
+                // A dozen servers share the processors: none spins, or has threads that do.
+                "--innodb-log-writer-threads=OFF",
+                "--innodb-sync-spin-loops=0",
+                "--innodb-read-io-threads=1",
+                "--innodb-write-io-threads=1",
+                "--innodb-purge-threads=1"));
     if (System.getProperty("user.name").equals("root")) {
       command.add("--user=root");
     }
@@ -203,27 +218,29 @@ public final class MySqlProcess extends ServerProcess {
     return command;
   }
 
-  /** An initialised data directory, made once. */
-  private static synchronized Path template() throws IOException {
-    return alone(work(server()), MySqlProcess::made);
+  private static synchronized Path prepared() throws Exception {
+    if (prepared == null) {
+      Path template = template();
+      prepared =
+          prepared(
+              work(server()), PREPARE, data -> up(new MySqlProcess(1, command(), template, data)));
+    }
+    return prepared;
   }
 
-  private static Path made() throws IOException {
+  /** An initialised data directory, made once. */
+  private static Path template() throws Exception {
     Path work = work(server());
-    Path template = work.resolve("template");
-    if (Files.exists(template)) {
-      return template;
-    }
-    Path script =
-        Files.writeString(
-            work.resolve("init.sql"),
-            """
-            CREATE USER root@'127.0.0.1';
-            GRANT ALL ON *.* TO root@'127.0.0.1' WITH GRANT OPTION;
-            """);
-    return template(
-        template,
+    return DataFolders.template(
+        work.resolve("template"),
         data -> {
+          Path script =
+              Files.writeString(
+                  work.resolve("init.sql"),
+                  """
+                  CREATE USER root@'127.0.0.1';
+                  GRANT ALL ON *.* TO root@'127.0.0.1' WITH GRANT OPTION;
+                  """);
           List<String> command = binary();
           command.addAll(
               List.of("--datadir=" + data, "--initialize-insecure", "--init-file=" + script));

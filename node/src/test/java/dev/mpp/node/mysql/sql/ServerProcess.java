@@ -17,14 +17,9 @@ import dev.mpp.servers.InstalledServer.Maker;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.nio.file.FileVisitResult;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
@@ -43,9 +38,7 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Stream;
 
 /**
  * A real server as a child process on loopback, with a data directory of its own, prepared for MPP.
@@ -66,13 +59,21 @@ public abstract class ServerProcess implements AutoCloseable {
       new Credentials("mpp", () -> "manager's \\ secret", TLS);
   static final Credentials APP = new Credentials("app", () -> "app");
 
-  /**
-   * Data directories live in memory where there is a file system for it: they start much faster.
-   */
-  private static final Path MEMORY = Path.of("/dev/shm");
+  private static final List<String> APPLICATION =
+      List.of(
+          "CREATE DATABASE app",
+          "CREATE TABLE app.t (id BIGINT PRIMARY KEY AUTO_INCREMENT, v INT NOT NULL)",
+          "CREATE TABLE app.locks (id INT PRIMARY KEY, v INT NOT NULL)",
+          "INSERT INTO app.locks VALUES (1, 0), (2, 0), (3, 0)",
+          "CREATE USER app@'%' IDENTIFIED BY 'app'",
+          "GRANT ALL ON app.* TO app@'%'",
+          "CREATE USER repl@'%' IDENTIFIED BY 'repl'",
+          "GRANT REPLICATION SLAVE ON *.* TO repl@'%'");
+
+  /** The files that every server makes for itself: its UUID, its logs. */
+  private static final String OWN_FILES = "{auto.cnf,binlog.*,relay*,error.log,ibtmp1}";
 
   private static final Map<Maker, Optional<InstalledServer>> INSTALLED = new ConcurrentHashMap<>();
-  private static final AtomicInteger COUNT = new AtomicInteger();
   private static final Set<Process> ALIVE = ConcurrentHashMap.newKeySet();
 
   static {
@@ -87,23 +88,14 @@ public abstract class ServerProcess implements AutoCloseable {
   /**
    * @param base binaries and options of the family, without those that differ between servers
    * @param template an initialised data directory, which is copied
+   * @param data where to
    */
-  public ServerProcess(
-      int serverId, List<String> base, Path template, Path disk, List<String> options)
-      throws IOException {
-    this(serverId, base, template, options, Files.isWritable(MEMORY) ? MEMORY : disk);
-  }
-
-  /**
-   * @param parent of the data directory
-   */
-  public ServerProcess(
-      int serverId, List<String> base, Path template, List<String> options, Path parent)
+  protected ServerProcess(
+      int serverId, List<String> base, Path template, Path data, List<String> options)
       throws IOException {
     this.port = FreePorts.next();
-    String name = "mpp-server-" + ProcessHandle.current().pid() + "-" + COUNT.getAndIncrement();
-    this.data = parent.resolve(name);
-    copy(template, data);
+    this.data = data;
+    DataFolders.copy(template, data);
     this.command = new ArrayList<>(base);
     command.addAll(
         List.of(
@@ -171,28 +163,55 @@ public abstract class ServerProcess implements AutoCloseable {
     }
   }
 
-  /** A read-only, prepared server with the application's account and table {@code app.t}. */
-  public final void prepare() throws Exception {
+  /** The server, once it answers. */
+  protected static <S extends ServerProcess> S up(S server) throws Exception {
     try {
-      awaitUp();
-      try (Connection root = root();
-          Statement s = root.createStatement()) {
-        s.execute("SET SESSION sql_log_bin = 0");
-        forAdministrators(s, true);
-        s.execute("CREATE DATABASE app");
-        s.execute("CREATE TABLE app.t (id BIGINT PRIMARY KEY AUTO_INCREMENT, v INT NOT NULL)");
-        s.execute("CREATE TABLE app.locks (id INT PRIMARY KEY, v INT NOT NULL)");
-        s.execute("INSERT INTO app.locks VALUES (1, 0), (2, 0), (3, 0)");
-        s.execute("CREATE USER app@'%' IDENTIFIED BY 'app'");
-        s.execute("GRANT ALL ON app.* TO app@'%'");
-        s.execute("CREATE USER repl@'%' IDENTIFIED BY 'repl'");
-        s.execute("GRANT REPLICATION SLAVE ON *.* TO repl@'%'");
-        forAdministrators(s, false);
-        prepareSql().apply(root);
-      }
+      ((ServerProcess) server).awaitUp();
+      return server;
     } catch (Exception | Error e) {
-      close();
+      server.close();
       throw e;
+    }
+  }
+
+  /** Starts a server on which nothing is prepared, with its data there. */
+  protected interface Bare {
+    ServerProcess in(Path data) throws Exception;
+  }
+
+  /** The data of a prepared server with the application's account and table {@code app.t}. */
+  protected static Path prepared(Path work, PrepareSql sql, Bare bare) throws Exception {
+    // Another script has another template.
+    String name = "prepared-%08x".formatted(List.of(APPLICATION, sql.statements()).hashCode());
+    return DataFolders.template(
+        work.resolve(name),
+        copy -> {
+          try (ServerProcess server = bare.in(DataFolders.fresh())) {
+            server.prepare();
+            server.process.destroy(); // in order, so that no start has anything to recover
+            if (!server.process.waitFor(5, TimeUnit.MINUTES) || server.process.exitValue() != 0) {
+              throw new IllegalStateException(server.log());
+            }
+            DataFolders.copy(server.data, copy);
+          }
+          try (DirectoryStream<Path> own = Files.newDirectoryStream(copy, OWN_FILES)) {
+            for (Path file : own) {
+              Files.delete(file);
+            }
+          }
+        });
+  }
+
+  private void prepare() throws SQLException {
+    try (Connection root = root();
+        Statement s = root.createStatement()) {
+      s.execute("SET SESSION sql_log_bin = 0");
+      forAdministrators(s, true);
+      for (String sql : APPLICATION) {
+        s.execute(sql);
+      }
+      forAdministrators(s, false);
+      prepareSql().apply(root);
     }
   }
 
@@ -363,22 +382,13 @@ public abstract class ServerProcess implements AutoCloseable {
     awaitUp();
   }
 
-  /** The server is killed and comes back with a copy of these data. */
-  public final void restartWith(Path template) throws Exception {
-    kill();
-    delete(data);
-    copy(template, data);
-    process = launch(command);
-    awaitUp();
-  }
-
   @Override
   public void close() {
     try {
       kill();
       Files.deleteIfExists(shortSocket());
       Files.deleteIfExists(Path.of(shortSocket() + ".lock"));
-      delete(data);
+      DataFolders.delete(data);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (IOException e) {
@@ -388,8 +398,7 @@ public abstract class ServerProcess implements AutoCloseable {
 
   private Process launch(List<String> command) throws IOException {
     // A killed server leaves both. MySQL does not start while the process that its lock names
-    // lives,
-    // and that may by now be any other.
+    // lives, and that may by now be any other.
     Files.deleteIfExists(shortSocket());
     Files.deleteIfExists(Path.of(shortSocket() + ".lock"));
     return start(
@@ -424,10 +433,12 @@ public abstract class ServerProcess implements AutoCloseable {
 
   /** A socket's path holds a little over 100 bytes; a data directory's may be longer. */
   private Path shortSocket() {
-    return Path.of(System.getProperty("java.io.tmpdir"), "mpp-" + port + ".sock");
+    return Path.of(
+        System.getProperty("java.io.tmpdir"),
+        "mpp-%d-%d.sock".formatted(ProcessHandle.current().pid(), port));
   }
 
-  public final void awaitUp() throws Exception {
+  private void awaitUp() throws Exception {
     AtomicReference<String> last = new AtomicReference<>("");
     try {
       Eventually.within(Duration.ofSeconds(90), "the server answers", () -> answers(last));
@@ -448,81 +459,14 @@ public abstract class ServerProcess implements AutoCloseable {
     if (!process.isAlive()) {
       throw new IllegalStateException(Files.readString(data.resolve("error.log")));
     }
+    if (!Files.exists(shortSocket())) {
+      return false; // much cheaper to see than that a login fails
+    }
     try (Connection c = root()) {
       return c.isValid(2);
     } catch (SQLException e) {
       last.set(e.getErrorCode() + " " + e.getMessage());
       return false;
     }
-  }
-
-  /** Something that is made once for all tests. */
-  public interface Making {
-    Path make() throws IOException;
-  }
-
-  /** Two test processes of one build share the directory: one makes, the other waits. */
-  public static Path alone(Path work, Making making) throws IOException {
-    Files.createDirectories(work);
-    try (FileChannel file =
-            FileChannel.open(
-                work.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-        FileLock lock = file.lock()) {
-      return making.make();
-    }
-  }
-
-  /** Fills an empty data directory. */
-  public interface Initialising {
-    void fill(Path data) throws IOException;
-  }
-
-  /**
-   * An initialised data directory, complete or not there at all: what an interrupted run left is
-   * deleted first. It is made in memory, because a busy disk needs minutes for it.
-   */
-  protected static Path template(Path template, Initialising server) throws IOException {
-    String name = "mpp-template-" + ProcessHandle.current().pid();
-    Path data = (Files.isWritable(MEMORY) ? MEMORY : template.getParent()).resolve(name);
-    Path complete = template.resolveSibling("template-new");
-    delete(complete);
-    delete(data);
-    Files.createDirectories(data);
-    try {
-      server.fill(data);
-      copy(data, complete);
-      return Files.move(complete, template);
-    } finally {
-      delete(data);
-    }
-  }
-
-  private static void copy(Path from, Path to) throws IOException {
-    try (Stream<Path> paths = Files.walk(from)) {
-      for (Path path : paths.toList()) {
-        Files.copy(path, to.resolve(from.relativize(path)));
-      }
-    }
-  }
-
-  private static void delete(Path directory) throws IOException {
-    if (!Files.exists(directory)) {
-      return;
-    }
-    Files.walkFileTree(
-        directory,
-        new SimpleFileVisitor<>() {
-          @Override
-          public FileVisitResult visitFile(Path file, BasicFileAttributes a) throws IOException {
-            Files.delete(file);
-            return FileVisitResult.CONTINUE;
-          }
-
-          @Override
-          public FileVisitResult postVisitDirectory(Path dir, IOException e) throws IOException {
-            Files.delete(dir);
-            return FileVisitResult.CONTINUE;
-          }
-        });
   }
 }

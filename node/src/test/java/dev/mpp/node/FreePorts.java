@@ -16,15 +16,11 @@ public final class FreePorts {
   private static final int FROM = 20_000;
   private static final int COUNT = 12_000;
 
-  /**
-   * Test processes at the same time begin at different places: the three of one build far apart.
-   */
+  /** The test processes of a build, six at most, begin a thousand ports apart or more. */
   private static final AtomicInteger NEXT =
       new AtomicInteger(
-          (int)
-              ((ProcessHandle.current().pid() * 97
-                      + Integer.getInteger("surefire.forkNumber", 0) * (COUNT / 3L))
-                  % COUNT));
+          Integer.getInteger("surefire.forkNumber", 0) * (COUNT / 6)
+              + (int) (ProcessHandle.current().pid() * 97 % 1000));
 
   private FreePorts() {}
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,7 +28,9 @@ class IdentityTest {
     assertEquals(
         List.of("sleeper (pid " + child.pid() + ")"),
         StaleProcesses.clean(folder.resolve("records")));
-    assertFalse(child.alive());
+    assertEquals(Optional.empty(), Identity.of(child.pid()));
+    // Another thread of this process learns of its end, a moment later.
+    assertTrue(Deadline.await(Duration.ofSeconds(30), () -> !child.alive()));
   }
 
   @Test

@@ -15,7 +15,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class LeaseSimulationTest {
-  private static final int SEEDS = 60;
+  private static final int SEEDS = 20;
+  private static final int WITH_SEVERAL_SERVERS = 4;
   private static final long FROM = 1;
 
   @ParameterizedTest
@@ -29,13 +30,21 @@ final class LeaseSimulationTest {
   @ValueSource(ints = {1, 2, 3, 5})
   @Tag("nightly")
   void neitherDoManyMore(int sites) throws InterruptedException {
-    areSafe(sites, FROM + SEEDS, 500);
+    areSafe(sites, FROM + SEEDS, 540);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 5})
   void norWithSeveralServersASite(int sites) throws InterruptedException {
-    areSafe(new LeaseSimulation.Plan(sites, 1, Broken.NOTHING, true), FROM, 12);
+    areSafe(new LeaseSimulation.Plan(sites, 1, Broken.NOTHING, true), FROM, WITH_SEVERAL_SERVERS);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3, 5})
+  @Tag("nightly")
+  void norDoMoreWithSeveralServersASite(int sites) throws InterruptedException {
+    areSafe(
+        new LeaseSimulation.Plan(sites, 1, Broken.NOTHING, true), FROM + WITH_SEVERAL_SERVERS, 8);
   }
 
   private static void areSafe(int sites, long from, int count) throws InterruptedException {

@@ -7,16 +7,27 @@ import dev.mpp.core.pool.Failback;
 import dev.mpp.core.pool.RoleRule;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** No order of faults, late answers, orders and reloads opens two servers of a site. */
 final class LocalPoolTest {
-  private static final int SEEDS = Integer.getInteger("mpp.local.seeds", 400);
+  private static final int SEEDS = Integer.getInteger("mpp.local.seeds", 100);
 
   @Test
   void neverMoreWritableServersThanTheRuleAllowsAndOneAfterEverythingHealed() {
+    play(SEEDS);
+  }
+
+  @Test
+  @Tag("nightly")
+  void norWithManyMoreSeeds() {
+    play(4 * SEEDS);
+  }
+
+  private static void play(int seeds) {
     int reloads = 0;
-    for (long seed = 0; seed < SEEDS; seed++) {
+    for (long seed = 0; seed < seeds; seed++) {
       SplittableRandom shape = new SplittableRandom(seed);
       int nodes = 1 + shape.nextInt(3);
       RoleRule rule =
@@ -48,6 +59,6 @@ final class LocalPoolTest {
                   + pool.controller.pool(LocalPool.S));
       reloads += pool.reloads;
     }
-    assertTrue(reloads > SEEDS, reloads + " changes of the servers were accepted");
+    assertTrue(reloads > seeds, reloads + " changes of the servers were accepted");
   }
 }

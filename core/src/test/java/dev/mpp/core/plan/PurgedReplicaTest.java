@@ -52,6 +52,9 @@ final class PurgedReplicaTest extends HandPlay {
         at(now / MS + 100);
         commit();
       }
+      // Each commit would look through all that piled up.
+      commands.removeIf(
+          c -> !(c instanceof SiteCommand.StartReplication || c instanceof SiteCommand.Propose));
     }
     return starts;
   }

@@ -20,7 +20,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,10 +38,9 @@ public abstract class ChainContract {
 
   public abstract ServerProcess start(int serverId) throws Exception;
 
-  /** Whether the server keeps passwords out of its general log by itself. */
-  @BeforeEach
-  void start() throws Exception {
-    for (int id = 1; id <= 3; id++) {
+  /** The first so many of the three. */
+  private void servers(int count) throws Exception {
+    for (int id = 1; id <= count; id++) {
       ServerProcess p = start(id);
       processes.add(p);
       p.locally(
@@ -119,6 +117,7 @@ public abstract class ChainContract {
 
   @Test
   void aChainIsMadeFollowsARoleChangeAndIsTurnedRound() throws Exception {
+    servers(3);
     promote(1, 1);
     follow(2, 1);
     follow(3, 2);
@@ -142,6 +141,7 @@ public abstract class ChainContract {
 
   @Test
   void whatWasTakenAwayOrBrokenIsMadeAnew() throws Exception {
+    servers(3);
     promote(1, 1);
     follow(2, 1);
     follow(3, 2);
@@ -185,6 +185,7 @@ public abstract class ChainContract {
   /** An order that was on its way when a promotion began. */
   @Test
   void aServerThatBecomesTheSourceStartsNoReceiver() throws Exception {
+    servers(2);
     promote(1, 1);
     follow(2, 1);
     writes(1, 120, 2);
@@ -205,6 +206,7 @@ public abstract class ChainContract {
 
   @Test
   void withoutAnAccountNothingIsConfigured() throws Exception {
+    servers(2);
     try (MySqlServer circular = process(2).manage(POLL)) {
       facts(circular);
       Done c = circular.perform(new ServerCommand.Follow(server(1).address()), BUDGET);
@@ -216,6 +218,7 @@ public abstract class ChainContract {
 
   @Test
   void thePasswordIsInNoLog() throws Exception {
+    servers(3);
     promote(1, 1);
     Path log = dir.resolve("general.log");
     process(2).run("SET GLOBAL general_log_file = '" + log + "', GLOBAL general_log = ON");

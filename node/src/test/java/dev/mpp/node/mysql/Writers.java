@@ -24,6 +24,7 @@ public final class Writers implements AutoCloseable {
   }
 
   private final Login login;
+  private final Duration pause;
   private final List<Thread> threads = new ArrayList<>();
   private final AtomicInteger next = new AtomicInteger();
   private final Set<Integer> acknowledged = ConcurrentHashMap.newKeySet();
@@ -32,15 +33,21 @@ public final class Writers implements AutoCloseable {
   private volatile boolean stop;
 
   public Writers(ServerProcess server, int count) throws Exception {
-    this(server::app, count);
+    this(server::app, count, Duration.ZERO);
+  }
+
+  /** For a test that takes long and is not about load: they leave the processors to others. */
+  public static Writers calm(ServerProcess server, int count) throws Exception {
+    return new Writers(server::app, count, Duration.ofMillis(10));
   }
 
   static Writers of(Login login, int count) throws Exception {
-    return new Writers(login, count);
+    return new Writers(login, count, Duration.ZERO);
   }
 
-  private Writers(Login login, int count) throws Exception {
+  private Writers(Login login, int count, Duration pause) throws Exception {
     this.login = login;
+    this.pause = pause;
     for (int i = 0; i < count; i++) {
       threads.add(Thread.ofPlatform().daemon().name("writer-" + i).start(this::write));
     }
@@ -58,6 +65,7 @@ public final class Writers implements AutoCloseable {
           s.executeUpdate();
           lastAck.accumulateAndGet(System.nanoTime(), Math::max);
           acknowledged.add(value);
+          LockSupport.parkNanos(pause.toNanos());
         }
       } catch (SQLException e) {
         failures.incrementAndGet();

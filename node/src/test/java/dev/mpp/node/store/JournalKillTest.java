@@ -13,23 +13,33 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code kill -9} at random moments: every acknowledged entry is there, and no gap. */
 class JournalKillTest {
-  private static final int ROUNDS = 10;
-
   @TempDir Path dir;
 
   @Test
   @Timeout(value = 3, unit = TimeUnit.MINUTES)
   void acknowledgedEntriesSurviveAKill() throws Exception {
+    survive(3);
+  }
+
+  @Test
+  @Tag("nightly")
+  @Timeout(value = 3, unit = TimeUnit.MINUTES)
+  void andManyMore() throws Exception {
+    survive(10);
+  }
+
+  private void survive(int rounds) throws Exception {
     long seed = System.nanoTime();
     Random random = new Random(seed);
     long acknowledged = 0;
-    for (int round = 1; round <= ROUNDS; round++) {
+    for (int round = 1; round <= rounds; round++) {
       long last = runAndKill(1 + random.nextInt(400));
       String where = "seed " + seed + ", round " + round;
       assertTrue(last > acknowledged, where);

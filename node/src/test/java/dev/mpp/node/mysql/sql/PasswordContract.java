@@ -128,7 +128,7 @@ public abstract class PasswordContract {
                       new ServerCommand.Open("orders", 1, "site1", false), Duration.ofSeconds(5))
                   .ok());
       patientDeadMan();
-      try (Writers writers = new Writers(db, 3)) {
+      try (Writers writers = Writers.calm(db, 3)) {
         db.run("SET SESSION sql_log_bin = 0; ALTER USER mpp@'%' IDENTIFIED BY 'rotated'");
         configured("rotated");
         for (int i = 0; i < 3; i++) {

@@ -23,7 +23,8 @@ import org.junit.jupiter.api.Test;
 class MySqlReplicationTest extends ReplicationContract {
   @Override
   public ServerProcess start(int serverId) throws Exception {
-    return MySqlProcess.start(serverId);
+    // Without a key a replica reads the table once for each event: small ones need fewer rows.
+    return MySqlProcess.start(serverId, "--binlog-row-event-max-size=256");
   }
 
   /** The relay log is still there, and is applied. */
@@ -36,7 +37,7 @@ class MySqlReplicationTest extends ReplicationContract {
 
   @Override
   protected int keylessRows() {
-    return 400_000;
+    return 60_000;
   }
 
   /** Their clients were cut off before, or the flag would never have come. */

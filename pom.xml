@@ -35,6 +35,10 @@
     <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
     <!-- Classes and methods with @Tag("nightly"); the profile "nightly" leaves out none. -->
     <left.out>nightly</left.out>
+    <!-- A second Maven at the same time has another. -->
+    <build.folder>target</build.folder>
+    <!-- More options of Error Prone. -->
+    <errorprone.options />
     <java.release>25</java.release>
     <maven.compiler.release>${java.release}</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -210,6 +214,7 @@
   </dependencies>
 
   <build>
+    <directory>${project.basedir}/${build.folder}</directory>
     <pluginManagement>
       <plugins>
         <plugin>
@@ -383,7 +388,7 @@
                   <id>default-compile</id>
                   <configuration>
                     <compilerArgs combine.children="append">
-                      <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false</arg>
+                      <arg>-Xplugin:ErrorProne ${errorprone.options} -XepExcludedPaths:.*/generated-sources/.* -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false</arg>
                     </compilerArgs>
                     <annotationProcessorPaths>
                       <path>

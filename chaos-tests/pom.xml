@@ -103,12 +103,12 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- The simulations compute, the others wait: the former begin. -->
+        <!-- By name: the dashboard, which waits for a minute, begins early, and the simulations compute meanwhile. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <forkCount>2</forkCount>
-          <runOrder>reversealphabetical</runOrder>
+          <runOrder>alphabetical</runOrder>
         </configuration>
       </plugin>
       <plugin>

@@ -12,7 +12,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- Its tests compute, and every other module waits for them. -->
+        <!-- Its tests compute, and other modules may wait for them. -->
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <forkCount>2</forkCount>
@@ -20,4 +20,13 @@
       </plugin>
     </plugins>
   </build>
+  <profiles>
+    <profile>
+      <!-- .ci/run has another Maven run these tests, beside the build. -->
+      <id>core-tested-beside</id>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+      </properties>
+    </profile>
+  </profiles>
 </project>

@@ -59,6 +59,8 @@
             <configuration>
               <compilerArgs combine.self="override">
                 <arg>-Xlint:none</arg>
+                <arg>-J-XX:TieredStopAtLevel=1</arg>
+                <arg>-J-XX:+UseSerialGC</arg>
               </compilerArgs>
               <annotationProcessorPaths combine.self="override"/>
               <showWarnings>false</showWarnings>

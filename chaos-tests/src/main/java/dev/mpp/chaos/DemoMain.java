@@ -4,7 +4,6 @@ import dev.mpp.chaos.demo.Control;
 import dev.mpp.chaos.demo.Demo;
 import dev.mpp.chaos.demo.Interactive;
 import dev.mpp.chaos.lab.Case;
-import dev.mpp.chaos.lab.CaseRuns;
 import dev.mpp.chaos.lab.Cases;
 import dev.mpp.chaos.lab.Lab;
 import dev.mpp.chaos.lab.LabOptions;
@@ -14,15 +13,14 @@ import dev.mpp.chaos.process.Deadline;
 import dev.mpp.chaos.process.Folder;
 import dev.mpp.chaos.process.Identity;
 import dev.mpp.chaos.process.Signals;
-import dev.mpp.chaos.process.StaleProcesses;
 import dev.mpp.chaos.process.Trouble;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -34,8 +32,14 @@ import picocli.CommandLine.Parameters;
     description = "Two sites, a witness and real MariaDB servers on this machine.",
     mixinStandardHelpOptions = true)
 public final class DemoMain implements Callable<Integer> {
-  private static final String PART = "mysql or node";
-  private static final String SITE = "site1, site2 or witness";
+  /** One process of the running demo. */
+  static final class Victim {
+    @Parameters(index = "0", paramLabel = "PART", description = "mysql or node")
+    String part = "";
+
+    @Parameters(index = "1", paramLabel = "SITE", description = "site1, site2 or witness")
+    String site = "";
+  }
 
   @Option(
       names = "--script",
@@ -47,16 +51,12 @@ public final class DemoMain implements Callable<Integer> {
 
   @Option(
       names = "--servers",
-      defaultValue = "1",
       description =
-          "at each site, 1 to 3 (default: ${DEFAULT-VALUE}); with several, kill mysql site1 kills"
-              + " the ACTIVE one there, and its neighbour takes over")
-  private int servers;
+          "at each site, 1 to 3 (default: 1); with several, kill mysql site1 kills the ACTIVE one"
+              + " there, and its neighbour takes over")
+  private int servers = 1;
 
-  @Option(
-      names = "--port-offset",
-      defaultValue = "0",
-      description = "added to every port (default: ${DEFAULT-VALUE})")
+  @Option(names = "--port-offset", description = "added to every port (default: 0)")
   private int portOffset;
 
   @Option(
@@ -71,24 +71,17 @@ public final class DemoMain implements Callable<Integer> {
 
   /** See the class. */
   public static void main(String[] args) {
-    System.exit(LabOptions.execute(new CommandLine(new DemoMain()), args));
+    System.exit(LabOptions.execute(new DemoMain(), args));
   }
 
   @Override
   public Integer call() throws Exception {
     Optional<Case> chosen = script.map(label -> Cases.named(Cases.DEMO, label));
-    boolean terminal =
-        System.console() != null
-            && System.console().isTerminal()
-            && !"dumb".equals(System.getenv().getOrDefault("TERM", "dumb"));
-    Console console =
-        new Console(
-            chosen.isPresent() ? System.err : LabOptions.ANSWER,
-            terminal && System.getenv("CI") == null);
+    Console console = new Console(chosen.isPresent() ? System.err : LabOptions.ANSWER);
     if (chosen.isPresent() && servers > 1) {
       throw new Trouble("--script plays with one server at each site", "leave --servers out");
     }
-    Lab demo = Demo.prepare(Demo.folder(), portOffset, servers, options.server(), console);
+    Lab demo = Demo.prepare(Demo.folder(), portOffset, servers, options.server, console);
     Runnable end =
         () -> {
           console.say("stopping everything");
@@ -105,44 +98,35 @@ public final class DemoMain implements Callable<Integer> {
       return 0;
     }
     demo.up();
-    Load.Clients clients = new Load.Clients(10, 0, true);
-    // Whoever tries it does so on any machine: what a campaign has to reach is not asked.
-    return options.play(
-        demo, List.of(new CaseRuns(chosen.get(), clients, scene -> List.of(), false, false)));
+    // Whoever tries it does so on any machine.
+    Load.Clients ten = new Load.Clients(10, 0, true);
+    return options.play(demo, List.of(chosen.get().tried(ten, scene -> List.of())));
   }
 
   private static int ask(String... words) {
-    Path socket = Demo.controlSocket(Demo.folder());
+    Path socket = Demo.folder().resolve(Demo.SOCKET);
     LabOptions.ANSWER.println(Control.request(socket, String.join(" ", words)));
     return 0;
   }
 
   @Command(description = "SIGKILL one process of the running demo.")
-  int kill(
-      @Parameters(paramLabel = "PART", description = PART) String part,
-      @Parameters(paramLabel = "SITE", description = SITE) String site) {
-    return ask("kill", part, site);
+  int kill(@Mixin Victim victim) {
+    return ask("kill", victim.part, victim.site);
   }
 
   @Command(description = "SIGSTOP one process of the running demo.")
-  int freeze(
-      @Parameters(paramLabel = "PART", description = PART) String part,
-      @Parameters(paramLabel = "SITE", description = SITE) String site) {
-    return ask("freeze", part, site);
+  int freeze(@Mixin Victim victim) {
+    return ask("freeze", victim.part, victim.site);
   }
 
   @Command(description = "SIGCONT one process of the running demo.")
-  int thaw(
-      @Parameters(paramLabel = "PART", description = PART) String part,
-      @Parameters(paramLabel = "SITE", description = SITE) String site) {
-    return ask("thaw", part, site);
+  int thaw(@Mixin Victim victim) {
+    return ask("thaw", victim.part, victim.site);
   }
 
   @Command(description = "Start a killed process of the running demo again.")
-  int start(
-      @Parameters(paramLabel = "PART", description = PART) String part,
-      @Parameters(paramLabel = "SITE", description = SITE) String site) {
-    return ask("start", part, site);
+  int start(@Mixin Victim victim) {
+    return ask("start", victim.part, victim.site);
   }
 
   @Command(description = "What runs, who is writable, what DNS says.")
@@ -153,15 +137,16 @@ public final class DemoMain implements Callable<Integer> {
   @Command(description = "End the running demo and everything it started.")
   int stop() {
     Folder folder = Demo.folder();
-    Optional<Identity> running = Identity.read(Demo.supervisor(folder)).filter(Identity::alive);
+    Optional<Identity> running =
+        Identity.read(folder.resolve(Demo.SUPERVISOR)).filter(Identity::alive);
     if (running.isPresent()) {
       // The same as Ctrl-C: also ends a script, or a demo that is still starting.
       Signals.TERM.send(running.get().pid());
       if (!Deadline.await(Duration.ofSeconds(40), () -> !running.get().alive())) {
-        Signals.KILL.send(running.get().pid());
+        running.get().kill();
       }
     }
-    List<String> killed = StaleProcesses.clean(folder.root().resolve("processes"));
+    List<String> killed = folder.children().endStale();
     killed.forEach(name -> LabOptions.ANSWER.println("ended a left-over process: " + name));
     LabOptions.ANSWER.println(
         running.isPresent() ? "stopped" : killed.isEmpty() ? "no demo was running" : "cleaned up");
@@ -169,7 +154,7 @@ public final class DemoMain implements Callable<Integer> {
   }
 
   @Command(description = "Delete the demo's data (not while it runs).")
-  int reset() {
+  int reset() throws IOException {
     Folder folder = Demo.folder();
     if (Files.isDirectory(folder.root())) {
       Demo.reset(folder);

@@ -5,9 +5,12 @@ import dev.mpp.chaos.bench.CostCommand;
 import dev.mpp.chaos.bench.StrangersCommand;
 import dev.mpp.chaos.broken.ForgetfulNode;
 import dev.mpp.chaos.firstday.FirstDayCommand;
+import dev.mpp.chaos.lab.BadLine;
 import dev.mpp.chaos.lab.Case;
 import dev.mpp.chaos.lab.Cases;
+import dev.mpp.chaos.lab.Lab;
 import dev.mpp.chaos.lab.LabOptions;
+import dev.mpp.chaos.lab.Listed;
 import dev.mpp.chaos.lab.Production;
 import dev.mpp.chaos.lab.Resolvers;
 import dev.mpp.chaos.lab.Soak;
@@ -16,8 +19,6 @@ import dev.mpp.chaos.process.Mpp.Program;
 import dev.mpp.chaos.process.Trouble;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -39,6 +40,21 @@ import picocli.CommandLine.Parameters;
       ApplicationsCommand.class
     })
 public final class LabMain implements Callable<Integer> {
+  /** What is no row of a list. */
+  private static final List<Case> OTHERS =
+      List.of(
+          new Case("by-hand", "what people type at replication in good faith, while processes die")
+              .promises("every confirmed row is at each server that takes writes, at any moment"),
+          new Case("soak", "a fault every three minutes, in turn; none of them ends an MPP")
+              .promises("after half an hour neither heap nor ledger grows"),
+          new Case("strangers", "thousands of idle and slow connections at each port of a node")
+              .promises("checks answer, and the site keeps its role"),
+          new Case("cost", "nothing happens").promises("says what agreement costs"));
+
+  private static final Case DRILL =
+      new Case("drill", "mpp drill on a demo, whose applications write through HAProxy")
+          .promises("the drill passes");
+
   @Parameters(
       arity = "0..*",
       paramLabel = "CASE",
@@ -50,31 +66,25 @@ public final class LabMain implements Callable<Integer> {
 
   @Option(
       names = "--sites",
-      defaultValue = "3",
-      description = "two data sites and 1 to 5 witnesses: 3 to 7 (default: ${DEFAULT-VALUE})")
-  private int sites;
+      description = "two data sites and 1 to 5 witnesses: 3 to 7 (default: 3)")
+  private int sites = 3;
 
   @Option(
       names = "--servers",
-      defaultValue = "2",
-      description =
-          "at each site, 1 to 9, in cases with several servers (default: ${DEFAULT-VALUE})")
-  private int servers;
+      description = "at each site, 1 to 9, in cases with several servers (default: 2)")
+  private int servers = 2;
 
   @Option(
       names = "--data-sites",
-      defaultValue = "2",
-      description =
-          "sites with servers, 2 to 7; any case with --servers 1 (default: ${DEFAULT-VALUE})")
-  private int dataSites;
+      description = "sites with servers, 2 to 7; any case with --servers 1 (default: 2)")
+  private int dataSites = 2;
 
   @Option(
       names = "--writers",
-      defaultValue = "4",
       description =
           "clients that follow DNS and write; one more beside each server is never cut off"
-              + " (default: ${DEFAULT-VALUE})")
-  private int writers;
+              + " (default: 4)")
+  private int writers = 4;
 
   @Option(
       names = "--resolvers",
@@ -98,7 +108,7 @@ public final class LabMain implements Callable<Integer> {
 
   /** See the class. */
   public static void main(String[] args) {
-    System.exit(LabOptions.execute(new CommandLine(new LabMain()), args));
+    System.exit(LabOptions.execute(new LabMain(), args));
   }
 
   @Override
@@ -111,14 +121,13 @@ public final class LabMain implements Callable<Integer> {
     if (names.equals(List.of("by-hand"))) {
       Program node =
           forgetful ? Program.of(ForgetfulNode.class.getName(), Mpp.SMALL) : Program.small();
-      return options.playOnNewOnes(
-          Cases.BY_HAND, play -> options.within(usual.with("hold-down", "2s"), node, play::play));
+      Production eager = usual.with("hold-down", "2s");
+      return options.playOnNewOnes(Cases.BY_HAND, () -> options.lab(eager, node));
     }
     if (names.equals(List.of("soak"))) {
-      return options.within(
-          usual.withServers(2),
-          Program.installed(Mpp.SMALL),
-          lab -> options.play(lab, List.of(new Soak(writers))));
+      try (Lab lab = options.lab(usual.withServers(2), Program.installed(Mpp.SMALL))) {
+        return options.play(lab, List.of(new Soak(writers)));
+      }
     }
     List<Case> chosen = Cases.named(names);
     if (dataSites != 2 || chosen.stream().anyMatch(Cases.SERVERS::contains)) {
@@ -130,53 +139,51 @@ public final class LabMain implements Callable<Integer> {
             "the first ones: ./mpp chaos servers");
       }
       // Hundreds of runs: nodes start with their archive of classes, and servers return sooner.
-      Production several = usual.withDataSites(dataSites).withServers(servers);
+      Production several = Production.dataSites(dataSites).withServers(servers);
       return play(several.with("hold-down", "2s"), Program.installed(Mpp.SMALL), chosen);
     }
     if (resolvers) {
-      resolversFit(chosen);
+      chosen.forEach(LabMain::fitsResolvers);
+      Resolvers.unbound();
+      // With the longest TTL that is allowed nothing but the lease bounds what resolvers keep.
+      usual = usual.with("ttl", "" + Production.LEASE);
     }
-    // With the longest TTL that is allowed nothing but the lease bounds what resolvers keep.
-    Production production = resolvers ? usual.with("ttl", "" + Production.LEASE) : usual;
     return play(
-        Cases.needSmallDisks(chosen) ? production.withSmallDisks() : production,
-        Program.small(),
-        chosen);
+        Cases.needSmallDisks(chosen) ? usual.withSmallDisks() : usual, Program.small(), chosen);
   }
 
   private int play(Production production, Program node, List<Case> chosen) {
-    return options.within(
-        production,
-        node,
-        lab ->
-            options.play(
-                lab, chosen.stream().map(one -> Cases.runs(one, writers, resolvers)).toList()));
+    try (Lab lab = options.lab(production, node)) {
+      return options.play(lab, chosen.stream().map(c -> c.campaign(writers, resolvers)).toList());
+    }
   }
 
-  private static void resolversFit(List<Case> chosen) {
-    for (Case one : chosen) {
-      if (!one.endsLease()) {
-        throw new Trouble(
-            "--resolvers with %s: no lease runs out there".formatted(one.label()),
-            Cases.SITES.stream()
-                .filter(Case::endsLease)
-                .map(Case::label)
-                .collect(Collectors.joining(", ", "cases for it: ", "")));
-      }
+  private static void fitsResolvers(Case one) {
+    if (!one.endsLease()) {
+      List<String> fit = Cases.SITES.stream().filter(Case::endsLease).map(Case::label).toList();
+      String what = "--resolvers with %s: no lease runs out there".formatted(one.label());
+      throw new Trouble(what, "cases for it: " + String.join(", ", fit));
     }
-    Resolvers.unbound();
   }
 
   @Command(name = "list", description = "The cases: what is done, and what must come of it.")
-  int list() {
-    Cases.all()
-        .forEach(
-            one ->
-                LabOptions.ANSWER.printf(
-                    "%-20s %s%n%21s%s%n", one.label(), one.text(), "", one.expects()));
-    LabOptions.ANSWER.println(
-        "\nand by-hand, soak, applications, first-day, cost, strangers: --help has more;"
-            + " bad lines between sites, and containers: lab/run --help");
-    return 0;
+  void list() {
+    list("./mpp chaos CASE: sites that are lost and cut off", Cases.SITES);
+    list("./mpp chaos CASE, or all as failures: a real server fails", Cases.FAILURES);
+    list("./mpp chaos CASE, and ./mpp demo --script CASE", Cases.DEMO);
+    list("./mpp chaos CASE, or all as servers: several at each site", Cases.SERVERS);
+    list("./mpp chaos CASE, or all as switchover-faults", Cases.SWITCHOVER_FAULTS);
+    list("./mpp chaos CASE, each alone", OTHERS);
+    list("the faults of ./mpp chaos soak", Cases.forHours());
+    list("./mpp chaos first-day CASE: a pair that MPP has never touched", FirstDayCommand.CASES);
+    list("./mpp chaos applications --faults CASE: real pools", ApplicationsCommand.INCIDENTS);
+    list("lab/run links CASE: bad lines", BadLine.usual().stream().map(BadLine::asCase).toList());
+    list("lab/run CASE; lab/run containers plays those that kill, freeze or cut", List.of(DRILL));
+  }
+
+  private static void list(String heading, List<? extends Listed> cases) {
+    LabOptions.ANSWER.println("# " + heading);
+    cases.forEach(one -> LabOptions.ANSWER.println(one.listing()));
+    LabOptions.ANSWER.println();
   }
 }

@@ -3,7 +3,6 @@ package dev.mpp.lab;
 import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.model.Capability;
 import com.github.dockerjava.api.model.Network.Ipam;
-import dev.mpp.chaos.client.Login;
 import dev.mpp.chaos.client.Look;
 import dev.mpp.chaos.lab.Deployment;
 import dev.mpp.chaos.lab.Gauges;
@@ -28,10 +27,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.testcontainers.DockerClientFactory;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.Network;
@@ -43,7 +43,7 @@ import org.testcontainers.images.builder.Transferable;
  * addresses are those of the other lab, and this process reaches them by the bridge, whatever is
  * cut between sites.
  */
-final class Containers implements Deployment, AutoCloseable {
+final class Containers implements Deployment {
   private static final String SUBNET = "198.51.100.0/24";
   private static final String GATEWAY = "198.51.100.254";
 
@@ -82,14 +82,8 @@ final class Containers implements Deployment, AutoCloseable {
     this.images = images;
     this.family = family;
     this.folder = folder;
-    this.network =
-        Network.builder()
-            .createNetworkCmdModifier(
-                network ->
-                    network.withIpam(
-                        new Ipam()
-                            .withConfig(new Ipam.Config().withSubnet(SUBNET).withGateway(GATEWAY))))
-            .build();
+    Ipam ipam = new Ipam().withConfig(new Ipam.Config().withSubnet(SUBNET).withGateway(GATEWAY));
+    this.network = Network.builder().createNetworkCmdModifier(made -> made.withIpam(ipam)).build();
     try {
       sites.forEach(this::host);
       data().forEach(this::server);
@@ -107,103 +101,59 @@ final class Containers implements Deployment, AutoCloseable {
   }
 
   private void host(Site site) {
-    start(
-        "host " + site.label(),
-        new GenericContainer<>(images.host())
-            .withNetwork(network)
-            .withCommand("sh", "-c", HOST)
-            .withCreateContainerCmdModifier(
-                command -> {
-                  command.withIpv4Address(site.address());
-                  Optional.ofNullable(command.getHostConfig())
-                      .orElseThrow()
-                      .withCapAdd(Capability.NET_ADMIN);
-                }));
+    GenericContainer<?> host = new GenericContainer<>(images.host()).withNetwork(network);
+    host.withCreateContainerCmdModifier(made -> made.withIpv4Address(site.address()));
+    host.withCreateContainerCmdModifier(
+        made -> Objects.requireNonNull(made.getHostConfig()).withCapAdd(Capability.NET_ADMIN));
+    start("host " + site, host.withCommand("sh", "-c", HOST));
   }
 
   private GenericContainer<?> beside(Site site, GenericContainer<?> container) {
-    return container.withNetworkMode(
-        "container:" + container("host " + site.label()).getContainerId());
+    return container.withNetworkMode("container:" + container("host " + site).getContainerId());
   }
 
   /** Made from the files that the other lab has, by the image's own ways. */
   private void server(Site site) {
+    String url = "jdbc:mysql://%s:%d/demo".formatted(site.address(), MYSQL);
     GenericContainer<?> server =
         beside(
-            site,
-            ServerContainers.of(
-                family,
-                images.server(family),
-                "jdbc:mysql://%s:%d/demo".formatted(site.address(), MYSQL),
-                folder.secret("root")));
-    Map<String, Object> settings = settings(site);
-    List<String> scripts = scripts();
+            site, ServerContainers.of(family, images.server(family), url, folder.secret("root")));
+    Map<String, Object> values = DatabaseServer.accounts(folder, peer(site).address(), MYSQL);
+    List<String> scripts =
+        family.pick(
+            List.of("/demo/accounts.sql", "/mysql/prepare.sql"),
+            List.of(
+                "/lab/mysql-accounts.sql", "/mysql/prepare.sql", "/container/mysql-closed.sql"));
     for (int i = 0; i < scripts.size(); i++) {
-      server.withCopyToContainer(
-          Transferable.of(Template.fill(scripts.get(i), settings)),
-          "/docker-entrypoint-initdb.d/%d.sql".formatted(i + 1));
+      put(
+          server,
+          "/docker-entrypoint-initdb.d/" + (i + 1) + ".sql",
+          Template.fill(scripts.get(i), values));
     }
-    String configuration = "/container/%s.cnf".formatted(family.name().toLowerCase(Locale.ROOT));
-    start(
-        name(Part.MYSQL, site),
-        server
-            // They would get into the binary log of each.
-            .withEnv("MYSQL_INITDB_SKIP_TZINFO", "1")
-            .withCommand(command(site))
-            .withCopyToContainer(
-                Transferable.of(Template.fill(configuration, Map.of())),
-                "/etc/mysql/conf.d/mpp.cnf"));
+    String configuration = Template.fill("/container/" + family.label() + ".cnf", Map.of());
+    put(server, "/etc/mysql/conf.d/mpp.cnf", configuration);
+    server.withEnv("MYSQL_INITDB_SKIP_TZINFO", "1"); // they would get into the binary log of each
+    // MariaDB would make a key at every start.
+    String options = "--server-id=" + site.number() + family.pick(" --skip-ssl", "");
+    start(name(Part.MYSQL, site), server.withCommand(options.split(" ")));
   }
 
-  private Map<String, Object> settings(Site site) {
-    Map<String, Object> settings = new LinkedHashMap<>(DatabaseServer.accounts(folder));
-    settings.put("peer.address", peer(site).address());
-    settings.put("port", MYSQL);
-    return settings;
-  }
-
-  private List<String> scripts() {
-    return switch (family) {
-      case MARIADB -> List.of("/demo/accounts.sql", "/mysql/prepare.sql");
-      case MYSQL ->
-          List.of("/lab/mysql-accounts.sql", "/mysql/prepare.sql", "/container/mysql-closed.sql");
-    };
-  }
-
-  private String[] command(Site site) {
-    String id = "--server-id=" + site.number();
-    return switch (family) {
-      // It would make a key at every start.
-      case MARIADB -> new String[] {id, "--skip-ssl"};
-      case MYSQL -> new String[] {id};
-    };
+  private static void put(GenericContainer<?> container, String path, String text) {
+    container.withCopyToContainer(Transferable.of(text), path);
   }
 
   private void awaitServer(Site site) {
-    if (!Deadline.await(START, () -> look(site).version().isPresent())) {
-      List<String> log = container(name(Part.MYSQL, site)).getLogs().lines().toList();
+    Look look = new Look(site.address(), stage().login(), family);
+    if (!Deadline.await(START, () -> look.version().isPresent())) {
+      String log = Folder.tail(log(name(Part.MYSQL, site)), 10);
       throw new Trouble(
           "the server of %s does not answer at %s; the end of its log:%n%s"
-              .formatted(
-                  site.label(),
-                  site.address(),
-                  String.join("\n", log.subList(Math.max(0, log.size() - 10), log.size()))),
+              .formatted(site, site.address(), log),
           "containers have to be reached by their addresses, as on Linux");
     }
   }
 
-  private Look look(Site site) {
-    return new Look(site.address(), Login.app(MYSQL, folder.secret("app")), family);
-  }
-
   /** MPP tells its password to a MySQL server by the certificate that this one made for itself. */
-  private String knownServers() {
-    return switch (family) {
-      case MARIADB -> "";
-      case MYSQL -> data().stream().map(this::known).collect(Collectors.joining("\n"));
-    };
-  }
-
   private String known(Site site) {
     return container(name(Part.MYSQL, site))
         .copyFileFromContainer(
@@ -212,17 +162,15 @@ final class Containers implements Deployment, AutoCloseable {
   }
 
   private void node(Site site) {
-    start(
-        name(Part.NODE, site),
-        beside(site, new GenericContainer<>(images.mpp()))
-            .withCopyToContainer(Transferable.of(production.text(site)), "/var/lib/mpp/mpp.yml")
-            .withCopyToContainer(Transferable.of(folder.secret("mpp")), "/var/lib/secrets/mpp")
-            .withCopyToContainer(Transferable.of(knownServers()), "/var/lib/known-servers")
-            // Three of them share a machine, and none lives long enough for what makes later ones
-            // fast.
-            .withEnv("MPP_JAVA_OPTS", "-XX:TieredStopAtLevel=1")
-            .withEnv("MPP_CACHE", "")
-            .withCommand("node", "--config", "/var/lib/mpp/mpp.yml", "--bootstrap"));
+    GenericContainer<?> node = beside(site, new GenericContainer<>(images.mpp()));
+    put(node, "/var/lib/mpp/mpp.yml", production.text(site));
+    put(node, "/var/lib/secrets/mpp", folder.secret("mpp"));
+    Stream<String> known = family.pick(List.<Site>of(), data()).stream().map(this::known);
+    put(node, "/var/lib/known-servers", known.collect(Collectors.joining("\n")));
+    // Three of them share a machine, and none lives long enough for what makes later ones fast.
+    node.withEnv("MPP_JAVA_OPTS", "-XX:TieredStopAtLevel=1").withEnv("MPP_CACHE", "");
+    node.withCommand("node", "--config", "/var/lib/mpp/mpp.yml", "--bootstrap");
+    start(name(Part.NODE, site), node);
   }
 
   private static String name(Part part, Site site) {
@@ -310,10 +258,10 @@ final class Containers implements Deployment, AutoCloseable {
     try {
       var result = container("host " + to.label()).execInContainer(command);
       if (result.getExitCode() != 0) {
-        throw new Trouble(String.join(" ", command) + ": " + result.getStderr(), "");
+        throw new Trouble(String.join(" ", command) + ": " + result.getStderr());
       }
     } catch (IOException | InterruptedException e) {
-      throw new Trouble(String.join(" ", command) + ": " + e, "");
+      throw new Trouble(String.join(" ", command) + ": " + e);
     }
   }
 
@@ -329,13 +277,12 @@ final class Containers implements Deployment, AutoCloseable {
 
   @Override
   public List<Path> logs() {
-    List<Path> logs = new ArrayList<>();
-    all.forEach(
-        (name, container) -> {
-          Path log = folder().resolve(name.replace(' ', '-') + ".log");
-          logs.add(Folder.write(log, container.getLogs()));
-        });
-    return logs;
+    return all.keySet().stream().map(this::log).toList();
+  }
+
+  /** What a container has said so far, in a file. */
+  private Path log(String name) {
+    return Folder.write(folder.resolve(name.replace(' ', '-') + ".log"), container(name).getLogs());
   }
 
   /** Ends and removes everything. */

@@ -1,16 +1,19 @@
 package dev.mpp.lab;
 
-import dev.mpp.chaos.lab.CaseRuns;
+import dev.mpp.chaos.lab.Case;
 import dev.mpp.chaos.lab.Cases;
+import dev.mpp.chaos.lab.Deployment;
 import dev.mpp.chaos.lab.Lab;
 import dev.mpp.chaos.lab.LabOptions;
 import dev.mpp.chaos.lab.Load;
+import dev.mpp.chaos.lab.Script;
 import dev.mpp.chaos.process.Console;
 import dev.mpp.chaos.process.Family;
 import dev.mpp.chaos.process.Trouble;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -46,21 +49,13 @@ final class ContainersCommand implements Callable<Integer> {
     if (missing.isPresent()) {
       throw new Trouble("no containers here: " + missing.get(), "./mpp chaos needs none");
     }
-    Console console = new Console(System.err, false);
-    return Cases.named(names).stream()
-        .map(
-            one -> new CaseRuns(one, new Load.Clients(4, 1, true), scene -> List.of(), false, true))
-        .mapToInt(
-            script ->
-                options.playOnNewOnes(
-                    script,
-                    play -> {
-                      try (Containers lab =
-                          new Containers(console, images, family, Lab.usualFolder())) {
-                        return play.play(lab);
-                      }
-                    }))
-        .max()
-        .orElse(0);
+    Console console = new Console();
+    int worst = 0;
+    for (Case one : Cases.named(names)) {
+      Script script = one.tried(new Load.Clients(4, 1, true), scene -> List.of());
+      Supplier<Deployment> fresh = () -> new Containers(console, images, family, Lab.usualFolder());
+      worst = Math.max(worst, options.playOnNewOnes(script, fresh));
+    }
+    return worst;
   }
 }

@@ -4,31 +4,26 @@ import static dev.mpp.chaos.lab.LabOptions.ANSWER;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.mpp.chaos.check.Ack;
 import dev.mpp.chaos.check.DualWritable;
-import dev.mpp.chaos.check.LostRows;
-import dev.mpp.chaos.check.Outage;
+import dev.mpp.chaos.check.Judge;
+import dev.mpp.chaos.check.Watched;
 import dev.mpp.chaos.client.Login;
-import dev.mpp.chaos.client.Look;
-import dev.mpp.chaos.client.Probe;
-import dev.mpp.chaos.client.Writer;
 import dev.mpp.chaos.demo.Demo;
 import dev.mpp.chaos.demo.Interactive;
 import dev.mpp.chaos.lab.Lab;
+import dev.mpp.chaos.lab.Load;
 import dev.mpp.chaos.lab.Ports;
 import dev.mpp.chaos.lab.Site;
-import dev.mpp.chaos.lab.Stage;
 import dev.mpp.chaos.process.Child;
-import dev.mpp.chaos.process.Children;
 import dev.mpp.chaos.process.Console;
 import dev.mpp.chaos.process.Deadline;
 import dev.mpp.chaos.process.Entrance;
 import dev.mpp.chaos.process.Folder;
 import dev.mpp.chaos.process.Io;
-import dev.mpp.chaos.process.Mpp;
-import dev.mpp.chaos.process.Place;
 import dev.mpp.chaos.process.Template;
+import dev.mpp.chaos.process.Tool;
 import dev.mpp.chaos.process.Trouble;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,10 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Random;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -80,99 +72,75 @@ public final class DrillCommand implements Callable<Integer> {
   public Integer call() throws Exception {
     Path program =
         haproxy
-            .or(() -> Children.onPath("haproxy"))
+            .or(() -> Tool.onPath("haproxy"))
             .or(() -> Optional.of(Path.of("/usr/sbin/haproxy")))
             .filter(Files::isExecutable)
             .orElseThrow(
                 () -> new Trouble("there is no HAProxy", "install it, or name it: --haproxy"));
-    Folder folder = new Folder(Lab.usualFolder().root().resolve("drill"));
-    try (Lab demo =
-        Demo.prepare(folder, portOffset, Optional.empty(), new Console(System.err, false))) {
-      Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(demo::close));
-      Thread.ofPlatform().daemon().start(() -> Io.quietly(() -> new Interactive(demo).run()));
+    Folder folder = new Folder(Lab.usualFolder().resolve("drill"));
+    try (Lab demo = Demo.prepare(folder, portOffset, Optional.empty(), new Console())) {
+      demo.endsWithThisProcess();
+      Io.aside(new Interactive(demo)::run);
       Deadline.await(READY, () -> demo.active().isPresent());
       // The drill's own writer makes a table.
       demo.server(demo.ready()).run("GRANT ALL ON demo.* TO 'app'@'%'");
       int port = demo.production().ports().mysql() + 1;
       balancer(program, demo, port);
-      return drill(demo, port);
+      try (Load load = new Load(demo.stage(), 0, new Load.Clients(0, 0, true))) {
+        // More patient than a commit that waits for a standby which is being given up.
+        Login login = Login.app(port, demo.stage().password()).patient(1_000, 15_000);
+        load.application(10, () -> Optional.of(ADDRESS), login);
+        return drill(demo, load);
+      }
     }
   }
 
   private static void balancer(Path program, Lab demo, int port) {
     Ports ports = demo.production().ports();
-    String servers =
-        demo.data().stream()
-            .map(Site::address)
-            .map(
-                site ->
-                    "  server %1$s:%2$d %1$s:%2$d check addr %1$s port %3$d"
-                        .formatted(site, ports.mysql(), ports.http()))
-            .collect(Collectors.joining("\n"));
+    StringBuilder servers = new StringBuilder();
+    for (Site site : demo.data()) {
+      servers.append(
+          "  server %1$s:%2$d %1$s:%2$d check addr %1$s port %3$d\n"
+              .formatted(site.address(), ports.mysql(), ports.http()));
+    }
     Map<String, Object> values = Map.of("address", ADDRESS, "port", port, "servers", servers);
-    Path file =
-        Folder.write(
-            demo.folder().resolve("haproxy.cfg"), Template.fill("/drill/haproxy.cfg", values));
+    Path file = demo.folder().resolve("haproxy.cfg");
+    Folder.write(file, Template.fill("/drill/haproxy.cfg", values));
     List<String> command = List.of(program.toString(), "-db", "-f", file.toString());
     Child unused = demo.program("haproxy", Entrance.HERE, command, demo.folder());
   }
 
-  private int drill(Lab demo, int port) throws Exception {
-    Stage stage = demo.stage();
-    long run = System.currentTimeMillis();
-    // More patient than a commit that waits for a standby which is being given up.
-    Login login = Login.app(port, stage.password()).patient(1_000, 15_000);
-    List<Writer> writers =
-        IntStream.range(0, 10)
-            .mapToObj(
-                i ->
-                    new Writer(
-                        run, i, () -> Optional.of(ADDRESS), false, login, new Random(run + i), 70))
-            .toList();
-    List<Probe> probes =
-        stage.places().stream().map(p -> Probe.writes(p.address(), stage.login())).toList();
-    try {
-      if (!Deadline.await(
-          READY,
-          () ->
-              writers.stream().allMatch(w -> w.smoothSince(System.nanoTime() - 1_000_000_000L)))) {
-        throw new Trouble(
-            "the applications cannot write through HAProxy",
-            Folder.tail(demo.folder().resolve("haproxy.log"), 12));
-      }
-      Path json = demo.folder().resolve("drill.json");
-      Files.deleteIfExists(json);
-      long began = System.nanoTime();
-      Mpp.Answer said = demo.node(Site.SITE1).order(LIMIT, order(demo, json));
-      writers.parallelStream().forEach(Writer::close);
-      List<Ack> acks = writers.stream().flatMap(w -> w.acks().stream()).toList();
-      Place active = demo.place(demo.ready());
-      int lost =
-          LostRows.find(acks, new Look(active.address(), stage.login(), stage.family()).rows(run))
-              .size();
-      long two =
-          DualWritable.measure(probes.getFirst().attempts(), probes.getLast().attempts(), List.of())
-              .millis();
-      ANSWER.println(said.text().strip());
-      if (Files.exists(json)) {
-        JsonNode drill = new ObjectMapper().readTree(json.toFile()).at("/drill/writes");
-        int failed = writers.stream().mapToInt(w -> w.failed().size()).sum();
-        long pause = Outage.longest(acks, began).map(gap -> gap.nanos() / 1_000_000).orElse(0L);
-        row("", "mpp drill", "applications");
-        row("confirmed writes", drill.path("confirmed").asText(), acks.size());
-        row("failed attempts", drill.path("failed").asText(), failed);
-        row("longest time without a write, ms", drill.path("kept_connection_ms").asText(), pause);
-        row("confirmed writes lost", drill.path("lost").asText(), lost);
-        row("two writable servers, ms", "", two);
-      }
-      return said.status() == 0 && lost == 0 && two == 0 ? 0 : 1;
-    } finally {
-      writers.parallelStream().forEach(Writer::close);
-      probes.forEach(Probe::close);
+  private int drill(Lab demo, Load load) throws IOException {
+    if (!Deadline.await(READY, () -> load.smoothSince(System.nanoTime() - 1_000_000_000L))) {
+      String log = Folder.tail(demo.folder().resolve("haproxy.log"), 12);
+      throw new Trouble("the applications cannot write through HAProxy", log);
     }
+    Path json = demo.folder().resolve("drill.json");
+    Files.deleteIfExists(json);
+    long began = System.nanoTime();
+    Tool.Answer said = demo.node(Site.SITE1).order(LIMIT, order(demo, json));
+    load.stopWriters();
+    int lost = Judge.lost(load.acks(), load.rows(demo.place(demo.ready()))).size();
+    var probes = load.watched().stream().map(Watched::probes).toList();
+    long two = DualWritable.measure(probes, List.of()).millis();
+    ANSWER.println(said.text().strip());
+    if (Files.exists(json)) {
+      JsonNode drill = new ObjectMapper().readTree(json.toFile()).at("/drill/writes");
+      long pause = Judge.outageMillis(load.acks(), began).orElse(0);
+      row("", "mpp drill", "applications");
+      row("confirmed writes", drill.path("confirmed").asText(), load.acks().size());
+      row(
+          "failed attempts",
+          drill.path("failed").asText(),
+          load.failedSince(Long.MIN_VALUE).size());
+      row("longest time without a write, ms", drill.path("kept_connection_ms").asText(), pause);
+      row("confirmed writes lost", drill.path("lost").asText(), lost);
+      row("two writable servers, ms", "", two);
+    }
+    return said.status() == 0 && lost == 0 && two == 0 ? 0 : 1;
   }
 
-  private String[] order(Lab demo, Path json) throws Exception {
+  private String[] order(Lab demo, Path json) throws IOException {
     Path root = demo.folder();
     List<String> order = new ArrayList<>();
     order.addAll(List.of("drill", "--node", Files.readString(root.resolve("operators")).strip()));

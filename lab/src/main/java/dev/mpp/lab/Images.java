@@ -45,10 +45,8 @@ final class Images {
 
   /** Whatever its name is: the container of the family is used with it. */
   DockerImageName server(Family family) {
-    return switch (family) {
-      case MARIADB -> DockerImageName.parse(mariadb).asCompatibleSubstituteFor("mariadb");
-      case MYSQL -> DockerImageName.parse(mysql).asCompatibleSubstituteFor("mysql");
-    };
+    return DockerImageName.parse(family.pick(mariadb, mysql))
+        .asCompatibleSubstituteFor(family.label());
   }
 
   DockerImageName host() {
@@ -72,7 +70,7 @@ final class Images {
     } catch (RuntimeException e) {
       return Optional.of("there is no image " + image + ", and it cannot be pulled");
     } catch (Exception e) {
-      throw new Trouble("the image " + image + ": " + e, "");
+      throw new Trouble("the image " + image + ": " + e);
     }
   }
 }

@@ -1,7 +1,6 @@
 package dev.mpp.lab;
 
 import dev.mpp.chaos.lab.LabOptions;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /** {@code lab/run}. Exit codes: 0 passed, 1 a run failed, 2 it could not start or wrong usage. */
@@ -15,6 +14,6 @@ public final class LabMain {
 
   /** See the class. */
   public static void main(String[] args) {
-    System.exit(LabOptions.execute(new CommandLine(new LabMain()), args));
+    System.exit(LabOptions.execute(new LabMain(), args));
   }
 }

@@ -22,10 +22,7 @@ final class ServerContainers {
   static JdbcDatabaseContainer<?> of(
       Family family, DockerImageName image, String url, String password) {
     JdbcDatabaseContainer<?> container =
-        switch (family) {
-          case MARIADB -> new MariaDb(image, url);
-          case MYSQL -> new MySql(image, url);
-        };
+        family == Family.MARIADB ? new MariaDb(image, url) : new MySql(image, url);
     container.withExposedPorts();
     container.withUsername("root").withPassword(password).withDatabaseName("");
     return container;

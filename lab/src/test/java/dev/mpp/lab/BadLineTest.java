@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.chaos.lab.BadLine;
 import dev.mpp.chaos.process.Trouble;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -2,16 +2,13 @@ package dev.mpp.testkit;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.URISyntaxException;
-import java.net.URL;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.CodeSource;
-import java.util.Enumeration;
 import java.util.List;
-import java.util.Optional;
-import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
@@ -31,7 +28,7 @@ final class ClusterLibraries {
    * @return the folder with the jars
    */
   static Path unpacked(Path cache) throws IOException {
-    Path own = location(ClusterLibraries.class).orElseThrow(() -> new IOException("no jar"));
+    Path own = location();
     if (Files.isDirectory(own)) {
       return own.resolve(FOLDER);
     }
@@ -63,38 +60,26 @@ final class ClusterLibraries {
   }
 
   private static List<ZipEntry> entries(ZipFile jar) {
-    Enumeration<? extends ZipEntry> all = jar.entries();
-    Stream.Builder<ZipEntry> jars = Stream.builder();
-    while (all.hasMoreElements()) {
-      ZipEntry entry = all.nextElement();
-      if (entry.getName().startsWith(FOLDER) && entry.getName().endsWith(".jar")) {
-        jars.add(entry);
-      }
-    }
-    return jars.build().toList();
+    return jar.stream()
+        .filter(entry -> entry.getName().startsWith(FOLDER) && entry.getName().endsWith(".jar"))
+        .map(ZipEntry.class::cast)
+        .toList();
   }
 
   private static long fingerprint(ZipFile jar) {
     CRC32 all = new CRC32();
     for (ZipEntry entry : entries(jar)) {
-      all.update(
-          (entry.getName() + entry.getCrc()).getBytes(java.nio.charset.StandardCharsets.UTF_8));
+      all.update((entry.getName() + entry.getCrc()).getBytes(StandardCharsets.UTF_8));
     }
     return all.getValue();
   }
 
-  /** The jar, or folder, that a class came from. */
-  private static Optional<Path> location(Class<?> type) {
-    return Optional.ofNullable(type.getProtectionDomain().getCodeSource())
-        .map(CodeSource::getLocation)
-        .map(ClusterLibraries::path);
-  }
-
-  private static Path path(URL url) {
-    try {
-      return Path.of(url.toURI());
-    } catch (URISyntaxException e) {
-      throw new IllegalStateException(e);
+  /** The jar, or folder, that this class came from. */
+  private static Path location() throws IOException {
+    CodeSource source = ClusterLibraries.class.getProtectionDomain().getCodeSource();
+    if (source == null) {
+      throw new IOException("no jar");
     }
+    return Path.of(URI.create(source.getLocation().toString()));
   }
 }

@@ -74,10 +74,9 @@ final class Supervisor implements AutoCloseable {
       if (run(place, java, classPath, "reset").waitFor() != 0) {
         throw failed(place, "the folder of the test cluster cannot be emptied");
       }
-      Supervisor started =
-          new Supervisor(
-              place,
-              run(place, java, classPath, "--port-offset", offset(place), "--until-end-of-input"));
+      String offset = Integer.toString(place.offset());
+      Process demo = run(place, java, classPath, "--port-offset", offset, "--until-end-of-input");
+      Supervisor started = new Supervisor(place, demo);
       started.awaitSocket();
       return started;
     } catch (IOException e) {
@@ -88,22 +87,14 @@ final class Supervisor implements AutoCloseable {
     }
   }
 
-  private static String offset(Place place) {
-    return Integer.toString(place.offset());
-  }
-
   private static Process run(Place place, Path java, String classPath, String... arguments)
       throws IOException {
     List<String> command = new ArrayList<>();
     command.add(java.resolve("bin").resolve("java").toString());
-    command.addAll(
-        List.of(
-            "--enable-native-access=ALL-UNNAMED",
-            "--sun-misc-unsafe-memory-access=allow",
-            "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
-            "-Xmx256m",
-            "dev.mpp.chaos.DemoMain"));
+    command.add("--enable-native-access=ALL-UNNAMED");
+    command.add("--sun-misc-unsafe-memory-access=allow");
+    command.addAll(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx256m"));
+    command.add("dev.mpp.chaos.DemoMain");
     command.addAll(List.of(arguments));
     ProcessBuilder builder =
         new ProcessBuilder(command)
@@ -132,12 +123,9 @@ final class Supervisor implements AutoCloseable {
   private static ClusterException failed(Place place, String what) {
     try {
       List<String> lines = Files.readAllLines(place.log());
+      List<String> last = lines.subList(Math.max(0, lines.size() - 15), lines.size());
       return new ClusterException(
-          what
-              + "; the end of "
-              + place.log()
-              + ":\n"
-              + String.join("\n", lines.subList(Math.max(0, lines.size() - 15), lines.size())));
+          what + "; the end of " + place.log() + ":\n" + String.join("\n", last));
     } catch (IOException e) {
       return new ClusterException(what, e);
     }
@@ -179,11 +167,8 @@ final class Supervisor implements AutoCloseable {
 
   /** The first place that no other test run has. Its path is short: a socket lies there. */
   private static Place place() throws IOException {
-    Path all =
-        own(
-            Path.of(
-                System.getProperty("java.io.tmpdir"),
-                "mpp-testkit-" + System.getProperty("user.name")));
+    String name = "mpp-testkit-" + System.getProperty("user.name");
+    Path all = own(Path.of(System.getProperty("java.io.tmpdir"), name));
     for (int i = 0; i < MOST_AT_A_TIME; i++) {
       Path folder = all.resolve(Integer.toString(i));
       Files.createDirectories(folder);

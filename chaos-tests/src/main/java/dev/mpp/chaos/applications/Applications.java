@@ -2,14 +2,18 @@ package dev.mpp.chaos.applications;
 
 import dev.mpp.chaos.check.ClientLines;
 import dev.mpp.chaos.check.History;
+import dev.mpp.chaos.lab.Injury;
 import dev.mpp.chaos.lab.Lab;
+import dev.mpp.chaos.lab.Listed;
 import dev.mpp.chaos.lab.Observer;
+import dev.mpp.chaos.lab.Part;
+import dev.mpp.chaos.lab.Scene;
 import dev.mpp.chaos.lab.Trial;
 import dev.mpp.chaos.process.Child;
 import dev.mpp.chaos.process.Deadline;
+import dev.mpp.chaos.process.Folder;
 import dev.mpp.chaos.process.Io;
 import dev.mpp.chaos.process.Trouble;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,7 +21,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.stream.Collectors;
+import java.util.function.Function;
 
 /** Real programs during one run; judged by their own lines alone. */
 final class Applications implements Observer {
@@ -30,15 +34,45 @@ final class Applications implements Observer {
   /** A gap between two writes that nobody would call an outage. */
   private static final Duration UNNOTICED = Duration.ofSeconds(1);
 
-  /** Behind a client's name in the report: how many writes, and how many of the last 2 s. */
-  static final String FAILED = " failed";
+  /**
+   * What is done to the ACTIVE site, and how soon every program's writes have to succeed again.
+   *
+   * @param seconds 0: nobody may notice it
+   */
+  record Incident(String label, String text, int seconds, Function<Scene, Injury> injury)
+      implements Listed {
+    @Override
+    public String expects() {
+      return seconds == 0
+          ? "no program notices it"
+          : "every program writes again within %d s, or 30 s later where Java keeps the address"
+              .formatted(seconds);
+    }
 
-  private static final String REFUSED = " refused at the end";
+    private Duration goal(Client client) {
+      return seconds == 0 ? Duration.ZERO : client.addressCache().plusSeconds(seconds);
+    }
+  }
+
+  /** The lease of the demo is 6 s. */
+  static final List<Incident> INCIDENTS =
+      List.of(
+          new Incident("switchover", "planned switchover", 3, Scene::switchover),
+          new Incident("kill-database", "database killed", 3, s -> s.kill(s.active(), Part.MYSQL)),
+          new Incident(
+              "restart-database", "database killed, back after 5 s", 3, Applications::away),
+          new Incident("kill-mpp", "MPP killed", 6 + 3, s -> s.kill(s.active(), Part.NODE)),
+          new Incident("freeze-mpp", "MPP frozen", 6 + 3, s -> s.freeze(s.active(), Part.NODE)),
+          new Incident(
+              "restart-mpp",
+              "MPP restarted",
+              0,
+              s -> new Injury("restart", () -> s.own().restartNode(s.active()))));
 
   private final Programs programs;
   private final List<Client> clients;
   private final Incident incident;
-  private final Map<Client, Child> running = new EnumMap<>(Client.class);
+  private final List<Child> running;
   private final Map<Client, ClientLines.Seen> seen = new EnumMap<>(Client.class);
 
   /** Returns when all of them write. */
@@ -46,18 +80,28 @@ final class Applications implements Observer {
     this.programs = programs;
     this.clients = clients;
     this.incident = incident;
-    clients.forEach(client -> running.put(client, programs.start(client, lab)));
+    running = clients.stream().map(client -> programs.start(client, lab)).toList();
     if (!Deadline.await(START, Duration.ofMillis(200), () -> waiting().isEmpty())) {
-      String who =
+      var who =
           waiting().stream()
-              .map(client -> client.label() + " (" + last(client) + ")")
-              .collect(Collectors.joining(", "));
+              .map(c -> c.label() + " (" + Folder.tail(programs.log(c), 1) + ")")
+              .toList();
       close();
       // A fault would say nothing about these.
       throw new Trouble(
-          "nothing was broken, as these do not write before: " + who,
+          "nothing was broken, as these do not write before: " + String.join(", ", who),
           "is the machine too busy? Try fewer of them: --clients");
     }
+  }
+
+  private static Injury away(Scene s) {
+    return new Injury(
+        "mysqld away for 5 s",
+        () -> {
+          s.lab().order(Part.Order.KILL, Part.MYSQL, s.active());
+          Deadline.pause(Duration.ofSeconds(5));
+          s.lab().order(Part.Order.START, Part.MYSQL, s.active());
+        });
   }
 
   private List<Client> waiting() {
@@ -71,39 +115,34 @@ final class Applications implements Observer {
    */
   @Override
   public void watch(Trial trial, long at) {
-    long fault = incident == Incident.SWITCHOVER ? trial.lastOpen(at) : at;
-    Duration longest =
-        clients.stream().map(incident::goal).max(Duration::compareTo).orElse(Duration.ZERO);
-    Deadline.pause(Duration.ofNanos(fault - System.nanoTime()).plus(longest).plus(AFTER));
+    long fault = incident.label.equals("switchover") ? trial.lastOpen(at) : at;
+    var longest = clients.stream().map(incident::goal).max(Duration::compareTo);
+    Deadline.pause(longest.orElse(Duration.ZERO).plus(AFTER).minusNanos(System.nanoTime() - fault));
     long end = System.currentTimeMillis();
-    long from = end - (System.nanoTime() - fault) / 1_000_000;
+    long from = end - Deadline.millisSince(fault);
     clients.forEach(client -> seen.put(client, lines(client).between(from, end)));
-    running.values().parallelStream().forEach(Child::kill);
+    close();
   }
 
   @Override
   public void judge(Trial trial, History history) {
-    seen.forEach(
-        (client, what) -> {
-          trial.figures.put(client.label(), what.backMillis());
-          count(trial, client.label() + FAILED, what.failed());
-          count(trial, client.label() + REFUSED, what.refused());
-          Duration goal = incident.goal(client).isZero() ? UNNOTICED : incident.goal(client);
-          long back = what.backMillis().orElse(Long.MAX_VALUE);
-          if (back > goal.toMillis() || (incident.goal(client).isZero() && what.failed() > 0)) {
-            trial.trouble(
-                "%s: %s, wanted %d s; %d writes failed, %d of them in the last 2 s; %s"
-                    .formatted(
-                        client.label(),
-                        what.backMillis().isPresent()
-                            ? "writes again after %d ms".formatted(back)
-                            : "does not write again",
-                        incident.goal(client).toSeconds(),
-                        what.failed(),
-                        what.refused(),
-                        what.trouble()));
-          }
-        });
+    seen.forEach((client, what) -> judge(trial, client, what));
+  }
+
+  private void judge(Trial trial, Client client, ClientLines.Seen what) {
+    trial.figures.put(client.label(), what.backMillis());
+    count(trial, client.label() + " failed", what.failed());
+    count(trial, client.label() + " refused at the end", what.refused());
+    Duration goal = incident.goal(client);
+    long back = what.backMillis().orElse(Long.MAX_VALUE);
+    if (goal.isZero() ? back > UNNOTICED.toMillis() || what.failed() > 0 : back > goal.toMillis()) {
+      String again =
+          back < Long.MAX_VALUE ? "writes again after " + back + " ms" : "does not write again";
+      String failed =
+          "%d writes failed, %d of them in the last 2 s".formatted(what.failed(), what.refused());
+      String wanted = "%s: %s, wanted %d s".formatted(client.label(), again, goal.toSeconds());
+      trial.trouble(String.join("; ", wanted, failed, what.trouble()));
+    }
   }
 
   private static void count(Trial trial, String name, long writes) {
@@ -113,21 +152,7 @@ final class Applications implements Observer {
   }
 
   private ClientLines lines(Client client) {
-    return ClientLines.of(text(client));
-  }
-
-  private String last(Client client) {
-    List<String> text = text(client);
-    return text.isEmpty() ? "it says nothing" : text.getLast();
-  }
-
-  private List<String> text(Client client) {
-    Path log = programs.log(client);
-    return Io.get(
-        () ->
-            Files.exists(log)
-                ? Files.readAllLines(log, StandardCharsets.ISO_8859_1)
-                : List.<String>of());
+    return ClientLines.of(Io.read(programs.log(client)).lines().toList());
   }
 
   @Override
@@ -139,6 +164,6 @@ final class Applications implements Observer {
 
   @Override
   public void close() {
-    running.values().parallelStream().forEach(Child::kill);
+    running.parallelStream().forEach(Child::kill);
   }
 }

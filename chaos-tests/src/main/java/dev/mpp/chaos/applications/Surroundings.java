@@ -1,28 +1,37 @@
 package dev.mpp.chaos.applications;
 
+import dev.mpp.chaos.applications.Client.Way;
 import dev.mpp.chaos.lab.Lab;
 import dev.mpp.chaos.lab.Site;
 import dev.mpp.chaos.process.Child;
-import dev.mpp.chaos.process.Children;
-import dev.mpp.chaos.process.Deadline;
+import dev.mpp.chaos.process.Entrance;
 import dev.mpp.chaos.process.Folder;
+import dev.mpp.chaos.process.Forwarder;
+import dev.mpp.chaos.process.Io;
+import dev.mpp.chaos.process.Mpp;
 import dev.mpp.chaos.process.Reachable;
+import dev.mpp.chaos.process.Repeated;
 import dev.mpp.chaos.process.Trouble;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
-/** The resolver and the balancers of a run, with the files that {@code mpp integrations} writes. */
-final class Surroundings implements AutoCloseable {
+/**
+ * The resolver and the balancers of a run, with the files that {@code mpp integrations} writes.
+ * They end with the demo.
+ *
+ * @param notes are told what was put in the place of something that this machine does not have
+ */
+record Surroundings(Lab demo, Path folder, Consumer<String> notes) {
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
   /** ldirectord prefers an ipvsadm in its own folder. */
@@ -50,140 +59,80 @@ final class Surroundings implements AutoCloseable {
       esac
       """;
 
-  private final Path folder;
-  private final Children children;
-  private final List<Child> running = new ArrayList<>();
-  private Optional<VirtualServer> standIn = Optional.empty();
-
   /** Starts what these ways need; it has answers as soon as MPP has some. */
-  Surroundings(Lab demo, Path folder, Children children, Collection<Way> ways) {
-    this.folder = folder;
-    this.children = children;
+  void start(Collection<Way> ways) {
     Folder.wipe(folder);
-    try {
-      if (Way.configured()) {
-        String unused =
-            demo.node(Site.SITE1)
-                .typing("", "integrations", "--config", "mpp.yml", "--out", folder.toString());
-      } else {
-        Files.createDirectories(folder);
-        Files.writeString(folder.resolve("dnsmasq.conf"), resolver(demo));
+    Mpp node = demo.node(Site.SITE1);
+    node.typing("", "integrations", "--config", "mpp.yml", "--out", folder.toString());
+    for (Way way : ways) {
+      List<String> command = List.of("/bin/sh", "-c", command(way));
+      Child child = demo.program(way.program, Entrance.HERE, command, folder);
+      demo.endsWithIt(() -> child.stop(Duration.ofSeconds(5))); // ldirectord runs checks of its own
+      if (!child.comesTo(LIMIT, () -> Reachable.tcp(way.address, way.port))) {
+        String what = "%s does not listen at %s:%d".formatted(way.program, way.address, way.port);
+        throw new Trouble(what, Folder.tail(folder.resolve(way.program + ".log"), 8));
       }
-      for (Way way : ways) {
-        start(way);
+    }
+  }
+
+  /** Each in the foreground, and as who started it: otherwise it would outlive that one. */
+  private String command(Way way) {
+    return switch (way) {
+      case DNS ->
+          "exec dnsmasq --no-daemon --no-resolv --no-hosts --bind-interfaces"
+              + " --conf-file=\"$PWD/dnsmasq.conf\" --listen-address="
+              + way.address;
+      case HAPROXY -> {
+        edit("haproxy.cfg", text -> "defaults\n    mode tcp\n\n" + text);
+        edit("haproxy.cfg", text -> text.replace(" :33", " " + way.address + ":33"));
+        yield "exec haproxy -db -f \"$PWD/haproxy.cfg\"";
       }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    } catch (RuntimeException e) {
-      close();
-      throw e;
-    }
+      case LDIRECTORD -> {
+        edit("ldirectord.cf", text -> text.replace("192.0.2.1", way.address));
+        edit("ldirectord.cf", text -> text.replace("/usr/local/sbin", folder.toString()));
+        if (!Files.exists(Path.of("/proc/net/ip_vs"))) {
+          standIn(way);
+        }
+        // Its notes in /run and /var/log are gone with it.
+        yield "exec unshare --mount /bin/sh -c 'mount -t tmpfs none /run && mount -t tmpfs none"
+            + " /var/log && exec ldirectord -d \"$PWD/ldirectord.cf\" start'";
+      }
+    };
   }
 
-  private static String resolver(Lab demo) {
-    String zone = demo.stage().service().replaceFirst("^[^.]*\\.", "");
-    return demo.stage().places().stream()
-        .map(
-            place ->
-                "server=/%s/%s#%d\n"
-                    .formatted(zone, place.address(), demo.production().ports().dns()))
-        .collect(Collectors.joining("", "all-servers\n", ""));
+  private void edit(String name, UnaryOperator<String> edit) {
+    Folder.write(folder.resolve(name), edit.apply(Io.read(folder.resolve(name))));
   }
 
-  private void start(Way way) {
-    List<String> command =
-        switch (way) {
-          case DNS ->
-              List.of(
-                  "dnsmasq",
-                  // In the foreground, and as who started it: otherwise it would outlive that one.
-                  "--no-daemon",
-                  "--no-resolv",
-                  "--no-hosts",
-                  "--bind-interfaces",
-                  "--listen-address=" + way.address(),
-                  "--conf-file=" + folder.resolve("dnsmasq.conf"));
-          case HAPROXY -> {
-            edit(
-                "haproxy.cfg",
-                text ->
-                    "defaults\n    mode tcp\n\n"
-                        + text.replace(" :33", " " + way.address() + ":33"));
-            yield List.of("haproxy", "-db", "-f", folder.resolve("haproxy.cfg").toString());
-          }
-          case LDIRECTORD -> ldirectord(way);
-        };
-    Path log = folder.resolve(way.program() + ".log");
-    Child child = children.start(way.program(), command, Map.of(), folder, log);
-    running.add(child);
-    boolean listens =
-        Deadline.await(
-            LIMIT, () -> !child.alive() || Reachable.tcp(way.address(), way.port(), 200));
-    if (!listens || !child.alive()) {
-      throw new Trouble(
-          "%s does not listen at %s:%d".formatted(way.program(), way.address(), way.port()),
-          Folder.tail(log, 8));
-    }
+  /**
+   * What IPVS does for one address, where the kernel has none: connections go in turn to the
+   * servers of a table, and end when their server is taken out of it ({@code expire_nodest_conn}).
+   * The table is a folder with a file {@code ADDRESS:PORT} for each server.
+   */
+  private void standIn(Way way) {
+    Folder.writeProgram(folder.resolve("ipvsadm"), STAND_IN);
+    Io.get(() -> Files.createSymbolicLink(folder.resolve("mpp-check-ro"), Path.of("mpp-check")));
+    Path table =
+        Io.get(() -> Files.createDirectories(folder.resolve(way.address + ":" + way.port)));
+    AtomicInteger turn = new AtomicInteger();
+    ServerSocket listener = Io.get(() -> Reachable.listen(way.address, way.port, 100));
+    var forwarder = new Forwarder(listener, () -> next(servers(table), turn), Duration.ZERO);
+    demo.endsWithIt(forwarder);
+    Runnable expire = () -> forwarder.end(Predicate.not(servers(table)::contains));
+    demo.endsWithIt(new Repeated("virtual-server", Duration.ofMillis(50), expire));
+    notes.accept(
+        "ldirectord: this kernel has no IPVS; a stand-in forwards connections by ldirectord's"
+            + " table. keepalived needs IPVS to start, and uses the same check");
   }
 
-  private List<String> ldirectord(Way way) {
-    edit(
-        "ldirectord.cf",
-        text ->
-            text.replace("192.0.2.1", way.address()).replace("/usr/local/sbin", folder.toString()));
-    if (Files.exists(Path.of("/proc/net/ip_vs"))) {
-      return ldirectord();
-    }
-    try {
-      Path script = Files.writeString(folder.resolve("ipvsadm"), STAND_IN);
-      Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
-      Files.createSymbolicLink(folder.resolve("mpp-check-ro"), Path.of("mpp-check"));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    standIn =
-        Optional.of(
-            new VirtualServer(
-                way.address(), way.port(), folder.resolve(way.address() + ":" + way.port())));
-    return ldirectord();
+  private static List<InetSocketAddress> servers(Path table) {
+    return Folder.files(table).stream()
+        .map(file -> file.getFileName().toString().split(":"))
+        .map(parts -> new InetSocketAddress(parts[0], Integer.parseInt(parts[1])))
+        .toList();
   }
 
-  /** In the foreground; its notes in /run and /var/log are gone with it. */
-  private static List<String> ldirectord() {
-    return List.of(
-        "unshare",
-        "--mount",
-        "/bin/sh",
-        "-c",
-        "mount -t tmpfs none /run && mount -t tmpfs none /var/log"
-            + " && exec ldirectord -d \"$PWD/ldirectord.cf\" start");
-  }
-
-  private interface Edit {
-    String of(String text);
-  }
-
-  private void edit(String name, Edit edit) {
-    Path file = folder.resolve(name);
-    try {
-      Files.writeString(file, edit.of(Files.readString(file)));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  /** What was put in the place of something that this machine does not have. */
-  Optional<String> substitute() {
-    return standIn.map(
-        _ ->
-            "ldirectord: this kernel has no IPVS; a stand-in forwards connections by ldirectord's"
-                + " table. keepalived needs IPVS to start, and uses the same check");
-  }
-
-  @Override
-  public void close() {
-    // ldirectord runs checks of its own.
-    running.forEach(child -> child.stop(Duration.ofSeconds(5)));
-    standIn.ifPresent(VirtualServer::close);
+  private static Optional<InetSocketAddress> next(List<InetSocketAddress> all, AtomicInteger turn) {
+    return all.stream().skip(turn.getAndIncrement() % Math.max(1, all.size())).findFirst();
   }
 }

@@ -1,23 +1,26 @@
 package dev.mpp.chaos.bench;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mpp.chaos.lab.LabOptions;
+import dev.mpp.chaos.lab.Table;
+import dev.mpp.chaos.process.Deadline;
+import dev.mpp.chaos.process.Folder;
+import dev.mpp.node.EmbeddedNode;
 import java.io.BufferedReader;
-import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collection;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.profile.GCProfiler;
 import org.openjdk.jmh.results.Result;
 import org.openjdk.jmh.results.RunResult;
@@ -25,7 +28,6 @@ import org.openjdk.jmh.runner.Runner;
 import org.openjdk.jmh.runner.RunnerException;
 import org.openjdk.jmh.runner.options.OptionsBuilder;
 import org.openjdk.jmh.runner.options.TimeValue;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -63,27 +65,22 @@ public final class BenchMain implements Callable<Integer> {
     nodes
   }
 
-  private static final List<Suite> COSTS = List.of(Suite.pool, Suite.decide, Suite.polls);
-
   @Parameters(
-      arity = "0..*",
       paramLabel = "pool|decide|polls|polled|fence|commits|nodes",
       description = "What to measure.")
-  private List<Suite> suites = new ArrayList<>();
+  private List<Suite> suites = List.of(Suite.pool, Suite.decide, Suite.polls);
 
   @Option(names = "--quick", description = "Short runs: shows that it works, not how fast.")
   private boolean quick;
 
   @Option(names = "--json", paramLabel = "FILE", description = "Also writes the results to FILE.")
-  private @Nullable File json;
+  private Optional<Path> json = Optional.empty();
 
   @Option(
       names = "--server",
       paramLabel = "DIR",
-      description =
-          "fence, polled, commits: folder of another server, with bin/mariadbd or bin/mysqld;"
-              + " default: the installed MariaDB.")
-  private @Nullable Path server;
+      description = "fence, polled, commits: " + LabOptions.SERVER)
+  private Optional<Path> server = Optional.empty();
 
   @Option(names = "--runs", paramLabel = "N", description = "fence: how often; 30, or 2 if quick.")
   private int runs;
@@ -91,150 +88,103 @@ public final class BenchMain implements Callable<Integer> {
   @Option(
       names = "--writers",
       paramLabel = "N",
-      defaultValue = "20",
-      description = "fence: clients that write; default ${DEFAULT-VALUE}.")
-  private int writers;
+      description = "fence: clients that write; default 20.")
+  private int writers = 20;
 
   @Option(names = "--config", paramLabel = "FILE", description = "nodes: their mpp.yml, repeated.")
-  private List<Path> configurations = new ArrayList<>();
-
-  private boolean failed;
-  private final List<Map<String, Object>> results = new ArrayList<>();
+  private List<Path> configurations = List.of();
 
   public static void main(String[] args) {
-    System.exit(
-        new CommandLine(new BenchMain()).setCaseInsensitiveEnumValuesAllowed(true).execute(args));
+    System.exit(LabOptions.commandLine(new BenchMain(), 1).execute(args));
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException, RunnerException, SQLException {
-    for (Suite suite : suites.isEmpty() ? COSTS : suites) {
-      switch (suite) {
-        case pool -> jmh(PoolBenchmark.class);
-        case decide -> jmh(DecisionBenchmark.class);
-        case polls -> polls();
-        case polled -> polled();
-        case fence -> fence();
-        case commits -> CommitBenchmark.run(server, quick ? 1 : 5).forEach(this::print);
-        case nodes ->
-            new RestartedNodes(
-                    new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)),
-                    System.out)
-                .run(configurations);
+  public Integer call() throws IOException, RunnerException, SQLException {
+    ArrayNode all = JsonNodeFactory.instance.arrayNode();
+    for (Suite suite : suites) {
+      List<ObjectNode> rows =
+          switch (suite) {
+            case pool -> jmh(PoolBenchmark.class);
+            case decide -> jmh(DecisionBenchmark.class);
+            case polls -> List.of((quick ? PollsBenchmark.QUICK : PollsBenchmark.FULL).run());
+            case polled -> new PolledBenchmark(Duration.ofSeconds(quick ? 3 : 60)).run(server);
+            case fence ->
+                List.of(FenceBenchmark.run(server, runs > 0 ? runs : quick ? 2 : 30, writers));
+            case commits -> CommitBenchmark.run(server, quick ? 1 : 5);
+            case nodes -> nodes();
+          };
+      if (!rows.isEmpty()) {
+        System.out.println("\n" + Table.text(rows));
       }
+      all.addAll(rows);
     }
-    if (json != null) {
-      new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT).writeValue(json, results);
-    }
-    return failed ? 1 : 0;
+    json.ifPresent(file -> Folder.write(file, all.toPrettyString()));
+    return all.findValuesAsText("passed").contains("false") ? 1 : 0;
   }
 
-  private void jmh(Class<?> benchmark) throws RunnerException {
-    Collection<RunResult> runs =
-        new Runner(
-                new OptionsBuilder()
-                    .include(Pattern.quote(benchmark.getName()) + "\\.")
-                    .addProfiler(GCProfiler.class)
-                    .forks(quick ? 1 : 3)
-                    .warmupIterations(quick ? 1 : 4)
-                    .warmupTime(TimeValue.seconds(1))
-                    .measurementIterations(quick ? 1 : 5)
-                    .measurementTime(TimeValue.seconds(1))
-                    .build())
-            .run();
-    System.out.println();
-    runs.forEach(this::add);
+  private List<ObjectNode> jmh(Class<?> benchmark) throws RunnerException {
+    var options = new OptionsBuilder().include(Pattern.quote(benchmark.getName()) + "\\.");
+    options.addProfiler(GCProfiler.class).forks(quick ? 1 : 3);
+    options.warmupIterations(quick ? 1 : 4).warmupTime(TimeValue.seconds(1));
+    options.measurementIterations(quick ? 1 : 5).measurementTime(TimeValue.seconds(1));
+    return new Runner(options.build()).run().stream().map(BenchMain::row).toList();
   }
 
-  private void add(RunResult run) {
-    Result<?> primary = run.getPrimaryResult();
-    Map<String, Object> line = new LinkedHashMap<>();
-    line.put("benchmark", run.getParams().getBenchmark().replaceFirst(".*\\.(\\w+\\.\\w+)$", "$1"));
-    run.getParams().getParamsKeys().forEach(k -> line.put(k, run.getParams().getParam(k)));
-    line.put("median", primary.getStatistics().getPercentile(50));
-    line.put("unit", primary.getScoreUnit());
+  private static ObjectNode row(RunResult run) {
+    String name = run.getParams().getBenchmark().replaceFirst(".*\\.(\\w+\\.\\w+)$", "$1");
+    ObjectNode row = Table.row("benchmark", name);
+    run.getParams().getParamsKeys().forEach(key -> row.put(key, run.getParams().getParam(key)));
+    row.put("median", run.getPrimaryResult().getStatistics().getPercentile(50));
+    row.put("unit", run.getPrimaryResult().getScoreUnit());
     Result<?> bytes = run.getSecondaryResults().get("gc.alloc.rate.norm");
     if (bytes != null) {
-      line.put("bytes", Math.round(bytes.getScore()));
+      row.put("bytes", Math.round(bytes.getScore()));
     }
     Result<?> decisions = run.getSecondaryResults().get("decisionNanos");
     Result<?> seconds = run.getSecondaryResults().get("seconds");
     if (decisions != null && seconds != null) {
-      line.put("percentOfOneCore", decisions.getScore() / seconds.getScore() / 1e7);
+      row.put("percentOfOneCore", decisions.getScore() / seconds.getScore() / 1e7);
     }
-    print(line);
+    return row;
   }
 
-  private void polls() throws IOException, InterruptedException {
-    PollsBenchmark.Size size = quick ? PollsBenchmark.Size.QUICK : PollsBenchmark.Size.FULL;
-    PollsBenchmark.Result r = new PollsBenchmark(size, System.out).run();
-    Map<String, Object> line = new LinkedHashMap<>();
-    line.put("benchmark", "polls");
-    line.put("nodes", size.nodes());
-    line.put("unit", "ms of processor time per 1,000 polls");
-    line.put("pollers", r.pollers());
-    line.put("clientPerPoll", r.clientPerPoll());
-    line.put("oneConnection", r.oneConnection());
-    line.put("clientPerPollToPollers", r.ratio());
-    line.put("oneConnectionToPollers", r.ratioToOneConnection());
-    line.put("skipped", r.skipped());
-    print(line);
+  /** The figure of the nearest rank; 0.5 is the median. */
+  static double percentile(List<Double> all, double share) {
+    return all.stream().sorted().toList().get((int) Math.ceil(share * all.size()) - 1);
   }
 
-  private void polled() throws IOException, InterruptedException, SQLException {
-    Duration window = Duration.ofSeconds(quick ? 3 : 60);
-    PolledBenchmark.Result r = new PolledBenchmark(window, server, System.out).run();
-    for (PolledBenchmark.Row row : r.rows()) {
-      Map<String, Object> line = new LinkedHashMap<>();
-      line.put("benchmark", "polled");
-      line.put("server", r.version());
-      line.put("role", row.role());
-      line.put("interval", row.interval());
-      line.put("percentOfOneCore", row.percent());
-      line.put("added", r.added(row));
-      line.put("connections", row.connections());
-      line.put("logins", row.logins());
-      line.put("statementsASecond", row.statements());
-      line.put("pollsASecond", row.polls());
-      print(line);
+  /**
+   * Runs nodes in this process, until the input ends, and restarts the one whose configuration a
+   * line of it names. A node that has warmed up is back within a fraction of a second, where a new
+   * process takes several: that makes a thousand restarts affordable.
+   */
+  private List<ObjectNode> nodes() {
+    Map<String, EmbeddedNode> nodes = new HashMap<>();
+    try {
+      configurations.forEach(file -> restart(nodes, file.toString()));
+      var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+      in.lines().forEach(line -> restart(nodes, line.strip()));
+      return List.of();
+    } finally {
+      nodes.values().parallelStream().forEach(EmbeddedNode::close);
     }
   }
 
-  private void fence() throws IOException, InterruptedException, SQLException {
-    int count = runs > 0 ? runs : quick ? 2 : 30;
-    FenceBenchmark.Result r =
-        new FenceBenchmark(new FenceBenchmark.Size(count, writers), server, System.out).run();
-    Map<String, Object> line = new LinkedHashMap<>();
-    line.put("benchmark", "fence");
-    line.put("server", r.version());
-    line.put("runs", r.runs().size());
-    line.put("writers", writers);
-    line.put("unit", "ms after the start of the fence");
-    line.put("lastAcknowledgedMedian", r.percentile(0.5));
-    line.put("lastAcknowledged99", r.percentile(0.99));
-    line.put("fencedMedian", r.fencedPercentile(0.5));
-    line.put("fenced99", r.fencedPercentile(0.99));
-    line.put("notFenced", r.runs().stream().filter(x -> !x.outcome().equals("FENCED")).count());
-    line.put("sentAfterFenced", r.runs().stream().mapToLong(FenceBenchmark.Run::sentAfter).sum());
-    line.put(
-        "committedAfterFenced",
-        r.runs().stream().filter(FenceBenchmark.Run::committedAfter).count());
-    line.put("missing", r.runs().stream().mapToLong(FenceBenchmark.Run::missing).sum());
-    line.put("passed", r.passed());
-    print(line);
-    Map<String, Object> kept = results.getLast();
-    kept.put("each", r.runs());
-    failed |= !r.passed();
+  /** Answers with a line: {@code ok} and the milliseconds it took, or {@code failed} and why. */
+  private static void restart(Map<String, EmbeddedNode> nodes, String file) {
+    long begun = System.nanoTime();
+    Optional.ofNullable(nodes.remove(file)).ifPresent(EmbeddedNode::close);
+    try {
+      nodes.put(file, EmbeddedNode.start(Path.of(file), why -> halt(file + ": " + why)));
+      System.out.println("ok " + Deadline.millisSince(begun));
+    } catch (Exception e) {
+      System.out.println("failed " + e.getMessage());
+    }
   }
 
-  private void print(Map<String, Object> line) {
-    results.add(line);
-    StringBuilder text = new StringBuilder();
-    line.forEach(
-        (k, v) ->
-            text.append(k.equals("benchmark") ? "" : k + " ")
-                .append(v instanceof Double d ? "%.2f".formatted(d) : v)
-                .append("  "));
-    System.out.println(text.toString().strip());
+  /** As the daemon does: nothing is left to it. */
+  private static void halt(String why) {
+    System.out.println("failed " + why);
+    Runtime.getRuntime().halt(1);
   }
 }

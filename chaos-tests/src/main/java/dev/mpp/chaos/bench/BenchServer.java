@@ -1,39 +1,42 @@
 package dev.mpp.chaos.bench;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mpp.chaos.client.Login;
-import dev.mpp.chaos.process.Children;
+import dev.mpp.chaos.lab.Table;
 import dev.mpp.chaos.process.DatabaseServer;
+import dev.mpp.chaos.process.Deadline;
 import dev.mpp.chaos.process.Entrance;
 import dev.mpp.chaos.process.Family;
 import dev.mpp.chaos.process.Folder;
-import dev.mpp.chaos.process.Io;
 import dev.mpp.chaos.process.Machine;
 import dev.mpp.chaos.process.Place;
+import dev.mpp.chaos.process.Reachable;
+import dev.mpp.chaos.process.Trouble;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.node.mysql.MySqlServer;
+import dev.mpp.node.mysql.ServerCommand;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.Encryption;
 import dev.mpp.node.mysql.account.KnownServers;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.servers.InstalledServer;
-import java.net.InetAddress;
+import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
+import java.util.function.BooleanSupplier;
 
 /**
  * A server of either family on loopback, prepared for MPP, for the time of a benchmark, in a folder
  * in memory that goes with it.
  */
 final class BenchServer implements AutoCloseable {
-  static final String MANAGER = "mpp";
-  static final String CLIENT = "app";
   private static final String CONTENT =
       """
       CREATE DATABASE app;
@@ -45,44 +48,29 @@ final class BenchServer implements AutoCloseable {
       /*M! GRANT SLAVE MONITOR ON *.* TO app@'%' */;
       """;
 
-  private final Folder folder;
-  private final DatabaseServer server;
-  private final int port;
+  static final String HOST = "127.0.0.1";
+
+  final Folder folder;
+  final DatabaseServer server;
+  final int port;
 
   /**
-   * @param base a folder with a server; null for the installed MariaDB
+   * @param base a folder with a server; empty: the installed MariaDB
    * @param settings lines of its own file
    */
-  BenchServer(@Nullable Path base, int id, String... settings) {
-    InstalledServer installed = Machine.server(Optional.ofNullable(base));
-    Path memory = Path.of("/dev/shm");
-    folder =
-        new Folder(
-            Io.get(
-                () ->
-                    Files.isWritable(memory)
-                        ? Files.createTempDirectory(memory, "mpp-bench-")
-                        : Files.createTempDirectory("mpp-bench-")));
-    Path root = folder.root();
-    Thread end = Thread.ofPlatform().unstarted(this::close);
-    Runtime.getRuntime().addShutdownHook(end);
-    try (ServerSocket free =
-        Io.get(() -> new ServerSocket(0, 1, InetAddress.getLoopbackAddress()))) {
+  BenchServer(Optional<Path> base, int id, String... settings) throws IOException {
+    InstalledServer installed = Machine.server(base);
+    boolean memory = Files.isWritable(Path.of("/dev/shm"));
+    Path temporary = Path.of(memory ? "/dev/shm" : System.getProperty("java.io.tmpdir"));
+    folder = new Folder(Files.createTempDirectory(temporary, "mpp-bench-"));
+    try (ServerSocket free = Reachable.listen(HOST, 0, 1)) {
       port = free.getLocalPort();
-    } catch (java.io.IOException e) {
-      throw new java.io.UncheckedIOException(e);
     }
-    server =
-        new DatabaseServer(
-            folder,
-            new Place("bench" + id, root.resolve("server"), "127.0.0.1", Entrance.HERE),
-            "127.0.0.1",
-            port,
-            id,
-            installed,
-            new Children(root.resolve("processes")));
+    Place place = new Place("bench" + id, folder.resolve("server"), HOST, Entrance.HERE);
+    server = new DatabaseServer(folder, place, HOST, port, id, installed);
+    Runtime.getRuntime().addShutdownHook(new Thread(this::close));
     server.prepare();
-    server.settings(List.of(settings));
+    server.settings(settings);
     server.start();
     server.locally(CONTENT);
   }
@@ -96,81 +84,58 @@ final class BenchServer implements AutoCloseable {
     return this;
   }
 
-  DatabaseServer server() {
-    return server;
+  /** The beginning of a result that was measured with it. */
+  ObjectNode row(String benchmark) {
+    return Table.row("benchmark", benchmark)
+        .put("server", server.ask("SELECT VERSION()").orElse(""));
   }
 
-  Path folder() {
-    return folder.root();
+  /**
+   * How MPP comes to it. MySQL asks for the password itself, and has signed its own certificate.
+   */
+  ServerOptions options(String host, String service, Duration timeout) {
+    Credentials manager = new Credentials("mpp", () -> folder.secret("mpp"), Encryption.plain());
+    if (server.family() == Family.MYSQL) {
+      var authority = Optional.of(server.data().resolve("ca.pem"));
+      manager =
+          manager.with(
+              new Encryption(
+                  ServerOptions.Tls.VERIFY_CA,
+                  Optional.empty(),
+                  false,
+                  authority,
+                  KnownServers.NONE));
+    }
+    return ServerOptions.of(new NodeAddress(host, port), service, manager, timeout);
   }
 
-  /** Of the server itself. */
-  long pid() {
-    return server.running().orElseThrow().pid();
-  }
-
-  int port() {
-    return port;
-  }
-
-  NodeAddress address() {
-    return new NodeAddress("127.0.0.1", port);
-  }
-
-  String password(String account) {
-    return folder.secret(account);
-  }
-
-  /** MySQL asks for the password itself, and has signed its own certificate. */
-  Credentials manager() {
-    Credentials plain = new Credentials(MANAGER, () -> password(MANAGER), Encryption.plain());
-    return server.family() == Family.MARIADB
-        ? plain
-        : plain.with(
-            new Encryption(
-                ServerOptions.Tls.VERIFY_CA,
-                Optional.empty(),
-                false,
-                Optional.of(server.data().resolve("ca.pem")),
-                KnownServers.NONE));
-  }
-
-  /** Whether a fence holds for those who may do everything. */
-  boolean stopsAdministrators() {
-    return server.family() == Family.MYSQL;
-  }
-
-  /** What is in the binary log. */
-  String position() throws SQLException {
-    try (Connection c = administrator()) {
-      return ask(c, server.family().binlogState());
+  /**
+   * Makes it writable as MPP does, with as many attempts as that takes.
+   *
+   * @param first what comes before each attempt; it has to hold the dead-man's lock
+   */
+  static void open(MySqlServer managed, String service, Runnable first) {
+    List<String> refusals = new ArrayList<>();
+    BooleanSupplier opened =
+        () -> {
+          first.run();
+          var open = new ServerCommand.Open(service, System.nanoTime(), "here", false);
+          MySqlServer.Done done = managed.perform(open, Duration.ofSeconds(10));
+          refusals.add(done.detail());
+          return done.ok();
+        };
+    if (!Deadline.await(Duration.ofMinutes(2), Duration.ofMillis(100), opened)) {
+      throw new Trouble("the server cannot be opened: " + refusals.getLast());
     }
   }
 
-  Connection client(boolean administrator) throws SQLException {
-    return administrator
-        ? administrator()
-        : Login.app(port, password(CLIENT)).patient(5_000, 60_000).open("127.0.0.1");
-  }
-
-  Connection administrator() throws SQLException {
-    return server.root();
-  }
-
-  /** The first column of the first row; empty without one. */
-  static String ask(Connection c, String sql) throws SQLException {
-    try (Statement s = c.createStatement();
-        ResultSet r = s.executeQuery(sql)) {
-      String value = r.next() ? r.getString(1) : "";
-      return value == null ? "" : value;
-    }
+  Connection client() throws SQLException {
+    return Login.app(port, folder.secret("app")).patient(5_000, 60_000).open(HOST);
   }
 
   @Override
   public void close() {
-    if (Files.exists(folder.root())) {
-      server.kill();
-      Folder.wipe(folder.root());
-    }
+    server.kill();
+    Folder.wipe(folder.root());
   }
 }

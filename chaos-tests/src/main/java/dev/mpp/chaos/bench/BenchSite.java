@@ -16,9 +16,11 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.State;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.site.CheckpointBoard;
+import dev.mpp.core.site.CheckpointBoard.Spec;
 import dev.mpp.core.site.SiteController;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +37,6 @@ final class BenchSite {
   private static final long MS = 1_000_000L;
   private static final SiteId SELF = new SiteId("site1");
   private static final SiteId PEER = new SiteId("site2");
-  private static final int NODES = 3;
 
   private final SiteController controller;
   private final List<SiteSettings.Service> services = new ArrayList<>();
@@ -50,41 +51,23 @@ final class BenchSite {
     for (int i = 0; i < count; i++) {
       services.add(service(i));
     }
-    Map<SiteId, SiteSettings.Member> members =
-        Map.of(
-            SELF,
-            new SiteSettings.Member(false, 2),
-            PEER,
-            new SiteSettings.Member(false, 1),
-            new SiteId("witness"),
-            new SiteSettings.Member(true, 0));
+    Map<SiteId, SiteSettings.Member> members = new HashMap<>();
+    members.put(SELF, new SiteSettings.Member(false, 2));
+    members.put(PEER, new SiteSettings.Member(false, 1));
+    members.put(new SiteId("witness"), new SiteSettings.Member(true, 0));
     LeaseTiming timing =
         new LeaseTiming(6_000 * MS, 500 * MS, 1_500 * MS, 0.001, 100 * MS, 4_000 * MS);
-    List<CheckpointBoard.Spec> checkpoints =
-        List.of(
-            new CheckpointBoard.Spec(
-                "edge:simple:192.0.2.1:179", CheckpointClass.EDGE, Ladder.DEFAULT),
-            new CheckpointBoard.Spec(
-                "external:simple:192.0.2.2:443", CheckpointClass.EXTERNAL, Ladder.DEFAULT));
-    controller =
-        new SiteController(
-            SiteSettings.of(SELF, "1", "bench", timing, members, services),
-            new CheckpointBoard(checkpoints, true),
-            Map.of(),
-            Map.of(),
-            now);
+    var edge = new Spec("edge:simple:192.0.2.1:179", CheckpointClass.EDGE, Ladder.DEFAULT);
+    var outside =
+        new Spec("external:simple:192.0.2.2:443", CheckpointClass.EXTERNAL, Ladder.DEFAULT);
+    CheckpointBoard checkpoints = new CheckpointBoard(List.of(edge, outside), true);
+    SiteSettings settings = SiteSettings.of(SELF, "1", "bench", timing, members, services);
+    controller = new SiteController(settings, checkpoints, Map.of(), Map.of(), now);
     on(new SiteEvent.LedgerRestored(ledger));
   }
 
   private static SiteSettings.Service service(int i) {
-    List<PoolConfig.Member> nodes = new ArrayList<>();
-    for (int n = 0; n < NODES; n++) {
-      nodes.add(
-          new PoolConfig.Member(
-              new NodeAddress("10.%d.%d.%d".formatted(i >> 8, i & 255, n + 1), 3306),
-              n == 0 ? NodeType.PRIMARY : NodeType.SECONDARY));
-    }
-    PoolConfig pool = PoolConfig.failover("pool" + i, nodes);
+    PoolConfig pool = PoolBenchmark.config(i);
     ServiceName name = new ServiceName("service" + i + ".example.com");
     return SiteSettings.Service.of(
         name, pool, Map.of(SELF, pool.addresses(), PEER, List.of()), _ -> {});
@@ -94,13 +77,9 @@ final class BenchSite {
   BenchSite settle() {
     for (int round = 0; round < 12; round++) {
       boolean settled = services.stream().allMatch(s -> active(s.name()));
-      for (SiteSettings.Service s : services) {
-        s.pool().nodes().forEach(m -> on(poll(s, m)));
-      }
+      services.forEach(s -> s.pool().nodes().forEach(m -> on(poll(s, m))));
       if (settled) {
-        for (SiteSettings.Service s : services) {
-          s.pool().nodes().forEach(m -> polls.add(poll(s, m)));
-        }
+        services.forEach(s -> s.pool().nodes().forEach(m -> polls.add(poll(s, m))));
         return this;
       }
       for (int tick = 0; tick < 4; tick++) {
@@ -150,24 +129,14 @@ final class BenchSite {
   private SiteEvent poll(SiteSettings.Service s, PoolConfig.Member m) {
     boolean primary = m.type() == NodeType.PRIMARY;
     GtidSet executed = GtidSet.parse("0-11-500000,0-12-480000,0-21-470000");
+    String source = s.pool().nodes().getFirst().address().toString();
+    var follows =
+        new ServerFacts.Replication(source, true, true, true, "", OptionalLong.of(0), executed);
+    var replication = Optional.of(follows).filter(_ -> !primary);
+    boolean closed = !writable.contains(m.address());
     ServerFacts facts =
         new ServerFacts(
-            "11.4.5-MariaDB-log",
-            !writable.contains(m.address()),
-            executed,
-            primary
-                ? Optional.empty()
-                : Optional.of(
-                    new ServerFacts.Replication(
-                        s.pool().nodes().getFirst().address().toString(),
-                        true,
-                        true,
-                        true,
-                        "",
-                        OptionalLong.of(0),
-                        executed)),
-            ServerFacts.SemiSync.OFF,
-            true);
+            "11.4.5-MariaDB-log", closed, executed, replication, ServerFacts.SemiSync.OFF, true);
     return new SiteEvent.NodeAnswered(s.name(), m.address(), facts, now, now / MS);
   }
 
@@ -181,12 +150,9 @@ final class BenchSite {
       }
       case SiteCommand.FenceNode f -> {
         writable.remove(f.node());
-        answers.add(
-            new SiteEvent.FenceDone(f.service(), f.node(), f.commandId(), true, "FENCED", 1, ""));
+        fenced(f.service(), f.node(), f.commandId());
       }
-      case SiteCommand.FenceRemote f ->
-          answers.add(
-              new SiteEvent.FenceDone(f.service(), f.node(), f.commandId(), true, "FENCED", 1, ""));
+      case SiteCommand.FenceRemote f -> fenced(f.service(), f.node(), f.commandId());
       case SiteCommand.Prepare p ->
           answers.add(
               new SiteEvent.PrepareDone(
@@ -195,8 +161,7 @@ final class BenchSite {
         writable.add(w.node());
         answers.add(new SiteEvent.WritableDone(w.service(), w.node(), w.commandId(), true, ""));
       }
-      case SiteCommand.AdoptServer a ->
-          answers.add(new SiteEvent.ChangeDone(a.service(), a.node(), a.commandId(), true, ""));
+      case SiteCommand.AdoptServer a -> changed(a.service(), a.node(), a.commandId());
       case SiteCommand.SetReadOnly r -> changed(r.service(), r.node(), r.commandId());
       case SiteCommand.StartReplication r -> changed(r.service(), r.node(), r.commandId());
       case SiteCommand.StopReceiver r -> changed(r.service(), r.node(), r.commandId());
@@ -208,6 +173,10 @@ final class BenchSite {
       case SiteCommand.ReleaseServer r -> changed(r.service(), r.node(), r.commandId());
       default -> {} // Nobody answers those.
     }
+  }
+
+  private void fenced(ServiceName service, NodeAddress node, long commandId) {
+    answers.add(new SiteEvent.FenceDone(service, node, commandId, true, "FENCED", 1, ""));
   }
 
   private void changed(ServiceName service, NodeAddress node, long commandId) {

@@ -1,27 +1,34 @@
 package dev.mpp.chaos.bench;
 
-import dev.mpp.chaos.bench.FenceWriters.Acknowledged;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mpp.chaos.check.Ack;
+import dev.mpp.chaos.check.Judge;
+import dev.mpp.chaos.check.Row;
+import dev.mpp.chaos.client.Login;
+import dev.mpp.chaos.process.DatabaseServer;
 import dev.mpp.chaos.process.Deadline;
+import dev.mpp.chaos.process.Io;
+import dev.mpp.chaos.process.Sql;
 import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.MySqlServer.Done;
 import dev.mpp.node.mysql.ServerCommand;
-import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.server.MySqlServers;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.ResultSet;
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Collectors;
 
 /**
  * How long a fence lets clients write: hard writers and everything that holds up a fence at once,
@@ -29,22 +36,29 @@ import org.jspecify.annotations.Nullable;
  * not the fence.
  *
  * <p>In every other run an administrator asks for the global read lock at the instant the fence
- * starts. Where the flag stops administrators, one writer in ten is one.
+ * starts. Where the flag stops administrators, one writer in ten is one. An object is one run.
  */
 final class FenceBenchmark {
   /** The target: the 99th percentile of last acknowledgement less start of the fence. */
-  static final Duration TARGET = Duration.ofMillis(300);
+  private static final long TARGET_MILLIS = 300;
 
   private static final Duration BUDGET = Duration.ofMillis(1500);
   private static final Duration AFTER = Duration.ofMillis(500);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-  private final Size size;
-  private final @Nullable Path base;
-  private final PrintStream out;
-  private final AtomicLong rows = new AtomicLong(1);
-  private long epoch;
+  /** Values of the rows of all runs. */
+  private static final AtomicLong NEXT = new AtomicLong(1);
 
-  record Size(int runs, int writers) {}
+  private final BenchServer bench;
+  private final DatabaseServer server;
+  private final List<Thread> writers = new ArrayList<>();
+  private final Queue<Ack> log = new ConcurrentLinkedQueue<>();
+  private final List<Connection> blockers = new ArrayList<>();
+
+  /** Writers that have ten rows acknowledged. */
+  private final AtomicInteger hard = new AtomicInteger();
+
+  private volatile boolean stop;
 
   /**
    * One run. Times in milliseconds from the start of the fence.
@@ -69,173 +83,172 @@ final class FenceBenchmark {
       long acknowledged,
       boolean globalReadLock,
       String detail) {
-
     boolean sound() {
       return outcome.equals("FENCED") && sentAfter == 0 && !committedAfter && missing == 0;
     }
   }
 
-  record Result(String version, List<Run> runs) {
-    double percentile(double p) {
-      double[] sorted = runs.stream().mapToDouble(Run::lastAcknowledged).sorted().toArray();
-      return sorted[(int) Math.ceil(p * sorted.length) - 1];
-    }
-
-    double fencedPercentile(double p) {
-      double[] sorted = runs.stream().mapToDouble(Run::fenced).sorted().toArray();
-      return sorted[(int) Math.ceil(p * sorted.length) - 1];
-    }
-
-    boolean passed() {
-      return runs.stream().allMatch(Run::sound) && percentile(0.99) <= TARGET.toMillis();
-    }
+  private FenceBenchmark(BenchServer bench) {
+    this.bench = bench;
+    this.server = bench.server;
   }
 
   /**
-   * @param base a folder with a server; null for the installed MariaDB
+   * What the runs have in common, and {@code each} of them.
+   *
+   * @param base a folder with a server; empty: the installed MariaDB
    */
-  FenceBenchmark(Size size, @Nullable Path base, PrintStream out) {
-    this.size = size;
-    this.base = base;
-    this.out = out;
-  }
-
-  Result run() throws IOException, InterruptedException, SQLException {
-    try (BenchServer server = new BenchServer(base, 1, "innodb_lock_wait_timeout=50");
+  static ObjectNode run(Optional<Path> base, int count, int writers)
+      throws IOException, SQLException {
+    try (BenchServer bench = new BenchServer(base, 1, "innodb_lock_wait_timeout=50");
         MySqlServer managed =
-            MySqlServers.open(
-                ServerOptions.of(
-                    server.address(), "bench", server.manager(), Duration.ofSeconds(1)))) {
-      warm(managed);
-      String version = version(server);
+            MySqlServers.open(bench.options(BenchServer.HOST, "bench", Duration.ofSeconds(1)))) {
+      // Until the sessions are open and what fences is compiled, as in a process that runs for
+      // long.
+      for (int i = 0; i < 10; i++) {
+        Deadline.require(
+            PATIENCE, () -> warmUp(managed), "the server cannot even be fenced when nobody writes");
+      }
       List<Run> runs = new ArrayList<>();
-      for (int i = 0; i < size.runs(); i++) {
-        runs.add(once(server, managed, i % 2 == 1));
-        report(i, runs.getLast());
+      for (int i = 0; i < count; i++) {
+        Run run = new FenceBenchmark(bench).once(managed, writers, i % 2 == 1);
+        System.out.printf(
+            "fence %d/%d: %s%s%n", i + 1, count, run.sound() ? "" : "NOT SOUND: ", run);
+        runs.add(run);
       }
-      return new Result(version, runs);
+      return summary(bench.row("fence").put("runs", count).put("writers", writers), runs);
     }
   }
 
-  /**
-   * Until the sessions are open and what fences is compiled, as in a process that runs for long.
-   */
-  private static void warm(MySqlServer managed) throws IOException {
-    long end = System.nanoTime() + Duration.ofSeconds(60).toNanos();
-    for (int fences = 0; fences < 10; ) {
-      MySqlServer.Poll unused = managed.poll();
-      fences +=
-          managed.perform(new ServerCommand.Fence("warm-up", false), BUDGET).outcome()
-                  == Done.Outcome.FENCED
-              ? 1
-              : 0;
-      if (System.nanoTime() - end > 0) {
-        throw new IOException("the server cannot even be fenced when nobody writes");
-      }
-    }
+  private static boolean warmUp(MySqlServer managed) {
+    MySqlServer.Poll unused = managed.poll();
+    Done done = managed.perform(new ServerCommand.Fence("warm-up", false), BUDGET);
+    return done.outcome() == Done.Outcome.FENCED;
   }
 
-  private static String version(BenchServer server) throws SQLException {
-    try (Connection c = server.administrator()) {
-      return BenchServer.ask(c, "SELECT VERSION()");
-    }
+  private static ObjectNode summary(ObjectNode row, List<Run> runs) {
+    List<Double> last = runs.stream().map(Run::lastAcknowledged).toList();
+    List<Double> fenced = runs.stream().map(Run::fenced).toList();
+    row.put("unit", "ms after the start of the fence");
+    row.put("lastAcknowledgedMedian", BenchMain.percentile(last, 0.5));
+    row.put("lastAcknowledged99", BenchMain.percentile(last, 0.99));
+    row.put("fencedMedian", BenchMain.percentile(fenced, 0.5));
+    row.put("fenced99", BenchMain.percentile(fenced, 0.99));
+    row.put("notFenced", runs.stream().filter(run -> !run.outcome.equals("FENCED")).count());
+    row.put("sentAfterFenced", runs.stream().mapToLong(Run::sentAfter).sum());
+    row.put("committedAfterFenced", runs.stream().filter(Run::committedAfter).count());
+    row.put("missing", runs.stream().mapToLong(Run::missing).sum());
+    boolean inTime = BenchMain.percentile(last, 0.99) <= TARGET_MILLIS;
+    row.put("passed", inTime && runs.stream().allMatch(Run::sound));
+    runs.forEach(row.putArray("each")::addPOJO);
+    return row;
   }
 
-  private void report(int i, Run r) {
-    out.printf(
-        "fence %d/%d: %s after %.0f ms, last acknowledgement at %.0f ms, %d rows%s%s%n",
-        i + 1,
-        size.runs(),
-        r.outcome(),
-        r.fenced(),
-        r.lastAcknowledged(),
-        r.acknowledged(),
-        r.late() == 0 ? "" : ", " + r.late() + " read late",
-        r.sound() ? "" : "  NOT SOUND: " + r);
-  }
-
-  private Run once(BenchServer server, MySqlServer managed, boolean readLock)
-      throws SQLException, IOException {
-    promote(managed);
-    FenceWriters writers = new FenceWriters(rows);
+  private Run once(MySqlServer managed, int count, boolean readLock) throws SQLException {
+    BenchServer.open(
+        managed,
+        "bench",
+        () -> {
+          MySqlServer.Poll unused = managed.poll();
+          managed.holdDeadManUntil(System.nanoTime() + Duration.ofMinutes(5).toNanos());
+        });
     long start;
     Done fence;
     boolean committed;
-    try (FenceBlockers blockers = new FenceBlockers(server);
-        Connection judge = server.administrator()) {
-      int privileged = server.stopsAdministrators() ? size.writers() / 10 : 0;
-      writers.start(size.writers() - privileged, () -> server.client(false));
-      writers.start(privileged, server::administrator);
-      writers.awaitHard();
-      blockers.stand(judge);
-      if (readLock) {
-        blockers.globalReadLock();
+    try {
+      int administrators = server.family().pick(0, count / 10);
+      for (int i = 0; i < count; i++) {
+        boolean administrator = i < administrators;
+        writers.add(Thread.ofPlatform().daemon().start(() -> write(administrator)));
+      }
+      Deadline.require(PATIENCE, () -> hard.get() == count, "the writers did not get to write");
+      block();
+      if (readLock) { // it waits for what runs, and holds up every new write
+        begin(server.root(), "FLUSH TABLES WITH READ LOCK");
       }
       start = System.nanoTime();
       fence = managed.perform(new ServerCommand.Fence("benchmark", false), BUDGET);
-      committed = movesOn(server);
+      String position = server.run(server.family().binlogState());
+      Deadline.pause(AFTER);
+      committed = !server.run(server.family().binlogState()).equals(position);
     } finally {
-      writers.close();
+      blockers.forEach(Login::abandon); // one that waits does not notice a polite end
+      stop = true;
+      writers.forEach(writer -> Io.quietly(() -> writer.join(Duration.ofSeconds(70))));
     }
-    return judged(server, writers, start, fence, committed, readLock);
-  }
-
-  private void promote(MySqlServer managed) throws IOException {
-    long end = System.nanoTime() + Duration.ofSeconds(60).toNanos();
-    epoch++;
-    while (true) {
-      MySqlServer.Poll unused = managed.poll();
-      managed.holdDeadManUntil(System.nanoTime() + Duration.ofMinutes(5).toNanos());
-      MySqlServer.Done p =
-          managed.perform(
-              new ServerCommand.Open("bench", epoch, "here", false), Duration.ofSeconds(10));
-      if (p.ok()) {
-        return;
-      }
-      if (System.nanoTime() - end > 0) {
-        throw new IOException("the server cannot be opened: " + p.detail());
-      }
-      LockSupport.parkNanos(100_000_000);
-    }
-  }
-
-  private static boolean movesOn(BenchServer server) throws SQLException {
-    String at = server.position();
-    Deadline.pause(AFTER);
-    return !server.position().equals(at);
-  }
-
-  private static Run judged(
-      BenchServer server,
-      FenceWriters writers,
-      long start,
-      Done fence,
-      boolean committed,
-      boolean readLock)
-      throws SQLException {
     long fenced = start + fence.micros() * 1000;
-    List<Acknowledged> log = writers.log().toList();
-    long last = log.stream().mapToLong(Acknowledged::at).max().orElse(start);
-    Set<Long> missing = new HashSet<>();
-    log.forEach(a -> missing.add(a.value()));
-    try (Connection c = server.administrator();
-        Statement s = c.createStatement();
-        ResultSet r = s.executeQuery("SELECT v FROM app.t")) {
-      while (r.next()) {
-        missing.remove(r.getLong(1));
-      }
-    }
+    Set<Row> present =
+        server.rows("SELECT v FROM app.t").stream()
+            .map(row -> new Row(0, Long.parseLong(row.getFirst())))
+            .collect(Collectors.toSet());
     return new Run(
         fence.outcome().name(),
         fence.micros() / 1e3,
-        (last - start) / 1e6,
-        (log.stream().mapToLong(Acknowledged::sentAt).max().orElse(start) - start) / 1e6,
-        log.stream().filter(a -> a.at() - fenced > 0).count(),
-        log.stream().filter(a -> a.sentAt() - fenced > 0).count(),
+        (log.stream().mapToLong(Ack::done).max().orElse(start) - start) / 1e6,
+        (log.stream().mapToLong(Ack::sent).max().orElse(start) - start) / 1e6,
+        log.stream().filter(ack -> ack.done() - fenced > 0).count(),
+        log.stream().filter(ack -> ack.sent() - fenced > 0).count(),
         committed,
-        missing.size(),
+        Judge.lost(List.copyOf(log), present).size(),
         log.size(),
         readLock,
         fence.detail());
+  }
+
+  /** One row after the other as fast as it can; it comes back at once when it is cut off. */
+  private void write(boolean administrator) {
+    for (int rows = 0; !stop; ) {
+      try (Connection c = administrator ? server.root() : bench.client();
+          PreparedStatement insert = c.prepareStatement("INSERT INTO app.t (v) VALUES (?)")) {
+        while (!stop) {
+          Row row = new Row(0, NEXT.getAndIncrement());
+          insert.setLong(1, row.seq());
+          long sent = System.nanoTime();
+          insert.executeUpdate();
+          log.add(new Ack(row, BenchServer.HOST, sent, System.nanoTime()));
+          hard.addAndGet(++rows == 10 ? 1 : 0);
+        }
+      } catch (SQLException e) {
+        LockSupport.parkNanos(1_000_000);
+      }
+    }
+  }
+
+  /**
+   * Everything that holds up a server's flag and lets others write, at the same time: an idle
+   * transaction with locks, LOCK TABLES WRITE, an XA transaction, a lock waiter, SELECT … FOR
+   * UPDATE, a long UPDATE, a long CREATE TABLE, an ALTER TABLE that waits.
+   */
+  private void block() throws SQLException {
+    server.run("DROP TABLE IF EXISTS app.made");
+    hold("SET autocommit = 0;\nUPDATE app.locks SET v = v + 1 WHERE id = 1");
+    hold("LOCK TABLES app.other WRITE");
+    hold("XA START 'open';\nUPDATE app.locks SET v = v + 1 WHERE id = 3;\nXA END 'open'");
+    hang("UPDATE app.locks SET v = v + 1 WHERE id = 1");
+    hang("SELECT * FROM app.locks WHERE id = 1 FOR UPDATE");
+    hang("UPDATE app.locks SET v = v + SLEEP(30) WHERE id = 2");
+    hang("CREATE TABLE app.made AS SELECT SLEEP(30) AS v");
+    hang("ALTER TABLE app.locks COMMENT = 'changed'");
+  }
+
+  private void hold(String sql) throws SQLException {
+    blockers.add(bench.client());
+    Sql.run(blockers.getLast(), sql);
+  }
+
+  /** Returns when the server shows that it runs. */
+  private void hang(String sql) throws SQLException {
+    begin(bench.client(), sql);
+    String shown =
+        "SELECT ID FROM information_schema.PROCESSLIST WHERE USER = 'app' AND INFO = '%s'"
+            .formatted(sql.replace("'", "''"));
+    Deadline.require(
+        Duration.ofSeconds(30), () -> server.ask(shown).isPresent(), "does not run: " + sql);
+  }
+
+  /** It goes on until the fence kills it. */
+  private void begin(Connection session, String sql) {
+    blockers.add(session);
+    Io.aside(() -> Sql.run(session, sql));
   }
 }

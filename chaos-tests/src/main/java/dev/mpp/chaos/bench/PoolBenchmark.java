@@ -58,7 +58,7 @@ public class PoolBenchmark {
     }
   }
 
-  private static PoolConfig config(int i) {
+  static PoolConfig config(int i) {
     List<PoolConfig.Member> nodes = new ArrayList<>();
     for (int n = 0; n < NODES; n++) {
       nodes.add(

@@ -6,13 +6,16 @@ import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.Replication;
 import dev.mpp.core.model.ServerFacts.SemiSync;
+import dev.mpp.node.Main;
 import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.MySqlServer.Done;
 import dev.mpp.node.mysql.MySqlServer.Poll;
 import dev.mpp.node.mysql.ServerCommand;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * A MySQL server in memory that does at once what it is told and always answers: read-only it is a
@@ -20,21 +23,33 @@ import java.util.OptionalLong;
  * failover; it is there so that agreement about a thousand services can be measured without a
  * thousand servers. Thread-safe.
  */
-final class StandInServer implements MySqlServer {
+public final class StandInServer implements MySqlServer {
   private static final GtidSet POSITION = GtidSet.parse("0-1-1000");
 
   private final NodeAddress address;
+
+  /** {@code host:port} that it replicates from while it is read-only. */
   private final String source;
+
   private volatile boolean readOnly = true;
   private volatile boolean receives = true;
   private volatile boolean waits;
 
-  /**
-   * @param source {@code host:port} that it replicates from while it is read-only
-   */
-  StandInServer(NodeAddress address, String source) {
+  private StandInServer(NodeAddress address) {
     this.address = address;
-    this.source = source;
+    String[] hosts = System.getProperty("mpp.stand-in", "").split(",", 2);
+    source = hosts[hosts[0].equals(address.host()) ? 1 : 0] + ":" + address.port();
+  }
+
+  /**
+   * {@code mpp node} as it is, but for its MySQL servers, which are these: the ledger, the
+   * exchange, the loop, DNS, HTTP and the store are the real ones. The property {@code
+   * mpp.stand-in} has the hosts of the two sites with servers, separated by a comma.
+   */
+  public static void main(String[] args) {
+    Map<NodeAddress, StandInServer> all = new ConcurrentHashMap<>();
+    System.exit(
+        Main.run(args, (options, _) -> all.computeIfAbsent(options.address(), StandInServer::new)));
   }
 
   @Override

@@ -1,28 +1,33 @@
 package dev.mpp.chaos.bench;
 
-import static dev.mpp.chaos.lab.LabOptions.ANSWER;
-
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mpp.chaos.lab.Gauges;
 import dev.mpp.chaos.lab.Lab;
-import dev.mpp.chaos.lab.Part;
+import dev.mpp.chaos.lab.LabOptions;
 import dev.mpp.chaos.lab.Ports;
 import dev.mpp.chaos.lab.Production;
 import dev.mpp.chaos.lab.Site;
-import dev.mpp.chaos.process.Console;
+import dev.mpp.chaos.lab.Table;
+import dev.mpp.chaos.process.Deadline;
+import dev.mpp.chaos.process.Entrance;
+import dev.mpp.chaos.process.Io;
 import dev.mpp.chaos.process.Mpp.Program;
 import dev.mpp.chaos.process.Trouble;
+import java.io.File;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
-import java.nio.file.Path;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.SocketChannel;
 import java.time.Duration;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -39,111 +44,142 @@ public final class StrangersCommand implements Callable<Integer> {
   /** Longer than a lease: without renewals the role would be gone. */
   private static final Duration HELD = Duration.ofSeconds(10);
 
+  /** Connections that are being made. */
+  private static final int AT_ONCE = 200;
+
   @Option(
       names = "--idle",
-      defaultValue = "20000",
-      description = "connections that say nothing, at each port (default: ${DEFAULT-VALUE})")
-  private int idle;
+      description = "connections that say nothing, at each port (default: 20000)")
+  private int idle = 20_000;
 
   @Option(
       names = "--slow",
-      defaultValue = "1000",
-      description =
-          "connections that send one byte a second, beside them (default: ${DEFAULT-VALUE})")
-  private int slow;
+      description = "connections that send one byte a second, beside them (default: 1000)")
+  private int slow = 1_000;
 
-  /** What the site's checks were like meanwhile. */
-  private static final class Checks {
-    private int asked;
-    private int failed;
-    private int withoutRole;
-    private long slowest;
-    private int files;
-
-    void ask(Lab lab, Site site) {
-      lab.running(Part.NODE, site).ifPresent(node -> files = Math.max(files, files(node.pid())));
-      long begin = System.nanoTime();
-      Optional<Gauges> seen = lab.gauges(site);
-      slowest = Math.max(slowest, System.nanoTime() - begin);
-      asked++;
-      failed += seen.isEmpty() ? 1 : 0;
-      withoutRole += seen.filter(g -> g.sum("mpp_service_holding") == 0).isPresent() ? 1 : 0;
-    }
-
-    private static int files(long pid) {
-      String[] open = Path.of("/proc", Long.toString(pid), "fd").toFile().list();
-      return open == null ? 0 : open.length;
-    }
-
-    boolean good() {
-      return failed + withoutRole == 0;
-    }
-  }
+  private boolean good = true;
 
   @Override
   public Integer call() {
     if (idle < 0 || slow < 0 || idle + slow == 0) {
-      throw new Trouble("--idle and --slow are numbers of connections", "");
+      throw new Trouble("--idle and --slow are numbers of connections");
     }
-    return Lab.within(
-        new Console(System.err, false),
-        Production.network(3),
-        Optional.empty(),
-        site -> Program.installed(List.of()),
-        this::measure);
+    Program node = Program.installed(List.of());
+    try (Lab lab = Lab.inNamespaces(Production.network(3), Optional.empty(), _ -> node)) {
+      Site site = lab.ready();
+      LabOptions.ANSWER.printf(
+          "%s is ACTIVE; at each port %,d idle connections and %,d slow ones%n%n",
+          site, idle, slow);
+      List<ObjectNode> rows =
+          List.of(
+              besiege(lab, site, "exchange", Ports.USUAL.exchange()),
+                  besiege(lab, site, "ledger", Ports.USUAL.ledger()),
+              besiege(lab, site, "http", Ports.USUAL.http()),
+                  besiege(lab, site, "dns", Ports.USUAL.dns()));
+      LabOptions.ANSWER.println(Table.text(rows));
+      return good ? 0 : 1;
+    }
   }
 
-  private int measure(Lab lab) {
-    Site site = lab.ready();
-    Map<String, InetSocketAddress> ports = new LinkedHashMap<>();
-    ports.put("exchange", new InetSocketAddress(site.address(), 7400));
-    ports.put("ledger", new InetSocketAddress(site.address(), 7401));
-    ports.put("http", new InetSocketAddress(site.address(), Ports.USUAL.http()));
-    ports.put("dns", new InetSocketAddress(site.address(), Ports.USUAL.dns()));
-    ANSWER.printf(
-        "%s is ACTIVE; at each port %,d idle connections and %,d slow ones%n%n",
-        site.label(), idle, slow);
-    ANSWER.println(
-        "port      opened  held at most  at the end  checks  failed  without role  slowest  MPP's"
-            + " files");
-    boolean good = true;
-    for (Map.Entry<String, InetSocketAddress> port : ports.entrySet()) {
-      good &= hold(lab, site, port.getKey(), port.getValue());
+  /** What the strangers got at one port, and what the site's checks were like meanwhile. */
+  private ObjectNode besiege(Lab lab, Site site, String name, int port) {
+    lab.console().say("strangers at the port of " + name);
+    Strangers strangers = new Strangers();
+    InetSocketAddress target = new InetSocketAddress(site.address(), port);
+    Entrance far = lab.place(lab.sites().getLast()).entrance();
+    Supplier<Integer> hold = () -> far.inside(() -> Io.get(() -> strangers.hold(target)));
+    CompletableFuture<Integer> left = CompletableFuture.supplyAsync(hold, Io.THREADS);
+    File open = new File("/proc/" + lab.node(site).running().orElseThrow().pid(), "fd");
+    List<Optional<Gauges>> checks = new ArrayList<>();
+    long slowest = 0;
+    int files = 0;
+    while (!left.isDone()) {
+      files = Math.max(files, Objects.requireNonNullElse(open.list(), new String[0]).length);
+      long asked = System.nanoTime();
+      checks.add(lab.gauges(site));
+      slowest = Math.max(slowest, Deadline.millisSince(asked));
+      Deadline.pause(Duration.ofMillis(200));
     }
-    return good ? 0 : 1;
+    List<Gauges> answers = checks.stream().flatMap(Optional::stream).toList();
+    long withoutRole = answers.stream().filter(g -> g.sum("mpp_service_holding") == 0).count();
+    good &= answers.size() == checks.size() && withoutRole == 0;
+    ObjectNode row = Table.row("port", name).put("opened", strangers.opened);
+    row.put("held at most", strangers.most).put("at the end", left.join());
+    row.put("checks", checks.size()).put("failed", checks.size() - answers.size());
+    return row.put("without role", withoutRole)
+        .put("slowest ms", slowest)
+        .put("MPP's files", files);
   }
 
-  private boolean hold(Lab lab, Site site, String name, InetSocketAddress port) {
-    CompletableFuture<Strangers.Result> strangers =
-        CompletableFuture.supplyAsync(
-            () -> lab.place(lab.sites().getLast()).entrance().inside(() -> held(port)),
-            work -> Thread.ofPlatform().daemon().name("strangers").start(work));
-    Checks checks = new Checks();
-    while (!strangers.isDone()) {
-      checks.ask(lab, site);
-      LockSupport.parkNanos(200_000_000L);
-    }
-    Strangers.Result r = strangers.join();
-    ANSWER.printf(
-        "%-9s %,6d %,13d %,11d %,7d %,7d %,13d %5d ms %,12d%n",
-        name,
-        r.opened(),
-        r.most(),
-        r.left(),
-        checks.asked,
-        checks.failed,
-        checks.withoutRole,
-        checks.slowest / 1_000_000,
-        checks.files);
-    ANSWER.flush();
-    return checks.good();
-  }
+  /**
+   * Opens connections to one port and holds each until the other end hangs up. Most of them say
+   * nothing, the others one byte a second.
+   */
+  private final class Strangers {
+    private final List<SocketChannel> talking = new ArrayList<>();
+    private long spoke = System.nanoTime();
+    private int connecting;
+    private int opened;
+    private int ended;
+    private int most;
 
-  private Strangers.Result held(InetSocketAddress port) {
-    try {
-      return new Strangers(port, idle, slow).hold(HELD);
-    } catch (IOException e) {
-      throw new UncheckedIOException(port + ": " + e.getMessage(), e);
+    /**
+     * Blocks; by this thread's own network. Returns how many were held at the end.
+     *
+     * @throws IOException when this process has no more files
+     */
+    int hold(InetSocketAddress target) throws IOException {
+      Selector held = Selector.open();
+      try {
+        for (int i = 0; i < idle + slow; i++) {
+          while (connecting >= AT_ONCE) {
+            look(held);
+          }
+          SocketChannel channel = SocketChannel.open();
+          // Slow ones are spread among the others.
+          boolean talks = slow > 0 && i % ((idle + slow) / slow) == 0;
+          channel.configureBlocking(false).register(held, SelectionKey.OP_CONNECT, talks);
+          channel.connect(target);
+          connecting++;
+        }
+        for (long begun = System.nanoTime(); System.nanoTime() - begun < HELD.toNanos(); ) {
+          look(held);
+        }
+        return opened - ended;
+      } finally {
+        List.copyOf(held.keys()).forEach(key -> Io.quietly(key.channel()::close));
+        held.close();
+      }
+    }
+
+    private void look(Selector held) throws IOException {
+      held.select(this::ready, 100);
+      most = Math.max(most, opened - ended);
+      if (Deadline.secondsSince(spoke) > 1) {
+        spoke = System.nanoTime();
+        talking.removeIf(one -> !Io.quietly(() -> one.write(ByteBuffer.wrap(new byte[] {'P'}))));
+      }
+    }
+
+    private void ready(SelectionKey key) {
+      SocketChannel channel = (SocketChannel) key.channel();
+      boolean connects = key.isConnectable();
+      try {
+        if (connects) {
+          connecting--;
+          channel.finishConnect();
+          opened++;
+          key.interestOps(SelectionKey.OP_READ);
+          if (Boolean.TRUE.equals(key.attachment())) {
+            talking.add(channel);
+          }
+        } else if (channel.read(ByteBuffer.allocate(1024)) < 0) {
+          throw new IOException("hung up");
+        }
+      } catch (IOException gone) {
+        ended += connects ? 0 : 1;
+        Io.quietly(channel::close);
+      }
     }
   }
 }

@@ -25,7 +25,7 @@ public record Attempt(String server, long sent, long done, Outcome outcome) {
     }
   }
 
-  boolean accepted() {
+  public boolean accepted() {
     return outcome == Outcome.ACCEPTED;
   }
 

@@ -3,8 +3,6 @@ package dev.mpp.chaos.check;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * How long two servers accepted writes at the same time, counting only what is certain.
@@ -32,9 +30,8 @@ public final class DualWritable {
   /**
    * @param overlapNanos the definite overlap, at least 1 ms when {@code hits > 0}
    * @param hits accepted writes at one server that lie wholly in a definite span of the other
-   * @param first start of the earliest piece of evidence, for the timeline
    */
-  public record Result(long overlapNanos, int hits, Optional<Long> first) {
+  public record Result(long overlapNanos, int hits) {
 
     /** Rounded up: a violation never shows as 0. */
     public long millis() {
@@ -48,16 +45,12 @@ public final class DualWritable {
    * @param probes the regular ones at each server, in the order they were made
    * @param others accepted writes of other clients at any server
    */
-  static Result measure(List<List<Attempt>> probes, List<Attempt> others) {
-    Result all = new Result(0, 0, Optional.empty());
+  public static Result measure(List<List<Attempt>> probes, List<Attempt> others) {
+    Result all = new Result(0, 0);
     for (int a = 0; a < probes.size(); a++) {
       for (int b = a + 1; b < probes.size(); b++) {
         Result pair = measure(probes.get(a), probes.get(b), others);
-        all =
-            new Result(
-                all.overlapNanos + pair.overlapNanos,
-                all.hits + pair.hits,
-                Stream.concat(all.first.stream(), pair.first.stream()).min(Long::compare));
+        all = new Result(all.overlapNanos + pair.overlapNanos, all.hits + pair.hits);
       }
     }
     return all;
@@ -73,14 +66,10 @@ public final class DualWritable {
     List<Span> spansA = spans(probesA);
     List<Span> spansB = spans(probesB);
     long overlap = 0;
-    long first = Long.MAX_VALUE;
+
     for (Span a : spansA) {
       for (Span b : spansB) {
-        long shared = a.shared(b);
-        overlap += shared;
-        if (shared > 0) {
-          first = Math.min(first, Math.max(a.from(), b.from()));
-        }
+        overlap += a.shared(b);
       }
     }
     String serverA = server(probesA);
@@ -94,16 +83,9 @@ public final class DualWritable {
           write.accepted()
               && ((!write.server().equals(serverA) && inside(write, spansA))
                   || (!write.server().equals(serverB) && inside(write, spansB)));
-      if (hit) {
-        hits++;
-        first = Math.min(first, write.sent());
-      }
+      hits += hit ? 1 : 0;
     }
-    if (hits > 0) {
-      overlap = Math.max(overlap, 1_000_000L);
-    }
-    return new Result(
-        overlap, hits, first == Long.MAX_VALUE ? Optional.empty() : Optional.of(first));
+    return new Result(hits > 0 ? Math.max(overlap, 1_000_000L) : overlap, hits);
   }
 
   private static String server(List<Attempt> probes) {

@@ -1,6 +1,5 @@
 package dev.mpp.chaos.check;
 
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,13 +15,10 @@ public final class ErrantGtids {
   /** Domain and server, {@code 0-1}, to the newest sequence number. */
   static Map<String, Long> parse(String state) {
     Map<String, Long> newest = new HashMap<>();
-    for (String gtid : state.split(",")) {
-      if (!gtid.isBlank()) {
-        int dash = gtid.strip().lastIndexOf('-');
-        newest.merge(
-            gtid.strip().substring(0, dash),
-            Long.parseLong(gtid.strip().substring(dash + 1)),
-            Math::max);
+    for (String gtid : state.replaceAll("\\s", "").split(",")) {
+      if (!gtid.isEmpty()) {
+        int dash = gtid.lastIndexOf('-');
+        newest.merge(gtid.substring(0, dash), Long.parseLong(gtid.substring(dash + 1)), Math::max);
       }
     }
     return newest;
@@ -46,15 +42,10 @@ public final class ErrantGtids {
     }
     Map<String, Long> old = parse(begin);
     Map<String, Long> there = parse(current);
-    List<String> errant = new ArrayList<>();
-    parse(former)
-        .forEach(
-            (source, sequence) -> {
-              if (sequence > old.getOrDefault(source, 0L)
-                  && sequence > there.getOrDefault(source, 0L)) {
-                errant.add(source + "-" + sequence);
-              }
-            });
-    return errant;
+    return parse(former).entrySet().stream()
+        .filter(newest -> newest.getValue() > old.getOrDefault(newest.getKey(), 0L))
+        .filter(newest -> newest.getValue() > there.getOrDefault(newest.getKey(), 0L))
+        .map(newest -> newest.getKey() + "-" + newest.getValue())
+        .toList();
   }
 }

@@ -1,8 +1,8 @@
 package dev.mpp.chaos.check;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /**
  * The figures of one run and what was wrong with it. A figure is empty when it never happened.
@@ -32,10 +32,9 @@ public record Findings(
     return new Findings(never, never, never, 0, 0, 0, 0, List.of(why));
   }
 
-  /** The same with one more violation. */
-  public Findings with(String violation) {
-    List<String> more = new ArrayList<>(violations);
-    more.add(violation);
+  /** The same with more violations. */
+  public Findings with(String... others) {
+    List<String> more = Stream.concat(violations.stream(), Stream.of(others)).toList();
     return new Findings(
         outageMs,
         dnsChangeMs,

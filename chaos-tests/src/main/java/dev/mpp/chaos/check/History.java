@@ -39,7 +39,7 @@ public record History(
   }
 
   /** Of all writers. */
-  List<Ack> allAcks() {
+  public List<Ack> allAcks() {
     return Stream.concat(acks.stream(), localAcks.stream()).toList();
   }
 

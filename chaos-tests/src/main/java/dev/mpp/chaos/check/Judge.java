@@ -1,8 +1,12 @@
 package dev.mpp.chaos.check;
 
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** From a history to a verdict. Pure: the same history gives the same findings. */
@@ -10,20 +14,17 @@ public final class Judge {
   private Judge() {}
 
   public static Findings judge(History history, Expectation expectation) {
-    OptionalLong outage =
-        Outage.longest(history.acks(), history.faultAt()).stream()
-            .mapToLong(gap -> millis(gap.nanos()))
-            .findFirst();
+    OptionalLong outage = outageMillis(history.acks(), history.faultAt());
     OptionalLong newActive = newActive(history, expectation);
     OptionalLong dnsChange = dnsChange(history, expectation);
-    List<Ack> lost = LostRows.find(history.allAcks(), history.present());
+    List<Ack> lost = lost(history.allAcks(), history.present());
     DualWritable.Result dual =
         DualWritable.measure(
             history.servers().stream().map(Watched::probes).toList(),
             history.allAcks().stream().map(Ack::attempt).toList());
     DualWritable.Result flags =
         DualWritable.measure(history.servers().stream().map(Watched::flags).toList(), List.of());
-    int changes = RoleChanges.count(history.probes());
+    int changes = roleChanges(history.probes());
 
     List<String> violations = new ArrayList<>();
     if (history.acks().isEmpty()) {
@@ -40,11 +41,10 @@ public final class Judge {
     if (expectation.flagsCount() && flags.millis() > 0) {
       violations.add("two servers were not read-only for %d ms".formatted(flags.millis()));
     }
-    expectation.roleChanges().stream()
-        .filter(limit -> changes > limit)
-        .forEach(
-            limit ->
-                violations.add("the role changed %d times, allowed: %d".formatted(changes, limit)));
+    int allowed = expectation.roleChanges().orElse(Integer.MAX_VALUE);
+    if (changes > allowed) {
+      violations.add("the role changed %d times, allowed: %d".formatted(changes, allowed));
+    }
     if (expectation.holderStays()) {
       violations.addAll(fenced(history));
     }
@@ -57,14 +57,11 @@ public final class Judge {
     if (dnsChange.isEmpty()) {
       violations.add("DNS never gave the address of the new server");
     }
-    expectation
-        .newActiveWithin()
-        .filter(limit -> newActive.isPresent() && newActive.getAsLong() > limit.toMillis())
-        .ifPresent(
-            limit ->
-                violations.add(
-                    "the new ACTIVE took %d ms, allowed are %d"
-                        .formatted(newActive.getAsLong(), limit.toMillis())));
+    long took = newActive.orElse(0);
+    long limit = expectation.newActiveWithin().map(Duration::toMillis).orElse(Long.MAX_VALUE);
+    if (took > limit) {
+      violations.add("the new ACTIVE took %d ms, allowed are %d".formatted(took, limit));
+    }
     expectation.fencedFrom().ifPresent(from -> violations.addAll(unfenced(history, from)));
     return new Findings(
         outage,
@@ -77,6 +74,41 @@ public final class Judge {
         violations);
   }
 
+  /**
+   * Acknowledged rows that are not there. A row nobody acknowledged may be there or not: that is no
+   * loss.
+   *
+   * @param present every row of this run found at the server that is ACTIVE now
+   */
+  public static List<Ack> lost(List<Ack> acks, Set<Row> present) {
+    return acks.stream().filter(ack -> !present.contains(ack.row())).toList();
+  }
+
+  /**
+   * The longest gap between consecutive acknowledgements, over all writers together, that ended
+   * after the fault. Empty when nothing was acknowledged after it, or nothing before it: then the
+   * gap's start is unknown.
+   */
+  public static OptionalLong outageMillis(List<Ack> acks, long faultAt) {
+    long[] done = acks.stream().mapToLong(Ack::done).sorted().toArray();
+    return IntStream.range(1, done.length)
+        .filter(i -> done[0] <= faultAt && done[i] > faultAt)
+        .mapToLong(i -> millis(done[i] - done[i - 1]))
+        .max();
+  }
+
+  /** One for every accepted probe at another server than the accepted probe before it. */
+  private static int roleChanges(List<Attempt> probes) {
+    List<String> at =
+        probes.stream()
+            .filter(Attempt::accepted)
+            .sorted(Comparator.comparingLong(Attempt::done))
+            .map(Attempt::server)
+            .toList();
+    return (int)
+        IntStream.range(1, at.size()).filter(i -> !at.get(i).equals(at.get(i - 1))).count();
+  }
+
   private static OptionalLong newActive(History history, Expectation expectation) {
     List<Attempt> probes = expectation.takeover() ? history.probesOther() : history.probes();
     return probes.stream()
@@ -86,14 +118,11 @@ public final class Judge {
   }
 
   private static OptionalLong dnsChange(History history, Expectation expectation) {
+    List<String> any = history.servers().stream().map(Watched::server).toList();
+    List<String> others = expectation.takeover() ? List.of() : any;
     return history.sightings().stream()
         .filter(seen -> seen.at() >= history.faultAt())
-        .filter(
-            seen ->
-                seen.answer().equals(history.other())
-                    || (!expectation.takeover()
-                        && history.servers().stream()
-                            .anyMatch(s -> s.server().equals(seen.answer()))))
+        .filter(seen -> seen.answer().equals(history.other()) || others.contains(seen.answer()))
         .mapToLong(seen -> millis(seen.at() - history.faultAt()))
         .min();
   }

@@ -1,11 +1,9 @@
 package dev.mpp.chaos.check;
 
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -27,24 +25,14 @@ public record Takeover(
     OptionalLong readOnlyMs,
     OptionalLong returnedReadOnlyMs) {
 
-  /** Where no role went anywhere. */
-  public static final Takeover NONE =
-      new Takeover(
-          OptionalLong.empty(),
-          OptionalLong.empty(),
-          OptionalLong.empty(),
-          OptionalLong.empty(),
-          OptionalLong.empty());
-
   /**
    * @param mendedAt when the fault was taken back
    */
   public static Takeover measure(History history, long mendedAt) {
     long fault = history.faultAt();
-    List<Long> first = firstAtOther(history);
-    Set<Integer> writers = new HashSet<>();
-    history.acks().forEach(ack -> writers.add(ack.row().writer()));
-    boolean all = first.size() == writers.size();
+    Collection<Long> first = firstAtOther(history);
+    long writers = history.acks().stream().map(ack -> ack.row().writer()).distinct().count();
+    boolean all = first.size() == writers;
     return new Takeover(
         millis(first.stream().min(Long::compare), fault),
         millis(all ? first.stream().max(Long::compare) : Optional.empty(), fault),
@@ -54,13 +42,11 @@ public record Takeover(
   }
 
   /** For each writer that has one: its first acknowledgement at the new server after the fault. */
-  private static List<Long> firstAtOther(History history) {
+  private static Collection<Long> firstAtOther(History history) {
     return history.acks().stream()
         .filter(ack -> ack.server().equals(history.other()) && ack.done() >= history.faultAt())
         .collect(Collectors.toMap(ack -> ack.row().writer(), Ack::done, Math::min))
-        .values()
-        .stream()
-        .toList();
+        .values();
   }
 
   private static Optional<Long> lastAtOld(History history) {

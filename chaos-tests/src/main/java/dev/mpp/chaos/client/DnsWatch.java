@@ -3,30 +3,29 @@ package dev.mpp.chaos.client;
 import dev.mpp.chaos.check.Sighting;
 import dev.mpp.chaos.process.Repeated;
 import java.time.Duration;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentLinkedDeque;
 
 /** Asks one responder every 20 ms and records every answer. */
 public final class DnsWatch implements AutoCloseable {
-  private final ConcurrentLinkedQueue<Sighting> sightings = new ConcurrentLinkedQueue<>();
-  private volatile Optional<Sighting> last = Optional.empty();
+  private final Deque<Sighting> sightings = new ConcurrentLinkedDeque<>();
   private final Repeated loop;
 
   public DnsWatch(Responder responder, String name) {
-    Runnable ask =
-        () -> {
-          String said = responder.ask(name).said();
-          Sighting sighting = new Sighting(responder.address(), said, System.nanoTime());
-          sightings.add(sighting);
-          last = Optional.of(sighting);
-        };
-    this.loop = new Repeated("dns-" + responder.address(), Duration.ofMillis(20), ask);
+    loop =
+        new Repeated("dns-" + responder.address, Duration.ofMillis(20), () -> ask(responder, name));
+  }
+
+  private void ask(Responder responder, String name) {
+    String said = responder.ask(name).said();
+    sightings.add(new Sighting(responder.address, said, System.nanoTime()));
   }
 
   /** What the responder said last. */
   public Optional<Sighting> last() {
-    return last;
+    return Optional.ofNullable(sightings.peekLast());
   }
 
   /** Every answer so far, in order. */

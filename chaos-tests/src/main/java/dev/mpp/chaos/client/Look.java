@@ -2,93 +2,84 @@ package dev.mpp.chaos.client;
 
 import dev.mpp.chaos.check.Row;
 import dev.mpp.chaos.process.Family;
+import dev.mpp.chaos.process.Sql;
+import dev.mpp.chaos.process.Trouble;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
-import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Questions to one server that need no more than the application's account. */
 public record Look(String server, Login login, Family family) {
-  private static final String READ_ONLY = "SELECT @@global.read_only";
 
   /** Empty when the server does not answer. */
   public Optional<Boolean> readOnly() {
-    return ask(READ_ONLY, 1).map("1"::equals);
+    return ask(Sql.READ_ONLY).map(flag -> !Sql.open(flag));
   }
 
   /** Commits here wait for a replica, and one is there to answer. */
   public boolean semiSyncOn() {
-    return ask(family.semiSync("status"), 2).equals(Optional.of("ON"))
-        && ask(family.semiSync("clients"), 2)
-            .filter(clients -> Integer.parseInt(clients) >= 1)
-            .isPresent();
+    return ask(family.semiSync("master_status")).equals(Optional.of("ON"))
+        && ask(family.semiSync("master_clients")).map(Integer::parseInt).orElse(0) >= 1;
   }
 
   /** As the server says it. */
   public Optional<String> version() {
-    return ask("SELECT VERSION()", 1);
+    return ask("SELECT VERSION()");
   }
 
   /** MariaDB: the last transaction in the binary log; MySQL: all that were executed. */
   public Optional<String> position() {
-    return ask(family.position(), 1);
+    return ask(family.position());
   }
 
   /** Everything in this server's binary log; MariaDB: the newest of each domain and server. */
   public Optional<String> binlogState() {
-    return ask(family.binlogState(), 1);
+    return ask(family.binlogState());
   }
 
   /** This server has applied everything up to the position of another one. */
   public boolean reached(String position) {
-    return ask(family.reached(position), 1).equals(Optional.of("0"));
+    return ask(family.reached(position)).equals(Optional.of("0"));
   }
 
-  /** All rows of one run. */
-  public Set<Row> rows(long run) throws SQLException {
+  /**
+   * All rows of one run.
+   *
+   * @throws Trouble with what the server said
+   */
+  public Set<Row> rows(long run) {
     try (Connection connection = login.patient(2_000, 30_000).open(server)) {
       return rows(connection, run);
+    } catch (SQLException e) {
+      throw new Trouble(String.valueOf(e.getMessage()));
     }
   }
 
   /** The same; empty unless the server took writes before and after it was asked. */
-  public Optional<Set<Row>> rowsWhereWritable(long run) throws SQLException {
+  Optional<Set<Row>> rowsWhereWritable(long run) {
     try (Connection connection = login.patient(2_000, 30_000).open(server)) {
-      if (!writable(connection)) {
-        return Optional.empty();
-      }
-      Set<Row> rows = rows(connection, run);
-      return writable(connection) ? Optional.of(rows) : Optional.empty();
+      Set<Row> rows = writable(connection) ? rows(connection, run) : null;
+      return rows != null && writable(connection) ? Optional.of(rows) : Optional.empty();
+    } catch (SQLException wentAway) {
+      return Optional.empty();
     }
   }
 
-  private static boolean writable(Connection connection) throws SQLException {
-    try (Statement statement = connection.createStatement();
-        ResultSet found = statement.executeQuery(READ_ONLY)) {
-      return found.next() && found.getInt(1) == 0;
-    }
+  static boolean writable(Connection connection) throws SQLException {
+    return Sql.ask(connection, Sql.READ_ONLY).filter(Sql::open).isPresent();
   }
 
   private static Set<Row> rows(Connection connection, long run) throws SQLException {
-    Set<Row> rows = new HashSet<>();
-    try (Statement select = connection.createStatement();
-        ResultSet found =
-            select.executeQuery("SELECT writer, seq FROM ledger WHERE run = " + run)) {
-      while (found.next()) {
-        rows.add(new Row(found.getInt(1), found.getLong(2)));
-      }
-    }
-    return rows;
+    return Sql.rows(connection, "SELECT writer, seq FROM ledger WHERE run = " + run).stream()
+        .map(row -> new Row(Integer.parseInt(row.getFirst()), Long.parseLong(row.getLast())))
+        .collect(Collectors.toSet());
   }
 
-  private Optional<String> ask(String query, int column) {
-    try (Connection connection = login.open(server);
-        Statement statement = connection.createStatement();
-        ResultSet found = statement.executeQuery(query)) {
-      return found.next() ? Optional.ofNullable(found.getString(column)) : Optional.empty();
+  private Optional<String> ask(String query) {
+    try (Connection connection = login.open(server)) {
+      return Sql.ask(connection, query);
     } catch (SQLException e) {
       return Optional.empty();
     }

@@ -4,7 +4,6 @@ import dev.mpp.chaos.check.Attempt;
 import dev.mpp.chaos.check.Attempt.Outcome;
 import dev.mpp.chaos.process.Repeated;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -26,7 +25,7 @@ public final class Probe implements AutoCloseable {
   private volatile boolean accepting;
 
   private interface Question {
-    Outcome ask(Statement statement) throws SQLException;
+    Outcome ask(Connection connection) throws SQLException;
   }
 
   private Probe(String name, int millis, String server, Login login, Question question) {
@@ -41,12 +40,13 @@ public final class Probe implements AutoCloseable {
     String insert =
         "INSERT INTO probe (server, n) VALUES ('%s', 1) ON DUPLICATE KEY UPDATE n = n + 1"
             .formatted(server);
-    return new Probe(
-        "probe-",
-        10,
-        server,
-        login,
-        statement -> statement.executeUpdate(insert) > 0 ? Outcome.ACCEPTED : Outcome.UNKNOWN);
+    return new Probe("probe-", 10, server, login, connection -> write(connection, insert));
+  }
+
+  private static Outcome write(Connection connection, String insert) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      return statement.executeUpdate(insert) > 0 ? Outcome.ACCEPTED : Outcome.UNKNOWN;
+    }
   }
 
   /**
@@ -55,16 +55,8 @@ public final class Probe implements AutoCloseable {
    * it.
    */
   public static Probe flag(String server, Login login) {
-    return new Probe(
-        "flag-",
-        20,
-        server,
-        login,
-        statement -> {
-          try (ResultSet found = statement.executeQuery("SELECT @@global.read_only")) {
-            return found.next() && found.getInt(1) != 0 ? Outcome.REFUSED : Outcome.ACCEPTED;
-          }
-        });
+    Question open = connection -> Look.writable(connection) ? Outcome.ACCEPTED : Outcome.REFUSED;
+    return new Probe("flag-", 20, server, login, open);
   }
 
   private void once() {
@@ -75,9 +67,7 @@ public final class Probe implements AutoCloseable {
         connection = Optional.of(login.open(server));
         sent = System.nanoTime();
       }
-      try (Statement statement = connection.get().createStatement()) {
-        outcome = question.ask(statement);
-      }
+      outcome = question.ask(connection.get());
     } catch (SQLException e) {
       outcome = Login.refused(e) ? Outcome.REFUSED : Outcome.UNKNOWN;
       if (outcome == Outcome.UNKNOWN) {

@@ -4,23 +4,17 @@ import dev.mpp.chaos.check.Resolved;
 import dev.mpp.chaos.process.Io;
 import dev.mpp.chaos.process.Repeated;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLongArray;
-import org.xbill.DNS.ARecord;
-import org.xbill.DNS.DClass;
 import org.xbill.DNS.Flags;
 import org.xbill.DNS.Message;
-import org.xbill.DNS.Name;
-import org.xbill.DNS.Rcode;
-import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
@@ -37,29 +31,22 @@ public final class ResolverWatch implements AutoCloseable {
   private static final int LARGEST = 4096;
 
   private final DatagramSocket socket;
-  private final Name name;
-  private final Name zone;
   private final AtomicLongArray asked = new AtomicLongArray(IDS);
-  private final ConcurrentLinkedQueue<Resolved> answers = new ConcurrentLinkedQueue<>();
+  private final Queue<Resolved> answers = new ConcurrentLinkedQueue<>();
   private final Repeated questions;
+  private final Repeated listener;
   private volatile boolean knowsZone;
-  private volatile boolean stopped;
   private int id;
 
   /**
    * @param zone of the name
    */
   public ResolverWatch(int port, String name, String zone) {
-    try {
-      this.name = Name.fromString(name + ".");
-      this.zone = Name.fromString(zone + ".");
-      this.socket = new DatagramSocket(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-      socket.connect(InetAddress.getLoopbackAddress(), port);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    this.questions = new Repeated("resolver-questions", Duration.ofMillis(10), this::ask);
-    Thread.ofPlatform().daemon().name("resolver-answers").start(this::receive);
+    socket = Io.get(() -> new DatagramSocket(0, InetAddress.getLoopbackAddress()));
+    socket.connect(InetAddress.getLoopbackAddress(), port);
+    questions = new Repeated("resolver-questions", Duration.ofMillis(10), () -> ask(name, zone));
+    // Nothing may listen yet: the next question comes in any case.
+    listener = new Repeated("resolver-answers", Duration.ZERO, () -> Io.quietly(this::receive));
   }
 
   /** Every answer about the name so far, as they came. */
@@ -67,7 +54,7 @@ public final class ResolverWatch implements AutoCloseable {
     return List.copyOf(answers);
   }
 
-  private void ask() {
+  private void ask(String name, String zone) {
     if (knowsZone) {
       send(name, Type.A, true);
       send(name, Type.A, false);
@@ -76,57 +63,37 @@ public final class ResolverWatch implements AutoCloseable {
     }
   }
 
-  private void send(Name about, int type, boolean recursion) {
+  private void send(String about, int type, boolean recursion) {
     id = (id + 1) % IDS;
-    Message question = Message.newQuery(Record.newRecord(about, type, DClass.IN));
+    Message question = Responder.question(about, type);
     question.getHeader().setID(id);
     if (!recursion) {
       question.getHeader().unsetFlag(Flags.RD);
     }
     byte[] wire = question.toWire();
     asked.set(id, System.nanoTime());
-    // Nothing may listen yet: the next question comes in any case.
     Io.quietly(() -> socket.send(new DatagramPacket(wire, wire.length)));
   }
 
-  private void receive() {
+  private void receive() throws IOException {
     DatagramPacket packet = new DatagramPacket(new byte[LARGEST], LARGEST);
-    while (!stopped) {
-      try {
-        packet.setLength(LARGEST);
-        socket.receive(packet);
-        long received = System.nanoTime();
-        note(new Message(Arrays.copyOf(packet.getData(), packet.getLength())), received);
-      } catch (IOException e) {
-        // As above.
-      }
+    socket.receive(packet);
+    long received = System.nanoTime();
+    Message message = new Message(Arrays.copyOf(packet.getData(), packet.getLength()));
+    if (message.getQuestion().getType() != Type.NS) {
+      boolean held = !message.getHeader().getFlag(Flags.RD);
+      long sent = asked.get(message.getHeader().getID());
+      Responder.Answer answer = Responder.Answer.of(message);
+      answers.add(new Resolved(held, answer.said(), answer.ttl(), sent, received));
+    } else if (!message.getSection(Section.ANSWER).isEmpty()) {
+      knowsZone = true;
     }
-  }
-
-  private void note(Message answer, long received) {
-    List<Record> records = answer.getSection(Section.ANSWER);
-    if (answer.getQuestion().getType() == Type.NS) {
-      if (!records.isEmpty()) {
-        knowsZone = true;
-      }
-      return;
-    }
-    boolean held = !answer.getHeader().getFlag(Flags.RD);
-    long sent = asked.get(answer.getHeader().getID());
-    for (Record found : records) {
-      if (found instanceof ARecord a) {
-        answers.add(
-            new Resolved(held, a.getAddress().getHostAddress(), a.getTTL(), sent, received));
-        return;
-      }
-    }
-    answers.add(new Resolved(held, Rcode.string(answer.getRcode()), 0, sent, received));
   }
 
   @Override
   public void close() {
-    stopped = true;
     questions.close();
     socket.close();
+    listener.close();
   }
 }

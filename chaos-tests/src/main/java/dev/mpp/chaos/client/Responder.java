@@ -12,7 +12,6 @@ import org.xbill.DNS.Rcode;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.SimpleResolver;
-import org.xbill.DNS.TextParseException;
 import org.xbill.DNS.Type;
 
 /** One DNS server that answers for the global name. Thread-safe. */
@@ -22,7 +21,7 @@ public final class Responder {
     System.setProperty("dnsjava.nio.register_shutdown_hook", "false");
   }
 
-  private final String address;
+  final String address;
   private final SimpleResolver resolver;
 
   public Responder(String address, int port, Duration timeout) {
@@ -32,22 +31,13 @@ public final class Responder {
     resolver.setEDNS(-1);
   }
 
-  public String address() {
-    return address;
-  }
-
   /**
    * @param ip the first A record; empty when there is none
    * @param ttl seconds
    * @param said the address, or what the server said instead
    */
-  public record Answer(Optional<String> ip, long ttl, String said) {}
-
-  /** Asks for the A record, bounded by the time-out given at construction; never throws. */
-  public Answer ask(String name) {
-    try {
-      Record question = Record.newRecord(absolute(name), Type.A, DClass.IN);
-      Message answer = resolver.send(Message.newQuery(question));
+  public record Answer(Optional<String> ip, long ttl, String said) {
+    static Answer of(Message answer) {
       for (Record found : answer.getSection(Section.ANSWER)) {
         if (found instanceof ARecord a) {
           String ip = a.getAddress().getHostAddress();
@@ -55,16 +45,19 @@ public final class Responder {
         }
       }
       return new Answer(Optional.empty(), 0, Rcode.string(answer.getRcode()));
-    } catch (IOException e) {
-      return new Answer(Optional.empty(), 0, "no answer");
     }
   }
 
-  private static Name absolute(String name) {
+  static Message question(String name, int type) {
+    return Message.newQuery(Record.newRecord(Name.fromConstantString(name + "."), type, DClass.IN));
+  }
+
+  /** Asks for the A record, bounded by the time-out given at construction; never throws. */
+  public Answer ask(String name) {
     try {
-      return Name.fromString(name + ".");
-    } catch (TextParseException e) {
-      throw new IllegalArgumentException(name, e);
+      return Answer.of(resolver.send(question(name, Type.A)));
+    } catch (IOException e) {
+      return new Answer(Optional.empty(), 0, "no answer");
     }
   }
 }

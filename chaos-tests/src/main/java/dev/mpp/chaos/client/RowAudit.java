@@ -1,12 +1,12 @@
 package dev.mpp.chaos.client;
 
 import dev.mpp.chaos.check.Ack;
-import dev.mpp.chaos.check.LostRows;
+import dev.mpp.chaos.check.Judge;
 import dev.mpp.chaos.check.Row;
 import dev.mpp.chaos.process.Repeated;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -58,15 +58,10 @@ public final class RowAudit implements AutoCloseable {
       return;
     }
     List<Ack> before = promised.get();
-    try {
-      look.rowsWhereWritable(run)
-          .ifPresent(
-              rows -> {
-                LostRows.find(before, rows).forEach(ack -> missing.add(ack.row()));
-                last = began;
-              });
-    } catch (SQLException e) {
-      // It went away meanwhile.
+    Optional<Set<Row>> rows = look.rowsWhereWritable(run);
+    if (rows.isPresent()) {
+      Judge.lost(before, rows.get()).forEach(ack -> missing.add(ack.row()));
+      last = began;
     }
   }
 

@@ -20,6 +20,7 @@ import java.util.function.Supplier;
  * does not know is never written again and never counted as acknowledged.
  */
 public final class Writer implements AutoCloseable {
+
   private final long run;
   private final int number;
   private final Supplier<Optional<String>> where;
@@ -42,7 +43,7 @@ public final class Writer implements AutoCloseable {
    *
    * @param sent monotonic, before it left the client
    */
-  public record Failed(int writer, String server, long sent, String why) {}
+  public record Failed(long sent, String why) {}
 
   /**
    * @param run distinguishes the rows of this run
@@ -66,7 +67,7 @@ public final class Writer implements AutoCloseable {
     this.stays = stays;
     this.login = login;
     this.random = random;
-    this.pause = pauseMillis * 1_000_000L;
+    pause(pauseMillis);
     this.loop = new Repeated("writer-" + number, Duration.ZERO, this::once, this::giveUp);
   }
 
@@ -135,7 +136,7 @@ public final class Writer implements AutoCloseable {
   private void troubled(long sent, String what) {
     trouble = server + ": " + what;
     lastTrouble = System.nanoTime();
-    failed.add(new Failed(number, server, sent, what));
+    failed.add(new Failed(sent, what));
   }
 
   private void giveUp() {

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
-import java.nio.channels.AsynchronousCloseException;
 import java.nio.channels.Channels;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
@@ -15,6 +14,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Objects;
+import java.util.function.UnaryOperator;
 
 /**
  * The supervisor's ear: one request line per connection on a Unix domain socket, the answer's first
@@ -23,55 +24,43 @@ import java.nio.file.attribute.PosixFilePermissions;
 public final class Control implements AutoCloseable {
   private final ServerSocketChannel server;
 
-  /** What the supervisor does with a request. */
-  interface Handler {
-    /** The text to show; a {@link Trouble} becomes an error. */
-    String handle(String request);
-  }
-
-  Control(Path socket, Handler handler) {
+  /**
+   * @param handler gives the text to show for a request; a {@link Trouble} becomes an error
+   */
+  Control(Path socket, UnaryOperator<String> handler) {
     try {
       Files.deleteIfExists(socket);
       server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
       server.bind(UnixDomainSocketAddress.of(socket));
       Files.setPosixFilePermissions(socket, PosixFilePermissions.fromString("rw-------"));
     } catch (IOException e) {
-      throw new Trouble("cannot open the control socket " + socket + ": " + e, "");
+      throw new Trouble("cannot open the control socket " + socket + ": " + e);
     }
-    Thread.ofPlatform().daemon().name("control").start(() -> accept(handler));
+    Io.aside(() -> accept(handler));
   }
 
-  private void accept(Handler handler) {
-    while (server.isOpen()) {
-      try {
-        SocketChannel client = server.accept();
-        Thread.ofVirtual().start(() -> serve(client, handler));
-      } catch (AsynchronousCloseException e) {
-        return;
-      } catch (IOException e) {
-        // One failed accept; the next may work.
-      }
+  private void accept(UnaryOperator<String> handler) {
+    while (server.isOpen()) { // after one that failed the next may work
+      Io.quietly(() -> serve(server.accept(), handler));
     }
   }
 
-  private static void serve(SocketChannel client, Handler handler) {
+  /** When the other terminal goes away, nobody is left to tell. */
+  private static void serve(SocketChannel client, UnaryOperator<String> handler) {
+    Io.aside(() -> answer(client, handler));
+  }
+
+  private static void answer(SocketChannel client, UnaryOperator<String> handler)
+      throws IOException {
     try (client;
         BufferedReader in = new BufferedReader(Channels.newReader(client, StandardCharsets.UTF_8));
         PrintWriter out = new PrintWriter(Channels.newWriter(client, StandardCharsets.UTF_8))) {
-      String request = in.readLine();
-      if (request == null) {
-        return;
-      }
+      String request = Objects.requireNonNullElse(in.readLine(), "");
       try {
-        String text = handler.handle(request);
-        out.println("ok");
-        out.println(text);
+        out.println("ok\n" + handler.apply(request));
       } catch (RuntimeException e) {
-        out.println("error");
-        out.println(e instanceof Trouble ? e.getMessage() : e.toString());
+        out.println("error\n" + (e instanceof Trouble ? e.getMessage() : e));
       }
-    } catch (IOException e) {
-      // The other terminal went away; nobody is left to tell.
     }
   }
 
@@ -84,7 +73,7 @@ public final class Control implements AutoCloseable {
       String result = in.readLine();
       String text = String.join("\n", in.lines().toList());
       if (!"ok".equals(result)) {
-        throw new Trouble(result == null ? "the demo gave no answer" : text, "");
+        throw new Trouble(result == null ? "the demo gave no answer" : text);
       }
       return text;
     } catch (IOException e) {

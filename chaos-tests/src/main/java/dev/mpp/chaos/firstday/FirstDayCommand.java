@@ -1,20 +1,22 @@
 package dev.mpp.chaos.firstday;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.mpp.chaos.firstday.Judgement.Figure;
+import static dev.mpp.chaos.lab.LabOptions.ANSWER;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mpp.chaos.firstday.Day.Figure;
 import dev.mpp.chaos.lab.LabOptions;
-import dev.mpp.chaos.process.Children;
+import dev.mpp.chaos.lab.Listed;
+import dev.mpp.chaos.lab.Table;
 import dev.mpp.chaos.process.Console;
+import dev.mpp.chaos.process.Deadline;
 import dev.mpp.chaos.process.Folder;
-import dev.mpp.chaos.process.Io;
 import dev.mpp.chaos.process.Machine;
-import dev.mpp.chaos.process.StaleProcesses;
 import dev.mpp.chaos.process.Trouble;
 import dev.mpp.servers.InstalledServer;
-import java.nio.channels.FileLock;
+import java.io.Closeable;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -32,10 +34,9 @@ import picocli.CommandLine.Parameters;
       "Exit status: 0 every case passed, 1 one failed, 2 it could not start."
     })
 public final class FirstDayCommand implements Callable<Integer> {
-  @Parameters(
-      arity = "0..*",
-      paramLabel = "CASE",
-      description = "of those that --list has (default: all)")
+  public static final List<? extends Listed> CASES = Scenario.ALL;
+
+  @Parameters(paramLabel = "CASE", description = "of those that --list has (default: all)")
   private List<String> cases = List.of();
 
   @Option(names = "--list", description = "the cases: what each does, and what must come of it")
@@ -51,7 +52,7 @@ public final class FirstDayCommand implements Callable<Integer> {
       names = "--folder",
       paramLabel = "DIR",
       description = "for servers, logs and evidence (default: .mpp-lab/first-day)")
-  private Path folder = Path.of(System.getProperty("mpp.home", "."), ".mpp-lab", "first-day");
+  private Path folder = Folder.HOME.resolve(".mpp-lab/first-day");
 
   @Option(
       names = "--minutes",
@@ -62,100 +63,67 @@ public final class FirstDayCommand implements Callable<Integer> {
   @Option(names = "--json", description = "one JSON object a case and line on stdout, nothing else")
   private boolean json;
 
-  /**
-   * What came of one case.
-   *
-   * @param server its version
-   */
-  record Outcome(String name, String server, String verdict, long seconds, List<Figure> figures) {
-    boolean passed() {
-      return verdict.equals("pass");
-    }
-
-    String text() {
-      StringBuilder text =
-          new StringBuilder("%s  %s, ".formatted(passed() ? "PASS" : "FAIL", name));
-      text.append("%s, %d s".formatted(server, seconds));
-      figures.forEach(figure -> text.append("\n      ").append(figure));
-      return text.toString();
-    }
-  }
+  private final Console console = new Console();
 
   @Override
-  public Integer call() throws Exception {
+  public Integer call() throws IOException {
     if (list) {
-      Scenario.ALL.forEach(
-          one ->
-              LabOptions.ANSWER.printf(
-                  "%-20s %s%n%21s%s%n", one.label(), one.does(), "", one.expects()));
+      CASES.forEach(one -> ANSWER.println(one.listing()));
       return 0;
     }
-    Scenario[] all = Scenario.ALL.toArray(Scenario[]::new);
-    List<Scenario> chosen =
-        cases.isEmpty()
-            ? Scenario.ALL
-            : cases.stream()
-                .map(label -> Trouble.unlessNamed("case", all, Scenario::label, label))
-                .toList();
-    Machine.check();
-    Folder root = new Folder(folder.toAbsolutePath().normalize());
-    FileLock lock = root.lock("another one", "give this one a --folder of its own");
-    try {
-      StaleProcesses.clean(root.root().resolve("processes"));
-      return runAll(chosen, root.root()) ? 0 : 1;
-    } finally {
-      Io.quietly(lock.channel()::close);
-    }
-  }
-
-  private boolean runAll(List<Scenario> chosen, Path root) throws Exception {
-    Console console = new Console(System.err, false);
-    Children children = new Children(root.resolve("processes"));
+    List<Scenario> chosen = Trouble.unlessNamed("case", Scenario.ALL, Scenario::label, cases);
     List<InstalledServer> all =
         servers.isEmpty()
             ? List.of(Machine.server(Optional.empty()))
             : servers.stream().map(named -> Machine.server(Optional.of(named))).toList();
-    List<Outcome> outcomes = new ArrayList<>();
-    for (InstalledServer server : all) {
-      Stock stock = Stock.of(root, server, children, console);
-      for (Scenario scenario : chosen) {
-        outcomes.add(run(scenario, stock, root, console));
-        Outcome last = outcomes.getLast();
-        LabOptions.ANSWER.println(json ? new ObjectMapper().writeValueAsString(last) : last.text());
-        LabOptions.ANSWER.flush();
+    Folder root = new Folder(folder.toAbsolutePath().normalize());
+    int passed = 0;
+    try (Closeable _ = root.claim("first day", "give this one a --folder of its own", console)) {
+      for (InstalledServer server : all) {
+        for (Scenario scenario : chosen) {
+          passed += play(scenario, server, root.root()) ? 1 : 0;
+        }
       }
     }
-    long passed = outcomes.stream().filter(Outcome::passed).count();
     if (!json) {
-      LabOptions.ANSWER.printf("%d of %d passed%n", passed, outcomes.size());
+      ANSWER.printf("%d of %d passed%n", passed, all.size() * chosen.size());
     }
-    return passed == outcomes.size();
+    return passed == all.size() * chosen.size() ? 0 : 1;
   }
 
-  /** The folder of a case that failed stays, with all logs. */
-  private Outcome run(Scenario scenario, Stock stock, Path root, Console console) {
-    Path own = root.resolve("cases").resolve(scenario.label());
+  /** Says what came of it. The folder of a case that failed stays, with all logs. */
+  private boolean play(Scenario scenario, InstalledServer server, Path root) {
     long begun = System.nanoTime();
-    console.say(scenario.label() + ": " + scenario.does());
+    console.say(scenario.label() + ": " + scenario.text());
+    Day day = new Day(root, scenario.label(), server, Duration.ofMinutes(minutes), console);
     String version;
-    List<Figure> figures;
-    try (Day day = new Day(stock, own, Duration.ofMinutes(minutes), console)) {
+    try (day) {
       try {
         scenario.script().accept(day);
       } catch (Trouble e) {
-        day.judgement().add("the case", String.valueOf(e.getMessage()), false);
+        day.check("the case", String.valueOf(e.getMessage()), false);
       }
-      day.judgement().oneWriter();
-      version = day.version();
-      figures = day.judgement().figures();
+      day.oneWriter();
+      version =
+          Optional.of(day.lab.stage().version()).filter(v -> !v.isEmpty()).orElse(server.version());
     }
-    boolean passed = figures.stream().allMatch(Figure::right);
+    boolean passed = day.figures.stream().allMatch(Figure::right);
     if (passed) {
-      Folder.wipe(own);
+      Folder.wipe(day.folder.root());
     } else {
-      console.say("the logs are in " + own);
+      console.say("the logs are in " + day.folder.root());
     }
-    long seconds = (System.nanoTime() - begun) / 1_000_000_000L;
-    return new Outcome(scenario.label(), version, passed ? "pass" : "fail", seconds, figures);
+    long seconds = Deadline.millisSince(begun) / 1_000;
+    if (json) {
+      ObjectNode line = Table.row("name", scenario.label()).put("server", version);
+      line.put("verdict", passed ? "pass" : "fail").put("seconds", seconds);
+      ANSWER.println(line.putPOJO("figures", day.figures));
+    } else {
+      String verdict = passed ? "PASS" : "FAIL";
+      ANSWER.printf("%s  %s, %s, %d s%n", verdict, scenario.label(), version, seconds);
+      day.figures.forEach(figure -> ANSWER.println("      " + figure));
+    }
+    ANSWER.flush();
+    return passed;
   }
 }

@@ -57,10 +57,7 @@ final class GeneralLog {
     Set<String> sessions = new HashSet<>();
     List<String> changes = new ArrayList<>();
     int statements = 0;
-    try (BufferedReader lines =
-        new BufferedReader(
-            new java.io.InputStreamReader(
-                Files.newInputStream(log), StandardCharsets.ISO_8859_1))) {
+    try (BufferedReader lines = Files.newBufferedReader(log, StandardCharsets.ISO_8859_1)) {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
         if (line.contains(STARTED)) {
           // It counts its sessions anew, those of replication without a line for their beginning.

@@ -1,9 +1,6 @@
 package dev.mpp.chaos.firstday;
 
-import dev.mpp.chaos.process.Trouble;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import dev.mpp.chaos.firstday.Day.Host;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -18,10 +15,6 @@ import java.util.regex.Pattern;
 record Page(List<Block> blocks) {
   private static final Pattern WHERE =
       Pattern.compile("# on (every host|site1|site2|witness)\\b.*");
-
-  Page {
-    blocks = List.copyOf(blocks);
-  }
 
   /**
    * One block.
@@ -40,14 +33,6 @@ record Page(List<Block> blocks) {
               .lines()
               .filter(line -> !line.isBlank() && !line.startsWith("#") && !line.startsWith("--"))
               .count();
-    }
-  }
-
-  static Page read(Path file) {
-    try {
-      return parse(Files.readAllLines(file));
-    } catch (IOException e) {
-      throw new Trouble("cannot read " + file + ": " + e.getMessage(), "");
     }
   }
 
@@ -70,7 +55,7 @@ record Page(List<Block> blocks) {
         heading = line.replaceFirst("#+ ", "");
       }
     }
-    return new Page(blocks);
+    return new Page(List.copyOf(blocks));
   }
 
   private static List<Host> hosts(List<String> lines) {

@@ -1,20 +1,34 @@
 package dev.mpp.chaos.firstday;
 
 import static dev.mpp.chaos.firstday.Day.CLOSED;
+import static dev.mpp.chaos.firstday.Day.Host.SITE1;
+import static dev.mpp.chaos.firstday.Day.Host.SITE2;
+import static dev.mpp.chaos.firstday.Day.Host.WITNESS;
 import static dev.mpp.chaos.firstday.Day.LOGS;
+import static dev.mpp.chaos.firstday.Day.MINUTE;
 import static dev.mpp.chaos.firstday.Day.SOON;
 import static dev.mpp.chaos.firstday.Day.WATCH;
-import static dev.mpp.chaos.firstday.Host.SITE1;
-import static dev.mpp.chaos.firstday.Host.SITE2;
-import static dev.mpp.chaos.firstday.Host.WITNESS;
 
-import dev.mpp.chaos.client.Login;
+import dev.mpp.chaos.firstday.Day.Host;
+import dev.mpp.chaos.lab.Listed;
 import dev.mpp.chaos.process.Daemon;
 import dev.mpp.chaos.process.DatabaseServer;
 import dev.mpp.chaos.process.Deadline;
+import dev.mpp.chaos.process.Family;
+import dev.mpp.chaos.process.Folder;
+import dev.mpp.chaos.process.Forwarder;
+import dev.mpp.chaos.process.Io;
+import dev.mpp.chaos.process.Reachable;
+import dev.mpp.chaos.process.Repeated;
+import dev.mpp.chaos.process.Sql;
+import dev.mpp.chaos.process.Trouble;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -26,13 +40,23 @@ import java.util.function.Consumer;
  * another one takes writes.
  *
  * @param label for the command line
- * @param does what is done
+ * @param text what is done
  * @param expects what must come of it
  * @param script does it, in the words of {@link Day}
  */
-record Scenario(String label, String does, String expects, Consumer<Day> script) {
-  private static final Duration MINUTE = Duration.ofSeconds(60);
+record Scenario(String label, String text, String expects, Consumer<Day> script) implements Listed {
+
   private static final Duration LATER = Duration.ofSeconds(10);
+
+  private static final String LAST_YEAR =
+      """
+      CREATE DATABASE mpp;
+      CREATE TABLE mpp.canary (service VARCHAR(64) NOT NULL PRIMARY KEY,
+        epoch BIGINT UNSIGNED NOT NULL, site VARCHAR(64) NOT NULL,
+        at TIMESTAMP(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6)
+        ON UPDATE CURRENT_TIMESTAMP(6)) ENGINE = InnoDB;
+      INSERT INTO mpp.canary (service, epoch, site) VALUES ('db.example.com', 5000, 'site2');
+      """;
 
   static final List<Scenario> ALL =
       List.of(
@@ -44,29 +68,27 @@ record Scenario(String label, String does, String expects, Consumer<Day> script)
               day -> {
                 // On loopback every replica seems to come from 127.0.0.1, unless it says who it is.
                 day.production(CLOSED, LOGS, "report_host=" + day.replica().address());
-                AdoptPage.play(day);
-                day.judgement().nothingLost();
+                new AdoptPage(day).play();
+                day.nothingLost();
               }),
           new Scenario(
               "observe",
               "MPP only watches, with an account that may look, while servers and nodes die and"
                   + " freeze (--minutes)",
               "it changes nothing, by the servers' general logs, and names each failover",
-              WatchedFaults::play),
+              day -> new WatchedFaults(day).play()),
           new Scenario(
               "unprepared-primary",
               "only the replica is prepared, then MPP is started everywhere, to have a look",
               "nobody is opened, status names the primary; once that is prepared it is ACTIVE",
               day -> {
                 day.production();
-                day.configure();
                 day.prepare(SITE2);
                 day.start(Host.values());
                 day.nothingChanges(WATCH);
-                day.explained(WITNESS, day.net().server(SITE1), "prepare");
+                day.explained(WITNESS, day.named(SITE1), "prepare");
                 day.prepare(SITE1);
-                day.becomesActive(SITE1, SOON);
-                day.judgement().well();
+                day.adopted();
               }),
           new Scenario(
               "stopped-replica",
@@ -75,17 +97,15 @@ record Scenario(String label, String does, String expects, Consumer<Day> script)
               day -> {
                 day.production();
                 day.stopReplica();
-                day.restartServer(SITE2, "skip-slave-start");
-                int before = day.application().acks().size();
-                Deadline.await(MINUTE, () -> day.application().acks().size() >= before + 500);
-                day.configure();
+                day.restartReplica("skip-slave-start");
+                int before = day.load.acks().size();
+                Deadline.await(MINUTE, () -> day.load.acks().size() >= before + 500);
                 day.prepare(SITE1, SITE2);
                 day.start(SITE2, WITNESS);
                 day.nothingChanges(WATCH);
                 day.explained(SITE2, "start MPP at site1");
                 day.start(SITE1);
-                day.becomesActive(SITE1, SOON);
-                day.judgement().well();
+                day.adopted();
               }),
           new Scenario(
               "prepare",
@@ -93,13 +113,12 @@ record Scenario(String label, String does, String expects, Consumer<Day> script)
               "no write fails, from before the preparation until site1 is ACTIVE and after",
               day -> {
                 day.production();
-                day.configure();
                 day.prepare(SITE1, SITE2);
                 day.nothingChanges(Duration.ofSeconds(30));
                 day.start(Host.values());
                 day.becomesActive(SITE1, SOON);
                 day.nothingChanges(LATER);
-                day.judgement().well();
+                day.well();
               }),
           new Scenario(
               "no-replica-updates",
@@ -107,10 +126,10 @@ record Scenario(String label, String does, String expects, Consumer<Day> script)
               "the former primary follows the new one",
               day -> {
                 day.production(CLOSED, "log_slave_updates=OFF");
-                day.restartServer(SITE2, LOGS);
+                day.restartReplica(LOGS);
                 day.managed();
                 day.switchover(SITE2);
-                day.judgement().inStep(SITE2, SITE1);
+                day.inStep(SITE2, SITE1);
               }),
           new Scenario(
               "relay-log-name",
@@ -118,12 +137,10 @@ record Scenario(String label, String does, String expects, Consumer<Day> script)
               "it replicates as before, whatever its relay log is called",
               day -> {
                 day.production();
-                day.configure();
                 day.prepare(SITE1);
-                day.obey(SITE2, day.prepare(SITE2));
+                day.prepareReplicaAndObey();
                 day.start(Host.values());
-                day.becomesActive(SITE1, SOON);
-                day.judgement().well();
+                day.adopted();
               }),
           new Scenario(
               "password-rotation",
@@ -132,12 +149,12 @@ record Scenario(String label, String does, String expects, Consumer<Day> script)
               day -> {
                 day.production();
                 day.managed();
-                day.rotatePassword();
+                rotatePassword(day);
                 int killed =
-                    day.primary().killSessionsOf("mpp") + day.replica().killSessionsOf("mpp");
+                    day.lab.servers().stream().mapToInt(s -> s.killSessionsOf("mpp")).sum();
                 day.say(killed + " sessions of MPP ended");
                 day.nothingChanges(Duration.ofSeconds(30));
-                day.judgement().well();
+                day.well();
               }),
           new Scenario(
               "power-loss",
@@ -146,15 +163,15 @@ record Scenario(String label, String does, String expects, Consumer<Day> script)
               day -> {
                 day.production();
                 day.with("more", "");
-                day.configure();
-                var one = day.prepare(SITE1);
-                day.obey(SITE2, day.prepare(SITE2));
-                day.primary().settings(Arrays.asList(Day.lines(one)));
+                String[] lines = day.prepare(SITE1);
+                day.prepareReplicaAndObey();
+                day.primary().settings(lines);
                 day.start(Host.values());
                 day.becomesActive(SITE1, SOON);
                 day.waitsForReplica(MINUTE);
-                day.powerLoss();
-                day.judgement().nothingLost();
+                day.lab.killAll();
+                Repeated.onBusyMachine(() -> powerReturns(day));
+                day.nothingLost();
               }),
           new Scenario(
               "in-sync",
@@ -164,7 +181,7 @@ record Scenario(String label, String does, String expects, Consumer<Day> script)
                 day.production();
                 day.managed();
                 day.waitsForReplica(Duration.ofSeconds(30));
-                day.judgement().well();
+                day.well();
               }),
           new Scenario(
               "check-of-active",
@@ -174,17 +191,10 @@ record Scenario(String label, String does, String expects, Consumer<Day> script)
                 day.production();
                 day.managed();
                 day.switchover(SITE2);
-                List<String> lines =
-                    day.mysql(SITE2, "check", day.net().server(SITE2))
-                        .text()
-                        .lines()
-                        .filter(line -> line.contains("READ_ONLY_AT_BOOT"))
-                        .toList();
-                day.judgement()
-                    .add(
-                        "mpp mysql check",
-                        "of READ_ONLY_AT_BOOT: " + lines,
-                        lines.stream().noneMatch(line -> line.contains("ERROR")));
+                String said = day.mysql(SITE2, "check", day.named(SITE2)).text();
+                var lines = said.lines().filter(l -> l.contains("READ_ONLY_AT_BOOT")).toList();
+                boolean right = !lines.toString().contains("ERROR");
+                day.check("mpp mysql check", "of READ_ONLY_AT_BOOT: " + lines, right);
               }),
           new Scenario(
               "replica-with-own-rows",
@@ -194,14 +204,13 @@ record Scenario(String label, String does, String expects, Consumer<Day> script)
                 day.production(LOGS);
                 day.replica().run("INSERT INTO demo.ledger (run, writer, seq) VALUES (99, 1, 1)");
                 day.startedInVain();
-                day.explained(SITE1, day.net().server(SITE2), "lacks");
+                day.explained(SITE1, day.named(SITE2), "lacks");
                 day.replica().run("SET GLOBAL read_only = 1");
-                day.takeover(SITE1);
+                takeover(day);
                 day.becomesActive(SITE1, SOON);
-                day.judgement().noWriteFailed();
+                day.noWriteFailed();
                 String merged = count(day.primary(), " WHERE run = 99");
-                day.judgement()
-                    .add("rows of the replica at the primary", merged, merged.equals("0"));
+                day.check("rows of the replica at the primary", merged, merged.equals("0"));
               }),
           new Scenario(
               "two-primaries",
@@ -210,10 +219,10 @@ record Scenario(String label, String does, String expects, Consumer<Day> script)
               day -> {
                 day.production(LOGS);
                 day.forgetSource();
-                day.application().write(2, () -> Optional.of(day.replica().address()));
+                day.write(2, () -> Optional.of(day.replica().address()));
                 day.startedInVain();
-                day.explained(WITNESS, day.net().server(SITE1), day.net().server(SITE2));
-                day.judgement().noWriteFailed();
+                day.explained(WITNESS, day.named(SITE1), day.named(SITE2));
+                day.noWriteFailed();
               }),
           new Scenario(
               "circular",
@@ -224,10 +233,9 @@ record Scenario(String label, String does, String expects, Consumer<Day> script)
                 day.production(LOGS);
                 day.follow(day.primary(), day.replica().address());
                 day.startedInVain();
-                day.explained(SITE1, day.net().server(SITE2), "SET GLOBAL read_only=1");
+                day.explained(SITE1, day.named(SITE2), "SET GLOBAL read_only=1");
                 day.replica().run("SET GLOBAL read_only = 1");
-                day.becomesActive(SITE1, SOON);
-                day.judgement().well();
+                day.adopted();
               }),
           new Scenario(
               "firewall",
@@ -241,17 +249,14 @@ record Scenario(String label, String does, String expects, Consumer<Day> script)
               day -> {
                 day.production();
                 day.forgetSource();
-                day.replica()
-                    .run(
-                        "CREATE DATABASE accounting;\n"
-                            + "CREATE TABLE accounting.entry (id INT PRIMARY KEY)");
+                day.replica().run("CREATE DATABASE accounting");
+                day.replica().run("CREATE TABLE accounting.entry (id INT PRIMARY KEY)");
                 String before = count(day.replica(), "");
                 day.startedInVain();
-                day.explained(WITNESS, day.net().server(SITE2), "lacks");
-                day.judgement().noWriteFailed();
+                day.explained(WITNESS, day.named(SITE2), "lacks");
+                day.noWriteFailed();
                 String after = count(day.replica(), "");
-                day.judgement()
-                    .add("rows at the other server", before + ", " + after, before.equals(after));
+                day.check("rows at the other server", before + ", " + after, before.equals(after));
               }),
           new Scenario(
               "late-member",
@@ -259,14 +264,12 @@ record Scenario(String label, String does, String expects, Consumer<Day> script)
               "nothing changes before; status names site2; then site1 is ACTIVE",
               day -> {
                 day.production();
-                day.configure();
                 day.prepare(SITE1, SITE2);
                 day.start(SITE1, WITNESS);
                 day.nothingChanges(MINUTE);
                 day.explained(SITE1, "start MPP at site2");
                 day.start(SITE2);
-                day.becomesActive(SITE1, SOON);
-                day.judgement().well();
+                day.adopted();
               }),
           new Scenario(
               "primary-dies",
@@ -276,7 +279,6 @@ record Scenario(String label, String does, String expects, Consumer<Day> script)
                 day.production();
                 // What is not replicated yet is there to be lost.
                 day.stopReplica();
-                day.configure();
                 day.prepare(SITE1, SITE2);
                 day.start(SITE2, WITNESS);
                 day.primary().kill();
@@ -284,10 +286,10 @@ record Scenario(String label, String does, String expects, Consumer<Day> script)
                 day.start(SITE1);
                 Deadline.pause(Duration.ofSeconds(90));
                 boolean closed = day.replica().readOnly();
-                day.judgement().add("the replica", closed ? "read-only" : "opened", closed);
+                day.check("the replica", closed ? "read-only" : "opened", closed);
                 day.primary().start();
                 day.becomesActive(SITE1, SOON);
-                day.judgement().inStep(SITE1, SITE2);
+                day.inStep(SITE1, SITE2);
               }),
           new Scenario(
               "nodes-die",
@@ -295,7 +297,6 @@ record Scenario(String label, String does, String expects, Consumer<Day> script)
               "never two writable servers, no row lost, and site1 ACTIVE in the end",
               day -> {
                 day.production();
-                day.configure();
                 day.prepare(SITE1, SITE2);
                 day.start(Host.values());
                 Random random = new Random(4711);
@@ -306,7 +307,7 @@ record Scenario(String label, String does, String expects, Consumer<Day> script)
                   Arrays.stream(Host.values()).map(day::member).forEach(Daemon::start);
                 }
                 day.becomesActive(SITE1, MINUTE);
-                day.judgement().inStep(SITE1, SITE2);
+                day.inStep(SITE1, SITE2);
               }),
           new Scenario(
               "earlier-trial",
@@ -314,20 +315,10 @@ record Scenario(String label, String does, String expects, Consumer<Day> script)
               "site1 is ACTIVE; no write fails",
               day -> {
                 day.production();
-                day.primary()
-                    .run(
-                        """
-                        CREATE DATABASE mpp;
-                        CREATE TABLE mpp.canary (service VARCHAR(64) NOT NULL PRIMARY KEY,
-                          epoch BIGINT UNSIGNED NOT NULL, site VARCHAR(64) NOT NULL,
-                          at TIMESTAMP(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6)
-                          ON UPDATE CURRENT_TIMESTAMP(6)) ENGINE = InnoDB;
-                        INSERT INTO mpp.canary (service, epoch, site)
-                          VALUES ('db.example.com', 5000, 'site2');
-                        """);
+                day.primary().run(LAST_YEAR);
                 day.managed();
                 day.nothingChanges(LATER);
-                day.judgement().well();
+                day.well();
               }),
           new Scenario(
               "priorities",
@@ -339,7 +330,7 @@ record Scenario(String label, String does, String expects, Consumer<Day> script)
                 day.with("priority2", "100");
                 day.managed();
                 day.nothingChanges(WATCH);
-                day.judgement().well();
+                day.well();
               }),
           new Scenario(
               "secondary-runs",
@@ -351,32 +342,27 @@ record Scenario(String label, String does, String expects, Consumer<Day> script)
                     "more", "    rpo: availability\n    node-failback: manual\n    hold-down: 10s");
                 day.with(
                     "pool1",
-                    "primary: %s, secondary: [%s]"
-                        .formatted(day.net().server(SITE2), day.net().server(SITE1)));
-                day.with("pool2", "");
+                    "primary: %s, secondary: [%s]".formatted(day.named(SITE2), day.named(SITE1)));
+                day.with("second", "");
                 day.managed();
                 day.nothingChanges(WATCH);
-                day.judgement().well();
+                day.well();
               }),
           new Scenario(
               "no-scheduler",
               "the primary was started with event_scheduler=DISABLED",
               "nobody is opened or closed; mpp mysql prepare names the setting",
               day -> {
-                day.primary().settings(List.of("event_scheduler=DISABLED"));
+                day.primary().settings("event_scheduler=DISABLED");
                 day.production();
-                day.configure();
-                String said = day.mysql(SITE1, "prepare", day.net().server(SITE1)).text();
-                day.judgement()
-                    .add(
-                        "mpp mysql prepare",
-                        said.lines().findFirst().orElse(""),
-                        said.contains("put event_scheduler=ON into the server's own file"));
+                String said = day.mysql(SITE1, "prepare", day.named(SITE1)).text();
+                boolean named = said.contains("put event_scheduler=ON into the server's own file");
+                day.check("mpp mysql prepare", said.lines().findFirst().orElse(""), named);
                 day.prepare(SITE2);
                 day.start(Host.values());
                 day.nothingChanges(WATCH);
-                day.explained(WITNESS, "mpp mysql prepare " + day.net().server(SITE1));
-                day.judgement().noWriteFailed();
+                day.explained(WITNESS, "mpp mysql prepare " + day.named(SITE1));
+                day.noWriteFailed();
               }),
           new Scenario(
               "open-transaction",
@@ -390,40 +376,88 @@ record Scenario(String label, String does, String expects, Consumer<Day> script)
 
   private static void firewall(Day day) {
     day.production();
-    String outside = day.net().address(11);
-    String named = outside + ":" + Net.PORTS.mysql();
+    String outside = day.net + 11;
+    String named = outside + ":" + Day.PORTS.mysql();
     day.stopReplica();
     day.follow(day.replica(), outside);
     day.with("pool1", "primary: " + named);
-    try (Firewall firewall = day.firewall(outside)) {
-      day.configure();
-      day.prepare(SITE2);
-      day.start(Host.values());
-      day.nothingChanges(WATCH);
-      day.explained(WITNESS, outside, "may take writes");
-      firewall.open();
-      day.prepareNamed(named);
-      day.becomesActive(SITE1, SOON);
-      day.judgement().well();
+    ServerSocket firewall = Io.get(() -> Reachable.listen(outside, Day.PORTS.mysql(), 1));
+    List<Socket> fillers = fill(day.lab.endsWithIt(firewall));
+    day.prepare(SITE2);
+    day.start(Host.values());
+    day.nothingChanges(WATCH);
+    day.explained(WITNESS, outside, "may take writes");
+    // From now on everybody gets through.
+    fillers.forEach(filler -> Io.quietly(filler::close));
+    var primary = Optional.of(new InetSocketAddress(day.primary().address(), Day.PORTS.mysql()));
+    day.lab.endsWithIt(new Forwarder(firewall, () -> primary, Duration.ZERO));
+    day.prepareNamed(named);
+    day.adopted();
+  }
+
+  /**
+   * Has it swallow every packet: the kernel drops the first one of a connection while the queue of
+   * those that nobody has accepted is full.
+   */
+  private static List<Socket> fill(ServerSocket listener) {
+    List<Socket> fillers = new ArrayList<>();
+    while (fillers.size() < 16) {
+      fillers.add(new Socket());
+      if (!Io.quietly(() -> fillers.getLast().connect(listener.getLocalSocketAddress(), 300))) {
+        return fillers;
+      }
     }
+    throw new Trouble("the queue of " + listener + " does not get full");
+  }
+
+  /** Somebody decides what MPP leaves to people, and types the service's name. */
+  private static void takeover(Day day) {
+    String[] order = {"takeover", Day.SERVICE, "--force", "--reason", "this one is right"};
+    day.say(day.member(SITE1).typing(Day.SERVICE + "\n", order));
+  }
+
+  /**
+   * MPP's password, as docs/operate.md says; there is an account for each address it comes from.
+   */
+  private static void rotatePassword(Day day) {
+    String fresh = day.folder.secret("mpp") + "-new";
+    String change =
+        day.primary()
+            .ask(
+                ("SELECT CONCAT('ALTER USER ', GROUP_CONCAT(QUOTE(User), '@', QUOTE(Host),"
+                        + " ' IDENTIFIED BY ', QUOTE('%s'))) FROM mysql.user WHERE User = 'mpp'")
+                    .formatted(fresh))
+            .orElseThrow();
+    if (day.primary().family() == Family.MYSQL) {
+      // A replica that MPP has closed lets nobody change an account: it comes with the log.
+      day.primary().run(change);
+    } else {
+      day.lab.servers().forEach(server -> server.locally(change));
+    }
+    Folder.write(day.folder.resolve("secrets/mpp"), fresh + "\n");
+    day.say("MPP's password changed on both servers and in the file");
+  }
+
+  private static void powerReturns(Day day) {
+    day.lab.heal();
+    day.up(Host.values());
+    day.becomesActive(SITE1, SOON);
   }
 
   private static void openTransaction(Day day) {
     day.production();
-    Login login = day.application().login();
+
     String end = "committed";
-    try (Connection connection = login.open(day.primary().address())) {
+    try (Connection connection = day.login.open(day.primary().address())) {
       connection.setAutoCommit(false);
-      try (var statement = connection.createStatement()) {
-        statement.execute("INSERT INTO ledger (run, writer, seq) VALUES (98, 1, 1)");
-      }
+      Sql.run(connection, "INSERT INTO ledger (run, writer, seq) VALUES (98, 1, 1)");
       day.managed();
       day.nothingChanges(LATER);
       connection.commit();
     } catch (SQLException e) {
       end = String.valueOf(e.getMessage());
     }
-    day.judgement().add("the open transaction", end, end.equals("committed"));
-    day.judgement().well();
+    day.check("the open transaction", end, end.equals("committed"));
+    day.well();
   }
 }

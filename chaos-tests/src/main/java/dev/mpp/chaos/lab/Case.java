@@ -1,27 +1,29 @@
 package dev.mpp.chaos.lab;
 
-import dev.mpp.chaos.check.Expectation;
 import dev.mpp.chaos.lab.Report.Target;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * One thing that is done to a deployment, and what must hold then. In every case: never two
  * writable servers, no acknowledged row lost, everything in step again in the end. Made once, in
  * the list of {@link Cases}, by words that each say what else must hold.
  */
-public final class Case {
+public final class Case implements Listed {
   /** What must come of the role. */
   enum Then {
     /** The other data site takes it. */
-    TAKEOVER("the other site takes writes", true),
+    TAKEOVER("the other site takes writes"),
     /** Another server of the same site takes it. */
-    NEIGHBOUR("its neighbour takes writes", true),
+    NEIGHBOUR("its neighbour takes writes"),
     /** The ACTIVE keeps it, and is never read-only. */
     STAYS("the ACTIVE never fences, no role change"),
     /** The ACTIVE keeps it. */
@@ -35,23 +37,76 @@ public final class Case {
 
     private final String text;
 
-    /** Whether another server has to take writes before anything is mended. */
-    final boolean moves;
-
     Then(String text) {
-      this(text, false);
+      this.text = text;
     }
 
-    Then(String text, boolean moves) {
-      this.text = text;
-      this.moves = moves;
+    /** Whether another server has to take writes before anything is mended. */
+    boolean moves() {
+      return this == TAKEOVER || this == NEIGHBOUR;
     }
   }
 
-  final String label;
-  final String text;
-  final Function<Scene, Injury> injury;
+  /** What is special about a case. */
+  enum Trait {
+    /** It may be one loss too many: then every site has to say which server is to be started. */
+    TOO_MANY,
+    /** It is the standby's server that fails. */
+    AT_STANDBY,
+    /** MPP cannot fence: the old server's dead-man has its budget. */
+    DEAD_MAN,
+    /** A server that was stopped by a signal is writable by its flag when it goes on. */
+    STOPPED,
+    /** First another member than the ACTIVE's is made the leader. */
+    OTHER_LEADER,
+    /** It comes and goes, 2 s each. */
+    FLAPS,
+    /** A standby that is behind is mended by waiting. */
+    MENDED_BY_WAITING,
+    /** Nothing may be left at the former ACTIVE that the new one lacks. */
+    ORDERLY,
+    /** It needs {@link Production#withSmallDisks}. */
+    SMALL_DISKS
+  }
+
+  /**
+   * A case, again and again.
+   *
+   * @param observers who else looks at a run
+   * @param judged whether the bounds over all runs count, which a busy machine does not meet
+   */
+  private record Runs(
+      Case one, Load.Clients clients, Function<Scene, List<Observer>> observers, boolean judged)
+      implements Script {
+    @Override
+    public String label() {
+      return one.label;
+    }
+
+    /** What is done to MPP's own way to its server must not touch the judge. */
+    @Override
+    public boolean fromOutside() {
+      return one.told.isPresent();
+    }
+
+    @Override
+    public List<Target> targets() {
+      return judged ? one.targets : List.of();
+    }
+
+    @Override
+    public Trial trial(Scene scene) {
+      Scene begun = one.has(Trait.OTHER_LEADER) ? scene.withOtherLeader() : scene;
+      return new CaseTrial(begun, one, observers.apply(begun));
+    }
+  }
+
+  private final String label;
+  private final String text;
+  private final Set<Trait> traits = EnumSet.noneOf(Trait.class);
+  private final List<String> promises = new ArrayList<>();
   final List<Target> targets = new ArrayList<>();
+  Function<Scene, Injury> injury = scene -> new Injury("nothing", () -> {});
   Then then = Then.ANY;
   Duration lasts = Duration.ZERO;
   long withinMillis;
@@ -59,23 +114,20 @@ public final class Case {
   long busyMillis;
   OptionalInt changes = OptionalInt.empty();
   Optional<Pattern> told = Optional.empty();
-  boolean deadMan;
-  boolean stopped;
-  boolean otherLeader;
-  boolean flaps;
-  boolean waits;
-  boolean orderly;
-  boolean standby;
-  boolean tooMany;
 
   /**
    * @param label of the command line
    * @param text what is done
    */
-  public Case(String label, String text, Function<Scene, Injury> injury) {
+  public Case(String label, String text) {
     this.label = label;
     this.text = text;
-    this.injury = injury;
+  }
+
+  /** How that is done. */
+  public Case by(Function<Scene, Injury> how) {
+    injury = how;
+    return this;
   }
 
   /**
@@ -84,47 +136,23 @@ public final class Case {
    * @param millis at most until it takes writes; 0: not judged
    */
   Case takeover(long millis) {
-    then = Then.TAKEOVER;
     withinMillis = millis;
-    changes = OptionalInt.of(1);
-    return this;
-  }
-
-  /**
-   * Another server of the ACTIVE site takes the role.
-   *
-   * @param millis at most until it takes writes; 0: not judged
-   */
-  Case neighbour(long millis) {
-    then = Then.NEIGHBOUR;
-    withinMillis = millis;
-    changes = OptionalInt.of(1);
-    return this;
+    return then(Then.TAKEOVER);
   }
 
   /** The ACTIVE notices nothing for so long. */
   Case stays(int seconds) {
-    then = Then.STAYS;
-    return lasts(seconds).changes(0);
+    return then(Then.STAYS).lasts(seconds);
   }
 
-  Case kept() {
-    then = Then.KEPT;
-    return changes(0);
+  /** The role changes once where it moves, and never where it stays. */
+  Case then(Then role) {
+    then = role;
+    withinMillis = role == Then.AS_HIT ? Cases.LEASE : withinMillis;
+    return changes(role.moves() ? 1 : 0);
   }
 
-  Case asHit(int seconds) {
-    then = Then.AS_HIT;
-    withinMillis = Cases.LEASE;
-    return lasts(seconds);
-  }
-
-  Case unnoticed() {
-    then = Then.UNNOTICED;
-    return lasts(10).changes(0);
-  }
-
-  public Case lasts(int seconds) {
+  Case lasts(int seconds) {
     lasts = Duration.ofSeconds(seconds);
     return this;
   }
@@ -138,61 +166,23 @@ public final class Case {
   /** Operators are told of the server, at its site, in these words. */
   Case told(String words) {
     told = Optional.of(Pattern.compile(words));
-    return this;
+    return promises("operators are told: " + words);
   }
 
-  /** It may be one loss too many: then every site has to say which server is to be started. */
-  Case tooMany() {
-    tooMany = true;
-    return this;
-  }
-
-  /** It is the standby's server that fails. */
-  Case atStandby() {
-    standby = true;
-    return this;
-  }
-
-  /** MPP cannot fence: the old server's dead-man has its budget. */
-  Case deadMan() {
-    deadMan = true;
-    return this;
-  }
-
-  /** A server that was stopped by a signal is writable by its flag when it goes on. */
-  Case stopped() {
-    stopped = true;
-    return this;
-  }
-
-  /** First another member than the ACTIVE's is made the leader. */
-  Case otherLeader() {
-    otherLeader = true;
-    return this;
-  }
-
-  /** It comes and goes, 2 s each. */
-  Case flaps() {
-    flaps = true;
-    return this;
-  }
-
-  /** A standby that is behind is mended by waiting. */
-  Case mendedByWaiting() {
-    waits = true;
-    return this;
-  }
-
-  /** Nothing may be left at the former ACTIVE that the new one lacks. */
-  Case orderly() {
-    orderly = true;
-    return this;
+  Case with(Trait trait) {
+    traits.add(trait);
+    return switch (trait) {
+      case TOO_MANY -> promises("until then the status says which server to start");
+      case DEAD_MAN ->
+          promises("the old one is fenced within its dead-man's " + Cases.DEAD_MAN + " ms");
+      default -> this;
+    };
   }
 
   /** No longer without an accepted write. */
   Case pause(long millis) {
     pauseMillis = millis;
-    return this;
+    return promises("writes pause for " + millis + " ms at most");
   }
 
   /** It is mended on a machine with much else to do; so long after that somebody takes writes. */
@@ -204,35 +194,33 @@ public final class Case {
   /** Bounds of a figure over all runs of a campaign. */
   Case target(String figure, long median, long p99) {
     targets.add(new Target(figure, median, p99));
+    return promises(targets.getLast().text());
+  }
+
+  /** For the list only: what else is judged. */
+  public Case promises(String what) {
+    promises.add(what);
     return this;
   }
 
+  boolean has(Trait trait) {
+    return traits.contains(trait);
+  }
+
+  @Override
   public String label() {
     return label;
   }
 
+  @Override
   public String text() {
     return text;
   }
 
-  /** What must come of it, for people. */
+  @Override
   public String expects() {
-    StringBuilder all = new StringBuilder(then.text);
-    if (withinMillis > 0) {
-      all.append(" within %.1f s".formatted(withinMillis / 1e3));
-    }
-    if (deadMan) {
-      all.append("; the old one is fenced within its dead-man's %d ms".formatted(Cases.DEAD_MAN));
-    }
-    if (pauseMillis > 0) {
-      all.append("; writes pause for %d ms at most".formatted(pauseMillis));
-    }
-    if (tooMany) {
-      all.append("; until then the status says which server to start");
-    }
-    told.ifPresent(words -> all.append("; operators are told: ").append(words));
-    targets.forEach(target -> all.append("; ").append(target.text()));
-    return all.toString();
+    String within = withinMillis > 0 ? " within %.1f s".formatted(withinMillis / 1e3) : "";
+    return then.text + within + promises.stream().map("; "::concat).collect(Collectors.joining());
   }
 
   /** The ACTIVE site cannot renew its lease from the fault on, nor give the role up. */
@@ -240,35 +228,26 @@ public final class Case {
     return withinMillis == Cases.LEASE && targets.isEmpty() && then == Then.TAKEOVER;
   }
 
-  Injury injury(Scene scene) {
-    return injury.apply(scene);
-  }
-
-  Then then(Scene scene, Injury made) {
-    return then != Then.AS_HIT
-        ? then
-        : made.severed().contains(scene.active()) ? Then.TAKEOVER : Then.STAYS;
-  }
-
   /**
-   * @param fencedFrom the old ACTIVE must refuse from then on
+   * As a campaign in network namespaces, with all that it has to reach.
+   *
+   * @param writers that follow DNS
+   * @param resolvers whether real ones are in front of the name servers, and judged
    */
-  Expectation expectation(Then now, Optional<Long> fencedFrom) {
-    boolean takeover = now.moves;
-    return new Expectation(
-        takeover,
-        takeover && withinMillis > 0
-            ? Optional.of(Duration.ofMillis(withinMillis))
-            : Optional.empty(),
-        fencedFrom,
-        then == Then.AS_HIT ? OptionalInt.of(takeover ? 1 : 0) : changes,
-        now == Then.STAYS || now == Then.UNNOTICED,
-        !stopped);
+  public Script campaign(int writers, boolean resolvers) {
+    int byName = has(Trait.ORDERLY) ? Math.max(writers, 20) : writers;
+    Load.Clients clients = new Load.Clients(byName, told.isPresent() ? 0 : 1, true);
+    return new Runs(
+        this, clients, resolvers ? s -> List.of(new Resolvers(s)) : this::operators, true);
   }
 
-  /** Operators have to be told: of the server of which site, in which words. */
-  Optional<Observer> operators(Scene scene) {
-    Site victim = standby ? scene.standby() : scene.active();
-    return told.map(words -> new Operators(scene, words, victim));
+  private List<Observer> operators(Scene s) {
+    Site victim = has(Trait.AT_STANDBY) ? s.standby() : s.active();
+    return told.stream().<Observer>map(words -> new Operators(s, words, victim)).toList();
+  }
+
+  /** On any machine: what a campaign has to reach over all its runs is not asked. */
+  public Script tried(Load.Clients clients, Function<Scene, List<Observer>> observers) {
+    return new Runs(this, clients, observers, false);
   }
 }

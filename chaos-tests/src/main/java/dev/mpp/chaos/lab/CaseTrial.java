@@ -9,19 +9,20 @@ import dev.mpp.chaos.check.WritePause;
 import dev.mpp.chaos.client.Look;
 import dev.mpp.chaos.client.Writer;
 import dev.mpp.chaos.lab.Case.Then;
+import dev.mpp.chaos.lab.Case.Trait;
 import dev.mpp.chaos.process.Deadline;
-import dev.mpp.chaos.process.Io;
 import dev.mpp.chaos.process.Place;
 import dev.mpp.chaos.process.Repeated;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.function.ToDoubleFunction;
 
 /** Breaks something, watches, mends, and times the catching-up. */
 final class CaseTrial extends Trial {
@@ -36,10 +37,12 @@ final class CaseTrial extends Trial {
   private static final Duration COMEBACK_LIMIT = Duration.ofSeconds(90);
   private static final Duration FLAP = Duration.ofSeconds(2);
 
+  /** Each writer writes every 30 ms, and on a busy machine less often. */
+  private static final long JUST_NOW = 500_000_000L;
+
   private final Case one;
   private final Injury injury;
   private final Then then;
-  private final List<Observer> observers;
   private final String begin;
   private final long epoch;
   private final long term;
@@ -50,83 +53,73 @@ final class CaseTrial extends Trial {
   CaseTrial(Scene scene, Case one, List<Observer> observers) {
     super(scene, one.label());
     this.one = one;
-    this.observers = observers;
-    this.injury = one.injury(scene);
-    this.then = one.then(scene, injury);
-    this.begin = one.orderly ? state(before) : "";
-    this.epoch = newest(gauges -> gauges.sum("mpp_service_epoch"));
-    this.term = newest(gauges -> gauges.value("mpp_ledger_term", 0));
+    this.observers.addAll(observers);
+    injury = one.injury.apply(scene);
+    Then asHit = injury.severed().contains(scene.active()) ? Then.TAKEOVER : Then.STAYS;
+    then = one.then == Then.AS_HIT ? asHit : one.then;
+    begin = one.has(Trait.ORDERLY) ? state(before) : "";
+    epoch = newest(Gauges::epoch);
+    term = newest(Gauges::term);
     words.put(Run.FAULT, injury.what());
-    lab.console()
-        .say(
-            "ACTIVE is %s, %s leads; next: %s"
-                .formatted(scene.active().label(), scene.leader().label(), injury.what()));
-  }
-
-  @Override
-  public void close() {
-    observers.forEach(Observer::close);
+    String roles = "ACTIVE is %s, %s leads".formatted(scene.active(), scene.leader());
+    lab.console().say(roles + "; next: " + injury.what());
   }
 
   /** Another leader leads for a moment only; resolvers are met with every age of what they keep. */
   @Override
   protected Duration anyPhase() {
-    return one.otherLeader
-        ? Duration.ZERO
-        : observers.isEmpty() ? super.anyPhase() : Duration.ofSeconds(Production.LEASE);
+    Duration usual = observers.isEmpty() ? super.anyPhase() : Duration.ofSeconds(Production.LEASE);
+    return one.has(Trait.OTHER_LEADER) ? Duration.ZERO : usual;
   }
 
   @Override
   protected void play() {
     injury.before().run();
-    long at = timeline.zero(injury.what());
-    if (one.flaps) {
+    long at = zero(injury.what());
+    if (one.has(Trait.FLAPS)) {
       flap(at);
     } else {
       injury.make().run();
-      timeline.add("done: " + injury.what());
+      note("done: " + injury.what());
     }
     observers.forEach(observer -> observer.watch(this, at));
     // Those that are silent for a moment are given up: commits go on without them.
-    Deadline.await(
-        one.lasts.minusNanos(System.nanoTime() - at),
-        LOOK,
-        () -> {
-          givenUp |= load.writable().filter(p -> !load.ask(p, Look::semiSyncOn)).isPresent();
-          return false;
-        });
-    if (then.moves) {
+    do {
+      givenUp |= load.writable().filter(p -> !load.ask(p, Look::semiSyncOn)).isPresent();
+    } while (!Deadline.await(LOOK, () -> System.nanoTime() - at >= one.lasts.toNanos()));
+    if (then.moves()) {
       boolean away = then == Then.TAKEOVER;
-      awaitWriters(
-          TAKEOVER_LIMIT,
-          place -> !place.equals(before) && away != place.site().equals(before.site()),
-          at);
+      Predicate<Place> next = p -> !p.equals(before) && away != p.site().equals(before.site());
+      awaitWriters(TAKEOVER_LIMIT, next, at);
       other = load.writable().orElse(other);
       Deadline.pause(Duration.ofSeconds(1));
       // The old ACTIVE must refuse from here on, also when it is back.
       fencedFrom = untroubled() ? Optional.of(System.nanoTime()) : Optional.empty();
-    } else if (then == Then.STAYS && !one.flaps) {
+    } else if (then == Then.STAYS && !one.has(Trait.FLAPS)) {
       awaitWriters(Duration.ofSeconds(5), ANYBODY, at);
     }
-    if (one.tooMany) {
+    if (one.has(Trait.TOO_MANY)) {
       awaitAdvice(scene.own());
     }
-    AutoCloseable busy = one.busyMillis > 0 ? Repeated.busyMachine() : () -> {};
-    try {
+    if (one.busyMillis > 0) {
+      Repeated.onBusyMachine(this::mend);
+    } else {
       mend();
-      awaitWriters(COMEBACK_LIMIT, ANYBODY, Math.max(at, mendedAt));
-    } finally {
-      Io.quietly(busy::close);
     }
     // What was mended comes back while others still write.
-    Deadline.pause(Duration.ofSeconds(then.moves ? 3 : 1));
+    Deadline.pause(Duration.ofSeconds(then.moves() ? 3 : 1));
     if (then == Then.UNNOTICED) {
       unnoticed(at);
     }
   }
 
+  /** Until a server of these takes writes, and every writer has got on since. */
   private void awaitWriters(Duration limit, Predicate<Place> at, long since) {
-    if (!served(limit, at, since)) {
+    BooleanSupplier served =
+        () ->
+            load.writable().filter(at).isPresent()
+                && load.allAckedSince(Math.max(since, System.nanoTime() - JUST_NOW));
+    if (!Deadline.await(limit, served)) {
       String where = at.equals(ANYBODY) ? "" : ", " + then;
       trouble("the writers did not all get on" + where + ": " + load.complaint());
     }
@@ -135,23 +128,21 @@ final class CaseTrial extends Trial {
   private void awaitAdvice(Lab own) {
     String start = "start the database at " + before.address() + ":";
     Supplier<List<String>> said = () -> own.data().stream().map(own::verdict).toList();
-    if (!Deadline.await(
-        TAKEOVER_LIMIT,
-        LOOK,
-        () ->
-            load.writable().isPresent() || said.get().stream().allMatch(s -> s.contains(start)))) {
+    BooleanSupplier advised =
+        () -> load.writable().isPresent() || said.get().stream().allMatch(s -> s.contains(start));
+    if (!Deadline.await(TAKEOVER_LIMIT, LOOK, advised)) {
       trouble("nobody takes writes, and the status does not say what to start: " + said.get());
     }
-    timeline.add("status: " + said.get().getFirst());
+    note("status: " + said.get().getFirst());
   }
 
   private void flap(long at) {
     while (System.nanoTime() - at < one.lasts.toNanos()) {
       injury.make().run();
-      timeline.add("off");
+      note("off");
       Deadline.pause(FLAP);
       lab.heal();
-      timeline.add("on");
+      note("on");
       Deadline.pause(FLAP);
     }
   }
@@ -161,11 +152,11 @@ final class CaseTrial extends Trial {
     injury.mend().run();
     lab.heal();
     long healedAt = System.nanoTime();
-    timeline.say("mended: " + injury.what());
+    note("mended: " + injury.what());
+    lab.console().say("mended: " + injury.what());
     if (one.busyMillis > 0) {
       awaitWriters(COMEBACK_LIMIT, ANYBODY, healedAt);
-      long back = (System.nanoTime() - healedAt) / 1_000_000;
-      figures.put("backMs", OptionalLong.of(back));
+      long back = timed("backMs", healedAt);
       if (back > one.busyMillis) {
         trouble("writable only %d ms after all processes were up".formatted(back));
       }
@@ -174,18 +165,14 @@ final class CaseTrial extends Trial {
       caughtUp("ledgerCaughtUpMs", healedAt, Gauges::fresh);
       caughtUp("peersHeardMs", healedAt, g -> g.peersHeard() == lab.sites().size() - 1);
     }
+    awaitWriters(COMEBACK_LIMIT, ANYBODY, mendedAt);
   }
 
   /** Of the slowest of the sites. */
-  private void caughtUp(String figure, long since, java.util.function.Predicate<Gauges> condition) {
-    boolean done =
-        Deadline.await(
-            Duration.ofSeconds(30),
-            Duration.ofMillis(50),
-            () ->
-                injury.severed().stream()
-                    .allMatch(site -> lab.gauges(site).filter(condition).isPresent()));
-    long millis = (System.nanoTime() - since) / 1_000_000;
+  private void caughtUp(String figure, long since, Predicate<Gauges> condition) {
+    BooleanSupplier all = () -> injury.severed().stream().allMatch(s -> lab.says(s, condition));
+    boolean done = Deadline.await(Duration.ofSeconds(30), Duration.ofMillis(50), all);
+    long millis = Deadline.millisSince(since);
     figures.put(figure, done ? OptionalLong.of(millis) : OptionalLong.empty());
     // A process that was frozen has more to do than to hear of the others.
     if (!injury.what().startsWith("freeze") && (!done || millis > CAUGHT_UP_MILLIS)) {
@@ -199,7 +186,7 @@ final class CaseTrial extends Trial {
     if (!failed.isEmpty()) {
       trouble(failed.size() + " writes failed, the first: " + failed.getFirst().why());
     }
-    long claims = newest(gauges -> gauges.sum("mpp_service_epoch")) - epoch;
+    long claims = newest(Gauges::epoch) - epoch;
     if (claims != 0) {
       trouble("the role was claimed " + claims + " times meanwhile");
     }
@@ -209,12 +196,10 @@ final class CaseTrial extends Trial {
     }
   }
 
-  private long newest(ToDoubleFunction<Gauges> figure) {
+  private long newest(Function<Gauges, Long> figure) {
     return lab.sites().stream()
-        .flatMap(site -> lab.gauges(site).stream())
-        .mapToLong(gauges -> (long) figure.applyAsDouble(gauges))
-        .max()
-        .orElse(0);
+        .map(s -> lab.gauges(s).map(figure).orElse(0L))
+        .reduce(0L, Math::max);
   }
 
   private String state(Place place) {
@@ -222,30 +207,39 @@ final class CaseTrial extends Trial {
   }
 
   @Override
-  protected boolean mayDiverge() {
-    return !one.waits && then != Then.STAYS && then != Then.UNNOTICED;
-  }
-
-  @Override
   protected void awaitStep() {
     if (lab instanceof Lab own && own.several()) {
-      awaitAllAlike(new Rejoins(own));
+      new Rejoins(own).untilAllAlike(this);
     } else {
-      super.awaitStep();
+      // Nobody waits for a server that may keep writes which nobody acknowledged.
+      boolean mayDiverge = !one.has(Trait.MENDED_BY_WAITING) && !holderStays();
+      if (!Deadline.await(
+          STEP_LIMIT, LOOK, () -> load.inStep() || (mayDiverge && lab.diverged()))) {
+        trouble("the sites did not get in step again: " + load.complaint());
+      }
+      note("in step again");
     }
+  }
+
+  private boolean holderStays() {
+    return then == Then.STAYS || then == Then.UNNOTICED;
   }
 
   @Override
   protected Expectation expectation() {
-    return one.expectation(then, fencedFrom);
+    boolean moves = then.moves();
+    var within = Optional.of(Duration.ofMillis(one.withinMillis)).filter(Duration::isPositive);
+    OptionalInt changes = one.then == Then.AS_HIT ? OptionalInt.of(moves ? 1 : 0) : one.changes;
+    boolean flagsCount = !one.has(Trait.STOPPED);
+    return new Expectation(
+        moves, within.filter(_ -> moves), fencedFrom, changes, holderStays(), flagsCount);
   }
 
   @Override
   protected void report(History history, Findings findings) {
-    boolean moved = then.moves || findings.roleChanges() % 2 == 1;
-    words.put("did", did(history));
-    if (moved) {
-      Takeover takeover = Takeover.measure(history, mendedAt);
+    Takeover takeover = Takeover.measure(history, mendedAt);
+    words.put("did", did(takeover));
+    if (then.moves() || findings.roleChanges() % 2 == 1) {
       figures.put(NEW_ACTIVE, findings.newActiveMs());
       figures.put("dnsChangeMs", findings.dnsChangeMs());
       figures.put("byNameMs", takeover.byNameMs());
@@ -253,10 +247,10 @@ final class CaseTrial extends Trial {
       figures.put("lastWriteMs", takeover.lastWriteMs());
       figures.put("readOnlyMs", takeover.readOnlyMs());
       figures.put("fencedMs", takeover.fencedMs());
-      if (one.stopped) {
+      if (one.has(Trait.STOPPED)) {
         figures.put("returnedReadOnlyMs", takeover.returnedReadOnlyMs());
       }
-      if (one.deadMan) {
+      if (one.has(Trait.DEAD_MAN)) {
         takeover.over(Cases.DEAD_MAN).forEach(this::trouble);
       }
     }
@@ -266,45 +260,33 @@ final class CaseTrial extends Trial {
     if (one.pauseMillis > 0 && pause > one.pauseMillis) {
       trouble("no server took writes for %d ms, allowed are %d".formatted(pause, one.pauseMillis));
     }
-    if (one.orderly) {
+    if (one.has(Trait.ORDERLY)) {
       List<String> errant = ErrantGtids.find(begin, state(before), state(other));
       if (!errant.isEmpty()) {
         trouble("%s has errant transactions: %s".formatted(before.label(), errant));
       }
     }
-    observers.forEach(observer -> observer.judge(this, history));
   }
 
   /** What MPP changed, by the ledger's own numbers and by what the servers say. */
-  private String did(History history) {
+  private String did(Takeover takeover) {
     List<String> all = new ArrayList<>();
-    long roles = newest(gauges -> gauges.sum("mpp_service_epoch")) - epoch;
-    if (roles > 0) {
-      String now = load.writable().map(Place::label).orElse("nobody");
-      all.add(
-          now.equals(before.label())
-              ? "the role given up, and taken again"
-              : "the role: " + before.label() + " to " + now);
-    }
-    if (roles == 0 && load.writable().filter(now -> !now.equals(before)).isPresent()) {
-      all.add("the role: " + before.label() + " to " + load.writable().orElseThrow().label());
-    }
-    boolean fenced = Takeover.measure(history, mendedAt).readOnlyMs().isPresent();
-    if (fenced && all.isEmpty()) {
+    boolean claimed = newest(Gauges::epoch) > epoch;
+    Optional<String> now = load.writable().map(Place::label);
+    if (!now.equals(Optional.of(before.label())) && (claimed || now.isPresent())) {
+      all.add("the role: " + before.label() + " to " + now.orElse("nobody"));
+    } else if (claimed) {
+      all.add("the role given up, and taken again");
+    } else if (takeover.readOnlyMs().isPresent()) {
       all.add("the ACTIVE fenced, and opened again");
     }
     if (givenUp) {
       all.add("standby given up");
     }
-    long elections = newest(gauges -> gauges.value("mpp_ledger_term", 0)) - term;
+    long elections = newest(Gauges::term) - term;
     if (elections > 0) {
       all.add("elections: " + elections);
     }
     return all.isEmpty() ? "no change" : String.join(", ", all);
-  }
-
-  @Override
-  protected void kept(Path folder) {
-    observers.forEach(observer -> observer.keep(folder));
   }
 }

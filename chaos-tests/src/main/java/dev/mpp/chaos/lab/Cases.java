@@ -3,18 +3,32 @@ package dev.mpp.chaos.lab;
 import static dev.mpp.chaos.lab.Part.MYSQL;
 import static dev.mpp.chaos.lab.Part.NODE;
 
+import dev.mpp.chaos.client.Login;
+import dev.mpp.chaos.lab.Case.Then;
+import dev.mpp.chaos.lab.Case.Trait;
+import dev.mpp.chaos.lab.Part.Order;
+import dev.mpp.chaos.process.Child;
+import dev.mpp.chaos.process.DatabaseServer;
 import dev.mpp.chaos.process.Deadline;
+import dev.mpp.chaos.process.Entrance;
+import dev.mpp.chaos.process.Io;
+import dev.mpp.chaos.process.Repeated;
+import dev.mpp.chaos.process.Tool;
 import dev.mpp.chaos.process.Trouble;
+import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
  * Everything that is done to a deployment: a row says what, to whom, and what must come of it. Who
- * adds one needs nothing else.
+ * adds one needs nothing else. The simple injuries are those of {@link Scene}; the others are below
+ * the lists.
  */
 public final class Cases {
   /** Milliseconds until another site takes writes when a lease has to run out: it, and 1.5 s. */
@@ -29,274 +43,195 @@ public final class Cases {
   /** From the last refresh of the dead-man's lock: time-out 2 s, period 1 s, kill budget 1 s. */
   static final long DEAD_MAN = 4_000;
 
+  /** Longer than an orderly end of a server that still has clients. */
+  private static final Duration SHUTDOWN = Duration.ofSeconds(90);
+
   /** Sites that are lost and cut off. */
   public static final List<Case> SITES =
       List.of(
           new Case(
                   "isolate-active",
-                  "the ACTIVE site cut off from everybody; healed after the takeover",
-                  s -> s.isolate(s.active()))
+                  "the ACTIVE site cut off from everybody; healed after the takeover")
+              .by(s -> s.isolate(s.active()))
               .takeover(LEASE),
-          new Case(
-                  "isolate-standby",
-                  "the standby site cut off from everybody for 10 s",
-                  s -> s.isolate(s.standby()))
+          new Case("isolate-standby", "the standby site cut off from everybody for 10 s")
+              .by(s -> s.isolate(s.standby()))
               .stays(10),
-          new Case(
-                  "isolate-witness",
-                  "a witness cut off from everybody for 10 s",
-                  s -> s.isolate(s.witness(s.turn())))
+          new Case("isolate-witness", "a witness cut off from everybody for 10 s")
+              .by(s -> s.isolate(s.witness(s.turn())))
               .stays(10),
           new Case(
                   "isolate-leader",
                   "the leader of the replication, made to be another than the ACTIVE, cut off for"
-                      + " 10 s",
-                  s -> s.isolate(s.leader()))
-              .otherLeader()
+                      + " 10 s")
+              .by(s -> s.isolate(s.leader()))
+              .with(Trait.OTHER_LEADER)
               .stays(10),
           new Case(
                   "partial",
                   "one link cut for 15 s, in turn: between the data sites, ACTIVE to witness,"
-                      + " standby to witness",
-                  s ->
-                      switch (s.turn() % 3) {
-                        case 0 -> s.link(s.active(), s.standby());
-                        case 1 -> s.link(s.active(), s.witness(s.turn() / 3));
-                        default -> s.link(s.standby(), s.witness(s.turn() / 3));
-                      })
+                      + " standby to witness")
+              .by(Cases::oneLink)
               .stays(15),
           new Case(
                   "one-way",
                   "one link deaf in one direction for 15 s, in turn: ACTIVE to standby, back,"
-                      + " ACTIVE to witness, back",
-                  s ->
-                      switch (s.turn() % 4) {
-                        case 0 -> s.deaf(s.active(), s.standby());
-                        case 1 -> s.deaf(s.standby(), s.active());
-                        case 2 -> s.deaf(s.active(), s.witness(s.turn() / 4));
-                        default -> s.deaf(s.witness(s.turn() / 4), s.active());
-                      })
+                      + " ACTIVE to witness, back")
+              .by(Cases::oneDirection)
               .stays(15),
-          new Case(
-                  "flap",
-                  "the ACTIVE site's uplink 2 s off and 2 s on for 2 minutes",
-                  s -> s.isolate(s.active()))
-              .flaps()
+          new Case("flap", "the ACTIVE site's uplink 2 s off and 2 s on for 2 minutes")
+              .by(s -> s.isolate(s.active()))
+              .with(Trait.FLAPS)
               .lasts(120)
               .changes(1),
-          new Case(
-                  "flap-link",
-                  "the link between the data sites 2 s off and 2 s on for 2 minutes",
-                  s -> s.link(s.active(), s.standby()))
-              .flaps()
+          new Case("flap-link", "the link between the data sites 2 s off and 2 s on for 2 minutes")
+              .by(s -> s.link(s.active(), s.standby()))
+              .with(Trait.FLAPS)
               .stays(120),
           new Case(
                   "heal-60s",
                   "a site cut off for 60 s, in turn: witness, standby, ACTIVE; then how soon it has"
-                      + " caught up",
-                  s ->
-                      s.isolate(
-                          List.of(s.witness(s.turn()), s.standby(), s.active()).get(s.turn() % 3)))
-              .asHit(60),
-          new Case(
-                  "kill-active",
-                  "SIGKILL to mysqld and mpp node of the ACTIVE site at once",
-                  s -> s.kill(s.active(), MYSQL, NODE))
+                      + " caught up")
+              .by(s -> s.isolate(s.inTurn(s.witness(s.turn()), s.standby(), s.active())))
+              .then(Then.AS_HIT)
+              .lasts(60),
+          new Case("kill-active", "SIGKILL to mysqld and mpp node of the ACTIVE site at once")
+              .by(s -> s.kill(s.active(), MYSQL, NODE))
               .takeover(LEASE),
-          new Case(
-                  "kill-active-node",
-                  "SIGKILL to the ACTIVE site's mpp node",
-                  s -> s.kill(s.active(), NODE))
-              .deadMan()
+          new Case("kill-active-node", "SIGKILL to the ACTIVE site's mpp node")
+              .by(s -> s.kill(s.active(), NODE))
+              .with(Trait.DEAD_MAN)
               .takeover(LEASE),
-          new Case(
-                  "kill-active-mysql",
-                  "SIGKILL to the ACTIVE site's mysqld",
-                  s -> s.kill(s.active(), MYSQL))
+          new Case("kill-active-mysql", "SIGKILL to the ACTIVE site's mysqld")
+              .by(s -> s.kill(s.active(), MYSQL))
               .takeover(LEASE)
               .target(CaseTrial.NEW_ACTIVE, 700, 1_500),
           new Case(
                   "freeze-active-node",
-                  "SIGSTOP to the ACTIVE site's mpp node; thawed after the takeover",
-                  s -> s.freeze(s.active(), NODE))
-              .deadMan()
+                  "SIGSTOP to the ACTIVE site's mpp node; thawed after the takeover")
+              .by(s -> s.freeze(s.active(), NODE))
+              .with(Trait.DEAD_MAN)
               .takeover(LEASE),
           new Case(
                   "freeze-active-mysql",
-                  "SIGSTOP to the ACTIVE site's mysqld; SIGCONT after the takeover",
-                  s -> s.freeze(s.active(), MYSQL))
-              .stopped()
+                  "SIGSTOP to the ACTIVE site's mysqld; SIGCONT after the takeover")
+              .by(s -> s.freeze(s.active(), MYSQL))
+              .with(Trait.STOPPED)
               .takeover(FROZEN_SERVER),
-          new Case(
-                  "kill-standby",
-                  "SIGKILL to mysqld and mpp node of the standby site, 5 s",
-                  s -> s.kill(s.standby(), MYSQL, NODE))
+          new Case("kill-standby", "SIGKILL to mysqld and mpp node of the standby site, 5 s")
+              .by(s -> s.kill(s.standby(), MYSQL, NODE))
               .stays(5),
-          new Case(
-                  "kill-witness",
-                  "SIGKILL to a witness, 5 s",
-                  s -> s.kill(s.witness(s.turn()), NODE))
+          new Case("kill-witness", "SIGKILL to a witness, 5 s")
+              .by(s -> s.kill(s.witness(s.turn()), NODE))
               .stays(5),
           new Case(
                   "kill-leader",
                   "SIGKILL to the mpp node that leads the replication, made to be another than the"
-                      + " ACTIVE's",
-                  s -> s.kill(s.leader(), NODE))
-              .otherLeader()
+                      + " ACTIVE's")
+              .by(s -> s.kill(s.leader(), NODE))
+              .with(Trait.OTHER_LEADER)
               .stays(5));
 
   /** Ways in which a real server fails. */
   public static final List<Case> FAILURES =
       List.of(
-          new Case("killed", "SIGKILL to mysqld", s -> s.kill(s.active(), MYSQL))
+          new Case("killed", "SIGKILL to mysqld")
+              .by(s -> s.kill(s.active(), MYSQL))
               .told("connection refused|connection lost")
               .takeover(0),
-          new Case("frozen", "SIGSTOP to mysqld", s -> s.freeze(s.active(), MYSQL))
+          new Case("frozen", "SIGSTOP to mysqld")
+              .by(s -> s.freeze(s.active(), MYSQL))
               .told("no answer in time|not greeted in time")
-              .stopped()
+              .with(Trait.STOPPED)
               .takeover(0),
-          new Case("refused", "mysqld shut down by hand", Failures::shutDown)
+          new Case("refused", "mysqld shut down by hand")
+              .by(Cases::shutDown)
               .told("connection refused|shutting down|connection lost")
               .takeover(0),
-          new Case("reset", "every session of MPP reset again and again (RST)", Failures::reset)
+          new Case("reset", "every session of MPP reset again and again (RST)")
+              .by(Cases::reset)
               .told("connection lost"),
-          new Case(
-                  "dropped",
-                  "packets between MPP and its server dropped, nobody else's",
-                  Failures::dropped)
+          new Case("dropped", "packets between MPP and its server dropped, nobody else's")
+              .by(Cases::dropped)
               .told("no answer in time|packets are dropped")
               .takeover(0),
-          new Case(
-                  "exhausted",
-                  "max_connections reached, MPP's sessions live",
-                  s -> Failures.crowd(s, false))
+          new Case("exhausted", "max_connections reached, MPP's sessions live")
+              .by(s -> crowd(s, false))
               .told("connections are exhausted")
-              .kept(),
+              .then(Then.KEPT),
           new Case(
                   "too-many-connections",
-                  "max_connections reached, MPP's sessions killed again and again",
-                  s -> Failures.crowd(s, true))
+                  "max_connections reached, MPP's sessions killed again and again")
+              .by(s -> crowd(s, true))
               .told("too many connections|session was killed|connection lost"),
-          new Case(
-                  "authentication",
-                  "MPP's password changed, its sessions killed",
-                  Failures::lockedOut)
+          new Case("authentication", "MPP's password changed, its sessions killed")
+              .by(Cases::lockedOut)
               .told("authentication failed")
               .takeover(0),
-          new Case("read-only", "SET GLOBAL read_only=1 by hand", Failures::readOnly)
+          new Case("read-only", "SET GLOBAL read_only=1 by hand")
+              .by(Cases::readOnly)
               .told("found read-only"),
-          new Case(
-                  "applier", "the standby's applier crashed (error 1032)", Failures::applierCrashed)
-              .atStandby()
+          new Case("applier", "the standby's applier crashed (error 1032)")
+              .by(Cases::applierCrashed)
+              .with(Trait.AT_STANDBY)
               .told("applier stopped")
-              .kept(),
-          new Case(
-                  "lag",
-                  "the standby's applier blocked by LOCK TABLES",
-                  s -> Failures.held(s, s.standby(), "LOCK TABLES demo.ledger READ"))
-              .atStandby()
+              .then(Then.KEPT),
+          new Case("lag", "the standby's applier blocked by LOCK TABLES")
+              .by(s -> held(s, s.standby(), "LOCK TABLES demo.ledger READ"))
+              .with(Trait.AT_STANDBY)
+              .with(Trait.MENDED_BY_WAITING)
+              .with(Trait.SMALL_DISKS)
               .told("behind its source")
-              .mendedByWaiting()
-              .kept(),
-          new Case("disk-full", "the disk of mysqld full", Failures::diskFull)
+              .then(Then.KEPT),
+          new Case("disk-full", "the disk of mysqld full")
+              .by(Cases::diskFull)
               .told("disk is full")
-              .stopped()
+              .with(Trait.STOPPED)
+              .with(Trait.SMALL_DISKS)
               .takeover(0),
-          new Case(
-                  "stalled",
-                  "FLUSH TABLES WITH READ LOCK held",
-                  s -> Failures.held(s, s.active(), "FLUSH TABLES WITH READ LOCK"))
+          new Case("stalled", "FLUSH TABLES WITH READ LOCK held")
+              .by(s -> held(s, s.active(), "FLUSH TABLES WITH READ LOCK"))
               .told("commits have hung")
-              .kept());
+              .then(Then.KEPT));
 
   /** Several servers at each site. */
   public static final List<Case> SERVERS =
       List.of(
-          new Case(
-                  "neighbour",
-                  "SIGKILL to the ACTIVE server, which has another one beside it",
-                  s -> s.kill(s.active(), MYSQL))
-              .neighbour(0)
+          new Case("neighbour", "SIGKILL to the ACTIVE server, which has another one beside it")
+              .by(s -> s.kill(s.active(), MYSQL))
+              .then(Then.NEIGHBOUR)
               .target(CaseTrial.NEW_ACTIVE, 1_200, 3_000),
           new Case(
                   "neighbour-frozen",
-                  "SIGSTOP to the ACTIVE server; SIGCONT once the one beside it takes writes",
-                  s -> s.freeze(s.active(), MYSQL))
-              .stopped()
-              .neighbour(0),
+                  "SIGSTOP to the ACTIVE server; SIGCONT once the one beside it takes writes")
+              .by(s -> s.freeze(s.active(), MYSQL))
+              .with(Trait.STOPPED)
+              .then(Then.NEIGHBOUR),
           new Case(
                   "acknowledger-killed",
-                  "SIGKILL to the server that acknowledges: another one does",
-                  s ->
-                      new Injury(
-                          "kill who acknowledges",
-                          () -> s.own().acknowledging().orElseThrow().kill()))
+                  "SIGKILL to the server that acknowledges: another one does")
+              .by(s -> new Injury("kill who acknowledges", () -> s.own().acknowledging().kill()))
               .lasts(4)
-              .kept(),
-          new Case(
-                  "site-dark",
-                  "SIGKILL to everything that the ACTIVE site has",
-                  s ->
-                      new Injury(
-                          "kill all of " + s.active().label(), () -> s.own().killSite(s.active())))
+              .then(Then.KEPT),
+          new Case("site-dark", "SIGKILL to everything that the ACTIVE site has")
+              .by(s -> new Injury("kill all of " + s.active(), () -> s.own().killSite(s.active())))
               .takeover(LEASE),
           new Case(
                   "acknowledger-first",
-                  "SIGKILL to the server that acknowledges, and up to 4 s later to the ACTIVE one",
-                  Cases::acknowledgerFirst)
+                  "SIGKILL to the server that acknowledges, and up to 4 s later to the ACTIVE one")
+              .by(Cases::acknowledgerFirst)
               .lasts(8)
-              .tooMany(),
+              .with(Trait.TOO_MANY),
           new Case(
                   "slow-line",
                   "the way to the other site is slower than the writes, for 15 s; then SIGKILL to"
-                      + " everything that the ACTIVE site has",
-                  Cases::slowLine)
+                      + " everything that the ACTIVE site has")
+              .by(Cases::slowLine)
               .takeover(0),
-          new Case(
-                  "all-servers",
-                  "SIGKILL to every server of every site at once",
-                  s -> new Injury("kill every server", s.own()::killServers))
+          new Case("all-servers", "SIGKILL to every server of every site at once")
+              .by(s -> new Injury("kill every server", s.own()::killServers))
               .lasts(3)
-              .tooMany());
-
-  private static Injury acknowledgerFirst(Scene s) {
-    long pause = new Random(s.seed()).nextLong(4_000);
-    return new Injury(
-        "kill who acknowledges, after %d ms the ACTIVE server".formatted(pause),
-        () -> {
-          s.own().acknowledging().orElseThrow().kill();
-          Deadline.pause(Duration.ofMillis(pause));
-          s.lab().order(Part.Order.KILL, MYSQL, s.active());
-        });
-  }
-
-  private static Injury slowLine(Scene s) {
-    Network links = s.own().links();
-    return new Injury(
-        "slow line to %s, then kill all of %s".formatted(s.standby().label(), s.active().label()),
-        List.of(),
-        () -> {
-          links.narrow(s.standby().label(), 256_000);
-          Deadline.pause(Duration.ofSeconds(15));
-        },
-        () -> {
-          s.own().killSite(s.active());
-          s.lab().isolate(s.active()); // its kernel would go on sending for a minute
-        },
-        () -> links.widen(s.standby().label()));
-  }
-
-  /** A planned switchover, and one. */
-  private static final Case SWITCHOVER =
-      new Case(
-              "switchover",
-              "a planned switchover, in which nothing goes wrong",
-              s -> new Injury("switchover", () -> s.own().switchover(s.standby())))
-          .orderly()
-          .takeover(0)
-          .target(CaseTrial.PAUSE, 1_000, 1_000)
-          // With the TTL of DNS, and the end of sessions at the former server.
-          .target(Run.POOLED, 3_000, 3_000);
+              .with(Trait.TOO_MANY));
 
   /**
    * Faults in the middle of a switchover that a witness was asked for: in five runs at the
@@ -313,65 +248,49 @@ public final class Cases {
           meanwhile("cut-source-witness", 5_000, s -> s.link(s.active(), s.witness(0))),
           meanwhile("cut-target-witness", 5_000, s -> s.link(s.standby(), s.witness(0))));
 
-  private static Case meanwhile(
-      String fault, long pause, java.util.function.Function<Scene, Injury> injury) {
-    return new Case(
-            "move-" + fault,
-            fault + " in the middle of a planned switchover, for 10 s",
-            s -> Switchover.meanwhile(s, injury.apply(s)))
-        .lasts(10) // longer than a lease: what lives on one that cannot be renewed is seen to end
-        .changes(2)
-        .pause(pause);
-  }
-
   /** What the demo does by itself: {@code ./mpp demo --script}. */
   public static final List<Case> DEMO =
       List.of(
-          new Case(
-                  "failover",
-                  "SIGKILL to the ACTIVE site's mariadbd",
-                  s -> s.kill(s.active(), MYSQL))
+          new Case("failover", "SIGKILL to the ACTIVE site's mariadbd")
+              .by(s -> s.kill(s.active(), MYSQL))
               .takeover(0),
-          new Case("node-kill", "SIGKILL to the ACTIVE site's MPP", s -> s.kill(s.active(), NODE))
+          new Case("node-kill", "SIGKILL to the ACTIVE site's MPP")
+              .by(s -> s.kill(s.active(), NODE))
               .takeover(LEASE + 500),
-          new Case(
-                  "node-freeze",
-                  "SIGSTOP to the ACTIVE site's MPP; thawed after the takeover",
-                  s -> s.freeze(s.active(), NODE))
+          new Case("node-freeze", "SIGSTOP to the ACTIVE site's MPP; thawed after the takeover")
+              .by(s -> s.freeze(s.active(), NODE))
               .takeover(LEASE + 500),
           new Case(
                   "node-restart",
                   "SIGTERM to the ACTIVE site's MPP, which is started again at once, as systemd"
-                      + " does",
-                  s -> new Injury("restart MPP", () -> s.own().restartNode(s.active())))
-              .unnoticed(),
-          new Case(
-                  "reload",
-                  "100 edits of mpp.yml, good and bad ones, each read anew by a node",
-                  s -> new Injury("100 edits", () -> ConfigEdits.play(s.own(), s.seed(), 100)))
-              .unnoticed(),
-          new Case(
-              "all-kill", "SIGKILL to every process in turn, then to all at once", Cases::inTurn),
+                      + " does")
+              .by(s -> new Injury("restart MPP", () -> s.own().restartNode(s.active())))
+              .then(Then.UNNOTICED)
+              .lasts(10),
+          new Case("reload", "100 edits of mpp.yml, good and bad ones, each read anew by a node")
+              .by(s -> new Injury("100 edits", () -> ConfigEdits.play(s.own(), s.seed(), 100)))
+              .then(Then.UNNOTICED)
+              .lasts(10),
+          new Case("all-kill", "SIGKILL to every process in turn, then to all at once")
+              .by(Cases::everyProcess),
           new Case(
                   "power-loss",
                   "SIGKILL to everything at once; then everything starts together on a busy"
-                      + " machine",
-                  s -> new Injury("power loss", s.own()::killAll, s.own()::startTogether))
+                      + " machine")
+              .by(s -> new Injury("power loss", s.own()::killAll, s.own()::startTogether))
               .busy(15_000),
-          SWITCHOVER);
+          new Case("switchover", "a planned switchover, in which nothing goes wrong")
+              .by(Scene::switchover)
+              .with(Trait.ORDERLY)
+              .takeover(0)
+              .target(CaseTrial.PAUSE, 1_000, 1_000)
+              // With the TTL of DNS, and the end of sessions at the former server.
+              .target(Run.POOLED, 3_000, 3_000));
+
+  /** Random combinations of what people do to replication, and of deaths. */
+  public static final Script BY_HAND = HandTrial.SCRIPT;
 
   private Cases() {}
-
-  private static Injury inTurn(Scene s) {
-    return switch (s.turn() % 6) {
-      case 0 -> s.kill(s.lab().data().getFirst(), MYSQL);
-      case 1 -> s.kill(s.lab().data().getFirst(), NODE);
-      case 2 -> s.kill(s.lab().data().getLast(), MYSQL);
-      case 3 -> s.kill(s.lab().data().getLast(), NODE);
-      case 4 -> s.kill(s.witness(0), NODE);
-      default -> new Injury("kill everything", s.own()::killAll);
-    };
-  }
 
   /** Those of the command line of {@code ./mpp chaos}. */
   public static List<Case> all() {
@@ -391,8 +310,7 @@ public final class Cases {
         case "failures" -> found.addAll(labels.size() > 1 ? List.of() : FAILURES);
         case "switchover-faults" -> found.addAll(SWITCHOVER_FAULTS);
         case "servers" -> found.addAll(SERVERS);
-        default ->
-            found.add(Trouble.unlessNamed("case", all().toArray(Case[]::new), Case::label, label));
+        default -> found.add(Trouble.unlessNamed("case", all(), Case::label, label));
       }
     }
     return found;
@@ -400,56 +318,203 @@ public final class Cases {
 
   /** Of one list. */
   public static Case named(List<Case> among, String label) {
-    return Trouble.unlessNamed("script", among.toArray(Case[]::new), Case::label, label);
+    return Trouble.unlessNamed("script", among, Case::label, label);
   }
 
   /** In turn, on two sites of two servers; none of them ends an MPP. */
-  static List<Case> forHours() {
-    List<String> servers =
-        List.of(
-            "neighbour",
-            "acknowledger-killed",
-            "neighbour-frozen",
-            "all-servers",
-            "acknowledger-first");
-    Stream<Case> sites =
-        Stream.of(
-            new Case(
-                    "cut-off",
-                    "the ACTIVE site cut off",
-                    s ->
-                        new Injury(
-                            "isolate " + s.active().label(), () -> s.lab().isolate(s.active())))
-                .takeover(0),
-            new Case(
-                    "moved",
-                    "a planned switchover",
-                    s -> new Injury("switchover", () -> s.own().switchover(s.standby())))
-                .takeover(0));
-    return Stream.concat(named(servers).stream(), sites).toList();
-  }
-
-  /** Random combinations of what people do to replication, and of deaths. */
-  public static final Script BY_HAND = HandTrial.SCRIPT;
-
-  /**
-   * In network namespaces.
-   *
-   * @param writers that follow DNS
-   * @param resolvers whether real ones are in front of the name servers, and judged
-   */
-  public static Script runs(Case one, int writers, boolean resolvers) {
-    int byName = one.orderly ? Math.max(writers, 20) : writers;
-    int beside = one.told.isPresent() ? 0 : 1;
-    return new CaseRuns(
-        one,
-        new Load.Clients(byName, beside, true),
-        scene -> resolvers ? List.of(new Resolvers(scene)) : one.operators(scene).stream().toList(),
-        true,
-        false);
+  public static List<Case> forHours() {
+    List<Case> all = named(List.of("neighbour", "acknowledger-killed", "neighbour-frozen"));
+    all.addAll(named(List.of("all-servers", "acknowledger-first")));
+    all.add(
+        new Case("cut-off", "the ACTIVE site cut off")
+            .by(s -> new Injury("isolate " + s.active(), () -> s.lab().isolate(s.active())))
+            .takeover(0));
+    all.add(new Case("moved", "a planned switchover").by(Scene::switchover).takeover(0));
+    return all;
   }
 
   public static boolean needSmallDisks(List<Case> cases) {
-    return cases.stream().anyMatch(one -> Arrays.asList("disk-full", "lag").contains(one.label()));
+    return cases.stream().anyMatch(one -> one.has(Trait.SMALL_DISKS));
+  }
+
+  private static Case meanwhile(String fault, long pause, Function<Scene, Injury> injury) {
+    return new Case("move-" + fault, fault + " in the middle of a planned switchover, for 10 s")
+        .by(s -> Switchover.meanwhile(s, injury.apply(s)))
+        .lasts(10) // longer than a lease: what lives on one that cannot be renewed is seen to end
+        .changes(2)
+        .pause(pause);
+  }
+
+  private static Injury oneLink(Scene s) {
+    Site witness = s.witness(s.turn() / 3);
+    return s.inTurn(
+        s.link(s.active(), s.standby()), s.link(s.active(), witness), s.link(s.standby(), witness));
+  }
+
+  private static Injury oneDirection(Scene s) {
+    Site other = s.turn() % 4 < 2 ? s.standby() : s.witness(s.turn() / 4);
+    return s.inTurn(s.deaf(s.active(), other), s.deaf(other, s.active()));
+  }
+
+  private static Injury everyProcess(Scene s) {
+    return switch (s.turn() % 6) {
+      case 0, 1 -> s.kill(s.lab().data().getFirst(), s.inTurn(MYSQL, NODE));
+      case 2, 3 -> s.kill(s.lab().data().getLast(), s.inTurn(MYSQL, NODE));
+      case 4 -> s.kill(s.witness(0), NODE);
+      default -> new Injury("kill everything", s.own()::killAll);
+    };
+  }
+
+  private static Injury acknowledgerFirst(Scene s) {
+    long pause = new Random(s.seed()).nextLong(4_000);
+    return new Injury(
+        "kill who acknowledges, after %d ms the ACTIVE server".formatted(pause),
+        () -> {
+          s.own().acknowledging().kill();
+          Deadline.pause(Duration.ofMillis(pause));
+          s.lab().order(Order.KILL, MYSQL, s.active());
+        });
+  }
+
+  private static Injury slowLine(Scene s) {
+    Network links = s.own().links();
+    return new Injury(
+        "slow line to %s, then kill all of %s".formatted(s.standby(), s.active()),
+        List.of(),
+        () -> {
+          links.narrow(s.standby().label(), 256_000);
+          Deadline.pause(Duration.ofSeconds(15));
+        },
+        () -> {
+          s.own().killSite(s.active());
+          s.lab().isolate(s.active()); // its kernel would go on sending for a minute
+        },
+        () -> links.widen(s.standby().label()));
+  }
+
+  private static Injury shutDown(Scene s) {
+    Child server = s.server().running().orElseThrow();
+    Runnable stop = () -> server.stop(SHUTDOWN);
+    return Injury.until("shutdown of " + s.active(), () -> CompletableFuture.runAsync(stop)::join);
+  }
+
+  /**
+   * The kernel of the server's host ends the connections with RST (ss(8), --kill), faster than a
+   * session is of use; one reset alone is mended within the same poll, and nobody is told.
+   */
+  private static Injury reset(Scene s) {
+    String[] words =
+        "ss -K state established src %1$s:%2$d dst %1$s"
+            .formatted(s.active().address(), Ports.USUAL.mysql())
+            .split(" ");
+    Entrance there = s.own().place(s.active()).entrance();
+    return Injury.again("resets at " + s.active(), 20, () -> Tool.ask(there, words));
+  }
+
+  /**
+   * What comes from the site's own address is dropped before the server sees it, without a word
+   * (ip-xfrm(8), action block). The loopback device is exempt from policies until told.
+   */
+  private static Injury dropped(Scene s) {
+    Namespace site = s.own().links().namespace(s.active().label());
+    String policy =
+        "dir in src %1$s/32 dst %1$s/32 proto tcp dport %2$d"
+            .formatted(s.active().address(), Ports.USUAL.mysql());
+    return new Injury(
+        "packets dropped at " + s.active(),
+        () -> {
+          site.set("0", "conf/all/disable_policy", "conf/lo/disable_policy");
+          site.ip("xfrm policy add " + policy + " action block");
+        },
+        () -> site.ip("xfrm policy delete " + policy));
+  }
+
+  /**
+   * Clients that take every connection a server has and, if wanted, those of MPP: its sessions are
+   * killed again and again, and what becomes free is taken at once.
+   */
+  private static Injury crowd(Scene s, boolean hunting) {
+    DatabaseServer server = s.server();
+    Login login = s.lab().stage().login();
+    List<Connection> taken = new CopyOnWriteArrayList<>();
+    List<Repeated> open = new ArrayList<>();
+    Runnable all =
+        () -> {
+          while (Io.quietly(() -> taken.add(login.open(server.address())))) {
+            // As many as it has.
+          }
+        };
+    return new Injury(
+        "no connections left at " + s.active(),
+        () -> {
+          all.run();
+          open.add(new Repeated("crowd", Duration.ofMillis(5), all));
+          if (hunting) { // not faster: else they are only ever met while they log in
+            Runnable hunt = () -> server.killSessionsOf("mpp");
+            open.add(new Repeated("hunt", Duration.ofMillis(100), hunt));
+          }
+        },
+        () -> {
+          open.forEach(Repeated::close);
+          taken.forEach(Login::abandon);
+        });
+  }
+
+  private static Injury lockedOut(Scene s) {
+    DatabaseServer server = s.server();
+    String change = "ALTER USER 'mpp'@'%%' IDENTIFIED BY '%s';";
+    return new Injury(
+        "another password at " + s.active(),
+        () -> {
+          server.locally(change.formatted("changed by somebody"));
+          server.killSessionsOf("mpp");
+        },
+        () -> server.locally(change.formatted(server.secret("mpp"))));
+  }
+
+  private static Injury readOnly(Scene s) {
+    DatabaseServer server = s.server();
+    String flag = server.family().pick("read_only", "super_read_only");
+    return new Injury(flag + " at " + s.active(), () -> server.run("SET GLOBAL " + flag + " = 1;"));
+  }
+
+  /** A change of a row that only the ACTIVE server has; the standby gets new data afterwards. */
+  private static Injury applierCrashed(Scene s) {
+    String sql =
+        """
+        SET SESSION sql_log_bin = 0;
+        INSERT INTO demo.probe (server, n) VALUES ('only here', 1);
+        SET SESSION sql_log_bin = 1;
+        DELETE FROM demo.probe WHERE server = 'only here';
+        """;
+    String what = "a row that only " + s.active() + " has is deleted";
+    return new Injury(what, () -> s.server().run(sql));
+  }
+
+  /** Until the session ends. */
+  private static Injury held(Scene s, Site site, String lock) {
+    return Injury.until(
+        lock + " at " + site,
+        () -> {
+          Connection session = s.own().server(site).holding(lock);
+          return () -> Login.abandon(session);
+        });
+  }
+
+  /**
+   * Mended as operators do: space is made, and the server started again, which otherwise hangs for
+   * minutes among the sessions that piled up; MariaDB may also have ended by itself, in a rollback
+   * that needed space.
+   */
+  private static Injury diskFull(Scene s) {
+    SmallDisk disk = s.own().disk(s.active());
+    return new Injury(
+        "disk full at " + s.active(),
+        disk::fill,
+        () -> {
+          disk.mend();
+          Io.quietly(() -> s.lab().order(Order.KILL, MYSQL, s.active()));
+          s.own().start(MYSQL, s.active());
+        });
   }
 }

@@ -6,13 +6,14 @@ import dev.mpp.chaos.process.Trouble;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
  * Two sites with a server each, and one to five witnesses, that can be broken: processes on
  * loopback, in network namespaces, or containers. Thread-safe.
  */
-public interface Deployment {
+public interface Deployment extends AutoCloseable {
   Console console();
 
   List<Site> sites();
@@ -28,12 +29,13 @@ public interface Deployment {
 
   /** The site reaches none of the others, nor they it. */
   default void isolate(Site site) {
-    for (Site other : sites()) {
-      if (!other.equals(site)) {
-        cut(site, other);
-        cut(other, site);
-      }
-    }
+    sites().stream().filter(other -> !other.equals(site)).forEach(other -> sever(site, other));
+  }
+
+  /** Both ways. */
+  default void sever(Site a, Site b) {
+    cut(a, b);
+    cut(b, a);
   }
 
   /** Whatever was cut, frozen or killed runs again. What ended by itself is left as it is. */
@@ -55,12 +57,21 @@ public interface Deployment {
   /** For logs, and what is kept of failed runs. */
   Path folder();
 
-  /** Logs and journals, below that one. */
+  /** Logs and journals, below that one; some may not be there. */
   List<Path> logs();
+
+  /** Ends everything. */
+  @Override
+  void close();
+
+  /** Its node answers, and that. */
+  default boolean says(Site site, Predicate<Gauges> what) {
+    return gauges(site).filter(what).isPresent();
+  }
 
   /** The sites with a server. */
   default List<Site> data() {
-    return Site.withServers(sites()).toList();
+    return sites().stream().filter(site -> !site.witness()).toList();
   }
 
   /** The other site with a server; of several the first or the last. */
@@ -69,14 +80,12 @@ public interface Deployment {
   }
 
   default Site named(String label) {
-    return Trouble.unlessNamed("site", sites().toArray(Site[]::new), Site::label, label);
+    return Trouble.unlessNamed("site", sites(), Site::label, label);
   }
 
   /** The site that has the role, and whose server takes writes. */
   default Optional<Site> active() {
-    return data().stream()
-        .filter(site -> gauges(site).filter(Gauges::active).isPresent())
-        .findFirst();
+    return data().stream().filter(site -> says(site, Gauges::active)).findFirst();
   }
 
   /** Every node is at the head of the ledger, hears all others, and they name one leader. */
@@ -92,21 +101,16 @@ public interface Deployment {
     return gauges.fresh() && gauges.peersHeard() == sites().size() - 1;
   }
 
-  /** This site could take the role over now, by its own word; false for the one that has it. */
-  default boolean eligible(Site site) {
-    return gauges(site).filter(Gauges::eligible).isPresent();
-  }
-
   /** What its nodes say is missing until a failover loses nothing; empty: it may begin. */
   default Optional<String> missing() {
-    return leader().isPresent() && data().stream().anyMatch(this::eligible)
+    return leader().isPresent() && data().stream().anyMatch(s -> says(s, Gauges::eligible))
         ? Optional.empty()
         : Optional.of(describe());
   }
 
   /** A server kept writes that nobody acknowledged, by the word of its own node. */
   default boolean diverged() {
-    return data().stream().anyMatch(site -> gauges(site).filter(Gauges::diverged).isPresent());
+    return data().stream().anyMatch(site -> says(site, gauges -> gauges.diverged("")));
   }
 
   /** For a message. */

@@ -2,7 +2,6 @@ package dev.mpp.chaos.lab;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -26,8 +25,7 @@ public record Gauges(Map<String, Double> samples) {
 
   static Optional<String> page(String address, int port, String path) {
     try {
-      URI uri = URI.create("http://" + address + ":" + port + path);
-      HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();
+      var connection = URI.create("http://" + address + ":" + port + path).toURL().openConnection();
       connection.setConnectTimeout(TIMEOUT_MILLIS);
       connection.setReadTimeout(TIMEOUT_MILLIS);
       try (InputStream in = connection.getInputStream()) {
@@ -49,8 +47,14 @@ public record Gauges(Map<String, Double> samples) {
     return new Gauges(samples);
   }
 
-  public double value(String name, double otherwise) {
-    return samples.getOrDefault(name, otherwise);
+  /** Of the role: it rises with each claim. */
+  long epoch() {
+    return (long) sum("mpp_service_epoch");
+  }
+
+  /** Of the ledger: it rises with each election. */
+  long term() {
+    return samples.getOrDefault("mpp_ledger_term", 0.0).longValue();
   }
 
   private DoubleStream all(String name) {
@@ -75,7 +79,7 @@ public record Gauges(Map<String, Double> samples) {
 
   /** Seconds that the ledger replica may be behind; a day when it never was at the head. */
   double ledgerAge() {
-    return value("mpp_ledger_age_seconds", 86_400);
+    return samples.getOrDefault("mpp_ledger_age_seconds", 86_400.0);
   }
 
   /**
@@ -102,24 +106,16 @@ public record Gauges(Map<String, Double> samples) {
     return sum("mpp_service_holding") == 0 && sum("mpp_pool_eligible") == 1;
   }
 
-  /** The site's node found one of its servers diverged, and leaves it to the operator. */
-  boolean diverged() {
-    return diverged("");
-  }
-
   /**
-   * The same of one server.
+   * The site's node found a server diverged, and leaves it to the operator.
    *
    * @param address empty: any of them
    */
   boolean diverged(String address) {
-    return samples.entrySet().stream()
-        .anyMatch(
-            sample ->
-                sample.getKey().startsWith("mpp_node_state{")
-                    && sample.getKey().contains(address.isEmpty() ? "" : '"' + address + ":")
-                    && sample.getKey().contains("state=\"FAILED_ONLINE\"")
-                    && sample.getValue() == 1);
+    return samples.keySet().stream()
+        .filter(key -> key.startsWith("mpp_node_state{") && key.contains("state=\"FAILED_ONLINE\""))
+        .filter(key -> address.isEmpty() || key.contains('"' + address + ":"))
+        .anyMatch(key -> samples.getOrDefault(key, 0.0) == 1);
   }
 
   String text() {

@@ -7,84 +7,52 @@ import java.util.Locale;
 
 /**
  * What people, and their scripts, do to the replication of a server in good faith: to repair it, to
- * look at it, to make room. Nothing by which somebody gives rows up knowingly.
+ * look at it, to make room. Nothing by which somebody gives rows up knowingly. The statements are
+ * MariaDB's, and MySQL's where those differ by more than {@link Family#spell} knows; empty: it
+ * cannot be done there.
  */
 enum Hand {
-  RESTART(Kind.TRACELESS, "STOP SLAVE; START SLAVE;", "STOP REPLICA; START REPLICA;"),
-  START(Kind.TRACELESS, "START SLAVE;", "START REPLICA;"),
-  STOP(Kind.TRACELESS, "STOP SLAVE;", "STOP REPLICA;"),
-  RECEIVER(
-      Kind.TRACELESS,
-      "STOP SLAVE IO_THREAD; START SLAVE IO_THREAD;",
-      "STOP REPLICA IO_THREAD; START REPLICA IO_THREAD;"),
-  APPLIER(
-      Kind.TRACELESS,
-      "STOP SLAVE SQL_THREAD; START SLAVE SQL_THREAD;",
-      "STOP REPLICA SQL_THREAD; START REPLICA SQL_THREAD;"),
-  RECEIVER_OFF(Kind.TRACELESS, "STOP SLAVE IO_THREAD;", "STOP REPLICA IO_THREAD;"),
-  APPLIER_OFF(Kind.TRACELESS, "STOP SLAVE SQL_THREAD;", "STOP REPLICA SQL_THREAD;"),
-  RESET(
-      Kind.TRACELESS,
-      "STOP SLAVE; RESET SLAVE; START SLAVE;",
-      "STOP REPLICA; RESET REPLICA; START REPLICA;"),
-  CONFIGURE(
-      Kind.TRACELESS,
-      "STOP SLAVE; CHANGE MASTER TO MASTER_CONNECT_RETRY = 2; START SLAVE;",
-      "STOP REPLICA; CHANGE REPLICATION SOURCE TO SOURCE_CONNECT_RETRY = 2; START REPLICA;"),
-  POSITION(
-      Kind.LEAVES_OUT, "STOP SLAVE; SET GLOBAL gtid_slave_pos = '${position}'; START SLAVE;", ""),
-  SKIP(Kind.LEAVES_OUT, "STOP SLAVE; SET GLOBAL sql_slave_skip_counter = 1; START SLAVE;", ""),
+  RESTART(Kind.TRACELESS, "STOP SLAVE; START SLAVE;"),
+  START(Kind.TRACELESS, "START SLAVE;"),
+  STOP(Kind.TRACELESS, "STOP SLAVE;"),
+  RECEIVER(Kind.TRACELESS, "STOP SLAVE IO_THREAD; START SLAVE IO_THREAD;"),
+  APPLIER(Kind.TRACELESS, "STOP SLAVE SQL_THREAD; START SLAVE SQL_THREAD;"),
+  RECEIVER_OFF(Kind.TRACELESS, "STOP SLAVE IO_THREAD;"),
+  APPLIER_OFF(Kind.TRACELESS, "STOP SLAVE SQL_THREAD;"),
+  RESET(Kind.TRACELESS, "STOP SLAVE; RESET SLAVE; START SLAVE;"),
+  CONFIGURE(Kind.TRACELESS, stopped("CHANGE MASTER TO MASTER_CONNECT_RETRY = 2")),
+  POSITION(Kind.LEAVES_OUT, stopped("SET GLOBAL gtid_slave_pos = '${position}'"), ""),
+  SKIP(Kind.LEAVES_OUT, stopped("SET GLOBAL sql_slave_skip_counter = 1"), ""),
   IGNORE_TABLE(
       Kind.LEAVES_OUT,
-      "STOP SLAVE; SET GLOBAL replicate_ignore_table = 'demo.ledger'; START SLAVE;",
-      "STOP REPLICA SQL_THREAD; CHANGE REPLICATION FILTER REPLICATE_IGNORE_TABLE = (demo.ledger);"
-          + " START REPLICA SQL_THREAD;"),
+      stopped("SET GLOBAL replicate_ignore_table = 'demo.ledger'"),
+      applierStopped("CHANGE REPLICATION FILTER REPLICATE_IGNORE_TABLE = (demo.ledger)")),
   IGNORE_SCHEMA(
       Kind.LEAVES_OUT,
-      "STOP SLAVE; SET GLOBAL replicate_wild_ignore_table = 'demo.l%'; START SLAVE;",
-      "STOP REPLICA SQL_THREAD; CHANGE REPLICATION FILTER REPLICATE_WILD_IGNORE_TABLE ="
-          + " ('demo.l%'); START REPLICA SQL_THREAD;"),
-  IGNORE_DOMAIN(
-      Kind.LEAVES_OUT, "STOP SLAVE; CHANGE MASTER TO IGNORE_DOMAIN_IDS = (0); START SLAVE;", ""),
-  IDEMPOTENT(
-      Kind.LEAVES_OUT,
-      "SET GLOBAL slave_exec_mode = 'IDEMPOTENT';",
-      "SET GLOBAL replica_exec_mode = 'IDEMPOTENT';"),
+      stopped("SET GLOBAL replicate_wild_ignore_table = 'demo.l%'"),
+      applierStopped("CHANGE REPLICATION FILTER REPLICATE_WILD_IGNORE_TABLE = ('demo.l%')")),
+  IGNORE_DOMAIN(Kind.LEAVES_OUT, stopped("CHANGE MASTER TO IGNORE_DOMAIN_IDS = (0)"), ""),
+  IDEMPOTENT(Kind.LEAVES_OUT, "SET GLOBAL slave_exec_mode = 'IDEMPOTENT';"),
   DELAY(
       Kind.SETTING,
-      "STOP SLAVE; CHANGE MASTER TO MASTER_DELAY = 90; START SLAVE;",
-      "STOP REPLICA SQL_THREAD; CHANGE REPLICATION SOURCE TO SOURCE_DELAY = 90;"
-          + " START REPLICA SQL_THREAD;"),
-  DEAF(
-      Kind.SETTING,
-      "SET GLOBAL rpl_semi_sync_slave_enabled = 0; STOP SLAVE IO_THREAD; START SLAVE IO_THREAD;",
-      "SET GLOBAL rpl_semi_sync_replica_enabled = 0; STOP REPLICA IO_THREAD;"
-          + " START REPLICA IO_THREAD;"),
-  DEAF_FOR_A_MOMENT(
-      Kind.TRACELESS,
-      "SET GLOBAL rpl_semi_sync_slave_enabled = 0; STOP SLAVE IO_THREAD; START SLAVE IO_THREAD;"
-          + " DO SLEEP(0.3); SET GLOBAL rpl_semi_sync_slave_enabled = 1; STOP SLAVE IO_THREAD;"
-          + " START SLAVE IO_THREAD;",
-      "SET GLOBAL rpl_semi_sync_replica_enabled = 0; STOP REPLICA IO_THREAD; START REPLICA"
-          + " IO_THREAD; DO SLEEP(0.3); SET GLOBAL rpl_semi_sync_replica_enabled = 1; STOP REPLICA"
-          + " IO_THREAD; START REPLICA IO_THREAD;"),
-  FLUSH_HOSTS(Kind.TRACELESS, "FLUSH HOSTS;", "FLUSH HOSTS;"),
-  FLUSH_LOGS(Kind.TRACELESS, "FLUSH LOGS;", "FLUSH LOGS;"),
-  ANALYZE(Kind.TRACELESS, "ANALYZE TABLE demo.ledger;", "ANALYZE TABLE demo.ledger;"),
+      stopped("CHANGE MASTER TO MASTER_DELAY = 90"),
+      applierStopped("CHANGE REPLICATION SOURCE TO SOURCE_DELAY = 90")),
+  DEAF(Kind.SETTING, acknowledges(0)),
+  DEAF_FOR_A_MOMENT(Kind.TRACELESS, acknowledges(0) + " DO SLEEP(0.3); " + acknowledges(1)),
+  FLUSH_HOSTS(Kind.TRACELESS, "FLUSH HOSTS;"),
+  FLUSH_LOGS(Kind.TRACELESS, "FLUSH LOGS;"),
+  ANALYZE(Kind.TRACELESS, "ANALYZE TABLE demo.ledger;"),
   OPEN(
       Kind.OPENS,
       "SET GLOBAL read_only = 0;",
       "SET GLOBAL super_read_only = 0; SET GLOBAL read_only = 0;"),
-
   /** At the ACTIVE: what it commits meanwhile nobody acknowledges. */
   NOT_WAITING(
       Kind.AT_ACTIVE,
       "SET GLOBAL rpl_semi_sync_master_enabled = 0; DO SLEEP(0.2);"
-          + " SET GLOBAL rpl_semi_sync_master_enabled = 1;",
-      "SET GLOBAL rpl_semi_sync_source_enabled = 0; DO SLEEP(0.2);"
-          + " SET GLOBAL rpl_semi_sync_source_enabled = 1;");
+          + " SET GLOBAL rpl_semi_sync_master_enabled = 1;");
 
-  private enum Kind {
+  enum Kind {
     /** Nothing of it can be seen when it is done. */
     TRACELESS,
     /** A setting that loses nothing by itself. */
@@ -96,14 +64,31 @@ enum Hand {
     AT_ACTIVE
   }
 
-  private final Kind kind;
+  final Kind kind;
   private final String mariaDb;
   private final String mySql;
+
+  Hand(Kind kind, String mariaDb) {
+    this(kind, mariaDb, Family.MYSQL.spell(mariaDb));
+  }
 
   Hand(Kind kind, String mariaDb, String mySql) {
     this.kind = kind;
     this.mariaDb = mariaDb;
     this.mySql = mySql;
+  }
+
+  private static String stopped(String meanwhile) {
+    return "STOP SLAVE; " + meanwhile + "; START SLAVE;";
+  }
+
+  private static String applierStopped(String meanwhile) {
+    return "STOP REPLICA SQL_THREAD; " + meanwhile + "; START REPLICA SQL_THREAD;";
+  }
+
+  private static String acknowledges(int on) {
+    return "SET GLOBAL rpl_semi_sync_slave_enabled = %d; STOP SLAVE IO_THREAD;".formatted(on)
+        + " START SLAVE IO_THREAD;";
   }
 
   /** Those that a family has, for a standby. */
@@ -119,40 +104,12 @@ enum Hand {
    * @param position of the ACTIVE server
    */
   String sql(Family family, String position) {
-    String text = family == Family.MARIADB ? mariaDb : mySql;
-    return text.replace("; ", ";\n").replace("${position}", position);
+    return family.pick(mariaDb, mySql).replace("; ", ";\n").replace("${position}", position);
   }
 
   /** What an operator does when he is told of the setting; empty when there is none. */
   String undo(Family family) {
-    String text =
-        switch (this) {
-          case DELAY ->
-              family == Family.MARIADB
-                  ? "STOP SLAVE; CHANGE MASTER TO MASTER_DELAY = 0; START SLAVE;"
-                  : "STOP REPLICA SQL_THREAD; CHANGE REPLICATION SOURCE TO SOURCE_DELAY = 0;"
-                      + " START REPLICA SQL_THREAD;";
-          case DEAF ->
-              family == Family.MARIADB
-                  ? "SET GLOBAL rpl_semi_sync_slave_enabled = 1; STOP SLAVE IO_THREAD;"
-                      + " START SLAVE IO_THREAD;"
-                  : "SET GLOBAL rpl_semi_sync_replica_enabled = 1; STOP REPLICA IO_THREAD;"
-                      + " START REPLICA IO_THREAD;";
-          default -> "";
-        };
-    return text.replace("; ", ";\n");
-  }
-
-  boolean needsPosition() {
-    return this == POSITION;
-  }
-
-  boolean leavesOut() {
-    return kind == Kind.LEAVES_OUT;
-  }
-
-  boolean opens() {
-    return kind == Kind.OPENS;
+    return kind == Kind.SETTING ? sql(family, "").replace("= 0", "= 1").replace("= 90", "= 0") : "";
   }
 
   String label() {

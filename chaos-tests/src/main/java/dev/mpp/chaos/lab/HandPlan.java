@@ -14,10 +14,6 @@ import java.util.stream.Collectors;
  */
 record HandPlan(List<Step> steps) {
 
-  HandPlan {
-    steps = List.copyOf(steps);
-  }
-
   /** A site by the role that it has when the run begins. */
   enum Side {
     ACTIVE,
@@ -88,7 +84,8 @@ record HandPlan(List<Step> steps) {
   /** Whether a server may lack rows afterwards that no position shows. */
   boolean leavesOut() {
     return steps.stream()
-        .anyMatch(step -> step instanceof Step.Type(Hand hand, Side at) && hand.leavesOut());
+        .anyMatch(
+            step -> step instanceof Step.Type type && type.hand().kind == Hand.Kind.LEAVES_OUT);
   }
 
   /** Draws one plan. */
@@ -120,7 +117,7 @@ record HandPlan(List<Step> steps) {
       }
       pause();
       deaths();
-      return new HandPlan(steps);
+      return new HandPlan(List.copyOf(steps));
     }
 
     private void type(Side at) {

@@ -1,36 +1,32 @@
 package dev.mpp.chaos.lab;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.mpp.chaos.check.Ack;
-import dev.mpp.chaos.check.Expectation;
 import dev.mpp.chaos.check.History;
 import dev.mpp.chaos.check.Row;
+import dev.mpp.chaos.check.Sighting;
 import dev.mpp.chaos.check.Watched;
 import dev.mpp.chaos.client.Login;
 import dev.mpp.chaos.client.Look;
 import dev.mpp.chaos.client.RowAudit;
 import dev.mpp.chaos.lab.HandPlan.Side;
 import dev.mpp.chaos.lab.HandPlan.Step;
-import dev.mpp.chaos.process.Daemon;
 import dev.mpp.chaos.process.Deadline;
 import dev.mpp.chaos.process.Family;
+import dev.mpp.chaos.process.Io;
 import dev.mpp.chaos.process.Place;
 import dev.mpp.chaos.process.Trouble;
-import java.io.IOException;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -69,7 +65,7 @@ final class HandTrial extends Trial {
   private final List<Connection> readers = new ArrayList<>();
   private final Set<Hand> done = EnumSet.noneOf(Hand.class);
 
-  /** Of {@code ./mpp chaos by-hand}. */
+  /** Of {@code ./mpp chaos by-hand}. Rows that are missing stay so: it is for disposable labs. */
   static final Script SCRIPT =
       new Script() {
         @Override
@@ -87,12 +83,6 @@ final class HandTrial extends Trial {
         public Trial trial(Scene scene) {
           return new HandTrial(scene);
         }
-
-        /** Rows that are missing stay so. */
-        @Override
-        public boolean needsNewServers(Run run) {
-          return !run.findings().passed();
-        }
       };
 
   private HandTrial(Scene scene) {
@@ -106,15 +96,8 @@ final class HandTrial extends Trial {
 
   private RowAudit audit(Place place) {
     Look look = lab.stage().look(place);
-    return place
-        .entrance()
-        .inside(
-            () ->
-                new RowAudit(
-                    look,
-                    load.run(),
-                    load.flag(place),
-                    () -> opened.open(place.address()) ? List.of() : promised()));
+    Supplier<List<Ack>> due = () -> opened.open(place.address()) ? List.of() : promised();
+    return place.entrance().inside(() -> new RowAudit(look, load.run(), load.flag(place), due));
   }
 
   private List<Ack> promised() {
@@ -155,36 +138,27 @@ final class HandTrial extends Trial {
     if (plan.steps().contains(new Step.HoldRow())) {
       makeRow();
     }
-    timeline.zero("ACTIVE is " + before.label());
+    zero("ACTIVE is " + before.label());
     for (Step step : plan.steps()) {
-      timeline.add(step.describe());
+      note(step.describe());
       carryOut(step);
     }
     readers.forEach(Login::abandon);
     lab.heal();
-    timeline.add("everything is started again");
+    note("everything is started again");
     long from = System.nanoTime();
     if (!serving(from, SERVICE)) {
-      List<String> why =
-          lab.data().stream().map(site -> site.label() + ": " + whyNot(site)).toList();
+      var why = lab.data().stream().map(site -> site + ": " + whyNot(site)).toList();
       trouble("nobody takes writes although everything is back: " + why);
     }
-    figures.put(BACK, since(from));
-    timeline.add("served again");
-  }
-
-  private static OptionalLong since(long instant) {
-    return OptionalLong.of((System.nanoTime() - instant) / 1_000_000);
+    timed(BACK, from);
+    note("served again");
   }
 
   /** The one that a reader may hold. */
   private void makeRow() {
-    lab.server(scene.active())
-        .run(
-            """
-            CREATE TABLE IF NOT EXISTS demo.held (id INT PRIMARY KEY, v INT);
-            REPLACE INTO demo.held VALUES (1, 1);
-            """);
+    String table = "CREATE TABLE IF NOT EXISTS demo.held (id INT PRIMARY KEY, v INT);";
+    scene.server().run(table + "\nREPLACE INTO demo.held VALUES (1, 1);");
     if (!Deadline.await(WHOLE, LOOK, () -> load.inSync(before))) {
       throw new Trouble("the standby does not follow", whyNot(scene.standby()));
     }
@@ -194,21 +168,13 @@ final class HandTrial extends Trial {
     switch (step) {
       case Step.HoldRow() -> holdRow();
       case Step.Type(Hand hand, Side at) -> type(hand, site(at));
-      case Step.Kill(Part part, Side at) -> daemon(part, at).kill();
-      case Step.Start(Part part, Side at, boolean replicating) -> {
-        if (replicating) {
-          lab.server(site(at)).startReplicating();
-        } else {
-          lab.start(part, site(at));
-        }
-      }
+      case Step.Kill(Part part, Side at) -> lab.daemon(part, site(at)).kill();
+      case Step.Start start when start.replicating() ->
+          lab.server(site(start.at())).startReplicating();
+      case Step.Start start -> lab.start(start.part(), site(start.at()));
       case Step.Pause(long millis) -> Deadline.pause(Duration.ofMillis(millis));
       case Step.AwaitActive() -> awaitActive();
     }
-  }
-
-  private Daemon daemon(Part part, Side at) {
-    return part == Part.MYSQL ? lab.server(site(at)) : lab.node(site(at));
   }
 
   private void holdRow() {
@@ -217,19 +183,19 @@ final class HandTrial extends Trial {
       readers.add(lab.server(scene.standby()).holding(hold));
       typed(scene.active(), "UPDATE demo.held SET v = v + 1 WHERE id = 1;");
     } catch (Trouble e) {
-      timeline.add("no row is held: " + e.getMessage());
+      note("no row is held: " + e.getMessage());
     }
   }
 
   private void type(Hand hand, Site site) {
     // Of the ACTIVE at the beginning; empty when it is not there.
-    String position = hand.needsPosition() ? load.ask(before, Look::position).orElse("") : "";
-    if (hand.needsPosition() && position.isEmpty()) {
+    String position = hand == Hand.POSITION ? load.ask(before, Look::position).orElse("") : "";
+    if (hand == Hand.POSITION && position.isEmpty()) {
       return;
     }
     done.add(hand);
     String sql = hand.sql(family, position);
-    if (hand.opens()) {
+    if (hand.kind == Hand.Kind.OPENS) {
       OpenedByHand.Moment moment = opened.now(site.address());
       typed(site, sql).whenComplete((told, e) -> moment.over());
     } else {
@@ -242,21 +208,13 @@ final class HandTrial extends Trial {
     if (sql.isEmpty()) {
       return CompletableFuture.completedFuture("");
     }
-    CompletableFuture<String> answer =
-        CompletableFuture.supplyAsync(
-            () -> lab.server(site).run(sql), task -> Thread.ofPlatform().daemon().start(task));
-    String told;
-    try {
-      told = answer.get(HAND.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (TimeoutException e) {
-      told = "no answer yet";
-    } catch (ExecutionException e) {
-      told = String.valueOf(e.getCause());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return answer;
-    }
-    timeline.add("at " + site.label() + ": " + sql.replace('\n', ' ') + " " + told.strip());
+    var answer = CompletableFuture.supplyAsync(() -> lab.server(site).run(sql), Io.THREADS);
+    String told =
+        answer
+            .exceptionally(e -> String.valueOf(e.getCause()))
+            .completeOnTimeout("no answer yet", HAND.toMillis(), TimeUnit.MILLISECONDS)
+            .join();
+    note("at " + site + ": " + sql.replace('\n', ' ') + " " + told.strip());
     return answer;
   }
 
@@ -268,12 +226,12 @@ final class HandTrial extends Trial {
     // Asking took a moment, in which a slow one may have come to its end.
     if (taken || serving(from, LATE)) {
       words.put("tookOver", active().map(Site::label).orElse("?"));
-      figures.put(TAKEOVER, since(from));
+      timed(TAKEOVER, from);
     } else {
       words.put("tookOver", "nobody");
       words.put(Run.WHY, why);
     }
-    timeline.add("took over: " + words.get("tookOver") + " " + why);
+    note("took over: " + words.get("tookOver") + " " + why);
   }
 
   private String whyNobody() {
@@ -290,22 +248,20 @@ final class HandTrial extends Trial {
   private String whyNot(Site site) {
     Site asked = lab.running(Part.NODE, site).isPresent() ? site : scene.witness(0);
     String service = lab.production().service();
-    String text = lab.node(asked).order("why-not", service, site.label(), "--json").text();
-    try {
-      JsonNode answer = new ObjectMapper().readTree(text);
-      JsonNode first = answer.path("guards").path(0);
-      return first.isMissingNode()
-          ? "nothing keeps it from it: " + answer.path("reason").asText()
-          : first.path("what").asText() + " -> " + first.path("remedy").asText();
-    } catch (IOException e) {
-      return "mpp why-not answers: " + text.strip();
+    JsonNode answer = lab.node(asked).order("why-not", service, site.label(), "--json").json();
+    if (answer.isTextual()) {
+      return "mpp why-not answers: " + answer.asText().strip();
     }
+    JsonNode first = answer.path("guards").path(0);
+    return first.isMissingNode()
+        ? "nothing keeps it from it: " + answer.path("reason").asText()
+        : first.path("what").asText() + " -> " + first.path("remedy").asText();
   }
 
   /** All but those that were missing at some moment. */
   @Override
   protected Set<Row> rows(Place otherwise) {
-    load.stopWriters();
+
     long now = System.nanoTime();
     if (untroubled()
         && !Deadline.await(SERVICE, () -> audits.stream().anyMatch(a -> a.lookedSince(now)))) {
@@ -335,11 +291,11 @@ final class HandTrial extends Trial {
     if (plan.leavesOut() || !whole()) {
       copy();
     }
-    figures.put(ALL, since(timeline.begun()));
+    timed(ALL, faultAt);
   }
 
   private boolean whole() {
-    return active().filter(site -> lab.eligible(lab.peer(site))).isPresent();
+    return active().filter(site -> lab.says(lab.peer(site), Gauges::eligible)).isPresent();
   }
 
   private void copy() {
@@ -348,29 +304,22 @@ final class HandTrial extends Trial {
       trouble("nobody takes writes any more: " + whyNot(lab.data().getFirst()));
       return;
     }
-    Site active = active().orElseThrow();
-    lab.copyData(active, lab.peer(active));
-    words.put("copied", lab.peer(active).label() + " got a new copy of the data");
+    Site standby = lab.peer(active().orElseThrow());
+    lab.copyData(standby, lab.server(standby));
+    words.put("copied", standby + " got a new copy of the data");
     if (!Deadline.await(WHOLE, LOOK, this::whole)) {
-      String why = whyNot(lab.peer(active));
-      trouble("the standby is not in sync after it got a new copy of the data: " + why);
+      trouble("the standby is not in sync after it got a new copy of the data: " + whyNot(standby));
     }
   }
 
   /** Without what happened at a server that somebody had opened. */
   @Override
-  protected History history(Expectation expected, Set<Row> present) {
-    History all = super.history(expected, present);
-    return new History(
-        all.faultAt(),
-        all.before(),
-        all.other(),
-        promised(),
-        List.of(),
-        all.servers().stream()
+  protected History history(List<Sighting> dns, Set<Row> present) {
+    List<Watched> judged =
+        load.watched().stream()
             .map(s -> new Watched(s.server(), opened.judged(s.probes()), opened.judged(s.flags())))
-            .toList(),
-        all.sightings(),
-        present);
+            .toList();
+    return new History(
+        faultAt, before.address(), other.address(), promised(), List.of(), judged, dns, present);
   }
 }

@@ -1,6 +1,10 @@
 package dev.mpp.chaos.lab;
 
+import dev.mpp.chaos.process.Repeated;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 
 /**
  * Something that goes wrong, until it is mended. Whatever is cut, killed or frozen then is healed
@@ -27,5 +31,20 @@ public record Injury(
 
   public Injury(String what, Runnable make) {
     this(what, List.of(), make);
+  }
+
+  /**
+   * One that lasts until it is mended.
+   *
+   * @param make returns what ends it
+   */
+  static Injury until(String what, Supplier<Runnable> make) {
+    List<Runnable> ends = new ArrayList<>();
+    return new Injury(what, () -> ends.add(make.get()), () -> ends.forEach(Runnable::run));
+  }
+
+  /** One that is done every so many milliseconds until it is mended. */
+  public static Injury again(String what, int millis, Runnable step) {
+    return until(what, () -> new Repeated("injury", Duration.ofMillis(millis), step)::close);
   }
 }

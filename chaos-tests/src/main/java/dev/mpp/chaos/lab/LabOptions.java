@@ -1,6 +1,5 @@
 package dev.mpp.chaos.lab;
 
-import dev.mpp.chaos.process.Console;
 import dev.mpp.chaos.process.Mpp;
 import dev.mpp.chaos.process.Trouble;
 import java.io.PrintStream;
@@ -10,8 +9,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
@@ -24,19 +23,17 @@ public final class LabOptions {
       "folder of another server, with bin/mariadbd or bin/mysqld (default: the installed MariaDB)";
 
   @Option(names = "--server", paramLabel = "DIR", description = SERVER)
-  private @Nullable Path server;
+  public Optional<Path> server = Optional.empty();
 
   @Option(
       names = {"--runs", "--rounds"},
-      defaultValue = "1",
-      description = "how often (default: ${DEFAULT-VALUE})")
-  private int runs;
+      description = "how often (default: 1)")
+  private int runs = 1;
 
   @Option(
       names = "--first",
-      defaultValue = "1",
-      description = "number of the first one, to go on with a campaign (default: ${DEFAULT-VALUE})")
-  private int first;
+      description = "number of the first one, to go on with a campaign (default: 1)")
+  private int first = 1;
 
   @Option(
       names = "--seed",
@@ -51,39 +48,40 @@ public final class LabOptions {
   private boolean markdown;
 
   /** Exit codes: 0 done (a case: passed), 1 a case failed, 2 could not start or wrong usage. */
-  public static int execute(CommandLine line, String[] args) {
+  public static int execute(Object command, String[] args) {
     System.setOut(System.err);
     System.setProperty("logback.configurationFile", "demo/logback-demo.xml");
     // Before several threads do it at once, which SLF4J reports on standard error.
     Object unused = org.slf4j.LoggerFactory.getILoggerFactory();
+    return commandLine(command, 2).execute(args);
+  }
+
+  /** One that ends with this status when it cannot go on; a {@link Trouble} is a sentence then. */
+  public static CommandLine commandLine(Object command, int troubled) {
+    CommandLine line = new CommandLine(command).setCaseInsensitiveEnumValuesAllowed(true);
     line.setOut(new PrintWriter(ANSWER, true, StandardCharsets.UTF_8));
-    line.setCaseInsensitiveEnumValuesAllowed(true);
-    line.setExecutionExceptionHandler(
-        (e, command, parsed) -> {
-          if (e instanceof Trouble) {
-            System.err.println(line.getCommandName() + ": " + e.getMessage());
-          } else {
-            e.printStackTrace();
-          }
-          return 2;
+    return line.setExecutionExceptionHandler(
+        (e, _, _) -> {
+          System.err.println(line.getCommandName() + ": " + Runner.message(e));
+          return troubled;
         });
-    return line.execute(args);
   }
 
-  public Optional<Path> server() {
-    return Optional.ofNullable(server);
+  /** A lab in network namespaces that is up. */
+  public Lab lab(Production production, Mpp.Program node) {
+    return Lab.inNamespaces(production, server, site -> node);
   }
 
-  /** Does something with a lab that is up, and takes it down whatever happens. */
-  public <T> T within(Production production, Mpp.Program node, Function<Lab, T> action) {
-    return Lab.within(new Console(System.err, false), production, server(), site -> node, action);
+  /** A line beside the report: below {@code --json} and {@code --markdown} on standard error. */
+  public void note(String line) {
+    (json || markdown ? System.err : ANSWER).println(line);
   }
 
   /** One after the other, on one deployment: one that does not get whole again ends them all. */
   public int play(Deployment lab, List<? extends Script> scripts) {
     List<Report> reports = new ArrayList<>();
     for (Script script : scripts) {
-      reports.add(run(lab, script, 0));
+      reports.add(run(new Runner(lab, script, seed, false), 0));
       if (reports.getLast().brokeOff()) {
         break;
       }
@@ -91,22 +89,22 @@ public final class LabOptions {
     return print(reports);
   }
 
-  /** Each run may spoil a deployment: then the next one begins on another. */
-  public int playOnNewOnes(Script script, Function<ToReport, Report> deployments) {
-    return print(
-        List.of(Report.onNewServers(done -> deployments.apply(lab -> run(lab, script, done)))));
+  /** A run that fails spoils its deployment: the next one begins on another. */
+  public int playOnNewOnes(Script script, Supplier<Deployment> deployments) {
+    IntFunction<Report> from =
+        done -> {
+          try (Deployment lab = deployments.get()) {
+            return run(new Runner(lab, script, seed, true), done);
+          }
+        };
+    return print(List.of(Report.onNewServers(from)));
   }
 
-  /** What is played on a deployment. */
-  public interface ToReport {
-    Report play(Deployment lab);
-  }
-
-  private Report run(Deployment lab, Script script, int done) {
+  private Report run(Runner runner, int done) {
     if (runs < 1 || first < 1) {
-      throw new Trouble("--runs %d --first %d: both are at least 1".formatted(runs, first), "");
+      throw new Trouble("--runs %d --first %d: both are at least 1".formatted(runs, first));
     }
-    return new Runner(lab, script, seed).run(first - 1 + done, runs - done);
+    return runner.run(first - 1 + done, runs - done);
   }
 
   private int print(List<Report> reports) {

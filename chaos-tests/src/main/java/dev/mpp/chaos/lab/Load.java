@@ -7,21 +7,21 @@ import dev.mpp.chaos.check.Watched;
 import dev.mpp.chaos.check.WritePause;
 import dev.mpp.chaos.client.DnsWatch;
 import dev.mpp.chaos.client.GlobalName;
+import dev.mpp.chaos.client.Login;
 import dev.mpp.chaos.client.Look;
 import dev.mpp.chaos.client.Probe;
 import dev.mpp.chaos.client.Responder;
 import dev.mpp.chaos.client.Writer;
 import dev.mpp.chaos.process.Place;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.sql.SQLException;
-import java.time.Duration;
+import dev.mpp.chaos.process.Trouble;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -34,6 +34,8 @@ import java.util.stream.Stream;
 public final class Load implements AutoCloseable {
   /**
    * Who they are.
+   *
+   * <p>Without any writer nobody asks for the name, either; more come by {@link Load#application}.
    *
    * @param byName writers that follow DNS: each connects anew at any error. When there are some,
    *     one more keeps its connection until it is lost, as connection pools do
@@ -54,7 +56,7 @@ public final class Load implements AutoCloseable {
   /** Rows of different runs, and of different starts of a deployment, must not meet. */
   private final long run = System.currentTimeMillis();
 
-  private final List<Writer> writers = new ArrayList<>();
+  private final List<Writer> writers = new CopyOnWriteArrayList<>();
   private final List<Writer> locals = new ArrayList<>();
   private final List<Probe> probes = new ArrayList<>();
   private final List<Probe> flags = new ArrayList<>();
@@ -71,11 +73,13 @@ public final class Load implements AutoCloseable {
       }
       flags.add(inside(place, () -> Probe.flag(place.address(), stage.login())));
     }
-    stage
-        .places()
-        .forEach(place -> watches.add(new DnsWatch(responder(place, 500), stage.service())));
+    if (clients.byName() + clients.beside() > 0) {
+      stage
+          .places()
+          .forEach(p -> watches.add(new DnsWatch(stage.responder(p, 500), stage.service())));
+    }
     for (int i = 0; i < clients.byName() + (clients.byName() > 0 ? 1 : 0); i++) {
-      List<Responder> names = stage.places().stream().map(p -> responder(p, 250)).toList();
+      List<Responder> names = stage.places().stream().map(p -> stage.responder(p, 250)).toList();
       GlobalName name = new GlobalName(stage.service(), names, i);
       writers.add(writer(i, name::resolve, i == clients.byName(), seed));
     }
@@ -96,16 +100,25 @@ public final class Load implements AutoCloseable {
     return new Writer(run, number, where, stays, stage.login(), random, PAUSE_MILLIS);
   }
 
-  private Responder responder(Place place, int millis) {
-    return new Responder(place.address(), stage.dnsPort(), Duration.ofMillis(millis));
+  /**
+   * More writers, as an application has them: each writes every 70 to 90 ms.
+   *
+   * @param where asked whenever one connects anew
+   */
+  public void application(int count, Supplier<Optional<String>> where, Login login) {
+    for (int i = 0; i < count; i++) {
+      int number = writers.size();
+      writers.add(new Writer(run, number, where, false, login, new Random(number), 70));
+    }
+  }
+
+  private Stream<Writer> allWriters() {
+    return Stream.concat(writers.stream(), locals.stream());
   }
 
   /** Of a site's first server, as these clients reach it. */
   Place place(Site site) {
-    return stage.places().stream()
-        .filter(place -> place.label().equals(site.label()))
-        .findFirst()
-        .orElseThrow();
+    return Trouble.unlessNamed("site", stage.places(), Place::label, site.label());
   }
 
   /** Tries to write at one server; without such, looks at its flag. */
@@ -118,7 +131,7 @@ public final class Load implements AutoCloseable {
   }
 
   /** What the judge's clients saw of each server. */
-  List<Watched> watched() {
+  public List<Watched> watched() {
     return stage.servers().stream()
         .map(p -> new Watched(p.address(), probe(p).attempts(), flag(p).attempts()))
         .toList();
@@ -129,32 +142,25 @@ public final class Load implements AutoCloseable {
     return inside(place, () -> question.apply(stage.look(place)));
   }
 
-  /** Writes that were refused or lost their connection, sent after that instant. */
-  List<Writer.Failed> failedSince(long instant) {
+  /** Writes that were refused or lost their connection, sent after that instant; in order. */
+  public List<Writer.Failed> failedSince(long instant) {
     return writers.stream()
         .flatMap(writer -> writer.failed().stream())
         .filter(f -> f.sent() >= instant)
+        .sorted(Comparator.comparingLong(Writer.Failed::sent))
         .toList();
   }
 
-  /** Every row of this run at one server; fails with what the server said. */
-  Set<Row> rows(Place place) {
-    return ask(
-        place,
-        look -> {
-          try {
-            return look.rows(run);
-          } catch (SQLException e) {
-            throw new UncheckedIOException(new IOException(e.getMessage(), e));
-          }
-        });
+  /** Every row of this run at one server; a {@link Trouble} has what the server said. */
+  public Set<Row> rows(Place place) {
+    return ask(place, look -> look.rows(run));
   }
 
   public long run() {
     return run;
   }
 
-  List<Ack> acks() {
+  public List<Ack> acks() {
     return writers.stream().flatMap(writer -> writer.acks().stream()).toList();
   }
 
@@ -189,18 +195,20 @@ public final class Load implements AutoCloseable {
         : writers.stream().allMatch(writer -> writer.ackedSince(instant));
   }
 
-  boolean smoothSince(long instant) {
+  /** No writer that follows DNS had any trouble since then. */
+  public boolean smoothSince(long instant) {
     return writers.stream().allMatch(writer -> writer.smoothSince(instant));
   }
 
   /** One server accepts writes, all others refuse, and DNS names it, at both responders. */
   public Optional<Place> active() {
-    return writable()
-        .filter(
-            place ->
-                watches.stream()
-                    .map(watch -> watch.last().map(Sighting::answer))
-                    .allMatch(Optional.of(place.address())::equals));
+    var said = watches.stream().map(watch -> watch.last().map(Sighting::answer)).toList();
+    return writable().filter(p -> said.stream().allMatch(Optional.of(p.address())::equals));
+  }
+
+  /** There is such a one, and all others are {@link #inSync} with it. */
+  boolean inStep() {
+    return active().filter(this::inSync).isPresent();
   }
 
   /** The same, not asking DNS. */
@@ -211,13 +219,11 @@ public final class Load implements AutoCloseable {
 
   /** Commits at {@code active} wait for another server, and all others keep up. */
   public boolean inSync(Place active) {
-    return ask(active, Look::semiSyncOn)
-        && ask(active, Look::position)
-            .filter(
-                position ->
-                    stage.others(active).stream()
-                        .allMatch(other -> ask(other, look -> look.reached(position))))
-            .isPresent();
+    Optional<String> position =
+        ask(active, Look::semiSyncOn) ? ask(active, Look::position) : Optional.empty();
+    return position.isPresent()
+        && stage.servers().stream()
+            .allMatch(p -> p.equals(active) || ask(p, look -> look.reached(position.get())));
   }
 
   /** What keeps things from being steady, for a message. */
@@ -229,20 +235,16 @@ public final class Load implements AutoCloseable {
         + "; semi-sync on and the others in sync: "
         + writable().filter(this::inSync).isPresent()
         + "; last trouble of a writer: "
-        + Stream.concat(writers.stream(), locals.stream())
-            .flatMap(writer -> writer.trouble().lines())
-            .findFirst()
-            .orElse("");
+        + allWriters().flatMap(writer -> writer.trouble().lines()).findFirst().orElse("");
   }
 
   /** Writers take it easy, or go at full speed again. */
   void ease(boolean easy) {
-    Stream.concat(writers.stream(), locals.stream())
-        .forEach(writer -> writer.pause(easy ? EASY_MILLIS : PAUSE_MILLIS));
+    allWriters().forEach(writer -> writer.pause(easy ? EASY_MILLIS : PAUSE_MILLIS));
   }
 
   public void stopWriters() {
-    Stream.concat(writers.stream(), locals.stream()).parallel().forEach(Writer::close);
+    allWriters().parallel().forEach(Writer::close);
   }
 
   @Override

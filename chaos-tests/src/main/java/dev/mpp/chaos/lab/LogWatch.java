@@ -3,6 +3,7 @@ package dev.mpp.chaos.lab;
 import dev.mpp.chaos.process.Deadline;
 import dev.mpp.chaos.process.Io;
 import dev.mpp.chaos.process.Repeated;
+import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** The lines that are written to some logs from now on, read once a millisecond. */
@@ -25,42 +27,28 @@ final class LogWatch implements AutoCloseable {
    */
   record Line(Site site, long at, String text) {}
 
-  LogWatch(Map<Site, Path> logs) {
-    logs.forEach(
-        (site, log) -> {
-          RandomAccessFile file = Io.get(() -> new RandomAccessFile(log.toFile(), "r"));
-          long unused =
-              Io.get(
-                  () -> {
-                    file.seek(file.length());
-                    return file.length();
-                  });
-          files.put(site, file);
-        });
-    loop = new Repeated("logs", Duration.ofMillis(1), () -> files.forEach(this::more), this::end);
+  LogWatch(List<Site> sites, Function<Site, Path> logs) {
+    sites.forEach(site -> files.put(site, Io.get(() -> atItsEnd(logs.apply(site)))));
+    Runnable all = () -> files.forEach((site, file) -> Io.quietly(() -> more(site, file)));
+    loop = new Repeated("logs", Duration.ofMillis(1), all);
+  }
+
+  private static RandomAccessFile atItsEnd(Path log) throws IOException {
+    RandomAccessFile file = new RandomAccessFile(log.toFile(), "r");
+    file.seek(file.length());
+    return file;
   }
 
   /** Complete lines only; the rest is read again. */
-  private void more(Site site, RandomAccessFile file) {
+  private void more(Site site, RandomAccessFile file) throws IOException {
     long now = System.nanoTime();
-    Io.quietly(
-        () -> {
-          long from = file.getFilePointer();
-          byte[] bytes = new byte[(int) (file.length() - from)];
-          file.readFully(bytes);
-          int end = bytes.length;
-          while (end > 0 && bytes[end - 1] != '\n') {
-            end--;
-          }
-          file.seek(from + end);
-          new String(bytes, 0, end, StandardCharsets.UTF_8)
-              .lines()
-              .forEach(text -> lines.add(new Line(site, now, text)));
-        });
-  }
-
-  private void end() {
-    files.values().forEach(file -> Io.quietly(file::close));
+    long from = file.getFilePointer();
+    byte[] bytes = new byte[(int) (file.length() - from)];
+    file.readFully(bytes);
+    int end = new String(bytes, StandardCharsets.ISO_8859_1).lastIndexOf('\n') + 1;
+    file.seek(from + end);
+    String text = new String(bytes, 0, end, StandardCharsets.UTF_8);
+    text.lines().forEach(line -> lines.add(new Line(site, now, line)));
   }
 
   List<Line> since(long instant) {
@@ -73,13 +61,13 @@ final class LogWatch implements AutoCloseable {
 
   /** Empty: not in time. */
   Optional<Line> await(Duration limit, long since, Predicate<Line> wanted) {
-    boolean unused =
-        Deadline.await(limit, Duration.ofMillis(1), () -> first(since, wanted).isPresent());
+    Deadline.await(limit, Duration.ofMillis(1), () -> first(since, wanted).isPresent());
     return first(since, wanted);
   }
 
   @Override
   public void close() {
     loop.close();
+    files.values().forEach(file -> Io.quietly(file::close));
   }
 }

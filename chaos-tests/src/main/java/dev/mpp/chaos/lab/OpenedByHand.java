@@ -5,6 +5,7 @@ import dev.mpp.chaos.check.Attempt;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.UnaryOperator;
 
 /**
  * When somebody opened a standby by hand. Until MPP, or the server's own dead-man, must have closed
@@ -52,20 +53,14 @@ final class OpenedByHand {
 
   /** Without what was written where somebody had opened a server. */
   List<Ack> promised(List<Ack> acks) {
-    return moments.isEmpty()
-        ? acks
-        : acks.stream().filter(ack -> !covers(ack.server(), ack.sent())).toList();
+    return acks.stream().filter(ack -> !covers(ack.server(), ack.sent())).toList();
   }
 
   /** Looks at a server's flag: it counts as read-only while it is open by somebody's doing. */
   List<Attempt> judged(List<Attempt> looks) {
-    return looks.stream()
-        .map(
-            look ->
-                covers(look.server(), look.sent())
-                    ? new Attempt(look.server(), look.sent(), look.done(), Attempt.Outcome.REFUSED)
-                    : look)
-        .toList();
+    UnaryOperator<Attempt> refused =
+        a -> new Attempt(a.server(), a.sent(), a.done(), Attempt.Outcome.REFUSED);
+    return looks.stream().map(a -> covers(a.server(), a.sent()) ? refused.apply(a) : a).toList();
   }
 
   /** Whether a server is open by somebody's doing. */

@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 
 /**
@@ -31,38 +31,32 @@ final class Operators implements Observer {
   Operators(Scene s, Pattern words, Site victim) {
     this.words = words;
     this.about = Pattern.compile(Pattern.quote(victim.address()) + ":\\d+\\b");
-    Map<Site, Path> logs = new LinkedHashMap<>();
-    for (Site site : s.lab().data()) {
-      logs.put(site, Folder.write(s.own().place(site).folder().resolve("watch.log"), ""));
-    }
-    told = new LogWatch(logs);
+    Lab lab = s.own();
+    told = new LogWatch(lab.data(), site -> Folder.write(log(lab, site), ""));
     long now = System.nanoTime();
-    boolean all =
-        Deadline.await(
-            START,
-            Trial.LOOK,
-            () ->
-                logs.entrySet().stream()
-                        .filter(log -> !follows(s, log.getKey(), log.getValue(), now))
-                        .count()
-                    == 0);
-    if (!all) {
+    // Each of them is looked at: that starts it.
+    BooleanSupplier all =
+        () -> !lab.data().stream().map(site -> follows(lab, site, now)).toList().contains(false);
+    if (!Deadline.await(START, Trial.LOOK, all)) {
       close();
       throw new Trouble("mpp watch tells nothing", s.lab().describe());
     }
   }
 
+  private static Path log(Lab lab, Site site) {
+    return lab.place(site).folder().resolve("watch.log");
+  }
+
   /** A watch that did not get an answer at its start ends; then another one is started. */
-  private boolean follows(Scene s, Site site, Path log, long since) {
+  private boolean follows(Lab lab, Site site, long since) {
     Child watch = watches.get(site);
     if (watch == null || !watch.alive()) {
       // From the beginning, so that it is seen when it follows.
-      watches.put(site, s.own().node(site).start(log, "watch", "--after", "0"));
+      watches.put(site, lab.node(site).start(log(lab, site), "watch", "--after", "0"));
       return false;
     }
-    return told.first(
-            since, line -> line.site().equals(site) && line.text().matches("\\d\\d:\\d\\d.*"))
-        .isPresent();
+    return told.since(since).stream()
+        .anyMatch(line -> line.site().equals(site) && line.text().matches("\\d\\d:\\d\\d.*"));
   }
 
   private boolean names(Line line) {
@@ -83,13 +77,8 @@ final class Operators implements Observer {
     Optional<Line> named = told.first(at, this::names);
     trial.words.put("told", named.map(line -> line.text().replaceAll("\\s+", " ")).orElse(""));
     trial.figures.put(
-        "namedMs",
-        named.isPresent()
-            ? OptionalLong.of(Math.round((named.get().at() - at) / 1e6))
-            : OptionalLong.empty());
-    told.since(at)
-        .forEach(
-            line -> trial.timeline.add(line.at(), line.site().label() + " says: " + line.text()));
+        "namedMs", named.stream().mapToLong(l -> Math.round((l.at() - at) / 1e6)).min());
+    told.since(at).forEach(line -> trial.note(line.at(), line.site() + " says: " + line.text()));
   }
 
   @Override

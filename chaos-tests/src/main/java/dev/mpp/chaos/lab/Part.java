@@ -15,14 +15,10 @@ public enum Part {
     FREEZE("frozen"),
     THAW("thawed");
 
-    private final String done;
+    final String done;
 
     Order(String done) {
       this.done = done;
-    }
-
-    String done() {
-      return done;
     }
   }
 

@@ -14,7 +14,7 @@ public record Ports(int mysql, int dns, int exchange, int world) {
    */
   public static Ports demo(int offset) {
     if (offset < 0 || offset > 40_000) {
-      throw new Trouble("--port-offset " + offset + " is not in 0..40000", "");
+      throw new Trouble("--port-offset " + offset + " is not in 0..40000");
     }
     return new Ports(13_306 + offset, 15_353 + offset, 17_400 + offset, 18_081 + offset);
   }
@@ -29,6 +29,11 @@ public record Ports(int mysql, int dns, int exchange, int world) {
 
   public int http() {
     return exchange + 80;
+  }
+
+  /** Those that every node listens at. */
+  public int[] ofNode() {
+    return new int[] {exchange, ledger(), operator(), http()};
   }
 
   /** Of the targets of checkpoints by TCP; those by HTTP are at {@link #world}. */

@@ -1,12 +1,14 @@
 package dev.mpp.chaos.lab;
 
+import dev.mpp.chaos.process.Reachable;
 import dev.mpp.chaos.process.Template;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * What a deployment looks like before anything is done to it.
@@ -32,32 +34,23 @@ public record Production(
   /** Seconds; the default, which all have that name no other profile. */
   public static final int LEASE = 6;
 
-  private static final Map<String, String> USUAL =
-      Map.of(
-          "profile",
-          "default",
-          "ttl",
-          "1",
-          "hold-down",
-          "5s",
-          "lag-limit",
-          "30s",
-          "replication",
-          "");
-
-  /** In network namespaces, or containers. */
-  public static Production network(int sites) {
-    return new Production(Site.network(sites), Ports.USUAL, SERVICE, 1, 1, false, Map.of());
+  /** One service, with one server at each site that is no witness. */
+  public Production(List<Site> sites, Ports ports, String service) {
+    this(sites, ports, service, 1, 1, false, Map.of());
   }
 
-  public static Production demo(Ports ports) {
-    return new Production(Site.DEMO, ports, DEMO, 1, 1, false, Map.of());
+  /** In network namespaces, or containers: two sites with servers, and the rest witnesses. */
+  public static Production network(int sites) {
+    return new Production(Site.network(sites, 2), Ports.USUAL, SERVICE);
   }
 
   /** The same with so many sites that have servers, and not more witnesses than it takes. */
-  public Production withDataSites(int count) {
-    List<Site> all = Site.network(Math.max(3, count | 1), count);
-    return new Production(all, ports, service, services, servers, smallDisks, settings);
+  public static Production dataSites(int count) {
+    return new Production(Site.network(Math.max(3, count | 1), count), Ports.USUAL, SERVICE);
+  }
+
+  public static Production demo(Ports ports) {
+    return new Production(Site.DEMO, ports, DEMO);
   }
 
   /** The same with so many servers at each site, which MPP has follow each other. */
@@ -65,9 +58,8 @@ public record Production(
     String managed =
         "\n    replication: managed\n    replication-account:"
             + " {user: repl, password-file: ../secrets/repl, tls: false}";
-    Map<String, String> own =
-        with("replication", count * data().count() == 2 ? "" : managed).settings;
-    return new Production(sites, ports, service, services, count, smallDisks, own);
+    return new Production(sites, ports, service, services, count, smallDisks, settings)
+        .with("replication", count * data().size() == 2 ? "" : managed);
   }
 
   /** The same with another value of the template. */
@@ -78,14 +70,14 @@ public record Production(
   }
 
   public Production withServices(int count) {
-    Production patient = with("poll", "{interval: 10s, retry-interval: 1s, timeout: 4s}");
-    return new Production(sites, ports, service, count, servers, smallDisks, patient.settings);
+    return new Production(sites, ports, service, count, servers, smallDisks, settings)
+        .with("poll", "{interval: 10s, retry-interval: 1s, timeout: 4s}");
   }
 
   /** The same with data on small disks; who is behind for 10 s lags. */
   public Production withSmallDisks() {
-    Map<String, String> own = with("lag-limit", "10s").settings;
-    return new Production(sites, ports, service, services, servers, true, own);
+    return new Production(sites, ports, service, services, servers, true, settings)
+        .with("lag-limit", "10s");
   }
 
   private boolean demo() {
@@ -96,92 +88,91 @@ public record Production(
     return service.substring(service.indexOf('.') + 1);
   }
 
+  /** The sites with servers. */
+  public List<Site> data() {
+    return sites.stream().filter(site -> !site.witness()).toList();
+  }
+
   /** Address of external targets of checkpoints, and the provider's. */
   List<String> world() {
     return demo() ? List.of("127.0.9.1", "127.0.9.2") : List.of(Network.WORLD, Network.EDGE);
   }
 
+  /** The arguments of {@code mpp} for a planned switchover. */
+  public String[] switchover(Site to, String reason) {
+    return new String[] {"switchover", service, "--to", to.label(), "--reason", reason};
+  }
+
+  /** Those of its ports that somebody holds. */
+  public List<String> taken() {
+    List<String> taken = new ArrayList<>();
+    List<String> targets = new ArrayList<>(world());
+    sites.forEach(site -> taken.addAll(Reachable.taken(site.address(), ports.ofNode())));
+    for (Site site : data()) {
+      taken.addAll(Reachable.taken(site.address(), ports.dns()));
+      site.servers(servers).forEach(at -> taken.addAll(Reachable.taken(at, ports.mysql())));
+      if (!Reachable.freeUdp(site.address(), ports.dns())) {
+        taken.add(site.address() + ":" + ports.dns() + " (UDP)");
+      }
+      targets.add(site.inside());
+    }
+    targets.forEach(at -> taken.addAll(Reachable.taken(at, ports.world(), ports.worldTcp())));
+    return taken;
+  }
+
   /** The mpp.yml of a site. */
   public String text(Site site) {
-    Map<String, Object> values = new HashMap<>(USUAL);
+    Map<String, Object> values = new HashMap<>(Map.of("profile", "default", "ttl", "1"));
+    values.putAll(Map.of("hold-down", "5s", "lag-limit", "30s", "replication", ""));
     values.put("deployment", demo() ? "demo" : "lab");
     values.put("insecure", !demo()); // between namespaces of one machine
     values.put("poll", "{interval: 1s, retry-interval: 200ms, timeout: 700ms}");
-    values.put("site", site.label());
-    values.put("exchange", ports.exchange());
-    values.put("ledger", ports.ledger());
-    values.put("operator", ports.operator());
-    values.put("http", ports.http());
-    values.put("dns", ports.dns());
-    values.put("zone", zone());
-    values.put("sites", lines(sites.stream().map(Production::member)));
-    values.put("checkpoints", "\n" + lines(data().map(this::checkpoints)));
+    values.putAll(Map.of("site", site.label(), "zone", zone(), "dns", ports.dns()));
+    values.putAll(Map.of("exchange", ports.exchange(), "ledger", ports.ledger()));
+    values.putAll(Map.of("operator", ports.operator(), "http", ports.http()));
+    values.put("sites", lines(sites, Production::member));
+    values.put("checkpoints", "\n" + lines(data(), this::checkpoints));
+    values.put("name.servers", lines(data(), this::nameServer));
     values.putAll(settings);
-    String template = "/demo/service.yml";
-    values.put(
-        "services",
-        lines(IntStream.range(0, services).mapToObj(i -> service(i, template, values))));
-    values.put(
-        "name.servers",
-        lines(
-            data()
-                .map(
-                    s ->
-                        "    - {name: ns%d.%s, address: %s}"
-                            .formatted(s.number(), zone(), s.address()))));
+    List<Integer> indices = IntStream.range(0, services).boxed().toList();
+    values.put("services", lines(indices, index -> service(index, values)));
     return Template.fill("/demo/mpp.yml", values);
   }
 
-  private Stream<Site> data() {
-    return Site.withServers(sites);
+  private static <T> String lines(List<T> all, Function<T, String> line) {
+    return all.stream().map(line).collect(Collectors.joining("\n"));
   }
 
-  private static String lines(Stream<String> parts) {
-    return parts.collect(Collectors.joining("\n"));
+  private String nameServer(Site site) {
+    return "    - {name: ns%d.%s, address: %s}".formatted(site.number(), zone(), site.address());
   }
 
   private static String member(Site site) {
     String role = site.witness() ? "witness: true" : "priority: " + (150 - 50 * site.number());
-    return "  - {name: %s, address: %s, %s}".formatted(site.label(), site.address(), role);
+    return "  - {name: %s, address: %s, %s}".formatted(site, site.address(), role);
   }
 
-  /** Port at which the server of the i-th of many services is reached. */
-  private String service(int index, String template, Map<String, Object> values) {
-    boolean one = services == 1;
-    int port = one ? ports.mysql() : 20_000 + index;
-    String pool = one ? zone().replaceAll("\\..*", "") : "p" + index;
-    String format = "      - {site: %s, addresses: %s, pool: \"name:%s_%1$s;primary:%s\"}";
-    Map<String, Object> own = new HashMap<>(values);
-    own.put("service", one ? service : "service%d.%s".formatted(index, zone()));
-    own.put(
-        "pools",
-        lines(
-            data()
-                .map(
-                    s ->
-                        format.formatted(
-                            s.label(),
-                            servers == 1 ? "[" + s.address() + "]" : "servers",
-                            pool,
-                            s.servers(servers).stream()
-                                .map(address -> address + ":" + port)
-                                .collect(Collectors.joining(";secondary:"))))));
-    return Template.fill(template, own).stripTrailing();
+  private String service(int index, Map<String, Object> values) {
+    values.put("service", services == 1 ? service : "service%d.%s".formatted(index, zone()));
+    values.put("pools", lines(data(), site -> pool(index, site)));
+    return Template.fill("/demo/service.yml", values).stripTrailing();
+  }
+
+  /** Of many services each has a port of its own, at which its servers are reached. */
+  private String pool(int index, Site site) {
+    String port = ":" + (services == 1 ? ports.mysql() : 20_000 + index);
+    String name = services == 1 ? zone().replaceAll("\\..*", "") : "p" + index;
+    String addresses = servers == 1 ? "[" + site.address() + "]" : "servers";
+    String members = String.join(port + ";secondary:", site.servers(servers)) + port;
+    return "      - {site: %s, addresses: %s, pool: \"name:%s_%1$s;primary:%s\"}"
+        .formatted(site, addresses, name, members);
   }
 
   private String checkpoints(Site site) {
-    Stream<String> targets =
-        Stream.of(
-            "external:%s:" + world().getFirst(),
-            "edge:%s:" + world().getLast(),
-            "internal:%s:" + site.inside());
-    return "  - site: %s\n    interval: 2s\n    probes:\n".formatted(site.label())
-        + lines(
-            targets.flatMap(
-                target ->
-                    Stream.of(
-                        "      - \"%s:%d\"".formatted(target.formatted("http"), ports.world()),
-                        "      - \"%s:%d\""
-                            .formatted(target.formatted("simple"), ports.worldTcp()))));
+    String both = "\n      - \"%1$s:http:%2$s:%3$d\"\n      - \"%1$s:simple:%2$s:%4$d\"";
+    return "  - site: %s\n    interval: 2s\n    probes:".formatted(site)
+        + both.formatted("external", world().getFirst(), ports.world(), ports.worldTcp())
+        + both.formatted("edge", world().getLast(), ports.world(), ports.worldTcp())
+        + both.formatted("internal", site.inside(), ports.world(), ports.worldTcp());
   }
 }

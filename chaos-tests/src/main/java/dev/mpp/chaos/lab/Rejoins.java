@@ -1,13 +1,20 @@
 package dev.mpp.chaos.lab;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mpp.chaos.check.Row;
 import dev.mpp.chaos.process.DatabaseServer;
+import dev.mpp.chaos.process.Deadline;
 import dev.mpp.chaos.process.Mpp;
+import dev.mpp.chaos.process.Tool;
+import dev.mpp.chaos.process.Trouble;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 
 /**
@@ -37,12 +44,35 @@ final class Rejoins {
     this.lab = lab;
   }
 
-  Run.Repairs done() {
-    return new Run.Repairs(takenBack.size(), copied.size());
+  /**
+   * Until every server follows. Then all of them must have the same rows, and none may have needed
+   * a copy.
+   */
+  void untilAllAlike(Trial trial) {
+    BooleanSupplier follow =
+        () -> {
+          look();
+          trial.repairs = new Run.Repairs(takenBack.size(), copied.size());
+          return trial.load.inStep();
+        };
+    boolean inStep = Deadline.await(Trial.STEP_LIMIT, Trial.LOOK, follow);
+    if (!copied.isEmpty()) {
+      trial.trouble(copied.size() + " of the servers needed a new copy of the data");
+    }
+    if (!inStep) {
+      throw new Trouble("the servers did not get in step again: " + trial.load.complaint());
+    }
+    trial.note("in step again");
+    Map<String, Set<Row>> rows = new TreeMap<>();
+    lab.stage().servers().forEach(server -> rows.put(server.address(), trial.load.rows(server)));
+    trial.alike = Set.copyOf(rows.values()).size() == 1;
+    if (!trial.alike) {
+      rows.forEach((at, has) -> trial.trouble("rows differ: " + at + " has " + has.size()));
+    }
   }
 
   /** Looks once, and does what is to do. */
-  void look() {
+  private void look() {
     boolean again = System.nanoTime() - last > SHOWN;
     for (Site site : lab.data()) {
       List<JsonNode> shown = lab.status(site).path("local").findParents("host");
@@ -65,7 +95,7 @@ final class Rejoins {
     boolean copy = message.contains("new copy") || Collections.frequency(tried, address) > ATTEMPTS;
     if (!copy) {
       Mpp node = lab.node(site);
-      Mpp.Answer said =
+      Tool.Answer said =
           node.order(
               "rejoin",
               address + ":" + lab.production().ports().mysql(),

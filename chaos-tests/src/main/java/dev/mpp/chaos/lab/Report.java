@@ -1,14 +1,11 @@
 package dev.mpp.chaos.lab;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mpp.chaos.check.Findings;
 import dev.mpp.chaos.process.Trouble;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -27,10 +24,6 @@ import java.util.stream.Stream;
  */
 public record Report(
     String script, String server, int sites, int wanted, List<Target> targets, List<Run> runs) {
-  public Report {
-    targets = List.copyOf(targets);
-    runs = List.copyOf(runs);
-  }
 
   /**
    * Of the figures that there are.
@@ -41,9 +34,14 @@ public record Report(
     /** Empty when there is none. */
     static Optional<Spread> of(Collection<OptionalLong> figures) {
       long[] sorted = figures.stream().flatMapToLong(OptionalLong::stream).sorted().toArray();
-      return Arrays.stream(sorted).max().stream()
-          .mapToObj(max -> new Spread(sorted.length, rank(sorted, 50), rank(sorted, 99), max))
-          .findFirst();
+      int count = sorted.length;
+      return count == 0
+          ? Optional.empty()
+          : Optional.of(new Spread(count, rank(sorted, 50), rank(sorted, 99), rank(sorted, 100)));
+    }
+
+    private String text() {
+      return "median %6d  p99 %6d  max %6d  (%d runs)".formatted(median, p99, max, count);
     }
 
     private static long rank(long[] sorted, int percent) {
@@ -59,13 +57,9 @@ public record Report(
 
     /** What is wrong; empty when it is met. */
     private Optional<String> missed(Optional<Spread> spread) {
-      return spread.filter(s -> s.p99 <= p99 && s.median <= median).isPresent()
-          ? Optional.empty()
-          : Optional.of(
-              text()
-                  + spread
-                      .map(s -> "; median %d, p99 %d".formatted(s.median, s.p99))
-                      .orElse("; it never happened"));
+      boolean met = spread.filter(s -> s.p99 <= p99 && s.median <= median).isPresent();
+      Optional<String> seen = spread.map(s -> "median %d, p99 %d".formatted(s.median, s.p99));
+      return met ? Optional.empty() : Optional.of(text() + "; " + seen.orElse("it never happened"));
     }
   }
 
@@ -122,13 +116,11 @@ public record Report(
   public static Report onNewServers(IntFunction<Report> from) {
     Report all = from.apply(0);
     while (!all.complete()) {
-      List<Run> more;
       try {
-        more = from.apply(all.runs.size()).runs;
+        all = all.and(from.apply(all.runs.size()).runs);
       } catch (Trouble e) {
         return all.and(List.of(Run.notRun(0, String.valueOf(e.getMessage()))));
       }
-      all = all.and(more);
     }
     return all;
   }
@@ -140,24 +132,12 @@ public record Report(
 
   /** One JSON object on one line; a figure that never happened is null. */
   public String toJson() {
-    ObjectNode root = new ObjectMapper().createObjectNode();
-    root.put("script", script).put("server", server).put("sites", sites);
+    ObjectNode root = Table.row("script", script).put("server", server).put("sites", sites);
     root.put("verdict", passed() ? "pass" : "fail");
     root.put("takenBack", repairs().takenBack()).put("copied", repairs().copied());
     ObjectNode spreads = root.putObject("figures");
-    for (String name : figures()) {
-      spread(name)
-          .ifPresent(
-              s ->
-                  spreads
-                      .putObject(name)
-                      .put("count", s.count)
-                      .put("median", s.median)
-                      .put("p99", s.p99)
-                      .put("max", s.max));
-    }
-    ObjectNode counts = root.putObject("counts");
-    reasons().forEach(counts::put);
+    figures().forEach(name -> spread(name).ifPresent(s -> spreads.putPOJO(name, s)));
+    root.putPOJO("counts", reasons());
     missed().forEach(root.putArray("missedTargets")::add);
     var list = root.putArray("runs");
     runs.forEach(run -> object(list.addObject(), run));
@@ -192,18 +172,7 @@ public record Report(
       run.findings().violations().forEach(what -> text.append("       ! %s%n".formatted(what)));
     }
     for (String name : runs.size() > 1 ? figures() : Set.<String>of()) {
-      spread(name)
-          .ifPresent(
-              s ->
-                  text.append(
-                      String.format(
-                          Locale.ROOT,
-                          "%-18s median %6d  p99 %6d  max %6d  (%d runs)%n",
-                          name,
-                          s.median,
-                          s.p99,
-                          s.max,
-                          s.count)));
+      spread(name).ifPresent(s -> text.append("%-18s %s%n".formatted(name, s.text())));
     }
     reasons().forEach((what, count) -> text.append("%5d  %s%n".formatted(count, what)));
     if (!repairs().equals(Run.Repairs.NONE)) {
@@ -221,11 +190,7 @@ public record Report(
     StringBuilder text = new StringBuilder("| | " + String.join(" | ", figures) + " | |\n");
     text.append("|---|").append("---|".repeat(figures.size() + 1)).append('\n');
     for (Report report : reports) {
-      String words =
-          report.runs.stream()
-              .findFirst()
-              .map(r -> String.join("; ", r.words().values()))
-              .orElse("");
+      String words = String.join("; ", report.runs.getFirst().words().values());
       text.append("| %s, %s | ".formatted(report.script, words.replace("|", "\\|")));
       figures.forEach(
           name -> text.append(report.spread(name).map(Report::cell).orElse("-") + " | "));

@@ -2,13 +2,14 @@ package dev.mpp.chaos.lab;
 
 import dev.mpp.chaos.check.DeadAddress;
 import dev.mpp.chaos.check.History;
+import dev.mpp.chaos.check.Resolved;
 import dev.mpp.chaos.client.ResolverWatch;
 import dev.mpp.chaos.process.Child;
-import dev.mpp.chaos.process.Children;
 import dev.mpp.chaos.process.Deadline;
 import dev.mpp.chaos.process.Entrance;
 import dev.mpp.chaos.process.Folder;
 import dev.mpp.chaos.process.Template;
+import dev.mpp.chaos.process.Tool;
 import dev.mpp.chaos.process.Trouble;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -33,29 +35,29 @@ public final class Resolvers implements Observer {
   private final Map<String, ResolverWatch> watches = new LinkedHashMap<>();
   private long leaseEnd;
 
-  public Resolvers(Scene scene) {
+  Resolvers(Scene scene) {
     this.scene = scene;
     start("clients", Entrance.HERE);
     start("site", scene.own().place(scene.active()).entrance());
-    watches.forEach(
-        (where, watch) -> {
-          if (!Deadline.await(ANSWER_LIMIT, () -> holds(watch, scene.active().address()))) {
-            close();
-            throw new Trouble(
-                "the resolver of the " + where + " does not answer", "its log is in " + folder());
-          }
-        });
+    watches.forEach(this::awaitAnswer);
+  }
+
+  private void awaitAnswer(String where, ResolverWatch watch) {
+    Predicate<Resolved> holds = a -> a.held() && a.answer().equals(scene.active().address());
+    if (!Deadline.await(ANSWER_LIMIT, () -> watch.answers().stream().anyMatch(holds))) {
+      close();
+      String what = "the resolver of the " + where + " does not answer";
+      throw new Trouble(what, "its log is in " + folder());
+    }
   }
 
   /** Where the program is; a {@link Trouble} that says what to install otherwise. */
   public static Path unbound() {
-    return Children.onPath("unbound")
-        .orElseThrow(
-            () ->
-                new Trouble(
-                    "--resolvers needs the resolver unbound, which is not on the PATH",
-                    "Debian, Ubuntu: apt-get install unbound; Fedora, RHEL: dnf install unbound"
-                        + " (no service of it has to run)"));
+    String none = "--resolvers needs the resolver unbound, which is not on the PATH";
+    String remedy =
+        "Debian, Ubuntu: apt-get install unbound; Fedora, RHEL: dnf install unbound"
+            + " (no service of it has to run)";
+    return Tool.onPath("unbound").orElseThrow(() -> new Trouble(none, remedy));
   }
 
   private Path folder() {
@@ -64,8 +66,7 @@ public final class Resolvers implements Observer {
 
   private void start(String where, Entrance entrance) {
     Production production = scene.own().production();
-    Path file = folder().resolve(where + ".conf");
-    Folder.write(file, text(production, scene.lab().data()));
+    Path file = Folder.write(folder().resolve(where + ".conf"), text(production));
     List<String> command = List.of(unbound().toString(), "-c", file.toString());
     processes.put(where, scene.own().program("unbound-" + where, entrance, command, folder()));
     watches.put(
@@ -73,18 +74,13 @@ public final class Resolvers implements Observer {
         entrance.inside(() -> new ResolverWatch(PORT, production.service(), production.zone())));
   }
 
-  static String text(Production production, List<Site> servers) {
+  static String text(Production production) {
     String lines =
-        servers.stream()
+        production.data().stream()
             .map(s -> "  stub-addr: %s@%d".formatted(s.address(), production.ports().dns()))
             .collect(Collectors.joining("\n"));
     return Template.fill(
         "/lab/unbound.conf", Map.of("port", PORT, "zone", production.zone(), "servers", lines));
-  }
-
-  private static boolean holds(ResolverWatch watch, String address) {
-    return watch.answers().stream()
-        .anyMatch(answer -> answer.held() && answer.answer().equals(address));
   }
 
   /** Never too early for the lease, and up to a renewal interval too late. */
@@ -109,21 +105,15 @@ public final class Resolvers implements Observer {
   /** Every answer, in milliseconds from the end of the lease. */
   @Override
   public void keep(Path evidence) {
-    watches.forEach(
-        (where, watch) ->
-            Folder.write(
-                evidence.resolve("resolver-" + where + ".txt"),
-                watch.answers().stream()
-                    .map(
-                        a ->
-                            String.format(
-                                Locale.ROOT,
-                                "%.1f %s %s %d%n",
-                                (a.asked() - leaseEnd) / 1e6,
-                                a.held() ? "held" : "asked",
-                                a.answer(),
-                                a.ttl()))
-                    .collect(Collectors.joining())));
+    for (var watch : watches.entrySet()) {
+      StringBuilder text = new StringBuilder();
+      for (Resolved a : watch.getValue().answers()) {
+        String at = String.format(Locale.ROOT, "%.1f", (a.asked() - leaseEnd) / 1e6);
+        text.append(
+            "%s %s %s %d%n".formatted(at, a.held() ? "held" : "asked", a.answer(), a.ttl()));
+      }
+      Folder.write(evidence.resolve("resolver-" + watch.getKey() + ".txt"), text.toString());
+    }
   }
 
   @Override

@@ -1,12 +1,10 @@
 package dev.mpp.chaos.lab;
 
 import dev.mpp.chaos.check.Findings;
-import java.util.Collections;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.stream.Collectors;
 
 /**
  * One run.
@@ -51,11 +49,6 @@ public record Run(
     }
   }
 
-  public Run {
-    words = Collections.unmodifiableMap(new LinkedHashMap<>(words));
-    figures = Collections.unmodifiableMap(new LinkedHashMap<>(figures));
-  }
-
   /** One that never came to its fault. */
   public static Run notRun(long seed, String why) {
     return new Run(seed, Map.of(), Map.of(), Findings.notRun(why), Repairs.NONE, false);
@@ -67,10 +60,7 @@ public record Run(
 
   /** The same with what else was wrong. */
   Run with(List<String> violations) {
-    Findings all = findings;
-    for (String violation : violations) {
-      all = all.with(violation);
-    }
+    Findings all = findings.with(violations.toArray(String[]::new));
     return new Run(seed, words, figures, all, repairs, played);
   }
 
@@ -84,19 +74,15 @@ public record Run(
 
   /** Everything but what was wrong, on a line or two. */
   String text() {
-    String said =
-        words.values().stream().filter(word -> !word.isEmpty()).collect(Collectors.joining("; "));
-    String measured =
-        figures.entrySet().stream()
-            .filter(figure -> figure.getValue().isPresent())
-            .map(figure -> figure.getKey() + " " + figure.getValue().getAsLong())
-            .collect(Collectors.joining(", "));
-    return "%s: %s%n       %s%s%d rows acknowledged, %d lost, %d ms two writable, %d role changes%s"
+    String said = String.join("; ", words.values().stream().filter(w -> !w.isEmpty()).toList());
+    List<String> all = new ArrayList<>();
+    figures.forEach((name, figure) -> figure.ifPresent(value -> all.add(name + " " + value)));
+    String measured = all.isEmpty() ? "" : String.join(", ", all) + "; ";
+    return "%s: %s%n       %s%d rows acknowledged, %d lost, %d ms two writable, %d role changes%s"
         .formatted(
             said,
             findings.passed() ? "pass" : "FAIL",
             measured,
-            measured.isEmpty() ? "" : "; ",
             findings.ackedRows(),
             findings.ackedRowsLost(),
             findings.dualWritableMs(),

@@ -10,8 +10,9 @@ import java.util.List;
  * failing run does not end the script, a deployment that does not become whole does.
  *
  * @param firstSeed of run 0; the others have the numbers after it
+ * @param disposable nothing is repaired after a run that failed: it is the last on this deployment
  */
-public record Runner(Deployment lab, Script script, long firstSeed) {
+public record Runner(Deployment lab, Script script, long firstSeed, boolean disposable) {
   /**
    * @param first number of the first run, from 0
    */
@@ -25,7 +26,7 @@ public record Runner(Deployment lab, Script script, long firstSeed) {
         Run result = one(turn, seed);
         results.add(result);
         lab.console().say(result.text());
-        if (script.needsNewServers(result)) {
+        if (spoilt(result)) {
           break;
         }
       } catch (RuntimeException e) {
@@ -36,6 +37,10 @@ public record Runner(Deployment lab, Script script, long firstSeed) {
     }
     return new Report(
         script.label(), lab.stage().version(), lab.sites().size(), runs, script.targets(), results);
+  }
+
+  private boolean spoilt(Run run) {
+    return disposable && !run.findings().passed();
   }
 
   private Run one(int turn, long seed) {
@@ -55,17 +60,18 @@ public record Runner(Deployment lab, Script script, long firstSeed) {
       }
     }
     try {
-      return script.needsNewServers(result) ? result : result.and(new Run.Repairs(0, lab.repair()));
+      return spoilt(result) ? result : result.and(new Run.Repairs(0, lab.repair()));
     } catch (Trouble e) {
       return result.with(List.of("a server got no new copy of the data: " + message(e)));
     }
   }
 
   /** For the report; the stack trace of what nobody foresaw is on standard error. */
-  static String message(RuntimeException e) {
-    if (!(e instanceof Trouble)) {
-      e.printStackTrace();
+  static String message(Exception e) {
+    if (e instanceof Trouble) {
+      return String.valueOf(e.getMessage());
     }
-    return e instanceof Trouble ? String.valueOf(e.getMessage()) : e.toString();
+    e.printStackTrace();
+    return e.toString();
   }
 }

@@ -1,6 +1,7 @@
 package dev.mpp.chaos.lab;
 
 import dev.mpp.chaos.lab.Part.Order;
+import dev.mpp.chaos.process.DatabaseServer;
 import dev.mpp.chaos.process.Deadline;
 import dev.mpp.chaos.process.Place;
 import dev.mpp.chaos.process.Trouble;
@@ -57,14 +58,13 @@ public record Scene(Deployment lab, Load load, Site active, Site leader, int tur
   }
 
   private static boolean content(Deployment lab, Load load, long start) {
-    lab.ended()
-        .ifPresent(
-            what -> {
-              throw new Trouble(what, "");
-            });
+    Optional<String> ended = lab.ended();
+    if (ended.isPresent()) {
+      throw new Trouble(ended.get());
+    }
     long now = System.nanoTime();
     return now - start > 1_000_000_000L
-        && load.active().filter(load::inSync).isPresent()
+        && load.inStep()
         && load.allAckedSince(now - 500_000_000L)
         && load.smoothSince(now - 1_000_000_000L);
   }
@@ -89,30 +89,41 @@ public record Scene(Deployment lab, Load load, Site active, Site leader, int tur
   }
 
   private Optional<Site> otherLeader() {
-    for (Site site : lab.sites()) {
-      if (!site.equals(active)) {
-        lab.cut(active, site);
-        lab.cut(site, active);
-      }
-    }
+    others().forEach(site -> lab.sever(active, site));
     boolean elected = Deadline.await(ELECTED_WITHIN, () -> leaderOfOthers().isPresent());
     lab.heal();
-    boolean renewed =
-        elected
-            && Deadline.await(
-                ELECTED_WITHIN,
-                () -> lab.gauges(active).filter(g -> g.ledgerAge() < RENEWED_SECONDS).isPresent());
+    BooleanSupplier fresh = () -> lab.says(active, g -> g.ledgerAge() < RENEWED_SECONDS);
+    boolean renewed = elected && Deadline.await(ELECTED_WITHIN, fresh);
     return renewed ? leaderOfOthers() : Optional.empty();
   }
 
   /** A leader that is not the ACTIVE, in the eyes of another member. */
   private Optional<Site> leaderOfOthers() {
-    return lab.sites().stream()
-        .filter(site -> !site.equals(active))
+    return others()
         .flatMap(site -> lab.gauges(site).flatMap(Gauges::leader).stream())
         .map(lab::named)
         .filter(leader -> !leader.equals(active))
         .findFirst();
+  }
+
+  private Stream<Site> others() {
+    return lab.sites().stream().filter(site -> !site.equals(active));
+  }
+
+  /** The first one in the first run, the second one in the second, and so on round and round. */
+  @SafeVarargs
+  final <T> T inTurn(T... variants) {
+    return variants[turn % variants.length];
+  }
+
+  /** The one that takes writes. */
+  DatabaseServer server() {
+    return own().server(active);
+  }
+
+  /** A planned one, to the standby. */
+  public Injury switchover() {
+    return new Injury("switchover", () -> own().switchover(standby()));
   }
 
   public Site standby() {
@@ -139,34 +150,25 @@ public record Scene(Deployment lab, Load load, Site active, Site leader, int tur
 
   /** Both ways between two sites. */
   public Injury link(Site a, Site b) {
-    return new Injury(
-        "cut %s - %s".formatted(a.label(), b.label()),
-        List.of(a, b),
-        () -> {
-          lab.cut(a, b);
-          lab.cut(b, a);
-        });
+    return new Injury("cut " + a + " - " + b, List.of(a, b), () -> lab.sever(a, b));
   }
 
   /** What the first one sends vanishes, and it hears the other one. */
   public Injury deaf(Site from, Site to) {
-    String what = "cut %s -> %s".formatted(from.label(), to.label());
-    return new Injury(what, List.of(from, to), () -> lab.cut(from, to));
+    return new Injury("cut " + from + " -> " + to, List.of(from, to), () -> lab.cut(from, to));
   }
 
   /** SIGKILL, in this order. */
   public Injury kill(Site site, Part... parts) {
     String all = Stream.of(parts).map(Part::toString).collect(Collectors.joining(" and "));
-    return new Injury(
-        "kill %s of %s".formatted(all, site.label()),
-        () -> Stream.of(parts).forEach(part -> lab.order(Order.KILL, part, site)));
+    Runnable kill = () -> Stream.of(parts).forEach(part -> lab.order(Order.KILL, part, site));
+    return new Injury("kill " + all + " of " + site, kill);
   }
 
   /** SIGSTOP. */
   public Injury freeze(Site site, Part part) {
+    List<Site> severed = part == Part.NODE ? List.of(site) : List.of();
     return new Injury(
-        "freeze %s of %s".formatted(part, site.label()),
-        part == Part.NODE ? List.of(site) : List.of(),
-        () -> lab.order(Order.FREEZE, part, site));
+        "freeze " + part + " of " + site, severed, () -> lab.order(Order.FREEZE, part, site));
   }
 }

@@ -23,9 +23,4 @@ public interface Script {
   default List<Target> targets() {
     return List.of();
   }
-
-  /** Whether this run spoilt the deployment: the next one needs another. */
-  default boolean needsNewServers(Run run) {
-    return false;
-  }
 }

@@ -1,8 +1,8 @@
 package dev.mpp.chaos.lab;
 
 import java.util.List;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * One site of a deployment.
@@ -13,35 +13,29 @@ import java.util.stream.Stream;
  * @param inside address of its own targets of checkpoints
  */
 public record Site(String label, int number, boolean witness, String address, String inside) {
-  private static Site onLoopback(String label, int number) {
-    String net = "127.0." + number + ".";
-    return new Site(label, number, number > 2, net + "1", net + "9");
-  }
-
   /** Those of the demo. */
-  public static final Site SITE1 = onLoopback("site1", 1);
+  public static final Site SITE1 = new Site("site1", 1, false, "127.0.1.1", "127.0.1.9");
 
-  public static final Site SITE2 = onLoopback("site2", 2);
-  public static final Site WITNESS = onLoopback("witness", 3);
+  public static final Site SITE2 = new Site("site2", 2, false, "127.0.2.1", "127.0.2.9");
+  public static final Site WITNESS = new Site("witness", 3, true, "127.0.3.1", "127.0.3.9");
   public static final List<Site> DEMO = List.of(SITE1, SITE2, WITNESS);
 
-  /** Two data sites and the rest witnesses, in a network of their own. */
-  public static List<Site> network(int count) {
-    return network(count, 2);
+  /** So many data sites, and the rest witnesses, in a network of their own. */
+  static List<Site> network(int count, int data) {
+    IntFunction<String> label = i -> i > data ? "witness" + (i - data) : "site" + i;
+    String net = "198.51.100.";
+    return IntStream.rangeClosed(1, count)
+        .mapToObj(i -> new Site(label.apply(i), i, i > data, net + i, net + (100 + i)))
+        .toList();
   }
 
-  /** So many data sites, and the rest witnesses. */
-  static List<Site> network(int count, int data) {
-    return IntStream.rangeClosed(1, count)
-        .mapToObj(
-            i ->
-                new Site(
-                    i > data ? "witness" + (i - data) : "site" + i,
-                    i,
-                    i > data,
-                    "198.51.100." + i,
-                    "198.51.100." + (100 + i)))
-        .toList();
+  /**
+   * The same in another network.
+   *
+   * @param net its addresses without their last byte
+   */
+  public Site in(String net) {
+    return new Site(label, number, witness, net + number, net + (100 + number));
   }
 
   /** Of its first server. */
@@ -49,17 +43,24 @@ public record Site(String label, int number, boolean witness, String address, St
     return 10 * number + 1;
   }
 
-  /** Addresses of that many servers; the first is its own. */
-  List<String> servers(int count) {
-    int last = address.lastIndexOf('.') + 1;
-    int first = Integer.parseInt(address.substring(last));
-    int step = address.startsWith("127.") ? 1 : 10; // elsewhere the next ones are other sites
-    return IntStream.range(0, count)
-        .mapToObj(i -> address.substring(0, last) + (first + i * step))
-        .toList();
+  /** What runs there. */
+  public List<Part> parts() {
+    return witness ? List.of(Part.NODE) : List.of(Part.values());
   }
 
-  static Stream<Site> withServers(List<Site> sites) {
-    return sites.stream().filter(site -> !site.witness());
+  /** Addresses of that many servers; the first is its own. */
+  List<String> servers(int count) {
+    String net = address.substring(0, address.lastIndexOf('.') + 1);
+    int step = address.startsWith("127.") ? 1 : 10; // elsewhere the next ones are other sites
+    return IntStream.range(0, count).mapToObj(i -> net + (lastByte(address) + i * step)).toList();
+  }
+
+  static int lastByte(String address) {
+    return Integer.parseInt(address.substring(address.lastIndexOf('.') + 1));
+  }
+
+  @Override
+  public String toString() {
+    return label;
   }
 }

@@ -2,12 +2,12 @@ package dev.mpp.chaos.lab;
 
 import dev.mpp.chaos.process.Folder;
 import dev.mpp.chaos.process.Io;
+import dev.mpp.chaos.process.Tool;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.stream.Stream;
 
 /**
  * A small file system in memory with the data of one server, so that it can be full without anybody
@@ -25,8 +25,7 @@ final class SmallDisk implements AutoCloseable {
    */
   SmallDisk(Path data) {
     mounted = data.resolveSibling("disk");
-    Stream<Path> files = Folder.files(data).stream().filter(Files::isRegularFile);
-    long size = files.mapToLong(file -> file.toFile().length()).sum() + SPARE_BYTES;
+    long size = Folder.bytes(data) + SPARE_BYTES;
     Io.get(() -> Files.createDirectories(mounted));
     Tool.run("mount", "-t", "tmpfs", "-o", "size=" + size, "mpp-lab", mounted.toString());
     Tool.run("cp", "-a", data.toString(), mounted.toString());
@@ -59,7 +58,8 @@ final class SmallDisk implements AutoCloseable {
 
   /** Ends what an earlier lab in this folder has left mounted. */
   static void unmountBelow(Path folder) {
-    Io.get(() -> Files.readAllLines(Path.of("/proc/self/mounts"))).stream()
+    Io.read(Path.of("/proc/self/mounts"))
+        .lines()
         .map(line -> line.split(" ")[1])
         .filter(path -> path.startsWith(folder + "/"))
         .forEach(path -> Tool.run("umount", "-l", path));

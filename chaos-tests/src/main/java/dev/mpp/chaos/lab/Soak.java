@@ -3,6 +3,7 @@ package dev.mpp.chaos.lab;
 import dev.mpp.chaos.check.History;
 import dev.mpp.chaos.process.Deadline;
 import dev.mpp.chaos.process.Folder;
+import dev.mpp.chaos.process.Tool;
 import dev.mpp.chaos.process.Trouble;
 import java.nio.file.Path;
 import java.time.Duration;

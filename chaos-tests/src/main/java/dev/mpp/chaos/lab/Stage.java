@@ -2,50 +2,32 @@ package dev.mpp.chaos.lab;
 
 import dev.mpp.chaos.client.Login;
 import dev.mpp.chaos.client.Look;
+import dev.mpp.chaos.client.Responder;
 import dev.mpp.chaos.process.Entrance;
 import dev.mpp.chaos.process.Family;
 import dev.mpp.chaos.process.Place;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Where clients play: a service and its servers, at two sites or more.
  *
- * @param places of the sites, each with a name server and the first server there; their entrances
- *     are the way of the judge, which no fault cuts, and never that of the clients
- * @param servers all of them
+ * @param servers their entrances are the way of the judge, which no fault cuts, and never that of
+ *     the clients
  * @param password of the application's account
  * @param family of every server
  */
 public record Stage(
     String service,
-    List<Place> places,
     List<Place> servers,
     int mysqlPort,
     int dnsPort,
     String password,
     Family family) {
-  public Stage {
-    places = List.copyOf(places);
-    servers = List.copyOf(servers);
-    if (places.size() < 2) {
-      throw new IllegalArgumentException("two sites or more, not " + places.size());
-    }
-  }
-
-  /** With one server at each site. */
-  public Stage(
-      String service,
-      List<Place> places,
-      int mysqlPort,
-      int dnsPort,
-      String password,
-      Family family) {
-    this(service, places, places, mysqlPort, dnsPort, password, family);
-  }
-
-  /** All servers but this one. */
-  public List<Place> others(Place place) {
-    return servers.stream().filter(other -> !other.equals(place)).toList();
+  /** Of the sites, each with a name server and the first server there. */
+  public List<Place> places() {
+    return servers.stream().filter(place -> place.label().equals(place.site())).toList();
   }
 
   public Login login() {
@@ -54,6 +36,16 @@ public record Stage(
 
   public Look look(Place place) {
     return new Look(place.address(), login(), family);
+  }
+
+  /** The name server of a site, which has so long for an answer. */
+  public Responder responder(Place place, int millis) {
+    return new Responder(place.address(), dnsPort, Duration.ofMillis(millis));
+  }
+
+  /** The address that the service's name has now, by the first name server that knows one. */
+  public Optional<String> resolve() {
+    return places().stream().flatMap(p -> responder(p, 500).ask(service).ip().stream()).findFirst();
   }
 
   /** Of the servers, as the first one that answers says it; empty when none does. */
@@ -69,13 +61,8 @@ public record Stage(
    * to its server must not touch him.
    */
   Stage fromOutside() {
-    return new Stage(
-        service, outside(places), outside(servers), mysqlPort, dnsPort, password, family);
-  }
-
-  private static List<Place> outside(List<Place> places) {
-    return places.stream()
-        .map(p -> new Place(p.label(), p.folder(), p.address(), Entrance.HERE))
-        .toList();
+    var here =
+        servers.stream().map(p -> new Place(p.label(), p.folder(), p.address(), Entrance.HERE));
+    return new Stage(service, here.toList(), mysqlPort, dnsPort, password, family);
   }
 }

@@ -3,13 +3,12 @@ package dev.mpp.chaos.lab;
 import dev.mpp.chaos.process.Child;
 import dev.mpp.chaos.process.Deadline;
 import dev.mpp.chaos.process.Folder;
+import dev.mpp.chaos.process.Mpp;
 import dev.mpp.chaos.process.Trouble;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.regex.Pattern;
 
@@ -53,32 +52,25 @@ final class Switchover {
     List<Child> commands = new ArrayList<>();
     Runnable order =
         () -> {
-          Map<Site, Path> logs = new LinkedHashMap<>();
-          s.lab().data().forEach(site -> logs.put(site, s.own().node(site).log()));
-          Site asked = s.witness(0);
-          Path log = Folder.write(s.own().place(asked).folder().resolve("switchover.log"), "");
-          long now = System.nanoTime();
-          try (LogWatch journals = new LogWatch(logs)) {
-            String[] words = {
-              "switchover",
-              s.own().production().service(),
-              "--to",
-              s.standby().label(),
-              "--reason",
-              "campaign"
-            };
-            commands.add(s.own().node(asked).start(log, words));
-            if (journals.await(PHASE_LIMIT, now, line -> phase.begins(line.text())).isEmpty()) {
-              throw new Trouble("it did not come to " + phase, Folder.tail(log, 6));
-            }
-          }
+          until(s, phase, commands);
           Deadline.pause(Duration.ofMillis(delay));
         };
+    String what = "%s at %s + %d ms".formatted(fault.what(), phase, delay);
     return new Injury(
-        "%s at %s + %d ms".formatted(fault.what(), phase, delay),
-        fault.severed(),
-        order,
-        fault.make(),
-        () -> commands.forEach(Child::kill));
+        what, fault.severed(), order, fault.make(), () -> commands.forEach(Child::kill));
+  }
+
+  /** Orders it at a witness, and returns when the phase begins; the command goes on. */
+  private static void until(Scene s, Phase phase, List<Child> commands) {
+    Lab lab = s.own();
+    Mpp asked = lab.node(s.witness(0));
+    Path log = Folder.write(asked.log().resolveSibling("switchover.log"), "");
+    long now = System.nanoTime();
+    try (LogWatch journals = new LogWatch(lab.data(), site -> lab.node(site).log())) {
+      commands.add(asked.start(log, lab.production().switchover(s.standby(), "campaign")));
+      if (journals.await(PHASE_LIMIT, now, line -> phase.begins(line.text())).isEmpty()) {
+        throw new Trouble("it did not come to " + phase, Folder.tail(log, 6));
+      }
+    }
   }
 }

@@ -1,13 +1,14 @@
 package dev.mpp.chaos.process;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
 
-/** One running process of the demo. */
+/** One running process of a deployment. */
 public final class Child {
   private final String name;
   private final Process process;
@@ -34,9 +35,9 @@ public final class Child {
     return process.isAlive();
   }
 
-  /** Whether somebody ended it on purpose. */
-  public boolean expected() {
-    return expected;
+  /** It is gone, and nobody wanted that. */
+  public boolean endedByItself() {
+    return !alive() && !expected;
   }
 
   /** Somebody ended it on purpose, and it is gone. */
@@ -49,19 +50,30 @@ public final class Child {
     return process.exitValue();
   }
 
-  /** Runs the action, on some thread, when the process has ended. */
-  public void onExit(Runnable action) {
-    process.onExit().thenRun(action);
+  /** Gives its exit code to the action, on some thread, should it end by itself. */
+  public void onUnexpectedExit(IntConsumer action) {
+    Runnable tell =
+        () -> {
+          if (!expected) {
+            action.accept(exitCode());
+          }
+        };
+    var unused = process.onExit().thenRun(tell);
   }
 
   /** Whether the kernel keeps it stopped. */
   public boolean frozen() {
-    try {
-      String stat = Files.readString(Path.of("/proc/" + pid() + "/stat"));
-      return stat.charAt(stat.lastIndexOf(')') + 2) == 'T';
-    } catch (IOException gone) {
-      return false;
-    }
+    return Identity.stat(pid()).filter(fields -> fields[0].equals("T")).isPresent();
+  }
+
+  /** Of a processor, so far: utime and stime of proc(5). */
+  public double processorSeconds() {
+    return process.info().totalCpuDuration().orElseThrow().toMillis() / 1e3;
+  }
+
+  /** Waits until something that it does is so; false when it has ended, or the time is over. */
+  public boolean comesTo(Duration limit, BooleanSupplier condition) {
+    return Deadline.await(limit, () -> !alive() || condition.getAsBoolean()) && alive();
   }
 
   /** SIGHUP. */
@@ -103,7 +115,8 @@ public final class Child {
     forget();
   }
 
-  private boolean await(Duration limit) {
+  /** For its end; false when that did not come in time. */
+  public boolean await(Duration limit) {
     return Deadline.await(limit, () -> !process.isAlive());
   }
 

@@ -1,19 +1,38 @@
 package dev.mpp.chaos.process;
 
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** A program of one site that dies and comes back; knows its newest process. Thread-safe. */
 public abstract sealed class Daemon permits DatabaseServer, Mpp {
+  final Place place;
+  private final Children children;
   private volatile Optional<Child> newest = Optional.empty();
+
+  Daemon(Place place, Children children) {
+    this.place = place;
+    this.children = children;
+  }
 
   abstract Child launch();
 
   public abstract Path log();
 
+  /** A process at its place, named as {@code kind-site1}. */
+  final Child spawn(String kind, List<String> command, Map<String, String> environment, Path log) {
+    List<String> there = place.entrance().before(command);
+    return children.start(kind + "-" + place.label(), there, environment, place.folder(), log);
+  }
+
   /** Returns when it is there; a server answers then. */
   public final Child start() {
-    Child child = launch();
+    return adopt(launch());
+  }
+
+  /** Somebody else has started it. */
+  public final Child adopt(Child child) {
     newest = Optional.of(child);
     return child;
   }
@@ -33,8 +52,8 @@ public abstract sealed class Daemon permits DatabaseServer, Mpp {
     newest.ifPresent(Child::kill);
   }
 
-  /** Somebody else has started it. */
-  public final void adopt(Child child) {
-    newest = Optional.of(child);
+  /** That it listens at. */
+  public final String address() {
+    return place.address();
   }
 }

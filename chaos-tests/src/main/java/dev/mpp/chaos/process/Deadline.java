@@ -25,8 +25,29 @@ public final class Deadline {
     return true;
   }
 
+  /**
+   * Waits as {@link #await} does.
+   *
+   * @throws Trouble with this sentence when it did not become true in time
+   */
+  public static void require(Duration limit, BooleanSupplier condition, String otherwise) {
+    if (!await(limit, condition)) {
+      throw new Trouble(otherwise);
+    }
+  }
+
   /** Lets time pass. */
   public static void pause(Duration time) {
     boolean unused = await(time, time, () -> false);
+  }
+
+  /** Since an instant of the monotonic clock. */
+  public static long millisSince(long instant) {
+    return (System.nanoTime() - instant) / 1_000_000;
+  }
+
+  /** The same in seconds. */
+  public static double secondsSince(long instant) {
+    return (System.nanoTime() - instant) / 1e9;
   }
 }

@@ -1,83 +1,57 @@
 package dev.mpp.chaos.process;
 
 import dev.mpp.servers.InstalledServer;
+import java.util.Locale;
 
 /** What MariaDB and MySQL are told and asked differently. */
 public enum Family {
-  MARIADB(
-      "SLAVE",
-      "Rpl_semi_sync_master_",
-      "@@global.gtid_binlog_pos",
-      "@@global.gtid_binlog_state",
-      "MASTER_GTID_WAIT",
-      "[0-9,-]*"),
-  MYSQL(
-      "REPLICA",
-      "Rpl_semi_sync_source_",
-      "@@global.gtid_executed",
-      "@@global.gtid_executed",
-      "WAIT_FOR_EXECUTED_GTID_SET",
-      "[0-9a-zA-Z_:,\\s-]*");
-
-  private final String replica;
-  private final String semiSync;
-  private final String position;
-  private final String binlogState;
-  private final String wait;
-  private final String positionPattern;
-
-  Family(
-      String replica,
-      String semiSync,
-      String position,
-      String binlogState,
-      String wait,
-      String positionPattern) {
-    this.replica = replica;
-    this.semiSync = semiSync;
-    this.position = position;
-    this.binlogState = binlogState;
-    this.wait = wait;
-    this.positionPattern = positionPattern;
-  }
+  MARIADB,
+  MYSQL;
 
   public static Family of(InstalledServer server) {
-    return switch (server.maker()) {
-      case MARIADB -> MARIADB;
-      case MYSQL -> MYSQL;
-    };
+    return server.maker() == InstalledServer.Maker.MARIADB ? MARIADB : MYSQL;
   }
 
-  /** {@code START} or {@code STOP} it, {@code RESET … ALL} it, {@code SHOW … STATUS}. */
-  public String replica(String before, String after) {
-    return (before + " " + replica + " " + after).strip();
+  /** In the names of its files. */
+  public String label() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+
+  /** The first one for MariaDB, the second one for MySQL. */
+  public <T> T pick(T mariaDb, T mySql) {
+    return this == MARIADB ? mariaDb : mySql;
+  }
+
+  /** Statements, variables or columns of replication, as MariaDB has them, in its own words. */
+  public String spell(String text) {
+    String mySql = text.replace("CHANGE MASTER", "CHANGE REPLICATION SOURCE");
+    mySql = mySql.replace("MASTER", "SOURCE").replace("master", "source");
+    mySql = mySql.replace("SLAVE", "REPLICA").replace("Slave", "Replica");
+    return pick(text, mySql.replace("slave", "replica"));
   }
 
   /** Follows a server by GTID from now on. */
   public String follow(String address, int port, String password) {
     String text =
-        this == MARIADB
-            ? "CHANGE MASTER TO MASTER_HOST = '%s', MASTER_PORT = %d, MASTER_USER = 'repl',"
-                + " MASTER_PASSWORD = '%s', MASTER_SSL = 0, MASTER_USE_GTID = slave_pos,"
-                + " MASTER_CONNECT_RETRY = 1"
-            : "CHANGE REPLICATION SOURCE TO SOURCE_HOST = '%s', SOURCE_PORT = %d, SOURCE_USER ="
-                + " 'repl', SOURCE_PASSWORD = '%s', SOURCE_SSL = 0, GET_SOURCE_PUBLIC_KEY = 1,"
-                + " SOURCE_AUTO_POSITION = 1, SOURCE_CONNECT_RETRY = 1, SOURCE_RETRY_COUNT ="
-                + " 86400";
-    return text.formatted(address, port, password);
+        "CHANGE MASTER TO MASTER_HOST = '%s', MASTER_PORT = %d, MASTER_USER = 'repl',"
+            + " MASTER_PASSWORD = '%s', MASTER_SSL = 0, MASTER_CONNECT_RETRY = 1, ";
+    String mySql =
+        "GET_SOURCE_PUBLIC_KEY = 1, SOURCE_AUTO_POSITION = 1, SOURCE_RETRY_COUNT = 86400";
+    return spell(text).formatted(address, port, password)
+        + pick("MASTER_USE_GTID = slave_pos", mySql);
   }
 
-  /** Of a semi-synchronous source: {@code status} or {@code clients}. */
+  /** Asks for {@code master_status}, {@code master_clients} or {@code slave_status}. */
   public String semiSync(String what) {
-    return "SHOW GLOBAL STATUS LIKE '" + semiSync + what + "'";
+    return spell("SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_" + what + "'");
   }
 
   public String position() {
-    return "SELECT " + position;
+    return "SELECT @@global." + pick("gtid_binlog_pos", "gtid_executed");
   }
 
   public String binlogState() {
-    return "SELECT " + binlogState;
+    return "SELECT @@global." + pick("gtid_binlog_state", "gtid_executed");
   }
 
   /**
@@ -87,9 +61,10 @@ public enum Family {
    * @throws IllegalArgumentException when it does not look like one
    */
   public String reached(String position) {
-    if (!position.matches(positionPattern)) {
+    if (!position.matches(pick("[0-9,-]*", "[0-9a-zA-Z_:,\\s-]*"))) {
       throw new IllegalArgumentException("not a position: " + position);
     }
+    String wait = pick("MASTER_GTID_WAIT", "WAIT_FOR_EXECUTED_GTID_SET");
     return "SELECT " + wait + "('" + position + "', 0.3)";
   }
 }

@@ -22,12 +22,6 @@ public final class Forwarder implements AutoCloseable {
 
   /**
    * @param choice empty: the connection ends at once
-   */
-  public Forwarder(ServerSocket listener, Supplier<Optional<InetSocketAddress>> choice) {
-    this(listener, choice, Duration.ZERO);
-  }
-
-  /**
    * @param delay of everything that is sent, each way
    */
   public Forwarder(
@@ -35,21 +29,17 @@ public final class Forwarder implements AutoCloseable {
     this.delay = delay;
     this.listener = listener;
     this.choice = choice;
-    start(this::accept);
-  }
-
-  private static void start(Io.Step step) {
-    Thread.ofPlatform().daemon().name("forwarder").start(() -> Io.quietly(step));
+    Io.aside(this::accept);
   }
 
   private void accept() {
     while (!listener.isClosed()) {
-      Io.quietly(
-          () -> {
-            Socket client = listener.accept();
-            start(() -> connect(client));
-          });
+      Io.quietly(() -> serve(listener.accept()));
     }
+  }
+
+  private void serve(Socket client) {
+    Io.aside(() -> connect(client));
   }
 
   private void connect(Socket client) throws Exception {
@@ -61,7 +51,7 @@ public final class Forwarder implements AutoCloseable {
         client.setTcpNoDelay(true);
         server.setTcpNoDelay(true);
         open.put(client, chosen.get());
-        start(() -> copy(server, client));
+        Io.aside(() -> copy(server, client));
         copy(client, server);
       }
     } finally {
@@ -89,12 +79,11 @@ public final class Forwarder implements AutoCloseable {
 
   /** Ends the connections to some servers. */
   public void end(Predicate<InetSocketAddress> servers) {
-    open.forEach(
-        (client, server) -> {
-          if (servers.test(server)) {
-            Io.quietly(client::close);
-          }
-        });
+    for (var one : open.entrySet()) {
+      if (servers.test(one.getValue())) {
+        Io.quietly(one.getKey()::close);
+      }
+    }
   }
 
   @Override

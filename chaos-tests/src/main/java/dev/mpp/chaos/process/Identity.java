@@ -3,6 +3,7 @@ package dev.mpp.chaos.process;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 
 /**
@@ -12,17 +13,23 @@ import java.util.Optional;
  * @param boot the kernel's random id of this boot
  */
 public record Identity(long pid, long startTicks, String boot) {
-
   /** Empty when no such process exists (a zombie counts as none). */
   public static Optional<Identity> of(long pid) {
+    String boot = Io.read(Path.of("/proc/sys/kernel/random/boot_id")).strip();
+    return stat(pid)
+        .filter(fields -> !fields[0].equals("Z"))
+        .map(fields -> new Identity(pid, Long.parseLong(fields[19]), boot));
+  }
+
+  public static Identity self() {
+    return of(ProcessHandle.current().pid()).orElseThrow();
+  }
+
+  /** The fields of /proc/pid/stat from the third on, which is its state; empty when it is gone. */
+  static Optional<String[]> stat(long pid) {
     try {
       String stat = Files.readString(Path.of("/proc/" + pid + "/stat"));
-      String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
-      if (fields[0].equals("Z")) {
-        return Optional.empty();
-      }
-      String boot = Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
-      return Optional.of(new Identity(pid, Long.parseLong(fields[19]), boot));
+      return Optional.of(stat.substring(stat.lastIndexOf(')') + 2).split(" "));
     } catch (IOException gone) {
       return Optional.empty();
     }
@@ -32,6 +39,12 @@ public record Identity(long pid, long startTicks, String boot) {
     return of(pid).filter(this::equals).isPresent();
   }
 
+  /** SIGKILL, and waits until it is gone. */
+  public void kill() {
+    Signals.KILL.send(pid);
+    Deadline.await(Duration.ofSeconds(10), () -> !alive());
+  }
+
   public String format() {
     return pid + " " + startTicks + " " + boot + "\n";
   }
@@ -39,8 +52,8 @@ public record Identity(long pid, long startTicks, String boot) {
   public static Optional<Identity> read(Path file) {
     try {
       String[] parts = Files.readString(file).strip().split(" ");
-      return Optional.of(
-          new Identity(Long.parseLong(parts[0]), Long.parseLong(parts[1]), parts[2]));
+      long pid = Long.parseLong(parts[0]);
+      return Optional.of(new Identity(pid, Long.parseLong(parts[1]), parts[2]));
     } catch (IOException | NumberFormatException | ArrayIndexOutOfBoundsException unreadable) {
       return Optional.empty();
     }

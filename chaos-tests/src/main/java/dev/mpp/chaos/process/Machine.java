@@ -8,10 +8,17 @@ import java.util.Optional;
 
 /** What this machine must be able to do. */
 public final class Machine {
+  /** This process is root's. */
+  public static final boolean ROOT = "root".equals(System.getProperty("user.name"));
+
   private Machine() {}
 
-  /** Linux on x86-64, Java 25. */
-  public static void check() {
+  /**
+   * The server to start, on Linux on x86-64 with Java 25.
+   *
+   * @param named a folder with one; empty: the installed MariaDB
+   */
+  public static InstalledServer server(Optional<Path> named) {
     String os = System.getProperty("os.name") + " " + System.getProperty("os.arch");
     if (!os.equals("Linux amd64")) {
       throw new Trouble(
@@ -23,24 +30,15 @@ public final class Machine {
           "this Java is " + Runtime.version() + "; MPP needs 25 or newer",
           "start it with ./mpp, which looks for a JDK 25, or set JAVA_HOME");
     }
-  }
-
-  /**
-   * The server to start.
-   *
-   * @param named a folder with one; empty: the installed MariaDB
-   */
-  public static InstalledServer server(Optional<Path> named) {
     try {
-      return named.isPresent()
-          ? InstalledServer.in(named.get())
-          : InstalledServer.of(Maker.MARIADB)
-              .orElseThrow(
-                  () ->
-                      new Trouble(
-                          "there is no MariaDB server on this machine", Maker.MARIADB.remedy()));
+      if (named.isPresent()) {
+        return InstalledServer.in(named.get());
+      }
+      String none = "there is no MariaDB server on this machine";
+      return InstalledServer.of(Maker.MARIADB)
+          .orElseThrow(() -> new Trouble(none, Maker.MARIADB.remedy()));
     } catch (IOException e) {
-      throw new Trouble(String.valueOf(e.getMessage()), "");
+      throw new Trouble(String.valueOf(e.getMessage()));
     }
   }
 }

@@ -1,12 +1,9 @@
 package dev.mpp.chaos.process;
 
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
+import dev.mpp.chaos.process.Tool.Answer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,14 +16,12 @@ public final class Mpp extends Daemon {
   public static final List<String> SMALL = List.of("-XX:TieredStopAtLevel=1", "-Xmx256m");
 
   private static final String MAIN = "dev.mpp.node.Main";
-  private static final Duration RELOADED = Duration.ofSeconds(60);
+  private static final Program COMMANDS =
+      Program.of(MAIN, List.of("-XX:TieredStopAtLevel=1", "-Xmx128m"));
 
-  private final Place place;
-  private final String node;
-  private final Children children;
+  private final Map<String, String> asking;
   private final Program program;
   private volatile String configuration = "";
-  private volatile boolean bootstrap;
 
   /**
    * What starts a node.
@@ -34,21 +29,26 @@ public final class Mpp extends Daemon {
    * @param words before {@code node --config}
    */
   public record Program(List<String> words, Map<String, String> environment) {
-    public Program {
-      words = List.copyOf(words);
-      environment = Map.copyOf(environment);
-    }
-
     /** A node by this class, with this process's class path. */
     public static Program of(String main, List<String> options) {
-      return new Program(
-          java(options, main), Map.of("CLASSPATH", classPath(), "MALLOC_ARENA_MAX", "2"));
+      List<String> words = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
+      words.add("--enable-native-access=ALL-UNNAMED");
+      words.add("--sun-misc-unsafe-memory-access=allow");
+      words.addAll(List.of("-XX:+UseSerialGC", "-XX:+ExitOnOutOfMemoryError"));
+      words.addAll(options);
+      words.add(main);
+      // Absolute, because the others run in other folders.
+      String classPath =
+          Stream.of(System.getProperty("java.class.path").split(":"))
+              .map(entry -> Path.of(entry).toAbsolutePath().toString())
+              .collect(Collectors.joining(":"));
+      return new Program(words, Map.of("CLASSPATH", classPath, "MALLOC_ARENA_MAX", "2"));
     }
 
     /** With the priority that the package's unit gives it; that takes root. */
     public Program favoured() {
-      return new Program(
-          Stream.concat(Stream.of("nice", "-n", "-10"), words.stream()).toList(), environment);
+      Stream<String> nice = Stream.of("nice", "-n", "-10");
+      return new Program(Stream.concat(nice, words.stream()).toList(), environment);
     }
 
     /** With few resources, for a machine that has them all. */
@@ -59,13 +59,13 @@ public final class Mpp extends Daemon {
     /** As the installation around this process starts it, with its own options of Java. */
     public static Program installed(List<String> options) {
       String launcher = System.getProperty("mpp.launcher", "");
-      return launcher.isEmpty()
-          ? of(MAIN, options)
-          : new Program(
-              List.of(launcher),
-              Map.of(
-                  "JAVA_HOME", System.getProperty("java.home"),
-                  "MPP_JAVA_OPTS", String.join(" ", options)));
+      String java = System.getProperty("java.home");
+      var environment = Map.of("JAVA_HOME", java, "MPP_JAVA_OPTS", String.join(" ", options));
+      return launcher.isEmpty() ? of(MAIN, options) : new Program(List.of(launcher), environment);
+    }
+
+    private List<String> with(String... arguments) {
+      return Stream.concat(words.stream(), Stream.of(arguments)).toList();
     }
   }
 
@@ -73,28 +73,15 @@ public final class Mpp extends Daemon {
    * @param node {@code address:port} that its commands ask
    */
   public Mpp(Place place, String node, Program program, Children children) {
-    this.place = place;
-    this.node = node;
+    super(place, children);
     this.program = program;
-    this.children = children;
+    asking = new HashMap<>(COMMANDS.environment);
+    asking.put("MPP_NODE", node);
   }
 
-  private static List<String> java(List<String> options, String main) {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.add("--enable-native-access=ALL-UNNAMED");
-    command.add("--sun-misc-unsafe-memory-access=allow");
-    command.addAll(List.of("-XX:+UseSerialGC", "-XX:+ExitOnOutOfMemoryError"));
-    command.addAll(options);
-    command.add(main);
-    return command;
-  }
-
-  /** This process's own; absolute, because the others run in other folders. */
-  public static String classPath() {
-    return Stream.of(System.getProperty("java.class.path").split(":"))
-        .map(entry -> Path.of(entry).toAbsolutePath().toString())
-        .collect(Collectors.joining(":"));
+  /** Variables with which a command finds its classes, and this node. */
+  public Map<String, String> environment() {
+    return new HashMap<>(asking);
   }
 
   @Override
@@ -120,63 +107,18 @@ public final class Mpp extends Daemon {
   /** For the first time: the ledger does not exist anywhere yet. */
   public Child bootstrap() {
     Folder.wipe(place.folder().resolve("data"));
-    bootstrap = true;
-    try {
-      return start();
-    } finally {
-      bootstrap = false;
-    }
+    return adopt(launch("node", "--config", file().toString(), "--bootstrap"));
   }
 
   @Override
   Child launch() {
+    return launch("node", "--config", file().toString());
+  }
+
+  private Child launch(String... arguments) {
     Folder.write(file(), configuration);
-    List<String> command = new ArrayList<>(place.entrance().words());
-    command.addAll(program.words());
-    command.addAll(List.of("node", "--config", file().toString()));
-    if (bootstrap) {
-      command.add("--bootstrap");
-    }
-    return children.start(
-        "node-" + place.label(), command, program.environment(), place.folder(), log());
+    return spawn("node", program.with(arguments), program.environment, log());
   }
-
-  /**
-   * Gives it another mpp.yml while it runs, and has it read that.
-   *
-   * @return the line of its log that says what came of it
-   */
-  public String reload(String text) {
-    long before = Io.get(() -> Files.size(log()));
-    Folder.write(file(), text);
-    running().orElseThrow().hangUp();
-    if (!Deadline.await(RELOADED, () -> !readAnew(before).isEmpty())) {
-      throw new Trouble(place.label() + " did not read its configuration anew", text);
-    }
-    return readAnew(before);
-  }
-
-  private String readAnew(long position) {
-    return Io.get(
-        () -> {
-          try (InputStream in = Files.newInputStream(log())) {
-            in.skipNBytes(position);
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8)
-                .lines()
-                .filter(line -> line.contains(" - read anew: "))
-                .findFirst()
-                .orElse("");
-          }
-        });
-  }
-
-  /**
-   * What a command answered.
-   *
-   * @param status its exit status
-   * @param text all that it printed
-   */
-  public record Answer(int status, String text) {}
 
   /** Runs one command to its end, which has to come within some minutes. */
   public Answer order(String... arguments) {
@@ -186,39 +128,27 @@ public final class Mpp extends Daemon {
   public Answer order(Duration limit, String... arguments) {
     Path log = place.folder().resolve("order-" + Long.toString(System.nanoTime(), 36) + ".log");
     Child child = start(log, arguments);
-    if (!Deadline.await(limit, () -> !child.alive())) {
+    if (!child.await(limit)) {
       child.kill();
-      String what = "mpp " + String.join(" ", arguments);
-      throw new Trouble(
-          "%s did not end within %d s".formatted(what, limit.toSeconds()), Folder.tail(log, 12));
+      String what =
+          "mpp %s did not end within %d s"
+              .formatted(String.join(" ", arguments), limit.toSeconds());
+      throw new Trouble(what, Folder.tail(log, 12));
     }
-    String text = Io.get(() -> Files.readString(log));
-    Io.get(() -> Files.deleteIfExists(log));
-    return new Answer(child.exitCode(), text);
+    Answer answer = new Answer(child.exitCode(), Io.read(log));
+    Folder.wipe(log);
+    return answer;
   }
 
   /** Starts one command; the log gets all of its output. */
   public Child start(Path log, String... arguments) {
-    return children.start(
-        "order-" + place.label(), command(arguments), environment(), place.folder(), log);
+    return spawn("order", COMMANDS.with(arguments), asking, log);
   }
 
   /** One that asks something; fails with what it said unless it succeeds. */
   public String typing(String input, String... arguments) {
-    String what = "mpp " + String.join(" ", arguments);
-    return children.run(what, command(arguments), environment(), place.folder(), input);
-  }
-
-  private List<String> command(String... arguments) {
-    List<String> command = new ArrayList<>(place.entrance().words());
-    command.addAll(java(List.of("-XX:TieredStopAtLevel=1", "-Xmx128m"), MAIN));
-    command.addAll(Arrays.asList(arguments));
-    return command;
-  }
-
-  private Map<String, String> environment() {
-    Map<String, String> environment = new HashMap<>(Map.of("CLASSPATH", classPath()));
-    environment.put("MPP_NODE", node);
-    return environment;
+    List<String> command = place.entrance().before(COMMANDS.with(arguments));
+    return Tool.answer(command, asking, place.folder(), input)
+        .orFail("mpp " + String.join(" ", arguments));
   }
 }

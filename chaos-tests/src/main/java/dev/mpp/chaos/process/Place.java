@@ -10,9 +10,10 @@ import java.nio.file.Path;
  * @param address that its processes listen at
  */
 public record Place(String label, Path folder, String address, Entrance entrance) {
-  /** One more server of this site. */
+  /** A server of this site; that with its own address is itself. */
   public Place with(String other) {
-    return new Place(label + " (" + other + ")", folder.resolve(other), other, entrance);
+    Place more = new Place(label + " (" + other + ")", folder.resolve(other), other, entrance);
+    return other.equals(address) ? this : more;
   }
 
   /** Label of its site. */

@@ -6,16 +6,17 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.net.UnixDomainSocketAddress;
-import java.nio.channels.SocketChannel;
+import java.util.List;
+import java.util.stream.IntStream;
 
 /** Whether somebody listens. */
 public final class Reachable {
   private Reachable() {}
 
-  public static boolean tcp(String address, int port, int millis) {
+  /** Within 200 ms. */
+  public static boolean tcp(String address, int port) {
     try (Socket socket = new Socket()) {
-      socket.connect(new InetSocketAddress(address, port), millis);
+      socket.connect(new InetSocketAddress(address, port), 200);
       return true;
     } catch (IOException e) {
       return false;
@@ -23,33 +24,24 @@ public final class Reachable {
   }
 
   /**
-   * @param path of a Unix socket
+   * Listens there itself.
+   *
+   * @param backlog how many connections may wait until they are accepted
    */
-  static boolean local(String path) {
-    try (SocketChannel socket = SocketChannel.open(UnixDomainSocketAddress.of(path))) {
-      return socket.isConnected();
-    } catch (IOException e) {
-      return false;
-    }
+  public static ServerSocket listen(String address, int port, int backlog) throws IOException {
+    return new ServerSocket(port, backlog, InetAddress.ofLiteral(address));
   }
 
-  /** Nobody holds this TCP port. */
-  public static boolean freeTcp(String address, int port) {
-    try (ServerSocket socket = new ServerSocket()) {
-      socket.setReuseAddress(true);
-      socket.bind(new InetSocketAddress(address, port));
-      return true;
-    } catch (IOException e) {
-      return false;
-    }
+  /** Those of these TCP ports that somebody holds, as {@code address:port}. */
+  public static List<String> taken(String address, int... ports) {
+    return IntStream.of(ports)
+        .filter(port -> !Io.quietly(() -> listen(address, port, 1).close()))
+        .mapToObj(port -> address + ":" + port)
+        .toList();
   }
 
   /** Nobody holds this UDP port. */
   public static boolean freeUdp(String address, int port) {
-    try (DatagramSocket socket = new DatagramSocket(port, InetAddress.ofLiteral(address))) {
-      return socket.isBound();
-    } catch (IOException e) {
-      return false;
-    }
+    return Io.quietly(() -> new DatagramSocket(port, InetAddress.ofLiteral(address)).close());
   }
 }

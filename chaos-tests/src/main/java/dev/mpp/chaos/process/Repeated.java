@@ -3,7 +3,7 @@ package dev.mpp.chaos.process;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Does something again and again, in a thread of its own, until it is closed. */
 public final class Repeated implements AutoCloseable {
@@ -34,14 +34,18 @@ public final class Repeated implements AutoCloseable {
     end.run();
   }
 
-  /** Threads that only compute, so that everything else has to wait for the processor. */
-  public static AutoCloseable busyMachine() {
+  /** Does it beside threads that only compute, so that everything has to wait for the processor. */
+  public static void onBusyMachine(Runnable action) {
     int count = 2 * Runtime.getRuntime().availableProcessors();
     List<Repeated> threads =
-        IntStream.range(0, count)
-            .mapToObj(i -> new Repeated("busy-" + i, Duration.ZERO, Thread::onSpinWait))
+        Stream.generate(() -> new Repeated("busy", Duration.ZERO, Thread::onSpinWait))
+            .limit(count)
             .toList();
-    return () -> threads.forEach(Repeated::close);
+    try {
+      action.run();
+    } finally {
+      threads.forEach(Repeated::close);
+    }
   }
 
   /** Returns when the last step has ended, or takes more than five seconds. */

@@ -13,12 +13,7 @@ public enum Signals {
   CONT(18),
   STOP(19);
 
-  private static final MethodHandle SEND =
-      Linker.nativeLinker()
-          .downcallHandle(
-              Linker.nativeLinker().defaultLookup().find("kill").orElseThrow(),
-              FunctionDescriptor.of(
-                  ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
+  private static final MethodHandle SEND = call("kill", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT);
 
   private final int number;
 
@@ -26,13 +21,20 @@ public enum Signals {
     this.number = number;
   }
 
-  /** False when there is no such process. */
-  public boolean send(long pid) {
+  /** A function of the C library that returns an int. */
+  public static MethodHandle call(String name, ValueLayout... arguments) {
+    Linker linker = Linker.nativeLinker();
+    var signature = FunctionDescriptor.of(ValueLayout.JAVA_INT, arguments);
+    return linker.downcallHandle(linker.defaultLookup().find(name).orElseThrow(), signature);
+  }
+
+  /** Nothing when there is no such process. */
+  public void send(long pid) {
     if (pid <= 1) {
       throw new IllegalArgumentException("never to pid " + pid);
     }
     try {
-      return (int) SEND.invokeExact((int) pid, number) == 0;
+      int unused = (int) SEND.invokeExact((int) pid, number);
     } catch (Throwable e) {
       throw new IllegalStateException("kill(2) cannot be called", e);
     }

@@ -1,40 +1,39 @@
 package dev.mpp.chaos.process;
 
+import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A text file on the class path with {@code ${name}} placeholders. */
+/** A text with {@code ${name}} placeholders. */
 public final class Template {
   private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{([a-z0-9.-]+)}");
 
   private Template() {}
 
-  /** Fails on a placeholder without a value: a half-filled file must not reach a server. */
+  /** One on the class path. */
   public static String fill(String resource, Map<String, ?> values) {
-    return PLACEHOLDER
-        .matcher(read(resource))
-        .replaceAll(
-            match -> {
-              Object value = values.get(match.group(1));
-              if (value == null) {
-                throw new IllegalStateException(resource + ": no value for " + match.group());
-              }
-              return Matcher.quoteReplacement(value.toString());
-            });
+    try (InputStream in = Template.class.getResourceAsStream(resource)) {
+      if (in == null) {
+        throw new Trouble("the installation is incomplete: no " + resource, "build it again");
+      }
+      return fillText(new String(in.readAllBytes(), StandardCharsets.UTF_8), values);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
-  private static String read(String resource) {
-    return Io.get(
-        () -> {
-          try (InputStream in = Template.class.getResourceAsStream(resource)) {
-            if (in == null) {
-              throw new Trouble("the installation is incomplete: no " + resource, "build it again");
-            }
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-          }
-        });
+  /** Fails on a placeholder without a value: a half-filled file must not reach a server. */
+  public static String fillText(String text, Map<String, ?> values) {
+    Function<String, Object> value =
+        name -> Objects.requireNonNull(values.get(name), "no value for ${" + name + "}");
+    return PLACEHOLDER
+        .matcher(text)
+        .replaceAll(found -> Matcher.quoteReplacement(value.apply(found.group(1)).toString()));
   }
 }

@@ -4,10 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.POJONode;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.openjdk.jmh.infra.Blackhole;
@@ -50,31 +52,27 @@ class BenchSmokeTest {
   @Test
   @Tag("nightly")
   void pollsAreComparedWithScripts() throws Exception {
-    PollsBenchmark.Size size = new PollsBenchmark.Size(20, Duration.ofSeconds(2), 10, 1);
-    PollsBenchmark.Result r =
-        new PollsBenchmark(
-                size, new PrintStream(PrintStream.nullOutputStream(), true, StandardCharsets.UTF_8))
-            .run();
-    assertTrue(r.clientPerPoll() > 0 && r.oneConnection() > 0 && r.pollers() > 0, r.toString());
-    assertFalse(Double.isNaN(r.ratio()));
+    ObjectNode r = new PollsBenchmark(20, Duration.ofSeconds(2), 10, 1).run();
+    for (String figure : List.of("clientPerPoll", "oneConnection", "pollers")) {
+      assertTrue(r.path(figure).asDouble() > 0, r.toString());
+    }
+    assertFalse(Double.isNaN(r.required("clientPerPollToPollers").asDouble()));
   }
 
   @Test
   @Tag("nightly")
   void beingPolledCostsConnections() throws Exception {
-    PolledBenchmark.Result r =
-        new PolledBenchmark(
-                Duration.ofSeconds(2),
-                null,
-                new PrintStream(PrintStream.nullOutputStream(), true, StandardCharsets.UTF_8))
-            .run();
-    assertEquals(5, r.rows().size(), r.toString());
-    assertEquals(0, r.rows().getFirst().connections());
-    assertEquals(0, r.added(r.rows().getFirst()));
-    for (PolledBenchmark.Row row : r.rows().subList(1, 5)) {
+    List<ObjectNode> rows = new PolledBenchmark(Duration.ofSeconds(2)).run(Optional.empty());
+    assertEquals(5, rows.size(), rows.toString());
+    assertEquals(0, rows.getFirst().required("connections").asLong());
+    assertEquals(0, rows.getFirst().required("added").asDouble());
+    for (ObjectNode row : rows.subList(1, 5)) {
+      long connections = row.path("connections").asLong();
+      double polls = row.path("pollsASecond").asDouble();
       // A server counts a session for a moment after its client has gone.
-      assertTrue(row.connections() >= 5 && row.connections() <= 7 + row.logins(), row.toString());
-      assertTrue(row.polls() > 0 && row.statements() >= row.polls(), row.toString());
+      assertTrue(
+          connections >= 5 && connections <= 7 + row.path("logins").asLong(), row.toString());
+      assertTrue(polls > 0 && row.path("statementsASecond").asDouble() >= polls, row.toString());
     }
   }
 
@@ -82,8 +80,8 @@ class BenchSmokeTest {
   @Tag("nightly")
   void aCommitWaitsForTheLineOnlyWhereAnotherSiteAcknowledges() throws Exception {
     List<Boolean> waits =
-        CommitBenchmark.run(null, 1).stream()
-            .map(line -> line.get("msAtRoundTrip50") instanceof Double ms && ms >= 50)
+        CommitBenchmark.run(Optional.empty(), 1).stream()
+            .map(line -> line.path("msAtRoundTrip50").asDouble() >= 50)
             .toList();
     assertEquals(List.of(false, false, true, true, true), waits);
   }
@@ -91,14 +89,10 @@ class BenchSmokeTest {
   @Test
   @Tag("nightly")
   void aFenceIsJudged() throws Exception {
-    FenceBenchmark.Result r =
-        new FenceBenchmark(
-                new FenceBenchmark.Size(2, 4),
-                null,
-                new PrintStream(PrintStream.nullOutputStream(), true, StandardCharsets.UTF_8))
-            .run();
-    assertEquals(2, r.runs().size());
-    for (FenceBenchmark.Run run : r.runs()) {
+    JsonNode each = FenceBenchmark.run(Optional.empty(), 2, 4).path("each");
+    assertEquals(2, each.size());
+    for (JsonNode one : each) {
+      FenceBenchmark.Run run = (FenceBenchmark.Run) ((POJONode) one).getPojo();
       assertTrue(run.sound() && run.acknowledged() >= 40, run.toString());
     }
   }

@@ -67,7 +67,7 @@ class AloneTest {
       """;
 
   private final Ports ports = Ports.demo(7_300);
-  private final Console console = new Console(System.out, false);
+  private final Console console = new Console(System.out);
   private final List<AutoCloseable> open = new ArrayList<>();
   private final Map<Site, DatabaseServer> servers = new HashMap<>();
 
@@ -175,13 +175,7 @@ class AloneTest {
   private Child database(Site site, InstalledServer binaries) {
     DatabaseServer server =
         new DatabaseServer(
-            layout,
-            place(site),
-            Site.SITE2.address(),
-            ports.mysql(),
-            site.serverId(),
-            binaries,
-            children);
+            layout, place(site), Site.SITE2.address(), ports.mysql(), site.serverId(), binaries);
     servers.put(site, server);
     server.prepare();
     Child child = server.start();

@@ -111,7 +111,7 @@ class DashboardPictures {
 
   @Test
   void firstPaint() throws Exception {
-    Console console = new Console(System.out, false);
+    Console console = new Console(System.out);
     try (Browser browser = Browser.start(PICTURES);
         Lab demo = Demo.prepare(new Folder(folder), SHIFT, Optional.empty(), console)) {
       demo.up();
@@ -127,8 +127,7 @@ class DashboardPictures {
   void everySituation() throws Exception {
     try (Browser browser = Browser.start(PICTURES);
         Lab demo =
-            Demo.prepare(
-                new Folder(folder), SHIFT, Optional.empty(), new Console(System.out, false))) {
+            Demo.prepare(new Folder(folder), SHIFT, Optional.empty(), new Console(System.out))) {
       demo.up();
       Page page = browser.page();
       for (Situation s : SITUATIONS) {
@@ -158,8 +157,7 @@ class DashboardPictures {
   void loginOrderAndSilence() throws Exception {
     try (Browser browser = Browser.start(PICTURES);
         Lab demo =
-            Demo.prepare(
-                new Folder(folder), SHIFT, Optional.empty(), new Console(System.out, false))) {
+            Demo.prepare(new Folder(folder), SHIFT, Optional.empty(), new Console(System.out))) {
       demo.up();
       Site first = demo.ready();
       Site second = demo.peer(first);

@@ -36,7 +36,7 @@ class DashboardTest {
     Folder home = new Folder(folder);
     Ports ports = Ports.demo(9_500);
     try (Browser browser = Browser.start(Path.of("target", "dashboard"));
-        Lab demo = Demo.prepare(home, 9_500, Optional.empty(), new Console(System.out, false))) {
+        Lab demo = Demo.prepare(home, 9_500, Optional.empty(), new Console(System.out))) {
       demo.up();
       Site first = demo.ready();
       Site second = demo.peer(first);

@@ -10,17 +10,13 @@ import dev.mpp.chaos.lab.Production;
 import dev.mpp.chaos.lab.Site;
 import dev.mpp.chaos.process.Child;
 import dev.mpp.chaos.process.Children;
-import dev.mpp.chaos.process.Console;
 import dev.mpp.chaos.process.Deadline;
 import dev.mpp.chaos.process.Folder;
 import dev.mpp.chaos.process.Trouble;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -39,9 +35,7 @@ class DemoBeforeStartTest {
 
   @Test
   void theGuideNamesTheActiveSite() {
-    Map<String, Object> values =
-        Map.of("dns", 15353, "http", 17480, "mysql", 13306, "password", "p", "root", "r");
-    String text = Guide.text(Site.SITE2, values);
+    String text = Interactive.guide(Site.SITE2, Ports.demo(0), "p", Path.of("r"));
     assertTrue(text.contains("./mpp demo kill mysql site2"), text);
     assertTrue(text.contains("dig @127.0.2.1 -p 15353 mysql.eraser.test "), text);
     assertTrue(text.contains("http://127.0.1.1:17480/ "), text);
@@ -84,16 +78,5 @@ class DemoBeforeStartTest {
     child.thaw();
     assertTrue(Deadline.await(java.time.Duration.ofSeconds(5), () -> !child.frozen()));
     child.kill();
-  }
-
-  @Test
-  void theBarIsDrawnOnlyWhenItChanges() {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    Console console = new Console(new PrintStream(bytes, true, StandardCharsets.UTF_8), true);
-    for (int i = 0; i < 1_000; i++) {
-      console.progress("unpacking", 0.5 + i * 1e-6);
-    }
-    console.progress("unpacking", 0.51);
-    assertEquals(2, bytes.toString(StandardCharsets.UTF_8).split("\r", -1).length - 1);
   }
 }

@@ -19,7 +19,6 @@ import dev.mpp.chaos.client.Writer;
 import dev.mpp.chaos.lab.Ports;
 import dev.mpp.chaos.lab.Site;
 import dev.mpp.chaos.process.Child;
-import dev.mpp.chaos.process.Children;
 import dev.mpp.chaos.process.Console;
 import dev.mpp.chaos.process.DatabaseServer;
 import dev.mpp.chaos.process.Deadline;
@@ -57,7 +56,7 @@ class HandMadeFailoverTest {
 
   @TempDir private Path folder;
   private final Ports ports = Ports.demo(5_100);
-  private final Console console = new Console(System.out, false);
+  private final Console console = new Console(System.out);
   private final List<AutoCloseable> open = new ArrayList<>();
 
   @SuppressWarnings("NullAway.Init")
@@ -75,25 +74,24 @@ class HandMadeFailoverTest {
   @BeforeEach
   void twoServers() {
     layout = new Folder(folder);
-    Children children = new Children(folder.resolve("processes"));
+
     InstalledServer server = Machine.server(Optional.empty());
-    one = server(Site.SITE1, server, children);
-    two = server(Site.SITE2, server, children);
+    one = server(Site.SITE1, server);
+    two = server(Site.SITE2, server);
     one.prepare();
     two.prepare();
     oneUp = started(one);
     started(two);
   }
 
-  private DatabaseServer server(Site site, InstalledServer server, Children children) {
+  private DatabaseServer server(Site site, InstalledServer server) {
     return new DatabaseServer(
         layout,
         place(site),
         (site == Site.SITE1 ? Site.SITE2 : Site.SITE1).address(),
         ports.mysql(),
         site.serverId(),
-        server,
-        children);
+        server);
   }
 
   private Child started(DatabaseServer server) {

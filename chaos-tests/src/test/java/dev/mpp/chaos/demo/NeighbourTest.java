@@ -9,7 +9,7 @@ import dev.mpp.chaos.lab.Site;
 import dev.mpp.chaos.process.Console;
 import dev.mpp.chaos.process.Deadline;
 import dev.mpp.chaos.process.Folder;
-import dev.mpp.chaos.process.Mpp;
+import dev.mpp.chaos.process.Tool;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -37,7 +37,7 @@ class NeighbourTest {
 
   @Test
   void theRoleMovesInsideASite() {
-    Console console = new Console(System.out, false);
+    Console console = new Console(System.out);
     try (Lab demo = Demo.prepare(new Folder(folder), SHIFT, 2, Optional.empty(), console)) {
       demo.up();
       Site site = demo.ready();
@@ -49,7 +49,7 @@ class NeighbourTest {
       String to = neighbour + ":" + demo.production().ports().mysql();
       assertTrue(
           Deadline.await(GENEROUS, () -> switchover(demo, site, to, "--dry-run").status() == 0));
-      Mpp.Answer said = switchover(demo, site, to, "--reason", "new disks");
+      Tool.Answer said = switchover(demo, site, to, "--reason", "new disks");
       assertEquals(0, said.status(), said.text());
       assertEquals(neighbour, demo.server(site).address());
       note(demo, site);
@@ -67,7 +67,7 @@ class NeighbourTest {
     }
   }
 
-  private static Mpp.Answer switchover(Lab demo, Site site, String to, String... more) {
+  private static Tool.Answer switchover(Lab demo, Site site, String to, String... more) {
     String[] order = {"switchover", "--to", to};
     return demo.node(site)
         .order(Stream.concat(Arrays.stream(order), Arrays.stream(more)).toArray(String[]::new));

@@ -74,7 +74,7 @@ class TwinFailoverTest {
       """;
 
   private final Ports ports = Ports.demo(6_100);
-  private final Console console = new Console(System.out, false);
+  private final Console console = new Console(System.out);
   private final List<AutoCloseable> open = new ArrayList<>();
 
   @SuppressWarnings("NullAway.Init")
@@ -110,8 +110,7 @@ class TwinFailoverTest {
             Site.SITE2.address(),
             ports.mysql(),
             Site.SITE1.serverId(),
-            server,
-            children);
+            server);
     mysql.prepare();
     Child database = mysql.start();
     open.add(database::kill);

@@ -1,12 +1,12 @@
 package dev.mpp.chaos.demo;
 
-import dev.mpp.chaos.lab.CaseRuns;
 import dev.mpp.chaos.lab.Cases;
 import dev.mpp.chaos.lab.Lab;
 import dev.mpp.chaos.lab.Load;
 import dev.mpp.chaos.lab.Part;
 import dev.mpp.chaos.lab.Report;
 import dev.mpp.chaos.lab.Runner;
+import dev.mpp.chaos.lab.Script;
 import dev.mpp.chaos.lab.Site;
 import dev.mpp.chaos.process.Console;
 import dev.mpp.chaos.process.Io;
@@ -28,18 +28,13 @@ final class UnfencedScript {
 
   public static void main(String[] args) {
     System.setProperty("logback.configurationFile", "demo/logback-demo.xml");
-    try (Lab demo =
-        Demo.prepare(Demo.folder(), 0, Optional.empty(), new Console(System.err, false))) {
+    try (Lab demo = Demo.prepare(Demo.folder(), 0, Optional.empty(), new Console(System.err))) {
       demo.up();
       Thread.ofPlatform().daemon().start(() -> undoFences(demo));
-      CaseRuns script =
-          new CaseRuns(
-              Cases.named(Cases.DEMO, "node-kill"),
-              new Load.Clients(10, 0, true),
-              scene -> List.of(),
-              false,
-              false);
-      Report report = new Runner(demo, script, 1).run(0, 1);
+      Script script =
+          Cases.named(Cases.DEMO, "node-kill")
+              .tried(new Load.Clients(10, 0, true), scene -> List.of());
+      Report report = new Runner(demo, script, 1, false).run(0, 1);
       System.out.println(report.toJson());
       boolean seen = report.runs().stream().anyMatch(run -> run.findings().dualWritableMs() > 0);
       System.exit(seen ? 0 : 1);

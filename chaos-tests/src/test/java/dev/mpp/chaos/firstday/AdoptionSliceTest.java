@@ -2,9 +2,10 @@ package dev.mpp.chaos.firstday;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.mpp.chaos.process.Children;
+import dev.mpp.chaos.firstday.Day.Host;
 import dev.mpp.chaos.process.Console;
 import dev.mpp.chaos.process.Machine;
+import dev.mpp.servers.InstalledServer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -28,19 +29,17 @@ class AdoptionSliceTest {
 
   @Test
   void aPrimaryInProductionIsAdoptedWithoutAFailedWrite() {
-    Console console = new Console(System.out, false);
-    Children children = new Children(folder.resolve("processes"));
-    Stock stock = Stock.of(folder, Machine.server(Optional.empty()), children, console);
-    try (Day day = new Day(stock, folder.resolve("case"), Duration.ZERO, console)) {
+    Console console = new Console(System.out);
+    InstalledServer server = Machine.server(Optional.empty());
+    try (Day day = new Day(folder, "case", server, Duration.ZERO, console)) {
       day.production("read_only=1", "log_slave_updates=ON");
-      day.configure();
       day.prepare(Host.SITE1, Host.SITE2);
       day.start(Host.values());
       day.becomesActive(Host.SITE1, Duration.ofMinutes(1));
-      day.judgement().noWriteFailed();
-      day.judgement().inStep(Host.SITE1, Host.SITE2);
-      day.judgement().oneWriter();
-      assertEquals(List.of(), day.judgement().figures().stream().filter(f -> !f.right()).toList());
+      day.noWriteFailed();
+      day.inStep(Host.SITE1, Host.SITE2);
+      day.oneWriter();
+      assertEquals(List.of(), day.figures.stream().filter(f -> !f.right()).toList());
     }
   }
 }

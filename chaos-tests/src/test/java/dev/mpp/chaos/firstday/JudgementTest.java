@@ -3,10 +3,11 @@ package dev.mpp.chaos.firstday;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.chaos.process.Children;
+import dev.mpp.chaos.firstday.Day.Host;
 import dev.mpp.chaos.process.Console;
 import dev.mpp.chaos.process.Deadline;
 import dev.mpp.chaos.process.Machine;
+import dev.mpp.servers.InstalledServer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -25,34 +26,27 @@ class JudgementTest {
 
   @Test
   void aSecondWritableServerAndALostRowAreSeen() {
-    Console console = new Console(System.out, false);
-    Children children = new Children(folder.resolve("processes"));
-    Stock stock = Stock.of(folder, Machine.server(Optional.empty()), children, console);
-    try (Day day = new Day(stock, folder.resolve("case"), Duration.ZERO, console)) {
+    Console console = new Console(System.out);
+    InstalledServer server = Machine.server(Optional.empty());
+    try (Day day = new Day(folder, "case", server, Duration.ZERO, console)) {
       day.production("read_only=1");
-      day.judgement().oneWriter();
-      day.judgement().noWriteFailed();
+      day.oneWriter();
+      day.noWriteFailed();
       assertEquals(List.of(), wrong(day), "a pair in production is as it should be");
 
       day.replica().run("SET GLOBAL read_only = 0");
       long opened = System.nanoTime();
       assertTrue(
-          Deadline.await(
-              Duration.ofSeconds(30),
-              () ->
-                  day.application().looks(1).stream().filter(l -> l.sent() > opened).count() > 10));
+          Deadline.await(Duration.ofSeconds(30), () -> day.looks(Host.SITE2, opened).size() > 10));
       day.replica().run("SET GLOBAL read_only = 1");
       day.primary().run("DELETE FROM demo.ledger WHERE writer = 3 AND seq = 1");
-      day.judgement().oneWriter();
-      day.judgement().nothingLost();
+      day.oneWriter();
+      day.nothingLost();
       assertEquals(List.of("two writable servers", "lost rows"), wrong(day));
     }
   }
 
   private static List<String> wrong(Day day) {
-    return day.judgement().figures().stream()
-        .filter(figure -> !figure.right())
-        .map(Judgement.Figure::name)
-        .toList();
+    return day.figures.stream().filter(figure -> !figure.right()).map(Day.Figure::name).toList();
   }
 }

@@ -2,6 +2,7 @@ package dev.mpp.chaos.firstday;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.chaos.firstday.Day.Host;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

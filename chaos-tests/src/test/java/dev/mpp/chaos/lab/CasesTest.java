@@ -15,14 +15,13 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the lab knows without a network. */
 class CasesTest {
-  private static final List<Site> FIVE = Site.network(5);
+  private static final List<Site> FIVE = Site.network(5, 2);
 
   @Test
   void casesAreChosenByName() {
@@ -95,7 +94,7 @@ class CasesTest {
 
   @Test
   void aResolverKnowsTheNameServersOfTheZone() {
-    String text = Resolvers.text(Production.network(3), FIVE.subList(0, 2));
+    String text = Resolvers.text(Production.network(3));
     assertTrue(text.contains("  name: \"example.com\"\n"), text);
     assertTrue(text.contains("  stub-addr: 198.51.100.2@53\n"), text);
   }
@@ -125,7 +124,7 @@ class CasesTest {
     Path log = Files.writeString(folder.resolve("log"), "before\n");
     long now = System.nanoTime();
     Duration soon = Duration.ofSeconds(10);
-    try (LogWatch watch = new LogWatch(Map.of(Site.SITE1, log))) {
+    try (LogWatch watch = new LogWatch(List.of(Site.SITE1), _ -> log)) {
       Files.writeString(log, "one — 1\ntw", StandardOpenOption.APPEND);
       assertTrue(watch.await(soon, now, line -> line.text().equals("one — 1")).isPresent());
       Files.writeString(log, "o\n", StandardOpenOption.APPEND);

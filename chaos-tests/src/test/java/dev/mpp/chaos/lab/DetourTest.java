@@ -9,7 +9,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -31,7 +30,7 @@ class DetourTest {
       Detour detour = new Detour(network, "site1", HERE, Map.of("site2", THERE));
       try (ServerSocket server = listen(network.namespace("site2"));
           ServerSocket proxy = listen(detour.namespace())) {
-        detour.lead(Map.of("site2", List.of(PORT)));
+        detour.lead("site2", PORT);
         try (Socket client = connect(network.namespace("site1"));
             Socket met = proxy.accept();
             Socket onward = connect(detour.namespace());

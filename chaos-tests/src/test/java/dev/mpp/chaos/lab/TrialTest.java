@@ -50,6 +50,9 @@ class TrialTest {
     }
 
     @Override
+    protected void awaitStep() {}
+
+    @Override
     protected Duration anyPhase() {
       return Duration.ZERO;
     }
@@ -66,7 +69,7 @@ class TrialTest {
 
     @Override
     public Console console() {
-      return new Console(new PrintStream(OutputStream.nullOutputStream()), false);
+      return new Console(new PrintStream(OutputStream.nullOutputStream()));
     }
 
     @Override
@@ -103,6 +106,9 @@ class TrialTest {
     public void heal() {
       healed = true;
     }
+
+    @Override
+    public void close() {}
 
     @Override
     public int repair() {

@@ -73,7 +73,7 @@ class TwinSplitTest {
             - {site: site1, addresses: [198.51.100.5], pool: "name:p;primary:198.51.100.5:3306"}
       """;
 
-  private final Console console = new Console(System.out, false);
+  private final Console console = new Console(System.out);
   private final List<AutoCloseable> open = new ArrayList<>();
 
   @SuppressWarnings("NullAway.Init")
@@ -211,13 +211,7 @@ class TwinSplitTest {
     issue(Identity.operator("split", "ann"), root.resolve("operator"));
     DatabaseServer mysql =
         new DatabaseServer(
-            folder,
-            place("db"),
-            address("w1"),
-            3306,
-            1,
-            Machine.server(Optional.empty()),
-            children);
+            folder, place("db"), address("w1"), 3306, 1, Machine.server(Optional.empty()));
     mysql.prepare();
     keep(mysql.start());
     for (String host : List.of("w1", "w2", "a", "b")) {
@@ -252,7 +246,7 @@ class TwinSplitTest {
             tls.key(),
             tls.authority(),
             root.resolve("secrets/mpp")));
-    List<String> command = new ArrayList<>(place(host).entrance().words());
+    List<String> command = new ArrayList<>(place(host).entrance().before(List.of()));
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(
         List.of(

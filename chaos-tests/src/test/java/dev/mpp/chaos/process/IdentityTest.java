@@ -27,7 +27,7 @@ class IdentityTest {
     Child child = sleeper();
     assertEquals(
         List.of("sleeper (pid " + child.pid() + ")"),
-        StaleProcesses.clean(folder.resolve("records")));
+        new Children(folder.resolve("records")).endStale());
     assertEquals(Optional.empty(), Identity.of(child.pid()));
     // Another thread of this process learns of its end, a moment later.
     assertTrue(Deadline.await(Duration.ofSeconds(30), () -> !child.alive()));
@@ -40,7 +40,7 @@ class IdentityTest {
     Identity real = Identity.read(record).orElseThrow();
     Files.writeString(
         record, new Identity(real.pid(), real.startTicks() - 1, real.boot()).format());
-    assertEquals(List.of(), StaleProcesses.clean(folder.resolve("records")));
+    assertEquals(List.of(), new Children(folder.resolve("records")).endStale());
     assertTrue(child.alive());
     child.kill();
     assertFalse(child.alive());

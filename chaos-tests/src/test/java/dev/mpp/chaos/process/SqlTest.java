@@ -9,7 +9,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** What is known of servers before one runs. */
-class SqlTextTest {
+class SqlTest {
   private static final Map<String, String> VALUES =
       Map.of(
           "manager.user", "mpp", "manager.host", "%", "manager.password", "secret", "sources", "*");
@@ -36,12 +36,12 @@ class SqlTextTest {
             "CREATE PROCEDURE a() BEGIN\n  SELECT 2;\nEND",
             "SELECT CONCAT('x',\n  ';')",
             "SELECT 3"),
-        SqlText.statements(text));
+        Sql.statements(text));
   }
 
   @Test
   void thePackagedSqlIsTakenApart() {
-    List<String> statements = SqlText.statements(Template.fill("/mysql/prepare.sql", VALUES));
+    List<String> statements = Sql.statements(Template.fill("/mysql/prepare.sql", VALUES));
     assertEquals(1, statements.stream().filter(s -> s.contains("EVENT mpp.dead_man\nON")).count());
     assertTrue(statements.getLast().contains("DO RELEASE_LOCK"), statements.getLast());
     assertFalse(statements.toString().contains("DELIMITER"));

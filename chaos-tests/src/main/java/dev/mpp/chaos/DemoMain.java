@@ -25,12 +25,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ScopeType;
 
 /** {@code ./mpp demo}. */
 @Command(
     name = "mpp demo",
     description = "Two sites, a witness and real MariaDB servers on this machine.",
-    mixinStandardHelpOptions = true)
+    mixinStandardHelpOptions = true,
+    scope = ScopeType.INHERIT) // each of the commands below has --help, too
 public final class DemoMain implements Callable<Integer> {
   /** One process of the running demo. */
   static final class Victim {

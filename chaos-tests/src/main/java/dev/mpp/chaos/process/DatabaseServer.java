@@ -2,6 +2,7 @@ package dev.mpp.chaos.process;
 
 import dev.mpp.servers.InstalledServer;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
@@ -137,10 +138,7 @@ public final class DatabaseServer extends Daemon {
   public void prepare() {
     Folder.wipe(data());
     configure();
-    String tables = family == Family.MARIADB ? Io.get(installed::systemTables) : "";
-    if (family == Family.MARIADB) {
-      Io.get(() -> Files.createDirectories(data()));
-    }
+    String tables = family == Family.MARIADB ? systemTables() : "";
     List<String> first =
         family.pick(
             command("--defaults-file=" + configuration(), "--bootstrap", "--skip-log-bin"),
@@ -166,6 +164,17 @@ public final class DatabaseServer extends Daemon {
       child.stop(Duration.ofSeconds(60));
     }
     Folder.write(place.folder().resolve("mysql-prepared"), "");
+  }
+
+  /** The statements by which MariaDB makes them, in a data directory that has to be there. */
+  private String systemTables() {
+    Io.get(() -> Files.createDirectories(data()));
+    try {
+      return installed.systemTables();
+    } catch (IOException e) {
+      String what = installed.base() + " is no whole MariaDB: cannot read " + e.getMessage();
+      throw new Trouble(what, "name a folder that has share beside bin, as an installation does");
+    }
   }
 
   /** Writes its own file anew, as its template has it. */

@@ -52,8 +52,8 @@ field() {
 import json, sys
 for line in open(sys.argv[1]):
     case = json.loads(line) if line.startswith("{") else {}
-    if case.get("script", case.get("case")) == sys.argv[2]:
-        found = case.get(sys.argv[3], case.get("figures", {}).get(sys.argv[3], {}))
+    if case.get("script", case.get("name")) == sys.argv[2]:
+        found = case[sys.argv[3]] if sys.argv[3] in case else case["figures"].get(sys.argv[3], {})
         print(found.get("median", "-") if isinstance(found, dict) else found)
 PYTHON
 }

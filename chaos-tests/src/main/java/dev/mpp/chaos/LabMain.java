@@ -76,7 +76,7 @@ public final class LabMain implements Callable<Integer> {
 
   @Option(
       names = "--data-sites",
-      description = "sites with servers, 2 to 7; any case with --servers 1 (default: 2)")
+      description = "sites with servers, 1 to 7; any case with --servers 1 (default: 2)")
   private int dataSites = 2;
 
   @Option(
@@ -131,10 +131,13 @@ public final class LabMain implements Callable<Integer> {
     }
     List<Case> chosen = Cases.named(names);
     if (dataSites != 2 || chosen.stream().anyMatch(Cases.SERVERS::contains)) {
-      boolean fits = dataSites >= 2 && dataSites <= 7 && servers <= 9 && servers * dataSites >= 3;
-      if (!(Cases.SERVERS.containsAll(chosen) || servers == 1) || !fits) {
+      boolean fits = dataSites >= 1 && dataSites <= 7 && servers <= 9 && servers * dataSites >= 3;
+      boolean meant =
+          chosen.stream()
+              .allMatch(c -> Cases.SERVERS.contains(c) || (dataSites == 1 && c == Cases.ALONE));
+      if (!(meant || servers == 1) || !fits) {
         throw new Trouble(
-            "2 to 7 --data-sites need 3 servers or more; with several at a site only the cases of"
+            "1 to 7 --data-sites need 3 servers or more; with several at a site only the cases of"
                 + " servers are played",
             "the first ones: ./mpp chaos servers");
       }

@@ -50,10 +50,14 @@ public record Look(String server, Login login, Family family) {
    * @throws Trouble with what the server said
    */
   public Set<Row> rows(long run) {
-    try (Connection connection = login.patient(2_000, 30_000).open(server)) {
-      return rows(connection, run);
-    } catch (SQLException e) {
-      throw new Trouble(String.valueOf(e.getMessage()));
+    for (int left = 2; ; left--) {
+      try (Connection connection = login.patient(2_000, 30_000).open(server)) {
+        return rows(connection, run);
+      } catch (SQLException e) { // MPP sends the clients of a former ACTIVE server away
+        if (left == 0) {
+          throw new Trouble(String.valueOf(e.getMessage()));
+        }
+      }
     }
   }
 

@@ -90,6 +90,9 @@ public interface Deployment extends AutoCloseable {
 
   /** Every node is at the head of the ledger, hears all others, and they name one leader. */
   default Optional<Site> leader() {
+    if (sites().size() == 1) {
+      return active(); // nobody votes
+    }
     List<Optional<Gauges>> seen = sites().stream().map(this::gauges).toList();
     boolean whole = seen.stream().allMatch(g -> g.filter(this::caughtUp).isPresent());
     List<Optional<String>> leaders =
@@ -103,9 +106,9 @@ public interface Deployment extends AutoCloseable {
 
   /** What its nodes say is missing until a failover loses nothing; empty: it may begin. */
   default Optional<String> missing() {
-    return leader().isPresent() && data().stream().anyMatch(s -> says(s, Gauges::eligible))
-        ? Optional.empty()
-        : Optional.of(describe());
+    boolean standby =
+        sites().size() == 1 || data().stream().anyMatch(s -> says(s, Gauges::eligible));
+    return leader().isPresent() && standby ? Optional.empty() : Optional.of(describe());
   }
 
   /** A server kept writes that nobody acknowledged, by the word of its own node. */

@@ -46,7 +46,7 @@ public record Production(
 
   /** The same with so many sites that have servers, and not more witnesses than it takes. */
   public static Production dataSites(int count) {
-    return new Production(Site.network(Math.max(3, count | 1), count), Ports.USUAL, SERVICE);
+    return new Production(Site.network(count | 1, count), Ports.USUAL, SERVICE);
   }
 
   public static Production demo(Ports ports) {

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Where clients play: a service and its servers, at two sites or more.
+ * Where clients play: a service and its servers.
  *
  * @param servers their entrances are the way of the judge, which no fault cuts, and never that of
  *     the clients

@@ -73,7 +73,7 @@ final class PlainWriter extends PrintWriter {
     return Stream.of(arguments)
         .map(
             a ->
-                a instanceof Number || a instanceof Boolean
+                a == null || a instanceof Number || a instanceof Boolean
                     ? a
                     : plain(String.valueOf(a), false, colour))
         .toArray();

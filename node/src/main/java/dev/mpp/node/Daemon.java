@@ -3,15 +3,20 @@ package dev.mpp.node;
 import dev.mpp.checkpoints.Probes;
 import dev.mpp.cli.mysql.UnprovenServers;
 import dev.mpp.core.text.PlainText;
+import dev.mpp.node.NodeProcess.Start;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.SiteConfig;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.config.read.ConfigReport;
 import dev.mpp.node.config.yaml.ConfigException;
+import dev.mpp.node.config.yaml.Problem;
 import dev.mpp.node.ledger.LedgerStartException;
 import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.operator.SystemdNotice;
-import dev.mpp.node.reload.ConfigReload;
+import dev.mpp.node.wiring.CertificateWatch;
+import dev.mpp.tls.ServerCertificate;
+import dev.mpp.tls.SiteTls;
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -22,10 +27,12 @@ import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sun.misc.Signal;
@@ -41,11 +48,7 @@ import sun.misc.SignalHandler;
  * @param observe to change nothing on any MySQL server
  */
 record Daemon(
-    Path file,
-    Optional<String> site,
-    Optional<String> instance,
-    NodeProcess.Start start,
-    boolean observe) {
+    Path file, Optional<String> site, Optional<String> instance, Start start, boolean observe) {
   private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
 
   /** Kept, because the logging framework holds its loggers weakly. */
@@ -53,7 +56,7 @@ record Daemon(
 
   private static final int FAILED = 1;
   private static final Duration RETRY_AFTER = Duration.ofSeconds(30);
-  static final int WRONG_CONFIGURATION = 2;
+  private static final int WRONG_CONFIGURATION = 2;
 
   private static final Set<String> WITH_VALUE = Set.of("--config", "--site", "--instance");
   private static final Set<String> ALONE = Set.of("--bootstrap", "--join", "--observe");
@@ -76,10 +79,8 @@ record Daemon(
       String name = is < 0 ? word : word.substring(0, is);
       if (WITH_VALUE.contains(name) && (is >= 0 || words.hasNext())) {
         String value = is < 0 ? words.next() : word.substring(is + 1);
-        if (value.isEmpty() || "-@\"'".indexOf(value.charAt(0)) >= 0) {
-          return Optional.empty();
-        }
-        if (values.put(name, value) != null) {
+        boolean plain = !value.isEmpty() && "-@\"'".indexOf(value.charAt(0)) < 0;
+        if (!plain || values.put(name, value) != null) {
           return Optional.empty();
         }
       } else if (!ALONE.contains(word) || !switches.add(word)) {
@@ -102,11 +103,8 @@ record Daemon(
     }
   }
 
-  static NodeProcess.Start start(boolean bootstrap, boolean join) {
-    if (bootstrap) {
-      return NodeProcess.Start.BOOTSTRAP;
-    }
-    return join ? NodeProcess.Start.JOIN : NodeProcess.Start.KNOWN;
+  static Start start(boolean bootstrap, boolean join) {
+    return bootstrap ? Start.BOOTSTRAP : join ? Start.JOIN : Start.KNOWN;
   }
 
   /**
@@ -116,36 +114,70 @@ record Daemon(
    */
   int run(MySqlServers.Opener servers) throws InterruptedException {
     onTermination(() -> {}); // nothing is held yet
-    ConfigReload.Source source = source();
-    ConfigFile.Loaded loaded;
-    try {
-      loaded = source.read();
-    } catch (ConfigException e) {
-      ConfigReport.print(System.err, e);
+    ConfigFile.Loaded loaded = readOrReport();
+    if (loaded == null) {
       return WRONG_CONFIGURATION;
     }
-    loaded
-        .warnings()
-        .forEach(w -> LOG.warn("{}:{}: {} ({})", w.file(), w.line(), w.what(), w.remedy()));
-    if (!unproven(loaded.config(), LOG::warn)) {
+    for (Problem w : loaded.warnings()) {
+      LOG.warn("{}:{}: {} ({})", w.file(), w.line(), w.what(), w.remedy());
+    }
+    MppConfig config = loaded.config();
+    if (!unproven(config, LOG::warn)) {
       return WRONG_CONFIGURATION;
     }
-    List<SiteConfig.Instance> instances = loaded.config().self().instances();
-    if (!instances.isEmpty() && loaded.config().instance().isEmpty()) {
+    List<SiteConfig.Instance> two = config.self().instances();
+    if (!two.isEmpty() && config.instance().isEmpty()) {
       System.err.printf(
           "mpp node: site %s has two instances; say --instance %s or --instance %s%n",
-          loaded.config().site(), instances.getFirst().name(), instances.getLast().name());
+          config.site(), two.getFirst().name(), two.getLast().name());
       return WRONG_CONFIGURATION;
     }
-    return run(loaded.config(), source, servers);
+    return run(config, servers);
   }
 
-  ConfigReload.Source source() {
-    return () -> ConfigFile.load(file, site, instance, Probes::obstacle);
+  /** Only checks the configuration, and prints what it says; returns the exit status. */
+  int check() {
+    ConfigFile.Loaded loaded = readOrReport();
+    if (loaded == null) {
+      return WRONG_CONFIGURATION;
+    }
+    ConfigReport.print(System.out, loaded);
+    Consumer<String> print = line -> System.out.println(PlainText.line(line));
+    int status = 0;
+    try {
+      SiteTls tls = CertificateWatch.site(loaded.config()).orElse(null);
+      if (tls != null) {
+        System.out.printf("certificates of %s until %s%n", tls.identity(), tls.expires());
+      }
+      CertificateWatch.web(loaded.config())
+          .flatMap(ServerCertificate::warning)
+          .ifPresent(w -> print.accept("warning: " + w));
+    } catch (IOException e) {
+      complain(String.valueOf(e.getMessage()));
+      status = WRONG_CONFIGURATION;
+    }
+    return unproven(loaded.config(), print) ? status : WRONG_CONFIGURATION;
+  }
+
+  ConfigFile.Loaded read() throws ConfigException {
+    return ConfigFile.load(file, site, instance, Probes::obstacle);
+  }
+
+  private ConfigFile.@Nullable Loaded readOrReport() {
+    try {
+      return read();
+    } catch (ConfigException e) {
+      ConfigReport.print(System.err, e);
+      return null;
+    }
+  }
+
+  private static void complain(String what) {
+    System.err.println("mpp node: " + PlainText.line(what));
   }
 
   /** Names servers that anybody could stand in for; false if that cannot be told. */
-  static boolean unproven(MppConfig config, Consumer<String> to) {
+  private static boolean unproven(MppConfig config, Consumer<String> to) {
     if (config.self().witness()) {
       return true; // it logs in nowhere
     }
@@ -153,37 +185,30 @@ record Daemon(
       UnprovenServers.in(config).forEach(w -> to.accept("warning: " + w));
       return true;
     } catch (UncheckedIOException e) {
-      System.err.println("mpp node: " + PlainText.line(String.valueOf(e.getMessage())));
+      complain(String.valueOf(e.getMessage()));
       return false;
     }
   }
 
-  private int run(MppConfig config, ConfigReload.Source source, MySqlServers.Opener servers)
-      throws InterruptedException {
+  private int run(MppConfig config, MySqlServers.Opener servers) throws InterruptedException {
     quiet();
     CountDownLatch ended = new CountDownLatch(1);
     NodeProcess[] holder = new NodeProcess[1];
-    NodeProcess process =
-        new NodeProcess(
-            config,
-            source,
-            servers,
-            why -> die(holder[0], why),
-            status -> System.exit(status),
-            observe);
+    Consumer<String> fatal = why -> die(holder[0], why);
+    var process = new NodeProcess(config, this::read, servers, fatal, System::exit, observe);
     holder[0] = process;
     NonBlockingLog.begin();
-    Runtime.getRuntime()
-        .addShutdownHook(
-            new Thread(
-                () -> {
-                  process.close();
-                  NonBlockingLog.end();
-                  ended.countDown();
-                },
-                "shutdown"));
+    Runnable shutdown =
+        () -> {
+          process.close();
+          NonBlockingLog.end();
+          ended.countDown();
+        };
+    Runtime.getRuntime().addShutdownHook(new Thread(shutdown, "shutdown"));
     onTermination(process::signalled);
-    onHangUp(process);
+    // SIGHUP, as daemons take it: read the configuration anew.
+    Runnable reload = () -> process.reload("SIGHUP");
+    on("HUP", _ -> Thread.startVirtualThread(reload), "does not reload the configuration");
     try {
       process.start(start);
     } catch (Exception e) {
@@ -191,7 +216,7 @@ record Daemon(
         LOG.debug("start failed", e);
         process.close();
         NonBlockingLog.end();
-        System.err.println("mpp node: " + PlainText.line(message(e)));
+        complain(Objects.requireNonNullElse(e.getMessage(), e.toString()));
         if (e instanceof LedgerStartException l && l.needsPerson() && SystemdNotice.expected()) {
           Thread.sleep(RETRY_AFTER); // the disk may be mounted late; each start costs seconds
         }
@@ -207,28 +232,22 @@ record Daemon(
    * order end this one for good. A shutdown hook cannot tell them apart.
    */
   private static void onTermination(Runnable first) {
-    try {
-      SignalHandler unused =
-          Signal.handle(
-              new Signal("TERM"),
-              signal -> {
-                first.run();
-                System.exit(0);
-              });
-    } catch (IllegalArgumentException e) {
-      LOG.info("SIGTERM gives up what is held here: {}", e.getMessage()); // with -Xrs
-    }
+    SignalHandler end =
+        _ -> {
+          first.run();
+          System.exit(0);
+        };
+    on("TERM", end, "gives up what is held here");
   }
 
-  /** SIGHUP, as daemons take it: read the configuration anew. */
-  private static void onHangUp(NodeProcess process) {
+  /**
+   * @param otherwise what the signal does where it cannot be handled, as with -Xrs
+   */
+  private static void on(String signal, SignalHandler handler, String otherwise) {
     try {
-      SignalHandler unused =
-          Signal.handle(
-              new Signal("HUP"),
-              signal -> Thread.startVirtualThread(() -> process.reload("SIGHUP")));
+      var _ = Signal.handle(new Signal(signal), handler);
     } catch (IllegalArgumentException e) {
-      LOG.info("SIGHUP does not reload the configuration: {}", e.getMessage()); // with -Xrs
+      LOG.info("SIG{} {}: {}", signal, otherwise, e.getMessage());
     }
   }
 
@@ -241,18 +260,11 @@ record Daemon(
     }
   }
 
-  private static String message(Throwable e) {
-    String text = e.getMessage();
-    return text == null ? e.toString() : text;
-  }
-
   /** Ends at once: the servers' dead-men fence them; nothing is left to a broken process. */
   private static void die(NodeProcess process, String why) {
     LOG.error("ending: {}", why);
     try {
-      if (process != null) {
-        process.abandon();
-      }
+      process.abandon();
       NonBlockingLog.end();
     } finally {
       Runtime.getRuntime().halt(FAILED);

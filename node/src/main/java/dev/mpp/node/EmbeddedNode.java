@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 
 /**
  * {@code mpp node} inside another program, which may end it and start it again: the same daemon on
@@ -34,14 +35,9 @@ public final class EmbeddedNode implements AutoCloseable {
       throws IOException, ConfigException {
     ConfigReload.Source source =
         () -> ConfigFile.load(config, Optional.empty(), Optional.empty(), Probes::obstacle);
-    NodeProcess process =
-        new NodeProcess(
-            source.read().config(),
-            source,
-            MySqlServers::open,
-            fatal,
-            status -> fatal.accept("an operator ended it with status " + status),
-            false);
+    IntConsumer exit = status -> fatal.accept("an operator ended it with status " + status);
+    var process =
+        new NodeProcess(source.read().config(), source, MySqlServers::open, fatal, exit, false);
     try {
       process.start(NodeProcess.Start.KNOWN);
     } catch (StoreException | DnsBindException e) {

@@ -21,18 +21,22 @@ import dev.mpp.node.http.connection.TlsListener;
 import dev.mpp.node.http.login.Logins;
 import dev.mpp.node.http.login.OpenIdClient;
 import dev.mpp.node.http.login.OpenIdProvider;
+import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.poll.SystemTime;
-import dev.mpp.node.reload.LiveSettings;
 import dev.mpp.node.resolve.ServiceAnswers;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.ServerHistory;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
@@ -40,49 +44,84 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * All that is asked by HTTP: checks of load balancers, health, metrics, and the API with the
- * dashboard where they are on.
- *
- * @param snapshots has one from the beginning
- * @param questions null until operators are answered
+ * dashboard where they are on. It starts on a thread of its own: that costs most of a second, and
+ * waits for nothing else.
  */
-record HttpWiring(
-    MppConfig config,
-    LiveSettings live,
-    SystemTime time,
-    Supplier<NodeSnapshot> snapshots,
-    ServerHistory history,
-    Supplier<@Nullable OperatorService> questions) {
+@SuppressWarnings("try") // it throws what the server's close() throws
+final class HttpWiring implements AutoCloseable {
+  private final RunningNode node;
+  private final MppConfig config;
+  private final ServerHistory history;
+  private final AtomicBoolean closed = new AtomicBoolean();
+  private final CompletableFuture<AutoCloseable> edge = new CompletableFuture<>();
+
+  /** What the HTTP API and the dashboard ask; null until operators are answered. */
+  private volatile @Nullable OperatorService questions;
+
+  HttpWiring(RunningNode node, ServerHistory history) {
+    this.node = node;
+    this.config = node.config();
+    this.history = history;
+  }
+
   /**
-   * Begins to listen. Costs most of a second, and waits for nothing else.
+   * Returns at once.
    *
    * @param gauges adds what others measure
    */
-  AutoCloseable start(
+  HttpWiring start(
       Optional<TlsListener> https, List<CounterSource> counters, Consumer<MeterRegistry> gauges) {
+    Thread.Builder thread = Thread.ofPlatform().name("http-start");
+    var _ = edge.completeAsync(() -> listen(https, counters, gauges), thread::start);
+    return this;
+  }
+
+  void answer(OperatorService operators) {
+    questions = operators;
+  }
+
+  /** Blocks until it listens. */
+  void join() throws IOException {
+    try {
+      var _ = edge.join();
+    } catch (CompletionException e) {
+      throw new IOException("HTTP cannot start: " + e.getMessage(), e);
+    }
+  }
+
+  /**
+   * Once; blocks for a start that has not ended. After one that failed there is nothing to close.
+   */
+  @Override
+  public void close() throws Exception {
+    if (closed.compareAndSet(false, true)) {
+      edge.exceptionally(_ -> () -> {}).join().close();
+    }
+  }
+
+  private AutoCloseable listen(
+      Optional<TlsListener> https, List<CounterSource> counters, Consumer<MeterRegistry> gauges) {
+    SystemTime time = node.time();
+    Supplier<NodeSnapshot> snapshots = node::shown;
     Duration lease = config.lease().duration();
     NodeMetrics metrics = new NodeMetrics(snapshots, time::nanos, counters);
     gauges.accept(metrics.registry());
 
-    List<Object> sources =
-        new ArrayList<>(
-            List.of(
-                new CheckAnswers(new LoadBalancerCheck(true, lease), snapshots, time::nanos),
-                new HealthSource(snapshots, time::nanos, lease),
-                metrics));
+    List<Object> sources = new ArrayList<>();
+    sources.add(new CheckAnswers(new LoadBalancerCheck(true, lease), snapshots, time::nanos));
+    sources.add(new HealthSource(snapshots, time::nanos, lease));
+    sources.add(metrics);
     if (config.dashboard() || config.https().isPresent()) {
-      sources.add(new Operators(questions::get));
-      Optional<OpenIdProvider> provider =
-          config
-              .https()
-              .flatMap(HttpsConfig::openid)
-              .map(c -> new OpenIdProvider(client(c), time::nanos));
+      sources.add(new Operators(() -> questions));
+      Optional<OpenIdConfig> openid = config.https().flatMap(HttpsConfig::openid);
+      var provider = openid.map(c -> new OpenIdProvider(client(c), time::nanos));
       provider.ifPresent(sources::add);
       Logins logins = new Logins(new TokenFile(config.tokens()), provider, time::nanos, time);
       sources.add(new Admission(config.dashboard(), logins));
       sources.add(
           new Surroundings(
               () -> history.read(time.nanos(), time.wallMillis()),
-              new ServiceAnswers(live::config),
+              new ServiceAnswers(node::config),
               dashboards("http", s -> s.ports().http()),
               config.https().map(own -> dashboards("https", s -> own.port())).orElseGet(Map::of)));
     }

@@ -2,6 +2,9 @@ package dev.mpp.node;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.PatternLayout;
+import ch.qos.logback.classic.pattern.MessageConverter;
+import ch.qos.logback.classic.pattern.ThrowableHandlingConverter;
 import ch.qos.logback.classic.spi.Configurator;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
@@ -11,6 +14,7 @@ import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.joran.spi.ConsoleTarget;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import ch.qos.logback.core.spi.FilterReply;
+import dev.mpp.core.text.PlainText;
 import java.util.Map;
 import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.slf4j.Logger;
@@ -88,5 +92,47 @@ public final class LogLines extends ContextAwareBase implements Configurator {
     return System.getProperty("logback.configurationFile") != null
         || classes.getResource("logback-test.xml") != null
         || classes.getResource("logback.xml") != null;
+  }
+
+  /**
+   * One line for each message, whatever a server put into it, and one for each exception behind it.
+   */
+  static final class PlainLayout extends PatternLayout {
+    private static final String PATTERN =
+        "%d{HH:mm:ss.SSS} %-5level %logger{20} - %plain%n%exceptions";
+
+    PlainLayout() {
+      getInstanceConverterMap().put("plain", Message::new);
+      getInstanceConverterMap().put("exceptions", Exceptions::new);
+      setPattern(PATTERN);
+    }
+
+    /** {@code %msg} in one line. */
+    private static final class Message extends MessageConverter {
+      @Override
+      public String convert(ILoggingEvent event) {
+        return PlainText.line(String.valueOf(super.convert(event)));
+      }
+    }
+
+    /** Each with the place where it was thrown. */
+    private static final class Exceptions extends ThrowableHandlingConverter {
+      private static final int MOST = 10;
+
+      @Override
+      public String convert(ILoggingEvent event) {
+        StringBuilder lines = new StringBuilder();
+        IThrowableProxy t = event.getThrowableProxy();
+        for (int i = 0; t != null && i < MOST; i++, t = t.getCause()) {
+          String message = t.getMessage() == null ? "" : ": " + t.getMessage();
+          String line = PlainText.line(t.getClassName() + message);
+          lines.append("%s%s%n".formatted(i == 0 ? "" : "Caused by: ", line));
+          if (t.getStackTraceElementProxyArray().length > 0) {
+            lines.append("\t%s%n".formatted(t.getStackTraceElementProxyArray()[0]));
+          }
+        }
+        return lines.toString();
+      }
+    }
   }
 }

@@ -1,15 +1,6 @@
 package dev.mpp.node;
 
-import dev.mpp.core.text.PlainText;
-import dev.mpp.node.config.MppConfig;
-import dev.mpp.node.config.read.ConfigFile;
-import dev.mpp.node.config.read.ConfigReport;
-import dev.mpp.node.config.yaml.ConfigException;
 import dev.mpp.node.mysql.server.MySqlServers;
-import dev.mpp.node.reload.ConfigReload;
-import dev.mpp.node.wiring.SiteCertificates;
-import dev.mpp.tls.ServerCertificate;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -116,38 +107,6 @@ final class NodeCommand implements Callable<Integer> {
           spec.commandLine(), "--bootstrap founds a new deployment, --join enters one: not both");
     }
     Daemon daemon = new Daemon(from, site, instance, Daemon.start(bootstrap, join), observe);
-    return check ? check(daemon.source()) : daemon.run(servers);
-  }
-
-  private static int check(ConfigReload.Source source) {
-    ConfigFile.Loaded loaded;
-    try {
-      loaded = source.read();
-    } catch (ConfigException e) {
-      ConfigReport.print(System.err, e);
-      return Daemon.WRONG_CONFIGURATION;
-    }
-    ConfigReport.print(System.out, loaded);
-    int status = certificates(loaded.config());
-    return Daemon.unproven(loaded.config(), w -> System.out.println(PlainText.line(w)))
-        ? status
-        : Daemon.WRONG_CONFIGURATION;
-  }
-
-  private static int certificates(MppConfig config) {
-    try {
-      SiteCertificates.of(config)
-          .ifPresent(
-              tls ->
-                  System.out.printf(
-                      "certificates of %s until %s%n", tls.identity(), tls.expires()));
-      SiteCertificates.web(config)
-          .flatMap(ServerCertificate::warning)
-          .ifPresent(w -> System.out.println(PlainText.line("warning: " + w)));
-      return 0;
-    } catch (IOException e) {
-      System.err.println("mpp node: " + PlainText.line(String.valueOf(e.getMessage())));
-      return Daemon.WRONG_CONFIGURATION;
-    }
+    return check ? daemon.check() : daemon.run(servers);
   }
 }

@@ -1,30 +1,26 @@
 package dev.mpp.node;
 
-import dev.mpp.core.event.SiteCommand;
 import dev.mpp.dns.DnsResponder;
 import dev.mpp.dns.dnssec.ZoneSigner;
 import dev.mpp.dns.socket.DnsBindException;
 import dev.mpp.dns.transfer.TransferZones;
 import dev.mpp.dns.zone.AnswerTable;
+import dev.mpp.node.config.DnsConfig;
 import dev.mpp.node.config.MppConfig;
+import dev.mpp.node.dns.DnsMetrics;
 import dev.mpp.node.dns.DnsOutbound;
 import dev.mpp.node.dns.DnsTables;
 import dev.mpp.node.http.CounterSource;
-import dev.mpp.node.poll.SystemTime;
-import dev.mpp.node.reload.LiveSettings;
+import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.resolve.DnsServers;
 import dev.mpp.node.resolve.KeyWatch;
 import dev.mpp.node.snapshot.NodeSnapshot;
-import dev.mpp.node.wiring.DnsMetrics;
-import dev.mpp.node.wiring.DnsOutboundSettings;
 import dev.mpp.node.wiring.DnsSettings;
-import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,70 +34,61 @@ import org.xbill.DNS.Name;
 final class NodeDns implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeDns.class);
 
-  private final LiveSettings live;
-  private final DnsResponder responder;
-  private final @Nullable DnsOutbound outbound;
-  private final @Nullable KeyWatch keys;
+  final DnsResponder responder;
+  final Optional<KeyWatch> keys;
+  private final Optional<DnsOutbound> outbound;
+  private final RunningNode node;
   private volatile AnswerTable table = AnswerTable.empty();
 
   /** From whose tables the answers were made last; the loop's. */
   private @Nullable DnsTables answered;
 
+  /** The snapshot before the one that is being made into answers; the loop's. */
+  private @Nullable NodeSnapshot last;
+
   /**
-   * @param config of a site with {@code dns}
+   * @param node of a site with {@code dns}; its settings get the zone
    */
-  NodeDns(
-      MppConfig config,
-      LiveSettings live,
-      SystemTime time,
-      Supplier<@Nullable NodeSnapshot> snapshot,
-      Consumer<SiteCommand.Journal> journal)
-      throws IOException {
-    this.live = live;
-    DnsTables tables = DnsSettings.verified(config, () -> time.wallMillis() / 1000);
-    live.answers(tables);
-    Optional<TransferZones> transfers = DnsOutboundSettings.transfers(config.dns().orElseThrow());
+  NodeDns(RunningNode node) throws IOException {
+    this.node = node;
+    MppConfig config = node.config();
+    DnsConfig dns = config.dns().orElseThrow();
+    LongSupplier seconds = () -> node.time().wallMillis() / 1000;
+    DnsTables tables = DnsSettings.verified(config, seconds);
+    node.use(RunningNode.Settings.of(config, Optional.of(tables)));
+    Optional<TransferZones> transfers = DnsSettings.transfers(dns);
+    Supplier<DnsTables> zone = () -> node.settings().zone().orElseThrow();
     outbound =
-        DnsOutboundSettings.outbound(
-                config.dns().orElseThrow(),
-                () -> live.now().zone().orElseThrow(),
-                transfers,
-                snapshot,
-                time::nanos,
-                journal)
-            .orElse(null);
-    keys = tables.signer().map(signer -> keys(config, signer, time, journal)).orElse(null);
+        DnsSettings.outbound(dns, zone, transfers, node::snapshot, node::nanos, node::journal);
+    keys = tables.signer().map(signer -> keys(node, signer));
     responder =
         new DnsResponder(
             DnsSettings.responder(config),
             () -> table,
-            time::nanos,
-            () -> time.wallMillis() / 1000,
+            node::nanos,
+            seconds,
             transfers.orElse(null));
   }
 
-  private static KeyWatch keys(
-      MppConfig config,
-      ZoneSigner signer,
-      InstantSource wall,
-      Consumer<SiteCommand.Journal> journal) {
+  private static KeyWatch keys(RunningNode node, ZoneSigner signer) {
     Name zone = Name.fromConstantString(signer.zone().toString());
-    List<DnsServers.Server> servers = DnsServers.of(config);
-    return new KeyWatch(signer, wall, () -> KeyWatch.published(zone, servers), journal);
+    List<DnsServers.Server> all = DnsServers.of(node.config());
+    return new KeyWatch(signer, node.time(), () -> KeyWatch.published(zone, all), node::journal);
   }
 
   /** Makes the answers anew if the snapshot or the zone's settings changed them. */
-  void snapshot(@Nullable NodeSnapshot before, NodeSnapshot next) {
-    DnsTables zone = live.now().zone().orElse(null);
-    if (zone == null
-        || (before != null && zone == answered && DnsTables.sameAnswers(before, next))) {
+  void snapshot(NodeSnapshot next) {
+    NodeSnapshot before = last;
+    last = next;
+    DnsTables zone = node.settings().zone().orElseThrow();
+    if (before != null && zone == answered && DnsTables.sameAnswers(before, next)) {
       return;
     }
-    Runnable told = outbound == null ? () -> {} : outbound.snapshot(next);
+    Optional<Runnable> told = outbound.map(o -> o.snapshot(next));
     try {
       table = zone.table(next);
       answered = zone;
-      told.run();
+      told.ifPresent(Runnable::run);
     } catch (IllegalArgumentException e) {
       // Made while the configuration was replaced: a service of before, and records of now.
       LOG.info("DNS answers as before for a moment: {}", e.getMessage());
@@ -109,59 +96,35 @@ final class NodeDns implements AutoCloseable {
     }
   }
 
-  DnsResponder responder() {
-    return responder;
-  }
-
   List<CounterSource> counters() {
     List<CounterSource> all = new ArrayList<>(DnsMetrics.of(responder));
-    if (outbound != null) {
-      all.addAll(outbound.counters());
-    }
+    outbound.ifPresent(o -> all.addAll(o.counters()));
     return all;
-  }
-
-  void gauge(MeterRegistry registry) {
-    if (keys != null) {
-      keys.gauge(registry);
-    }
   }
 
   List<String> alarms() {
     List<String> all = new ArrayList<>();
-    if (outbound != null) {
-      all.addAll(outbound.alarms());
-    }
-    if (keys != null) {
-      all.addAll(keys.alarms());
-    }
+    outbound.ifPresent(o -> all.addAll(o.alarms()));
+    keys.ifPresent(k -> all.addAll(k.alarms()));
     return all;
   }
 
   /** How the other name servers are, a line each. */
   List<String> lines() {
-    return outbound == null ? List.of() : outbound.lines();
+    return outbound.map(DnsOutbound::lines).orElse(List.of());
   }
 
   /** Once there is a snapshot to answer from. */
   void start() throws DnsBindException {
     responder.start();
-    if (outbound != null) {
-      outbound.start();
-    }
-    if (keys != null) {
-      keys.start();
-    }
+    outbound.ifPresent(DnsOutbound::start);
+    keys.ifPresent(KeyWatch::start);
   }
 
   @Override
   public void close() {
-    if (keys != null) {
-      keys.close();
-    }
-    if (outbound != null) {
-      outbound.close();
-    }
+    keys.ifPresent(KeyWatch::close);
+    outbound.ifPresent(DnsOutbound::close);
     responder.close();
   }
 }

@@ -1,17 +1,21 @@
 package dev.mpp.node;
 
 import dev.mpp.checkpoints.CheckpointRunner;
-import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.InstanceState;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.event.SiteEvent.CheckpointResult;
 import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.model.SiteId;
+import dev.mpp.core.reach.Verdict;
 import dev.mpp.core.site.CheckpointBoard;
 import dev.mpp.core.site.SiteController;
 import dev.mpp.dns.socket.DnsBindException;
 import dev.mpp.node.api.OperatorServer;
 import dev.mpp.node.api.OperatorService;
 import dev.mpp.node.config.MppConfig;
+import dev.mpp.node.config.SiteConfig;
 import dev.mpp.node.hook.RoleHooks;
 import dev.mpp.node.http.CounterSource;
 import dev.mpp.node.http.FirstVisit;
@@ -19,10 +23,10 @@ import dev.mpp.node.http.connection.TlsListener;
 import dev.mpp.node.ledger.Agreement;
 import dev.mpp.node.loop.CommandExecutor;
 import dev.mpp.node.loop.Effects;
-import dev.mpp.node.loop.JournalKeeper;
 import dev.mpp.node.loop.KeptOnDisk;
 import dev.mpp.node.loop.NodeLoop;
 import dev.mpp.node.loop.RoleTimes;
+import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.loop.StaleClients;
 import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.notify.Notifier;
@@ -33,7 +37,6 @@ import dev.mpp.node.operator.SystemdNotice;
 import dev.mpp.node.peers.PeerExchange;
 import dev.mpp.node.poll.SystemTime;
 import dev.mpp.node.reload.ConfigReload;
-import dev.mpp.node.reload.LiveSettings;
 import dev.mpp.node.reload.LocalServers;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.ServerHistory;
@@ -46,12 +49,11 @@ import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.node.wiring.CertificateWatch;
 import dev.mpp.node.wiring.CheckpointWiring;
 import dev.mpp.node.wiring.FollowerWatch;
-import dev.mpp.node.wiring.NotifyWiring;
 import dev.mpp.node.wiring.PeerLook;
+import dev.mpp.node.wiring.PeerVersions;
 import dev.mpp.node.wiring.RejectedAttempts;
 import dev.mpp.node.wiring.RunningCheckpoints;
 import dev.mpp.node.wiring.ServiceWiring;
-import dev.mpp.node.wiring.SiteCertificates;
 import dev.mpp.node.wiring.TraitsBoard;
 import dev.mpp.node.wiring.TraitsWatch;
 import dev.mpp.tls.MutualTls;
@@ -62,6 +64,8 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -71,13 +75,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SplittableRandom;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
@@ -93,38 +94,27 @@ final class NodeProcess implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeProcess.class);
   private static final Duration STAND_DOWN = Duration.ofSeconds(4);
 
-  /** With which it started: for what stays until a restart. {@link #live} has the rest. */
+  /** The ledger and the journal need some of the disk; without any MPP fences and ends. */
+  private static final long LEAST_BYTES = 256L << 20;
+
+  /** With which it started: for what stays until a restart. {@link #node} has the rest. */
   private final MppConfig config;
 
-  /** Whether every service is only observed until its sites agree to manage it. */
+  private final RunningNode node;
+  private final ConfigReload.Source source;
+  private final MySqlServers.Opener mysql;
+  private final Consumer<String> fatal;
+  private final IntConsumer exit;
   private final boolean observe;
-
-  private final SystemTime time = new SystemTime();
-
-  private final SplittableRandom chance = new SplittableRandom(new SecureRandom().nextLong());
 
   /** What was opened, the newest first. Guarded by itself: the process may end while it starts. */
   private final Deque<AutoCloseable> parts = new ArrayDeque<>();
 
   private final AtomicBoolean ended = new AtomicBoolean();
   private final CountDownLatch closed = new CountDownLatch(1);
-  private final AtomicReference<@Nullable NodeSnapshot> snapshot = new AtomicReference<>();
-  private final Consumer<String> fatal;
-  private final IntConsumer exit;
   private volatile @Nullable Shutdown ending;
-  private final MySqlServers.Opener mysql;
-  private final LiveSettings live;
-  private final ConfigReload.Source source;
   private volatile @Nullable ConfigReload reload;
-  private @Nullable NodeLoop loop;
-  private @Nullable CommandExecutor actuator;
-  private volatile @Nullable Effects journalled;
-
-  /** What the port of {@code https} shows. */
-  private volatile Optional<ServerCertificate> web = Optional.empty();
-
-  /** What the HTTP API and the dashboard ask. */
-  private volatile @Nullable OperatorService questions;
+  private volatile @Nullable CommandExecutor actuator;
 
   /**
    * @param config what the source says now
@@ -147,7 +137,7 @@ final class NodeProcess implements AutoCloseable {
     this.observe = observe;
     this.config = config;
     this.source = source;
-    this.live = new LiveSettings(config);
+    this.node = new RunningNode(config);
     this.mysql = mysql;
     this.fatal = fatal;
   }
@@ -186,197 +176,152 @@ final class NodeProcess implements AutoCloseable {
    */
   void start(Start how) throws IOException, StoreException, DnsBindException {
     LOG.info("site {} of deployment {} is starting", config.site(), config.deployment());
+    SystemTime time = node.time();
     NodeStore store = open(NodeStore.open(config.dataDir(), new StoreAlarm()));
     store.tampering().ifPresent(what -> suspicious(store, what));
-    String incarnation =
-        store.increment("incarnation")
-            + "-"
-            + HexFormat.of().toHexDigits(new SecureRandom().nextInt());
-    SiteSettings settings = settings(config, incarnation);
-
+    String chance = HexFormat.of().toHexDigits(new SecureRandom().nextInt());
+    String incarnation = store.increment("incarnation") + "-" + chance;
     boolean witness = config.self().witness();
-    Consumer<SiteEvent> post = e -> loop().post(e);
-    LocalServers servers =
-        open(new LocalServers(live, mysql, observe, time::nanos, chance.split(), post));
-    var unused = servers.open(config);
-
+    LocalServers servers = open(new LocalServers(node, mysql, observe));
+    var _ = servers.open(config);
     CheckpointWiring probes = new CheckpointWiring(config);
     Shutdown end = ending(store); // before the controller takes what the last process left
     ending = end;
-    SiteController controller = controller(store, settings, probes);
+    SiteController controller = controller(store, settings(config, incarnation), probes);
 
-    RejectedAttempts rejected = new RejectedAttempts(this::journal, time::nanos);
-    Optional<SiteTls> tls = SiteCertificates.of(config);
-    web = SiteCertificates.web(config);
-    Optional<TlsListener> https = SiteCertificates.https(config, web, tls);
-    GrpcTransport transport =
-        open(
-            tls.map(site -> GrpcTransport.secured(site, rejected))
-                .orElseGet(GrpcTransport::plaintext));
-    PeerWiring peers =
-        new PeerWiring(
-            live,
-            time,
-            incarnation,
-            tls.map(site -> new MutualTls(site, rejected)),
-            post,
-            this::journal);
+    RejectedAttempts rejected = new RejectedAttempts(node::journal, time::nanos);
+    Optional<SiteTls> tls = CertificateWatch.site(config);
+    Optional<ServerCertificate> web = CertificateWatch.web(config);
+    // With tls an operator's certificate is a login there.
+    Optional<TlsListener> https =
+        web.map(own -> new TlsListener(config.https().orElseThrow().port(), own.keys(), tls));
+    Optional<GrpcTransport> secured = tls.map(site -> GrpcTransport.secured(site, rejected));
+    GrpcTransport transport = open(secured.orElseGet(GrpcTransport::plaintext));
+    var versions = new PeerVersions(() -> node.settings().hash(), node::journal);
+    Optional<MutualTls> mutual = tls.map(site -> new MutualTls(site, rejected));
+    PeerWiring peers = new PeerWiring(config, node, incarnation, mutual, versions, how, fatal);
     Agreement agreement =
         switch (config.mode()) {
-          case QUORUM -> peers.quorum(how, fatal);
-          case SOLO -> peers.pair(how, transport, List.of(), fence -> Map.of(), fatal);
+          case QUORUM -> peers.quorum();
+          case SOLO -> peers.pair(transport, List.of(), fence -> Map.of());
           case PAIR -> {
             PeerLook look = open(new PeerLook(config, servers::looked));
-            yield peers.pair(how, transport, look.targets(), look, fatal);
+            yield peers.pair(transport, look.targets(), look);
           }
         };
-    TraitsBoard traits = new TraitsBoard(live::config);
-    Notifier notifier =
-        open(NotifyWiring.notifier(config, store, time, tls, snapshot::get, this::journal));
+    TraitsBoard traits = new TraitsBoard(node);
+    Notifier notifier = open(notifier(store, tls));
     PeerExchange exchange = peers.exchange(transport, agreement, traits, notifier);
-    TraitsWatch watch =
-        open(
-            new TraitsWatch(
-                live::config, snapshot::get, time::nanos, traits, exchange::publish, post));
+    TraitsWatch watch = open(new TraitsWatch(node, traits, exchange::publish));
     // A witness answers no DNS, and needs no keys.
-    NodeDns dns =
-        config.dns().isPresent() && !witness
-            ? new NodeDns(config, live, time, snapshot::get, this::journal)
-            : null;
+    Optional<NodeDns> dns =
+        config.dns().isEmpty() || witness ? Optional.empty() : Optional.of(new NodeDns(node));
+
     KeptOnDisk kept = new KeptOnDisk(store, time);
-    CommandExecutor acting =
-        open(
-            new CommandExecutor(
-                config.site(),
-                agreement,
-                servers.servers(),
-                servers.pollers(),
-                servers::remote,
-                service -> live.now().hooks(service),
-                kept,
-                time::nanos,
-                post));
-    actuator = acting;
+    var acting =
+        new CommandExecutor(
+            node, agreement, servers.servers(), servers.pollers(), servers::remote, kept);
+    actuator = open(acting);
     RoleTimes times = new RoleTimes(time::wallMillis);
     ServerHistory history = new ServerHistory();
-    TwinGroup twins = config.twin().map(peers::twins).orElse(null);
-    Effects shell =
-        new Effects(
-            store,
-            acting,
-            servers.pollers().values(),
-            agreement::health,
-            time,
-            exchange::publish,
-            next -> {
-              times.on(next);
-              history.on(next);
-              NodeSnapshot before = snapshot.getAndSet(next);
-              if (dns != null) {
-                dns.snapshot(before, next);
-              }
-            },
-            state -> {
-              if (twins != null) {
-                twins.tell(state);
-              }
-            },
-            end::told);
+    Optional<TwinGroup> twins = config.twin().map(peers::twins);
+    Consumer<NodeSnapshot> readers =
+        next -> {
+          times.on(next);
+          history.on(next);
+
+          dns.ifPresent(d -> d.snapshot(next));
+        };
+    Consumer<InstanceState> twin = state -> twins.ifPresent(t -> t.tell(state));
+    Effects shell = new Effects(node, store, acting, exchange::publish, readers, twin, end::told);
     shell.onEntry(notifier::journalled);
-    RoleHooks hooks =
-        open(new RoleHooks(config.site(), config.messages().hooks(), snapshot::get, this::journal));
+    var commands = config.messages().hooks();
+    RoleHooks hooks = open(new RoleHooks(config.site(), commands, node::snapshot, node::journal));
     shell.onSwitchover(hooks::before);
     hooks.start();
-    journalled = shell;
-    open(new JournalKeeper(shell, store, () -> live.now().retention(), time)).start();
-    NodeLoop running = open(loop(controller, shell));
-    loop = running;
-    running.start();
-    kept.restore(config, post);
+    NodeLoop loop = loop(controller, shell);
+    node.attach(shell, loop);
+    open(shell.new JournalKeeper()).start();
+    open(loop).start();
+    kept.restore(config, node::post);
     servers.keep(config);
-    shell.attach(running);
-    tls.ifPresent(
-        site -> open(new CertificateWatch(site, time, this::journal, rejected::tick)).start());
+    tls.ifPresent(s -> open(new CertificateWatch(s, time, node::journal, rejected::tick)).start());
+
     List<CounterSource> counters = new ArrayList<>(List.of(rejected));
-    if (dns != null) {
-      counters.addAll(dns.counters());
-    }
-    HttpWiring asked =
-        new HttpWiring(config, live, time, shell::snapshot, history, () -> questions);
+    dns.ifPresent(d -> counters.addAll(d.counters()));
     Consumer<MeterRegistry> gauges =
         registry -> {
-          tls.ifPresent(site -> SiteCertificates.gauge(registry, site));
-          if (dns != null) {
-            dns.gauge(registry);
-          }
-          traits.gauge(registry, shell::snapshot, time::nanos);
+          tls.ifPresent(site -> CertificateWatch.gauge(registry, site));
+          dns.flatMap(d -> d.keys).ifPresent(keys -> keys.gauge(registry));
+          traits.gauge(registry);
         };
-    StartedApart http =
-        open(new StartedApart("http-start", () -> asked.start(https, counters, gauges)));
+    HttpWiring http = open(new HttpWiring(node, history).start(https, counters, gauges));
     open(agreement).start();
     open(exchange).start();
-    if (twins != null) {
-      open(twins).start();
+    if (twins.isPresent()) {
+      open(twins.get()).start();
     }
-    RunningCheckpoints checkpoints =
-        open(new RunningCheckpoints(probes, chance.split(), r -> post.accept(probed(r))));
+    var checkpoints = open(new RunningCheckpoints(probes, node.chance(), this::probed));
     checkpoints.start();
     awaitSnapshot();
     if (!witness) {
+      Executor threads = Thread::startVirtualThread;
       open(new StaleClients(
-              live::config,
-              snapshot::get,
-              time::nanos,
-              store,
-              acting::anywhere,
-              Thread::startVirtualThread))
+              node::config, node::snapshot, time::nanos, store, acting::anywhere, threads))
           .start();
     }
-    FollowerWatch followers =
-        open(new FollowerWatch(live::config, snapshot::get, time::nanos, this::journal));
+    FollowerWatch followers = open(new FollowerWatch(node));
     followers.start();
-    if (dns != null) {
-      open(dns).start();
+    if (dns.isPresent()) {
+      open(dns.get()).start();
     }
 
-    ConfigReload reloading =
-        new ConfigReload(
-            source,
-            live,
-            new LiveSettings.Parts(
-                next -> settings(next, incarnation),
-                running,
-                servers,
-                (next, added) -> kept.restore(next, added, post),
-                checkpoints,
-                Optional.ofNullable(dns).map(NodeDns::responder),
-                notifier,
-                hooks),
-            this::journal,
+    ConfigReload.Parts told =
+        new ConfigReload.Parts(
+            next -> settings(next, incarnation),
+            servers,
+            kept,
+            checkpoints,
+            dns.map(d -> d.responder),
+            notifier,
+            hooks,
             exchange::configurations);
+    ConfigReload reloading = new ConfigReload(source, node, told);
     reload = reloading;
+    Supplier<List<String>> alarms =
+        () -> {
+          List<String> all = new ArrayList<>(agreement.alarms());
+          all.addAll(followers.alarms());
+          all.addAll(notifier.alarms());
+          reloading.alarm().ifPresent(all::add);
+          dns.ifPresent(d -> all.addAll(d.alarms()));
+          tls.flatMap(site -> CertificateWatch.warning(site, time)).ifPresent(all::add);
+          web.flatMap(ServerCertificate::warning).ifPresent(all::add);
+          all.addAll(SnapshotAlarms.of(node.shown(), time.nanos()));
+          return all;
+        };
     OperatorDesk desk =
         new OperatorDesk(
             shell,
             store,
-            live::config,
+            node::config,
             checkpoints,
             times,
-            () -> alarms(agreement, tls, dns, reloading, notifier, followers),
-            () -> dns == null ? List.of() : dns.lines(),
-            peers.membership(agreement, shell::snapshot),
+            alarms,
+            () -> dns.map(NodeDns::lines).orElse(List.of()),
+            peers.membership(agreement),
             end,
             traits,
             () -> reloading,
             notifier,
             hooks);
     open(operators(desk, transport)).start();
-    questions = new OperatorService(desk, time::nanos, time::wallMillis, Runnable::run);
+    http.answer(new OperatorService(desk, time::nanos, time::wallMillis, Runnable::run));
     if (!witness) {
       watch.start();
     }
     notifier.start(exchange::publish);
-    http.join("HTTP");
+    http.join();
     open(http); // Closed first: load balancers are to notice before anything else ends.
     if (config.dashboard()) {
       open(new FirstVisit(config.self().socket(config.self().ports().http())));
@@ -384,45 +329,67 @@ final class NodeProcess implements AutoCloseable {
     if (witness) {
       open(new HeapTrim()).start();
     }
-    open(SystemdNotice.of(System.getenv()).ready(snapshot::get, time::nanos));
-    LOG.info(
-        "site {} of deployment {} runs, incarnation {}, configuration {}",
-        config.site(),
-        config.deployment(),
-        incarnation,
-        config.configHash());
+    open(SystemdNotice.of(System.getenv()).ready(node::snapshot, time::nanos));
+    String runs = "site {} of deployment {} runs, incarnation {}, configuration {}";
+    LOG.info(runs, config.site(), config.deployment(), incarnation, config.configHash());
   }
 
   private Shutdown ending(NodeStore store) throws StoreException {
     // A site with two instances has somebody who goes on at once.
     Duration grace = config.twin().isPresent() ? Duration.ZERO : config.lease().restartGrace();
-    return new Shutdown(
-        grace,
-        config.mode() == MppConfig.Mode.SOLO,
-        store,
-        LeftRoles.read(store),
-        e -> loop().ask(e),
-        this::active,
-        exit);
+    boolean solo = config.mode() == MppConfig.Mode.SOLO;
+    String left = LeftRoles.read(store);
+    return new Shutdown(grace, solo, store, left, node::ask, this::active, exit);
   }
 
   private SiteController controller(NodeStore store, SiteSettings settings, CheckpointWiring probes)
       throws StoreException {
+    var board = probes.specs().stream().map(CheckpointBoard.Spec::of).toList();
     return new SiteController(
         settings,
-        new CheckpointBoard(probes.board(), config.mode() != MppConfig.Mode.PAIR),
+        new CheckpointBoard(board, config.mode() != MppConfig.Mode.PAIR),
         ServiceWiring.restored(settings.services(), store.nodes()),
         LeftRoles.take(store, settings.services()),
-        time.nanos());
+        node.nanos());
+  }
+
+  private Notifier notifier(NodeStore store, Optional<SiteTls> tls) throws StoreException {
+    List<SiteId> sites = config.sites().stream().map(SiteConfig::id).toList();
+    Notifier.Surroundings around =
+        new Notifier.Surroundings(
+            node::snapshot,
+            node::nanos,
+            node.time()::wallMillis,
+            node::journal,
+            store.get("told").orElse(""),
+            text -> {
+              var _ = store.put("told", text);
+            },
+            () -> tls.flatMap(site -> CertificateWatch.warning(site, node.time())),
+            () -> full(config.dataDir()));
+    return new Notifier(config.deployment(), config.site(), sites, config.messages(), around);
+  }
+
+  private static Optional<String> full(Path dataDir) {
+    try {
+      long left = Files.getFileStore(dataDir).getUsableSpace();
+      return left >= LEAST_BYTES
+          ? Optional.empty()
+          : Optional.of(
+              "only %d MB are left for MPP's data in %s: make room, or MPP fences its servers and ends"
+                  .formatted(left >> 20, dataDir));
+    } catch (IOException e) {
+      return Optional.of("the disk of " + dataDir + " cannot be read: " + e.getMessage());
+    }
   }
 
   private NodeLoop loop(SiteController controller, Effects shell) {
     return new NodeLoop(
         controller,
         shell,
-        time,
-        () -> live.now().addresses(),
-        config.peers().stream().map(p -> new NodeLoop.Member(p.id(), p.witness())).toList(),
+        node.time(),
+        () -> node.settings().addresses(),
+        config.peers(),
         config.insecure(),
         e -> {
           LOG.error("the loop failed", e);
@@ -431,16 +398,15 @@ final class NodeProcess implements AutoCloseable {
   }
 
   private SiteSettings settings(MppConfig of, String incarnation) {
-    return ServiceWiring.settings(of, incarnation, version(), observe);
+    String version = NodeProcess.class.getPackage().getImplementationVersion();
+    return ServiceWiring.settings(
+        of, incarnation, version == null ? "development" : version, observe);
   }
 
-  private SiteEvent.CheckpointResult probed(CheckpointRunner.Result r) {
-    return new SiteEvent.CheckpointResult(
-        r.spec().toString(),
-        r.verdict().ok(),
-        r.verdict().message(),
-        r.startedAt(),
-        time.wallMillis());
+  private void probed(CheckpointRunner.Result r) {
+    long wall = node.time().wallMillis();
+    Verdict v = r.verdict();
+    node.post(new CheckpointResult(r.spec().toString(), v.ok(), v.message(), r.startedAt(), wall));
   }
 
   /**
@@ -459,18 +425,10 @@ final class NodeProcess implements AutoCloseable {
 
   private void suspicious(NodeStore store, String what) {
     LOG.error("{}: somebody changed {}; see mpp journal verify", what, config.dataDir());
-    var unused =
-        store.append(
-            new JournalEvent(
-                time.wallMillis(),
-                "",
-                "guard",
-                config.site().name(),
-                "",
-                "",
-                0,
-                what + ": the file was changed while MPP was down",
-                ""));
+    long wall = node.time().wallMillis();
+    String site = config.site().name();
+    String text = what + ": the file was changed while MPP was down";
+    var _ = store.append(new JournalEvent(wall, "", "guard", site, "", "", 0, text, ""));
   }
 
   private OperatorServer operators(OperatorDesk desk, GrpcTransport transport) {
@@ -480,61 +438,14 @@ final class NodeProcess implements AutoCloseable {
         transport.secure() || own.getAddress().isLoopbackAddress()
             ? own
             : new InetSocketAddress(InetAddress.getLoopbackAddress(), own.getPort());
-    return new OperatorServer(
-        transport.server(at, "operator", PeerRule.anyOperator(config.deployment())),
-        desk,
-        time::nanos,
-        time::wallMillis);
-  }
-
-  private static String version() {
-    String v = NodeProcess.class.getPackage().getImplementationVersion();
-    return v == null ? "development" : v;
-  }
-
-  private List<String> alarms(
-      Agreement agreement,
-      Optional<SiteTls> tls,
-      @Nullable NodeDns dns,
-      ConfigReload reloading,
-      Notifier notifier,
-      FollowerWatch followers) {
-    List<String> all = new ArrayList<>(agreement.alarms());
-    all.addAll(followers.alarms());
-    all.addAll(notifier.alarms());
-    reloading.alarm().ifPresent(all::add);
-    if (dns != null) {
-      all.addAll(dns.alarms());
-    }
-    tls.flatMap(site -> CertificateWatch.warning(site, time)).ifPresent(all::add);
-    web.flatMap(ServerCertificate::warning).ifPresent(all::add);
-    NodeSnapshot now = snapshot.get();
-    if (now != null) {
-      all.addAll(SnapshotAlarms.of(now, time.nanos()));
-    }
-    return all;
-  }
-
-  /** Of what is not of the loop; from any thread. */
-  private void journal(SiteCommand.Journal entry) {
-    Effects shell = journalled;
-    if (shell != null) {
-      var sequence = shell.journal(entry);
-    }
-  }
-
-  private NodeLoop loop() {
-    NodeLoop l = loop;
-    if (l == null) {
-      throw new IllegalStateException("the loop is not running yet");
-    }
-    return l;
+    var server = transport.server(at, "operator", PeerRule.anyOperator(config.deployment()));
+    return new OperatorServer(server, desk, node::nanos, node.time()::wallMillis);
   }
 
   private void awaitSnapshot() {
-    long end = time.nanos() + Duration.ofSeconds(10).toNanos();
-    while (snapshot.get() == null) {
-      if (time.nanos() - end > 0) {
+    long end = node.nanos() + Duration.ofSeconds(10).toNanos();
+    while (node.snapshot() == null) {
+      if (node.nanos() - end > 0) {
         throw new IllegalStateException("the loop did not start within 10 s");
       }
       Thread.onSpinWait();
@@ -542,14 +453,14 @@ final class NodeProcess implements AutoCloseable {
   }
 
   private List<NodeAddress> active(ServiceName service) {
-    NodeSnapshot now = snapshot.get();
+    NodeSnapshot now = node.snapshot();
     return now == null ? List.of() : now.ownActive(service);
   }
 
   /** A supervisor wants this process to end: the role stays here for a while if it can. Blocks. */
   void signalled() {
     Shutdown e = ending;
-    if (e != null && snapshot.get() != null) {
+    if (e != null && node.snapshot() != null) {
       e.signalled();
     }
   }
@@ -559,15 +470,15 @@ final class NodeProcess implements AutoCloseable {
    * bounded.
    */
   private void standDown() {
-    NodeLoop l = loop;
+
     Shutdown asked = ending;
-    if (l == null || snapshot.get() == null || (asked != null && asked.ready())) {
+    if (node.snapshot() == null || (asked != null && asked.ready())) {
       return;
     }
-    l.post(new SiteEvent.StandDown("this process is ending"));
-    long end = time.nanos() + STAND_DOWN.toNanos();
-    while (time.nanos() - end < 0) {
-      NodeSnapshot now = snapshot.get();
+    node.post(new SiteEvent.StandDown("this process is ending"));
+    long end = node.nanos() + STAND_DOWN.toNanos();
+    while (node.nanos() - end < 0) {
+      NodeSnapshot now = node.snapshot();
       if (now == null || now.handedOver() || (asked != null && asked.ready())) {
         return;
       }
@@ -628,47 +539,7 @@ final class NodeProcess implements AutoCloseable {
 
   /** Gives the dead-man locks up, so that the servers fence themselves. */
   void abandon() {
-    CommandExecutor a = actuator;
-    if (a != null) {
-      a.dropAllDeadMen();
-    }
-  }
-
-  /** A part that starts on a thread of its own. It is closed also when nobody waited for it. */
-  private static final class StartedApart implements AutoCloseable {
-    private final CompletableFuture<AutoCloseable> part;
-    private final AtomicBoolean closed = new AtomicBoolean();
-
-    StartedApart(String thread, Supplier<AutoCloseable> start) {
-      part = CompletableFuture.supplyAsync(start, r -> Thread.ofPlatform().name(thread).start(r));
-    }
-
-    /**
-     * Blocks until it runs.
-     *
-     * @param what for the message
-     */
-    void join(String what) throws IOException {
-      try {
-        var unused = part.join();
-      } catch (CompletionException e) {
-        throw new IOException(what + " cannot start: " + e.getMessage(), e);
-      }
-    }
-
-    /** Once; blocks for a start that has not ended. */
-    @Override
-    public void close() throws Exception {
-      if (closed.compareAndSet(false, true)) {
-        AutoCloseable started;
-        try {
-          started = part.join();
-        } catch (CompletionException e) {
-          return; // There is nothing to close.
-        }
-        started.close();
-      }
-    }
+    Optional.ofNullable(actuator).ifPresent(CommandExecutor::dropAllDeadMen);
   }
 
   private static final class StoreAlarm implements StoreListener {

@@ -48,7 +48,7 @@ final class NonBlockingLog extends AsyncAppender {
   }
 
   static void begin(LoggerContext context) {
-    Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
+    Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
     Appender<ILoggingEvent> lines = root.getAppender(LogLines.NAME);
     if (lines != null) {
       NonBlockingLog log = new NonBlockingLog(root);
@@ -67,8 +67,7 @@ final class NonBlockingLog extends AsyncAppender {
   }
 
   static void end(LoggerContext context) {
-    Appender<ILoggingEvent> log =
-        context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).getAppender(OWN);
+    Appender<ILoggingEvent> log = context.getLogger(Logger.ROOT_LOGGER_NAME).getAppender(OWN);
     if (log != null) {
       log.stop();
     }
@@ -87,14 +86,8 @@ final class NonBlockingLog extends AsyncAppender {
   private void sayWhatIsMissing() {
     long missing = lost.getAndSet(0);
     if (missing > 0) {
-      super.append(
-          new LoggingEvent(
-              NonBlockingLog.class.getName(),
-              logger,
-              Level.WARN,
-              missing + " lines are missing here: nobody read the log fast enough",
-              null,
-              null));
+      String text = missing + " lines are missing here: nobody read the log fast enough";
+      super.append(new LoggingEvent(getClass().getName(), logger, Level.WARN, text, null, null));
     }
   }
 

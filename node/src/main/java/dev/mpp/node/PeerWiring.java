@@ -1,13 +1,14 @@
 package dev.mpp.node;
 
 import dev.mpp.core.event.InstanceState;
-import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteCommand.Journal;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerOutcome;
 import dev.mpp.core.lease.LedgerState;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
+import dev.mpp.core.pair.PairConfig;
 import dev.mpp.core.pair.PairOutput;
 import dev.mpp.core.pair.PairSnapshot;
 import dev.mpp.core.pair.Target;
@@ -21,68 +22,47 @@ import dev.mpp.node.ledger.LedgerConfig;
 import dev.mpp.node.ledger.LedgerMember;
 import dev.mpp.node.ledger.pair.PairAgreement;
 import dev.mpp.node.ledger.ratis.RatisAgreement;
+import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.notify.Notifier;
 import dev.mpp.node.operator.Membership;
 import dev.mpp.node.peers.ExchangeConfig;
 import dev.mpp.node.peers.PeerExchange;
-import dev.mpp.node.poll.SystemTime;
-import dev.mpp.node.reload.LiveSettings;
-import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.twin.TwinConfig;
 import dev.mpp.node.twin.TwinGroup;
 import dev.mpp.node.wire.Deliveries;
 import dev.mpp.node.wire.GrpcTransport;
-import dev.mpp.node.wiring.PairWiring;
 import dev.mpp.node.wiring.PeerVersions;
+import dev.mpp.node.wiring.ServiceWiring;
 import dev.mpp.node.wiring.TraitsBoard;
 import dev.mpp.tls.MutualTls;
 import java.net.InetSocketAddress;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * From the configuration to the processes that this one talks to, and from what they say to events.
+ *
+ * @param config with which the node started
+ * @param how what an empty data directory means
+ * @param fatal told when the ledger cannot go on
  */
-final class PeerWiring {
-  private final MppConfig config;
-  private final LiveSettings live;
-  private final SystemTime time;
-  private final String incarnation;
-  private final Optional<MutualTls> tls;
-  private final Consumer<SiteEvent> post;
-  private final Consumer<SiteCommand.Journal> journal;
-  private final PeerVersions versions;
-
-  /**
-   * @param post takes events to the loop
-   */
-  PeerWiring(
-      LiveSettings live,
-      SystemTime time,
-      String incarnation,
-      Optional<MutualTls> tls,
-      Consumer<SiteEvent> post,
-      Consumer<SiteCommand.Journal> journal) {
-    this.config = live.config();
-    this.live = live;
-    this.time = time;
-    this.incarnation = incarnation;
-    this.tls = tls;
-    this.post = post;
-    this.journal = journal;
-    this.versions = new PeerVersions(() -> live.now().hash(), journal);
-  }
+record PeerWiring(
+    MppConfig config,
+    RunningNode node,
+    String incarnation,
+    Optional<MutualTls> tls,
+    PeerVersions versions,
+    NodeProcess.Start how,
+    Consumer<String> fatal) {
 
   /** The ledger of three sites and more: Raft. */
-  Agreement quorum(NodeProcess.Start how, Consumer<String> fatal) {
+  Agreement quorum() {
     List<LedgerMember> members = config.sites().stream().flatMap(s -> members(s).stream()).toList();
     LedgerMember own = members(config.site(config.site())).get(config.votes() ? 0 : 1);
     LedgerConfig.Timings usual = LedgerConfig.Timings.DEFAULT;
@@ -104,20 +84,19 @@ final class PeerWiring {
             2000,
             tls,
             () ->
-                live.config().services().stream()
+                node.config().services().stream()
                     .collect(Collectors.toMap(ServiceConfig::name, ServiceConfig::siteIds)));
-    return new RatisAgreement(ledger, new LedgerEvents(), fatal);
+    return new RatisAgreement(ledger, new LedgerEvents(node), fatal);
   }
 
   /** The site's voter and, where it has two instances, the follower. */
   private static List<LedgerMember> members(SiteConfig s) {
-    List<LedgerMember> members = new ArrayList<>();
-    members.add(new LedgerMember(s.id(), s.address(), s.ports().ledger()));
-    s.instances().stream()
-        .skip(1)
-        .map(i -> new LedgerMember(s.id(), i.name(), i.address(), s.ports().ledger()))
-        .forEach(members::add);
-    return members;
+    LedgerMember voter = new LedgerMember(s.id(), s.address(), s.ports().ledger());
+    if (s.instances().isEmpty()) {
+      return List.of(voter);
+    }
+    SiteConfig.Instance i = s.instances().getLast();
+    return List.of(voter, new LedgerMember(s.id(), i.name(), i.address(), s.ports().ledger()));
   }
 
   /**
@@ -126,12 +105,7 @@ final class PeerWiring {
    * @param targets addresses of the other one
    * @param look what they say when it is silent
    */
-  Agreement pair(
-      NodeProcess.Start how,
-      GrpcTransport transport,
-      List<Target> targets,
-      PairAgreement.Lookout look,
-      Consumer<String> fatal) {
+  Agreement pair(GrpcTransport transport, List<Target> targets, PairAgreement.Lookout look) {
     PairAgreement.Settings settings =
         new PairAgreement.Settings(
             config.deployment(),
@@ -139,21 +113,17 @@ final class PeerWiring {
             config.peers().stream().flatMap(p -> ways(p, p.ports().ledger()).stream()).toList(),
             config.dataDir().resolve("ledger"),
             how == NodeProcess.Start.BOOTSTRAP);
+    PairConfig pair = ServiceWiring.pair(config, incarnation, targets);
     return new PairAgreement(
-        settings,
-        PairWiring.config(config, incarnation, targets),
-        transport,
-        time::nanos,
-        new LedgerEvents(),
-        look,
-        fatal);
+        settings, pair, transport, node::nanos, new LedgerEvents(node), look, fatal);
   }
 
   /** Who votes, and the orders that change it. */
-  Membership membership(Agreement agreement, Supplier<NodeSnapshot> snapshots) {
+  Membership membership(Agreement agreement) {
     Map<SiteId, String> addresses = new HashMap<>();
     config.sites().forEach(s -> addresses.put(s.id(), members(s).getFirst().endpoint()));
-    return new Membership(config.site(), agreement, versions, addresses, snapshots, journal);
+    return new Membership(
+        config.site(), agreement, versions, addresses, node::shown, node::journal);
   }
 
   /** The other instance of this site. */
@@ -167,7 +137,7 @@ final class PeerWiring {
             InetSocketAddress.createUnresolved(config.self().address(), port),
             InetSocketAddress.createUnresolved(other.address(), port)),
         tls,
-        new TwinEvents(post));
+        new TwinEvents(node));
   }
 
   /** The other sites. */
@@ -179,15 +149,12 @@ final class PeerWiring {
             config.instance().orElse(""),
             incarnation,
             config.deployment(),
-            () -> live.now().shared(),
+            () -> node.settings().shared(),
             () -> new ExchangeConfig.Ledger(LedgerCodec.FORMAT, agreement.ownMember()),
             config.self().socket(config.self().ports().exchange()),
             config.peers().stream().flatMap(PeerWiring::processes).toList());
-    return new PeerExchange(
-        exchange,
-        transport,
-        time::nanos,
-        new PeerEvents(post, agreement, versions, traits, notifier));
+    PeerEvents events = new PeerEvents(node, agreement, versions, traits, notifier);
+    return new PeerExchange(exchange, transport, node::nanos, events);
   }
 
   private static Stream<ExchangeConfig.Peer> processes(SiteConfig p) {
@@ -202,22 +169,16 @@ final class PeerWiring {
     return site.ways().stream().map(a -> InetSocketAddress.createUnresolved(a, port)).toList();
   }
 
-  private final class LedgerEvents implements PairAgreement.Events {
+  private record LedgerEvents(RunningNode node) implements PairAgreement.Events {
     /** At every site, so that nobody changes members without a trace. */
     @Override
     public void membersChanged(
         List<Agreement.Member> before, List<Agreement.Member> now, String leader) {
-      journal.accept(
-          new SiteCommand.Journal(
-              "",
-              "member",
-              "ledger",
-              ids(before),
-              ids(now),
-              0,
-              "the voters of the ledger changed; "
-                  + (leader.isEmpty() ? "nobody leads it" : leader + " leads it"),
-              ""));
+      String text =
+          "the voters of the ledger changed; "
+              + (leader.isEmpty() ? "nobody" : leader)
+              + " leads it";
+      node.journal(new Journal("", "member", "ledger", ids(before), ids(now), 0, text));
     }
 
     private static String ids(List<Agreement.Member> members) {
@@ -227,52 +188,46 @@ final class PeerWiring {
     @Override
     public void applied(
         LedgerCommand command, LedgerOutcome outcome, LedgerState after, long waited) {
-      post.accept(new SiteEvent.LedgerApplied(command, outcome, after, waited));
+      node.post(new SiteEvent.LedgerApplied(command, outcome, after, waited));
     }
 
     @Override
     public void restored(LedgerState state) {
-      post.accept(new SiteEvent.LedgerRestored(state));
+      node.post(new SiteEvent.LedgerRestored(state));
     }
 
     @Override
     public void snapshot(PairSnapshot snapshot) {
-      post.accept(new SiteEvent.PairChanged(snapshot));
+      node.post(new SiteEvent.PairChanged(snapshot));
     }
 
     @Override
     public void overlap(PairOutput.Overlap o) {
-      long now = time.wallMillis();
+      Instant now = node.time().instant();
       long from = o.fromAgo() / 1_000_000;
       long until = o.untilAgo() / 1_000_000;
-      post.accept(
-          new SiteEvent.PairOverlap(
-              o.service(),
-              o.ownEpoch(),
-              o.peerEpoch(),
-              "from %s to %s, %d ms"
-                  .formatted(
-                      Instant.ofEpochMilli(now - from),
-                      Instant.ofEpochMilli(now - until),
-                      from - until),
-              o.forced().map(f -> f.by() + ": " + f.reason()).orElse("")));
+      String when =
+          "from %s to %s, %d ms"
+              .formatted(now.minusMillis(from), now.minusMillis(until), from - until);
+      String forced = o.forced().map(f -> f.by() + ": " + f.reason()).orElse("");
+      node.post(new SiteEvent.PairOverlap(o.service(), o.ownEpoch(), o.peerEpoch(), when, forced));
     }
   }
 
-  private record TwinEvents(Consumer<SiteEvent> post) implements TwinGroup.Listener {
+  private record TwinEvents(RunningNode node) implements TwinGroup.Listener {
     @Override
     public void link(boolean up) {
-      post.accept(new SiteEvent.TwinLink(up));
+      node.post(new SiteEvent.TwinLink(up));
     }
 
     @Override
     public void heard(InstanceState state) {
-      post.accept(new SiteEvent.TwinHeard(state));
+      node.post(new SiteEvent.TwinHeard(state));
     }
   }
 
   private record PeerEvents(
-      Consumer<SiteEvent> post,
+      RunningNode node,
       Agreement agreement,
       PeerVersions versions,
       TraitsBoard traits,
@@ -299,12 +254,12 @@ final class PeerWiring {
       agreement.peerHeard();
       versions.heard(
           ExchangeConfig.Peer.name(view.site().name(), view.instance()), view.configHash());
-      post.accept(new SiteEvent.PeerHeard(view));
+      node.post(new SiteEvent.PeerHeard(view));
     }
 
     @Override
     public void linkChanged(SiteId peer, boolean up, long rttMicros) {
-      post.accept(new SiteEvent.PeerLink(peer, up, rttMicros));
+      node.post(new SiteEvent.PeerLink(peer, up, rttMicros));
     }
   }
 }

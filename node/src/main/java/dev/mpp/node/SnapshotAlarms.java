@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** What a snapshot has that concerns an operator, as {@code mpp status} warns of it. */
 final class SnapshotAlarms {
@@ -23,43 +22,29 @@ final class SnapshotAlarms {
             .filter(now::observes)
             .map(s -> s.name())
             .collect(Collectors.toSet());
-    now.local().pools().stream()
-        .filter(p -> !watched.contains(p.service()))
-        .forEach(p -> unguarded(p, all));
-    now.local().pools().forEach(p -> claimedTwice(p, now, nanos, all));
-    now.services()
-        .forEach(s -> all.addAll(SourceWarnings.of(s.name(), shown(s.name(), now, nanos))));
+    List<SiteView.PoolView> pools = now.local().pools();
+    pools.stream().filter(p -> !watched.contains(p.service())).forEach(p -> unguarded(p, all));
+    pools.forEach(p -> claimedTwice(p, now, nanos, all));
+    List<SiteView> heard = now.present(nanos);
+    for (NodeSnapshot.Service s : now.services()) {
+      var shown = heard.stream().flatMap(v -> v.pool(s.name()).stream());
+      all.addAll(SourceWarnings.of(s.name(), shown.flatMap(p -> p.nodes().stream()).toList()));
+    }
     new FailoverTargets(now).nobodyElse().ifPresent(all::add);
     return all;
-  }
-
-  /** The servers of the service, of every site that is heard. */
-  private static List<SiteView.NodeView> shown(ServiceName service, NodeSnapshot now, long nanos) {
-    return Stream.concat(
-            Stream.of(now.local()),
-            now.peers().stream().filter(p -> p.fresh(nanos)).flatMap(p -> p.view().stream()))
-        .flatMap(v -> v.pool(service).stream())
-        .flatMap(p -> p.nodes().stream())
-        .toList();
   }
 
   /** A mistake in {@code mpp.yml}: each of the two sites would fence the other one's ACTIVE. */
   private static void claimedTwice(
       SiteView.PoolView own, NodeSnapshot now, long nanos, List<String> alarms) {
     for (NodeSnapshot.Peer peer : now.peers()) {
-      if (!peer.fresh(nanos)) {
-        continue;
+      for (SiteView.NodeView other : now.servers(peer.site(), own.service(), nanos).toList()) {
+        if (own.nodes().stream().anyMatch(n -> n.address().equals(other.address()))) {
+          alarms.add(
+              "%s: %s is a server of this site and of %s: correct the mpp.yml that is wrong, and restart MPP there"
+                  .formatted(own.service(), other.address(), peer.site()));
+        }
       }
-      peer.view().stream()
-          .flatMap(v -> v.pool(own.service()).stream())
-          .flatMap(p -> p.nodes().stream())
-          .map(SiteView.NodeView::address)
-          .filter(a -> own.nodes().stream().anyMatch(n -> n.address().equals(a)))
-          .forEach(
-              a ->
-                  alarms.add(
-                      "%s: %s is a server of this site and of %s: correct the mpp.yml that is wrong, and restart MPP there"
-                          .formatted(own.service(), a, peer.site())));
     }
   }
 

@@ -20,7 +20,7 @@ import org.slf4j.Logger;
 class LogLinesTest {
   private static List<String> written(String message, @Nullable Throwable problem) {
     LoggerContext context = new LoggerContext();
-    PlainLayout layout = new PlainLayout();
+    LogLines.PlainLayout layout = new LogLines.PlainLayout();
     layout.setContext(context);
     layout.start();
     LoggingEvent event =

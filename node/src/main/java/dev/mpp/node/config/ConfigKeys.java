@@ -115,6 +115,13 @@ public final class ConfigKeys {
     }
   }
 
+  /** What a record has, by the names of the keys and in their order. */
+  public static Map<String, Object> values(Record record) {
+    Map<String, Object> values = new LinkedHashMap<>();
+    components(record.getClass()).forEach(c -> values.put(name(c), value(record, c)));
+    return values;
+  }
+
   /**
    * Makes a record, which keeps copies of lists, sets and maps.
    *

@@ -1,7 +1,6 @@
 package dev.mpp.node.config;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -57,16 +56,13 @@ public final class PasswordFile {
         Stream.concat(Stream.of(password), rest.stream())
             .collect(Collectors.joining("\n", "", "\n"));
     PosixFileAttributes as = Files.readAttributes(path, PosixFileAttributes.class);
-    Files.createFile(
+    var own = PosixFilePermissions.fromString("rw-------");
+    Files.createFile(partial, PosixFilePermissions.asFileAttribute(own));
+    Files.write(
         partial,
-        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-    try (FileChannel file = FileChannel.open(partial, StandardOpenOption.WRITE)) {
-      ByteBuffer bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
-      while (bytes.hasRemaining()) {
-        int unused = file.write(bytes);
-      }
-      file.force(true);
-    }
+        text.getBytes(StandardCharsets.UTF_8),
+        StandardOpenOption.SYNC,
+        StandardOpenOption.WRITE);
     PosixFileAttributeView view = Files.getFileAttributeView(partial, PosixFileAttributeView.class);
     PosixFileAttributes is = view.readAttributes();
     if (!is.owner().equals(as.owner())) {

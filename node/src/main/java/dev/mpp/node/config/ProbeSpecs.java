@@ -1,10 +1,10 @@
 package dev.mpp.node.config;
 
+import dev.mpp.core.model.SiteId;
 import dev.mpp.core.reach.CheckpointMethod;
 import dev.mpp.core.reach.CheckpointSpec;
 import dev.mpp.core.reach.Profile;
 import dev.mpp.core.reach.StatusRange;
-import java.lang.reflect.RecordComponent;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +30,21 @@ public final class ProbeSpecs {
     this.named = Map.copyOf(named);
     this.interval = interval;
     named.forEach((name, profile) -> profiles.put(name, profile(profile)));
+  }
+
+  /** What a site probes, in the order of the file. */
+  public static List<CheckpointSpec> of(MppConfig config, SiteId site) {
+    ProbeSpecs specs = at(config, site);
+    return config.checkpointsOf(site).stream()
+        .flatMap(c -> c.probes().stream())
+        .map(specs::parse)
+        .toList();
+  }
+
+  /** With the profiles and the interval of a site. */
+  public static ProbeSpecs at(MppConfig config, SiteId site) {
+    Optional<Duration> interval = config.checkpointsOf(site).map(CheckpointsConfig::interval);
+    return new ProbeSpecs(config.profiles(), interval.orElse(Profile.DEFAULT.interval()));
   }
 
   /**
@@ -58,44 +72,38 @@ public final class ProbeSpecs {
 
   private static void check(CheckpointSpec spec, CheckpointsConfig.Profile profile) {
     CheckpointMethod method = spec.method();
+    String name = spec.profileName();
     List<String> known =
         Schema.keys("profiles.<name>").stream()
             .filter(k -> k.suits(method.toString()))
             .map(Schema.Key::name)
             .toList();
-    String strange =
-        ConfigKeys.components(CheckpointsConfig.Profile.class).stream()
-            .filter(c -> !known.contains(c.getName()) && isGiven(ConfigKeys.value(profile, c)))
-            .map(RecordComponent::getName)
-            .collect(Collectors.joining(", "));
+    Map<String, Object> given = ConfigKeys.values(profile);
+    given.entrySet().removeIf(e -> known.contains(e.getKey()) || !isGiven(e.getValue()));
+    String strange = String.join(", ", given.keySet());
     if (!strange.isEmpty()) {
       throw new IllegalArgumentException(
           ("profile \"%s\" has %s, which means nothing to %s (its keys are %s): give %3$s a profile"
                   + " of its own")
-              .formatted(spec.profileName(), strange, method, String.join(", ", known)));
+              .formatted(name, strange, method, String.join(", ", known)));
     }
     if (method == CheckpointMethod.MYSQL && profile.tls() && profile.user().isEmpty()) {
       throw new IllegalArgumentException(
           "profile \"%s\" has tls without a user, and without one mysql only asks for the greeting"
-              .formatted(spec.profileName()));
+              .formatted(name));
     }
     boolean http = method == CheckpointMethod.HTTP || method == CheckpointMethod.HTTPS;
-    profile
-        .expect()
-        .filter(e -> method == CheckpointMethod.DNS || http)
-        .filter(e -> StatusRange.looksLike(e) != http)
-        .ifPresent(
-            e -> {
-              throw new IllegalArgumentException(
-                  "profile \"%s\" expects \"%s\", and %s expects %s"
-                      .formatted(
-                          spec.profileName(),
-                          e,
-                          method,
-                          http
-                              ? "an HTTP status: 200, 200-399 or 2xx"
-                              : "NOERROR, NXDOMAIN or the data of an answer"));
-            });
+    String expect = profile.expect().orElse(null);
+    if (expect != null
+        && (http || method == CheckpointMethod.DNS)
+        && StatusRange.looksLike(expect) != http) {
+      String fits =
+          http
+              ? "an HTTP status: 200, 200-399 or 2xx"
+              : "NOERROR, NXDOMAIN or the data of an answer";
+      throw new IllegalArgumentException(
+          "profile \"%s\" expects \"%s\", and %s expects %s".formatted(name, expect, method, fits));
+    }
   }
 
   private static boolean isGiven(Object value) {
@@ -103,29 +111,20 @@ public final class ProbeSpecs {
   }
 
   private Profile profile(CheckpointsConfig.Profile p) {
+    Profile.Http http = Profile.Http.DEFAULT;
     Profile.Dns dns = Profile.Dns.DEFAULT;
+    Optional<StatusRange> status =
+        p.expect().filter(StatusRange::looksLike).map(StatusRange::parse);
+    Optional<String> answer = p.expect().filter(_ -> status.isEmpty());
+    String type = p.type().orElse(p.name().isPresent() ? "A" : dns.type());
+    String query = p.query().orElse(Profile.MySql.DEFAULT.query());
     Profile profile =
         Profile.DEFAULT
             .withTimes(p.timeout(), p.interval().orElse(interval))
             .withLadder(p.ladder())
-            .withHttp(
-                new Profile.Http(
-                    p.path().orElse(Profile.Http.DEFAULT.path()),
-                    p.expect()
-                        .filter(StatusRange::looksLike)
-                        .map(StatusRange::parse)
-                        .orElse(Profile.Http.DEFAULT.expect())))
-            .withMySql(
-                new Profile.MySql(
-                    p.user(),
-                    p.query().orElse(Profile.MySql.DEFAULT.query()),
-                    p.tls(),
-                    p.certificate()))
-            .withDns(
-                new Profile.Dns(
-                    p.name().orElse(dns.name()),
-                    p.type().orElse(p.name().isPresent() ? "A" : dns.type()),
-                    p.expect().filter(e -> !StatusRange.looksLike(e))))
+            .withHttp(new Profile.Http(p.path().orElse(http.path()), status.orElse(http.expect())))
+            .withMySql(new Profile.MySql(p.user(), query, p.tls(), p.certificate()))
+            .withDns(new Profile.Dns(p.name().orElse(dns.name()), type, answer))
             .withGrpc(new Profile.Grpc(p.service().orElse(""), p.tls()));
     return p.port().map(profile::withPort).orElse(profile);
   }

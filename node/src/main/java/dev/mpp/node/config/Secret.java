@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,11 +89,10 @@ public final class Secret {
    */
   public String reveal() throws IOException {
     Value known = value;
-    if (known != null && !reading.tryLock()) {
-      return known.text();
-    }
     if (known == null) {
       reading.lock();
+    } else if (!reading.tryLock()) {
+      return known.text();
     }
     try {
       known = value;
@@ -114,11 +114,7 @@ public final class Secret {
    * the configured previous one.
    */
   public List<String> older() {
-    List<String> older = new ArrayList<>();
-    String seen = former;
-    if (seen != null) {
-      older.add(seen);
-    }
+    List<String> older = new ArrayList<>(Stream.ofNullable(former).toList());
     try {
       if (previous.isPresent()) {
         older.add(previous.get().reveal());

@@ -6,7 +6,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -24,8 +23,6 @@ public final class SecretSource {
 
   /** A file, which tells whether it changed. */
   public record InFile(Path path, Shape shape) implements Secret.Source {
-    private record Stamp(FileTime modified, long size, Object key) {}
-
     @Override
     public String read() throws IOException {
       return file(path, shape);
@@ -34,16 +31,40 @@ public final class SecretSource {
     @Override
     public Object stamp() throws IOException {
       BasicFileAttributes a = Files.readAttributes(path, BasicFileAttributes.class);
-      return new Stamp(a.lastModifiedTime(), a.size(), String.valueOf(a.fileKey()));
+      return List.of(a.lastModifiedTime(), a.size(), String.valueOf(a.fileKey()));
     }
   }
 
-  /** What a program prints. */
+  /**
+   * What a program prints. Run without a shell; its error output is discarded, since it may quote
+   * the secret.
+   */
   public record OfCommand(List<String> words, Path directory, Shape shape)
       implements Secret.Source {
     @Override
     public String read() throws IOException {
-      return command(words, directory, shape);
+      Process process =
+          new ProcessBuilder(words)
+              .directory(directory.toFile())
+              .redirectError(ProcessBuilder.Redirect.DISCARD)
+              .start();
+      process.getOutputStream().close();
+      try (InputStream out = process.getInputStream()) {
+        if (!process.waitFor(COMMAND_SECONDS, TimeUnit.SECONDS)) {
+          throw new IOException(words.getFirst() + " took longer than " + COMMAND_SECONDS + " s");
+        }
+        if (process.exitValue() != 0) {
+          throw new IOException(words.getFirst() + " ended with status " + process.exitValue());
+        }
+        // All of its output is in the pipe by now; a grandchild that keeps the pipe open cannot
+        // block a read of what is there.
+        return shaped(out.readNBytes(out.available()), words.getFirst(), shape);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new IOException("interrupted while " + words.getFirst() + " ran", e);
+      } finally {
+        process.destroyForcibly();
+      }
     }
 
     @Override
@@ -64,32 +85,6 @@ public final class SecretSource {
       throw new IOException("environment variable " + variable + " is not set");
     }
     return value;
-  }
-
-  /** Runs without a shell; its error output is discarded, since it may quote the secret. */
-  static String command(List<String> words, Path directory, Shape shape) throws IOException {
-    Process process =
-        new ProcessBuilder(words)
-            .directory(directory.toFile())
-            .redirectError(ProcessBuilder.Redirect.DISCARD)
-            .start();
-    process.getOutputStream().close();
-    try (InputStream out = process.getInputStream()) {
-      if (!process.waitFor(COMMAND_SECONDS, TimeUnit.SECONDS)) {
-        throw new IOException(words.getFirst() + " took longer than " + COMMAND_SECONDS + " s");
-      }
-      if (process.exitValue() != 0) {
-        throw new IOException(words.getFirst() + " ended with status " + process.exitValue());
-      }
-      // All of its output is in the pipe by now; a grandchild that keeps the pipe open cannot block
-      // a read of what is there.
-      return shaped(out.readNBytes(out.available()), words.getFirst(), shape);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted while " + words.getFirst() + " ran", e);
-    } finally {
-      process.destroyForcibly();
-    }
   }
 
   private static String shaped(byte[] bytes, String where, Shape shape) throws IOException {

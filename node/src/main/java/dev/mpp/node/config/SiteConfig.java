@@ -2,9 +2,8 @@ package dev.mpp.node.config;
 
 import dev.mpp.core.model.SiteId;
 import java.net.InetSocketAddress;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.NoSuchElementException;
+import java.util.stream.Stream;
 
 /**
  * One voter.
@@ -27,10 +26,7 @@ public record SiteConfig(
     List<Instance> instances) {
   /** Every address, the first one first. */
   public List<String> ways() {
-    List<String> all = new ArrayList<>();
-    all.add(address);
-    all.addAll(paths);
-    return List.copyOf(all);
+    return Stream.concat(Stream.of(address), paths.stream()).toList();
   }
 
   /**

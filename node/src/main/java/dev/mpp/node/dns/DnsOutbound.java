@@ -12,11 +12,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -62,11 +61,10 @@ public final class DnsOutbound implements AutoCloseable {
 
   private static final Duration PUSH_TIMEOUT = Duration.ofSeconds(2);
 
-  private final @Nullable SecondaryZone zone;
-  private final Optional<CopySigner> signing;
+  private final Optional<SecondaryZone> zone;
   private final List<ZoneNotify> notifies;
   private final List<PushWorker> pushes = new ArrayList<>();
-  private final Signal changes = new Signal();
+  private final List<Teller> all = new ArrayList<>();
   private final List<Thread> threads = new ArrayList<>();
 
   /**
@@ -86,33 +84,32 @@ public final class DnsOutbound implements AutoCloseable {
       Supplier<@Nullable NodeSnapshot> snapshot,
       LongSupplier nanos,
       Consumer<SiteCommand.Journal> journal) {
-    DnsTables tables = newest.get();
-    this.zone = zones.map(z -> new SecondaryZone(newest, z)).orElse(null);
-    this.signing =
-        tables.signed()
-            ? Optional.ofNullable(zone).map(z -> new CopySigner(z, this::announce))
-            : Optional.empty();
-    String apex = tables.settings().zone() + ".";
-    this.notifies =
-        secondaries.stream().map(s -> new ZoneNotify(apex, s.server(), s.key())).toList();
-    long lease = tables.settings().leaseNanos();
+    DnsTables.Settings settings = newest.get().settings();
+    String apex = settings.zone() + ".";
+    notifies = secondaries.stream().map(s -> new ZoneNotify(apex, s.server(), s.key())).toList();
+    zone = zones.map(z -> new SecondaryZone(newest, z, this::announce));
     for (Push p : pushes) {
       Name there = Name.fromConstantString(p.zone() + ".");
       Name name = Name.fromConstantString(p.name() + ".");
       DynamicUpdate target = new DynamicUpdate(p.server(), there, name, p.ttl(), PUSH_TIMEOUT);
-      PushRule rule = new PushRule(p.service(), lease, p.withdraw());
+      PushRule rule = new PushRule(p.service(), settings.leaseNanos(), p.withdraw());
       PushWorker.Key key = () -> p.key().read().tsig();
-      this.pushes.add(new PushWorker(rule, target, key, snapshot, nanos, changes, journal));
+      this.pushes.add(new PushWorker(rule, target, key, snapshot, nanos, journal));
     }
+    zone.filter(SecondaryZone::signed).ifPresent(all::add);
+    all.addAll(notifies);
+    all.addAll(this.pushes);
   }
 
   /** Begins to tell. */
   public void start() {
-    Stream.concat(notifies.stream(), pushes.stream())
-        .forEach(task -> threads.add(Thread.ofVirtual().name("dns-outbound").start(task)));
-    // It computes: a carrier of virtual threads is none to take for that.
-    signing.ifPresent(
-        task -> threads.add(Thread.ofPlatform().daemon().name("dns-copy").start(task)));
+    for (Teller teller : all) {
+      // Signing computes: a carrier of virtual threads is none to take for that.
+      threads.add(
+          teller instanceof SecondaryZone
+              ? Thread.ofPlatform().daemon().name("dns-copy").start(teller)
+              : Thread.ofVirtual().name("dns-outbound").start(teller));
+    }
   }
 
   private void announce(long serial) {
@@ -127,12 +124,10 @@ public final class DnsOutbound implements AutoCloseable {
    * @return to be called when the answers have changed
    */
   public Runnable snapshot(NodeSnapshot next) {
-    OptionalLong serial =
-        zone == null || signing.isPresent() ? OptionalLong.empty() : zone.publish(next);
+    Optional<Runnable> published = zone.map(z -> z.snapshot(next));
     return () -> {
-      serial.ifPresent(this::announce);
-      signing.ifPresent(s -> s.snapshot(next));
-      changes.raise();
+      published.ifPresent(Runnable::run);
+      pushes.forEach(Teller::wake);
     };
   }
 
@@ -145,74 +140,46 @@ public final class DnsOutbound implements AutoCloseable {
 
   /** What does not work. */
   public List<String> alarms() {
-    return Stream.of(
-            signing.stream().map(CopySigner::alarm),
-            notifies.stream().map(ZoneNotify::alarm),
-            pushes.stream().map(PushWorker::alarm))
-        .flatMap(s -> s)
-        .flatMap(Optional::stream)
-        .toList();
+    return all.stream().flatMap(teller -> teller.alarm().stream()).toList();
   }
 
   /** As metrics. */
   public List<CounterSource> counters() {
-    List<CounterSource> all = new ArrayList<>();
+    List<CounterSource> counters = new ArrayList<>();
     if (!notifies.isEmpty()) {
-      all.add(
-          new Counts(
-              "mpp.dns.notify", "NOTIFY messages to secondaries by result", this::notifyCounts));
+      String help = "NOTIFY messages to secondaries by result";
+      counters.add(counter("notify", help, notifies, n -> n.server, ZoneNotify.Result.values()));
     }
     if (!pushes.isEmpty()) {
-      all.add(
-          new Counts(
-              "mpp.dns.push", "Dynamic updates of other servers by result", this::pushCounts));
+      String help = "Dynamic updates of other servers by result";
+      counters.add(
+          counter("push", help, pushes, p -> p.target.server(), PushWorker.Result.values()));
     }
-    return all;
+    return counters;
   }
 
-  private record Counts(String name, String help, Supplier<Map<Map<String, String>, Long>> read)
-      implements CounterSource {
-    @Override
-    public Map<Map<String, String>, Long> counts() {
-      return read.get();
-    }
-  }
-
-  private Map<Map<String, String>, Long> notifyCounts() {
-    Map<Map<String, String>, Long> out = new HashMap<>();
-    for (ZoneNotify n : notifies) {
-      for (ZoneNotify.Result result : ZoneNotify.Result.values()) {
-        out.merge(labels(n.server(), result), n.count(result), Long::sum);
-      }
-    }
-    return out;
-  }
-
-  private Map<Map<String, String>, Long> pushCounts() {
-    Map<Map<String, String>, Long> out = new HashMap<>();
-    for (PushWorker p : pushes) {
-      for (PushWorker.Result result : PushWorker.Result.values()) {
-        out.merge(labels(p.target().server(), result), p.count(result), Long::sum);
-      }
-    }
-    return out;
-  }
-
-  private static Map<String, String> labels(InetSocketAddress server, Enum<?> result) {
-    return Map.of("server", text(server), "result", result.name().toLowerCase(Locale.ROOT));
-  }
-
-  static String text(InetSocketAddress a) {
-    String host = a.getAddress().getHostAddress();
-    return (host.contains(":") ? "[" + host + "]" : host) + ":" + a.getPort();
+  private static <T extends Teller> CounterSource counter(
+      String name, String help, List<T> of, Function<T, InetSocketAddress> to, Enum<?>[] results) {
+    return new DnsMetrics(
+        "mpp.dns." + name,
+        help,
+        () -> {
+          Map<Map<String, String>, Long> counts = new HashMap<>();
+          for (T teller : of) {
+            for (Enum<?> result : results) {
+              String server = Teller.text(to.apply(teller));
+              var labels = Map.of("server", server, "result", DnsMetrics.label(result));
+              counts.merge(labels, teller.count(result), Long::sum);
+            }
+          }
+          return counts;
+        });
   }
 
   /** Ends the threads; a message on its way is not waited for. */
   @Override
   public void close() {
-    changes.end();
-    signing.ifPresent(CopySigner::end);
-    notifies.forEach(ZoneNotify::end);
+    all.forEach(Teller::end);
     threads.forEach(Thread::interrupt);
   }
 }

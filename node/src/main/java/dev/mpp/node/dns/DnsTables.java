@@ -1,10 +1,15 @@
 package dev.mpp.node.dns;
 
 import dev.mpp.core.lease.LeaseEntry;
+import dev.mpp.core.lease.Management;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
+import dev.mpp.core.model.SiteView.NodeView;
+import dev.mpp.core.model.SiteView.PoolView;
+import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.dns.dnssec.ZoneSigner;
 import dev.mpp.dns.record.AccessList;
@@ -18,8 +23,12 @@ import dev.mpp.dns.zone.ExtraRecords;
 import dev.mpp.dns.zone.StalePolicy;
 import dev.mpp.dns.zone.Zone;
 import dev.mpp.dns.zone.ZoneBuilder;
+import dev.mpp.node.ledger.Agreement;
 import dev.mpp.node.snapshot.NodeSnapshot;
+import dev.mpp.node.snapshot.NodeSnapshot.Service;
+import dev.mpp.node.snapshot.NodeSnapshot.SiteAddress;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -27,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Turns the snapshot into DNS data: a pure function of the snapshot and the zone's settings.
@@ -51,7 +61,12 @@ import java.util.Set;
 public final class DnsTables {
   private static final long SOA_TTL = 60;
   private static final long STATIC_TTL = 300;
-  static final String SRV = "_mysql._tcp.";
+  private static final String SRV = "_mysql._tcp.";
+  private static final Rdata WITHHELD = new Rdata.Txt("not told here");
+
+  /** What the node makes at the names of services, whether it has some at present or not. */
+  private static final Set<Integer> MADE_HERE =
+      Set.of(RrType.A, RrType.AAAA, RrType.SRV, RrType.TXT, RrType.CNAME);
 
   /** Of the lease, until a signed copy is signed anew: 17 minutes with one a second. */
   static final long RENEWALS_SIGNED = LeaseEntry.RENEWALS_KEPT;
@@ -91,13 +106,7 @@ public final class DnsTables {
       Map<SiteId, List<String>> near,
       List<String> stateReaders,
       ExtraRecords extra,
-      Optional<Secondaries> secondaries) {
-    public Settings {
-      nameServers = List.copyOf(nameServers);
-      near = Map.copyOf(near);
-      stateReaders = List.copyOf(stateReaders);
-    }
-  }
+      Optional<Secondaries> secondaries) {}
 
   /**
    * What the SOA tells secondaries.
@@ -105,16 +114,7 @@ public final class DnsTables {
    * @param expireSeconds how long one answers without hearing from a site
    * @param serialOffset added to every serial
    */
-  public record Secondaries(long expireSeconds, long serialOffset) {
-    /** Often enough that an expiry is not the first sign of a lost NOTIFY. */
-    long refreshSeconds() {
-      return Math.clamp(expireSeconds / 6, 1, 60);
-    }
-
-    long retrySeconds() {
-      return Math.clamp(expireSeconds / 12, 1, 15);
-    }
-  }
+  public record Secondaries(long expireSeconds, long serialOffset) {}
 
   /** A name server of the zone. */
   public record NameServer(String name, String address) {}
@@ -123,7 +123,7 @@ public final class DnsTables {
   private final Optional<AccessList> stateReaders;
   private final Optional<ZoneSigner> signer;
 
-  public DnsTables(Settings settings) {
+  DnsTables(Settings settings) {
     this(settings, Optional.empty());
   }
 
@@ -134,9 +134,7 @@ public final class DnsTables {
     this.settings = settings;
     this.signer = signer;
     this.stateReaders =
-        settings.stateReaders().isEmpty()
-            ? Optional.empty()
-            : Optional.of(AccessList.of(settings.stateReaders()));
+        Optional.of(settings.stateReaders()).filter(n -> !n.isEmpty()).map(AccessList::of);
   }
 
   /**
@@ -150,8 +148,8 @@ public final class DnsTables {
       return false;
     }
     for (int i = 0; i < after.services().size(); i++) {
-      NodeSnapshot.Service a = before.services().get(i);
-      NodeSnapshot.Service b = after.services().get(i);
+      Service a = before.services().get(i);
+      Service b = after.services().get(i);
       if (a.holding() != b.holding()
           || a.leaseEnd() != b.leaseEnd()
           || !a.entry().equals(b.entry())
@@ -163,45 +161,147 @@ public final class DnsTables {
   }
 
   private static Set<ServiceName> failed(NodeSnapshot snapshot) {
-    Set<ServiceName> failed = new HashSet<>();
-    for (SiteView.PoolView pool : snapshot.local().pools()) {
-      if (pool.status() == Status.FAIL) {
-        failed.add(pool.service());
-      }
-    }
-    return failed;
+    return snapshot.local().pools().stream()
+        .filter(pool -> pool.status() == Status.FAIL)
+        .map(PoolView::service)
+        .collect(Collectors.toSet());
   }
 
   /**
    * The zone.
    *
-   * @throws IllegalArgumentException if the extra records contradict what the services need; a
-   *     snapshot with the services and without anything learnt tells before it matters
+   * @throws IllegalArgumentException if the extra records contradict what the services need; {@link
+   *     #trial} tells before it matters
    */
   public AnswerTable table(NodeSnapshot snapshot) {
     ZoneBuilder zone = empty(snapshot);
     ReadOnlySites readers = ReadOnlySites.of(snapshot, settings.maxLagSeconds());
-    Set<String> services = new HashSet<>();
-    snapshot.services().forEach(s -> services.add(s.name().name()));
-    for (NodeSnapshot.Service s : snapshot.services()) {
+    Set<String> services = names(snapshot);
+    for (Service s : snapshot.services()) {
       if (inZone(s.name().name())) {
         service(zone, s, snapshot);
         siteNames(zone, s, services);
-        readOnly(zone, s, snapshot, readers, services);
+        readOnlyName(s, services).ifPresent(name -> readOnly(zone, name, s, snapshot, readers));
       }
     }
-    settings.extra().addTo(zone);
     return AnswerTable.builder().zone(made(zone)).build();
   }
 
-  /** The zone, signed where there are keys. */
-  Zone made(ZoneBuilder zone) {
-    Zone made = zone.build();
-    return signer.map(made::signedBy).orElse(made);
+  /**
+   * The zone as secondaries get it. A copy knows no lease and no lag: so it holds what the ledger
+   * says, and nothing else, and is the same at every site that has applied as much of the ledger (a
+   * secondary may ask any of them).
+   *
+   * <pre>
+   * NAME                 as in the answers, TTL dns.ttl while a site serves, 0 between two epochs
+   * ro.NAME              the site that serves: it has no lag, and which others have none would be old
+   * SITE.NAME, static    as in the answers
+   * a service that no site has served yet    nothing
+   * TXT for dns.state-readers only           left out; in a signed zone a text that says so
+   * </pre>
+   *
+   * A signed copy proves what it does not have, and resolvers may believe that about every server
+   * of the zone (RFC 8198): so it has each name and type that the sites answer.
+   *
+   * @throws IllegalArgumentException as {@link #table}
+   */
+  Zone copy(NodeSnapshot snapshot) {
+    ZoneBuilder zone = empty(snapshot);
+    Set<String> services = names(snapshot);
+    for (Service s : snapshot.services()) {
+      if (inZone(s.name().name())) {
+        s.entry().named().ifPresent(site -> copy(zone, s, site, readOnlyName(s, services)));
+        siteNames(zone, s, services);
+      }
+    }
+    return made(zone);
   }
 
-  boolean signed() {
-    return signer.isPresent();
+  private void copy(ZoneBuilder zone, Service s, SiteId site, Optional<String> readOnly) {
+    Rdata[] addresses = addresses(s, site).toArray(Rdata[]::new);
+    if (addresses.length == 0) {
+      return;
+    }
+    boolean serving = s.entry().holder().isPresent() && s.entry().serving();
+    boolean observed = s.entry().settings().is(Management.Mode.OBSERVED);
+    long ttl = (serving || observed) && s.at(site).word().active() ? settings.ttl() : 0;
+    String owner = s.name().name() + ".";
+    zone.records(owner, ttl, addresses);
+    zone.records(SRV + owner, ttl, srv(s, site, owner));
+    if (stateReaders.isEmpty()) {
+      zone.records(owner, ttl, state(s, serving, site));
+    } else if (signer.isPresent()) {
+      zone.records(owner, ttl, WITHHELD);
+    }
+    if (readOnly.isPresent()) {
+      String target = s.at(site).servers().isEmpty() ? siteName(site, s) + "." : owner;
+      zone.records(readOnly.get(), ttl, addresses);
+      zone.records(SRV + readOnly.get(), ttl, srv(s, site, target));
+    }
+  }
+
+  private static Set<String> names(NodeSnapshot snapshot) {
+    return snapshot.services().stream().map(s -> s.name().name()).collect(Collectors.toSet());
+  }
+
+  /**
+   * Makes the zone and its copy as if the first site of each service served.
+   *
+   * @param self the site of this process
+   * @throws IllegalArgumentException if the extra records contradict what the services need
+   */
+  public void trial(SiteId self, Map<ServiceName, List<SiteAddress>> addresses) {
+    List<Service> services = new ArrayList<>();
+    addresses.forEach((name, sites) -> services.add(served(name, sites)));
+    Set<String> names = new HashSet<>();
+    for (Service s : services) {
+      for (String name : List.of(s.name() + ".", settings.readOnlyLabel() + "." + s.name() + ".")) {
+        names.addAll(List.of(name, SRV + name));
+      }
+      s.addresses().forEach(a -> names.add(siteName(a.site(), s) + "."));
+    }
+    for (String name : names) {
+      Optional<String> place = settings.extra().at(name, MADE_HERE);
+      if (place.isPresent()) {
+        throw new IllegalArgumentException(
+            "%s: addresses, SRV, TXT and CNAME of %s are the node's; remove the record"
+                .formatted(place.get(), name));
+      }
+    }
+    SiteView view =
+        new SiteView(
+            self,
+            "",
+            0,
+            false,
+            "",
+            "",
+            Reach.GLOBAL,
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(),
+            Optional.empty(),
+            Optional.empty(),
+            "",
+            false);
+    Agreement.Health ledger = new Agreement.Health("", "", 0, 0);
+    NodeSnapshot trial = new NodeSnapshot(0, view, List.of(), services, ledger, 0, false, 0);
+    var _ = table(trial);
+    var _ = copy(trial);
+  }
+
+  private static Service served(ServiceName name, List<SiteAddress> sites) {
+    Optional<SiteId> first = sites.stream().map(SiteAddress::site).findFirst();
+    var held = LeaseEntry.none(name).change().epoch(1).holder(first, "trial").renewal(1);
+    return new Service(name, held.serving(true).servedBy(first).build(), 1, false, 1, "", sites);
+  }
+
+  /** The zone with the extra records, signed where there are keys. */
+  private Zone made(ZoneBuilder zone) {
+    settings.extra().addTo(zone);
+    Zone made = zone.build();
+    return signer.map(made::signedBy).orElse(made);
   }
 
   /** Who signs the zone; empty where nobody does. */
@@ -210,16 +310,17 @@ public final class DnsTables {
   }
 
   /** The zone with its name servers and nothing else. */
-  ZoneBuilder empty(NodeSnapshot snapshot) {
-    Optional<Secondaries> copies = settings.secondaries();
+  private ZoneBuilder empty(NodeSnapshot snapshot) {
+    long expire = settings.secondaries().map(Secondaries::expireSeconds).orElse(3600L);
     Rdata.Soa soa =
         new Rdata.Soa(
             DnsName.of(settings.nameServers().getFirst().name() + "."),
             DnsName.of(settings.contact() + "."),
             serial(snapshot),
-            copies.map(Secondaries::refreshSeconds).orElse(60L),
-            copies.map(Secondaries::retrySeconds).orElse(15L),
-            copies.map(Secondaries::expireSeconds).orElse(3600L),
+            // Often enough that an expiry is not the first sign of a lost NOTIFY.
+            Math.clamp(expire / 6, 1, 60),
+            Math.clamp(expire / 12, 1, 15),
+            expire,
             Math.max(1, settings.ttl()));
     ZoneBuilder zone = Zone.builder(settings.zone() + ".", SOA_TTL, soa);
     zone.ns(
@@ -237,30 +338,7 @@ public final class DnsTables {
     return settings;
   }
 
-  /**
-   * The zone as secondaries get it: see {@link SecondaryZone}.
-   *
-   * @throws IllegalArgumentException as {@link #table}
-   */
-  public Zone copy(NodeSnapshot snapshot) {
-    return SecondaryZone.of(this, snapshot);
-  }
-
-  /** Every name that the services have in the zone, with a final dot. */
-  public Set<String> names(List<NodeSnapshot.Service> services) {
-    Set<String> names = new HashSet<>();
-    for (NodeSnapshot.Service s : services) {
-      for (String name :
-          List.of(s.name().name(), settings.readOnlyLabel() + "." + s.name().name())) {
-        names.add(name + ".");
-        names.add(SRV + name + ".");
-      }
-      s.addresses().forEach(a -> names.add(siteName(a.site(), s) + "."));
-    }
-    return names;
-  }
-
-  boolean inZone(String name) {
+  private boolean inZone(String name) {
     return name.equals(settings.zone()) || name.endsWith("." + settings.zone());
   }
 
@@ -275,14 +353,14 @@ public final class DnsTables {
     long offset = 1 + settings.secondaries().map(Secondaries::serialOffset).orElse(0L);
     long sum = 0;
     long renewals = 0;
-    for (NodeSnapshot.Service s : snapshot.services()) {
+    for (Service s : snapshot.services()) {
       sum +=
           s.entry().epoch() * 3 + (s.entry().holder().isEmpty() ? 2 : s.entry().serving() ? 1 : 0);
       renewals = Math.max(renewals, s.entry().renewal());
     }
     if (byServers(snapshot) && settings.secondaries().isPresent()) {
       sum = sum * ROLE_STEPS + renewals / RENEWALS_SERVERS;
-    } else if (signed() && settings.secondaries().isPresent()) {
+    } else if (signer.isPresent() && settings.secondaries().isPresent()) {
       sum += renewals / RENEWALS_SIGNED;
     }
     return (offset + sum) & 0xffff_ffffL;
@@ -295,7 +373,7 @@ public final class DnsTables {
         .anyMatch(a -> a.servers().size() > 1);
   }
 
-  private void service(ZoneBuilder zone, NodeSnapshot.Service s, NodeSnapshot snapshot) {
+  private void service(ZoneBuilder zone, Service s, NodeSnapshot snapshot) {
     String owner = s.name().name() + ".";
     Optional<NodeSnapshot.Serving> serving =
         snapshot
@@ -311,22 +389,21 @@ public final class DnsTables {
     SiteId site = v.at().site();
     AnswerTtl live = new AnswerTtl.Lease(v.leaseEnd(), v.staleAfter(), settings.stale());
     zone.live(owner, settings.ttl(), live, addresses(s, site));
-    Optional<SiteId> active = v.agreed() ? Optional.of(site) : Optional.empty();
-    zone.live(owner, settings.ttl(), live, state(s.entry(), active));
+    zone.live(owner, settings.ttl(), live, state(s, v.agreed(), site));
     stateReaders.ifPresent(who -> zone.readers(owner, RrType.TXT, who));
     zone.live(SRV + owner, settings.ttl(), live, srv(s, site, owner));
   }
 
-  static Rdata state(LeaseEntry entry, Optional<SiteId> active) {
+  private static Rdata state(Service s, boolean serves, SiteId site) {
     return new Rdata.Txt(
-        "epoch=" + entry.epoch() + " active=" + active.map(SiteId::name).orElse("none"));
+        "epoch=" + s.entry().epoch() + " active=" + (serves ? site.name() : "none"));
   }
 
-  static Rdata srv(NodeSnapshot.Service s, SiteId site, String target) {
+  private static Rdata srv(Service s, SiteId site, String target) {
     return new Rdata.Srv(0, 1, s.at(site).port(), DnsName.of(target));
   }
 
-  static List<Rdata> addresses(NodeSnapshot.Service s, SiteId site) {
+  private static List<Rdata> addresses(Service s, SiteId site) {
     return s.addresses().stream()
         .filter(a -> a.site().equals(site))
         .flatMap(a -> a.addresses().stream())
@@ -335,8 +412,8 @@ public final class DnsTables {
   }
 
   /** A service that is itself called so keeps the name. */
-  void siteNames(ZoneBuilder zone, NodeSnapshot.Service s, Set<String> services) {
-    for (NodeSnapshot.SiteAddress a : s.addresses()) {
+  private void siteNames(ZoneBuilder zone, Service s, Set<String> services) {
+    for (SiteAddress a : s.addresses()) {
       String name = siteName(a.site(), s);
       if (!services.contains(name)) {
         zone.records(
@@ -345,14 +422,16 @@ public final class DnsTables {
     }
   }
 
-  static String siteName(SiteId site, NodeSnapshot.Service s) {
+  private static String siteName(SiteId site, Service s) {
     return site.name() + "." + s.name().name();
   }
 
-  /** Whether the name for reads is a service's or a site's already. */
-  boolean readOnlyTaken(NodeSnapshot.Service s, Set<String> services) {
-    return services.contains(settings.readOnlyLabel() + "." + s.name().name())
-        || s.addresses().stream().anyMatch(a -> a.site().name().equals(settings.readOnlyLabel()));
+  /** With a final dot; empty where it is a service's or a site's name already. */
+  private Optional<String> readOnlyName(Service s, Set<String> services) {
+    String label = settings.readOnlyLabel();
+    String name = label + "." + s.name().name();
+    boolean site = s.addresses().stream().anyMatch(a -> a.site().name().equals(label));
+    return site || services.contains(name) ? Optional.empty() : Optional.of(name + ".");
   }
 
   /**
@@ -360,19 +439,11 @@ public final class DnsTables {
    * as its replica of the ledger when it is cut off.
    */
   private void readOnly(
-      ZoneBuilder zone,
-      NodeSnapshot.Service s,
-      NodeSnapshot snapshot,
-      ReadOnlySites readers,
-      Set<String> services) {
-    if (readOnlyTaken(s, services)) {
-      return;
-    }
-    String owner = settings.readOnlyLabel() + "." + s.name().name() + ".";
+      ZoneBuilder zone, String owner, Service s, NodeSnapshot snapshot, ReadOnlySites readers) {
     Map<SiteId, List<Rdata>> sites = new LinkedHashMap<>();
     Set<Rdata> targets = new LinkedHashSet<>();
     for (SiteId id : readers.sites(s)) {
-      NodeSnapshot.SiteAddress at = s.at(id);
+      SiteAddress at = s.at(id);
       if (at.servers().isEmpty()) {
         sites.put(id, addresses(s, id));
         targets.add(srv(s, id, siteName(id, s) + "."));
@@ -398,12 +469,97 @@ public final class DnsTables {
 
   private List<Near> near(Map<SiteId, List<Rdata>> sites) {
     List<Near> rules = new ArrayList<>();
-    sites.forEach(
-        (site, data) ->
-            settings
-                .near()
-                .getOrDefault(site, List.of())
-                .forEach(network -> rules.add(new Near(network, data))));
+    for (var site : sites.entrySet()) {
+      for (String network : settings.near().getOrDefault(site.getKey(), List.of())) {
+        rules.add(new Near(network, site.getValue()));
+      }
+    }
     return rules;
+  }
+
+  /**
+   * Which sites may serve reads of a service.
+   *
+   * <pre>
+   * a site is fit for reads iff
+   *   its view is this site's own, or was heard lately
+   *   no operator has ordered the site out of service (drain, maintenance)
+   *   its pool is not FAIL
+   *   and some server of the pool, polled, is
+   *     ACTIVE with a status other than FAIL at the site that serves, or
+   *     STANDBY and OK, applying, with a known lag within the limit
+   * </pre>
+   *
+   * @param maxLag the limit, in seconds
+   * @param pools what is known at present, by site and service
+   * @param ordered sites that operators took out of service
+   */
+  private record ReadOnlySites(
+      long maxLag, Map<SiteId, Map<ServiceName, PoolView>> pools, Set<SiteId> ordered) {
+
+    static ReadOnlySites of(NodeSnapshot snapshot, long maxLagSeconds) {
+      Map<SiteId, Map<ServiceName, PoolView>> pools = new HashMap<>();
+      pools.put(snapshot.local().site(), byService(snapshot.local()));
+      for (NodeSnapshot.Peer peer : snapshot.peers()) {
+        if (peer.fresh(snapshot.takenAt())) {
+          peer.view().ifPresent(view -> pools.put(peer.site(), byService(view)));
+        }
+      }
+      return new ReadOnlySites(maxLagSeconds, pools, snapshot.siteOrders().keySet());
+    }
+
+    private static Map<ServiceName, PoolView> byService(SiteView view) {
+      Map<ServiceName, PoolView> pools = new HashMap<>();
+      view.pools().forEach(pool -> pools.put(pool.service(), pool));
+      return pools;
+    }
+
+    /** The sites in the order of the configuration. */
+    List<SiteId> sites(Service service) {
+      LeaseEntry entry = service.entry();
+      boolean serving = entry.serving() || entry.settings().is(Management.Mode.OBSERVED);
+      List<SiteId> fit = new ArrayList<>();
+      for (SiteAddress a : service.addresses()) {
+        boolean serves = serving && entry.named().equals(Optional.of(a.site()));
+        PoolView pool = pools.getOrDefault(a.site(), Map.of()).get(service.name());
+        if (pool != null && !ordered.contains(a.site()) && fit(pool, serves)) {
+          fit.add(a.site());
+        }
+      }
+      return fit;
+    }
+
+    /**
+     * Where reads of a site go that is fit for them. Where clients use the servers' own addresses:
+     * those that are fit themselves, the ACTIVE one only if no other is.
+     */
+    List<NodeAddress> servers(Service service, SiteAddress at) {
+      PoolView pool = pools.getOrDefault(at.site(), Map.of()).get(service.name());
+      if (pool == null) {
+        return List.of();
+      }
+      List<NodeView> fit = pool.nodes().stream().filter(n -> fit(n, true)).toList();
+      List<NodeView> standby = fit.stream().filter(n -> n.state() == State.STANDBY).toList();
+      return (standby.isEmpty() ? fit : standby).stream().map(NodeView::address).toList();
+    }
+
+    private boolean fit(PoolView pool, boolean serves) {
+      return pool.status() != Status.FAIL && pool.nodes().stream().anyMatch(n -> fit(n, serves));
+    }
+
+    private boolean fit(NodeView node, boolean serves) {
+      if (node.req() < 0 || node.status() == Status.FAIL) {
+        return false;
+      }
+      if (node.state() == State.ACTIVE) {
+        return serves;
+      }
+      return node.state() == State.STANDBY
+          && node.status() == Status.OK
+          && node.facts()
+              .flatMap(f -> f.replication())
+              .filter(r -> r.applierRunning() && r.lagSeconds().orElse(Long.MAX_VALUE) <= maxLag)
+              .isPresent();
+    }
   }
 }

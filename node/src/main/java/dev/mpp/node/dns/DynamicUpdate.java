@@ -65,22 +65,13 @@ record DynamicUpdate(InetSocketAddress server, Name zone, Name name, long ttl, D
     for (int type : new int[] {Type.A, Type.AAAA}) {
       for (Record r : ask(name, type, key, tcp)) {
         alias |= r.getType() == Type.CNAME;
-        Optional<InetAddress> address = address(r);
-        if (address.isPresent()) {
-          addresses.add(address.get().getHostAddress());
+        if (r instanceof ARecord || r instanceof AAAARecord) {
+          addresses.add(InetAddress.getByAddress(r.rdataToWireCanonical()).getHostAddress());
           seen = r.getTTL();
         }
       }
     }
     return new PushPlan.Observed(marks, addresses, seen, alias);
-  }
-
-  private static Optional<InetAddress> address(Record r) {
-    return switch (r) {
-      case ARecord a -> Optional.of(a.getAddress());
-      case AAAARecord aaaa -> Optional.of(aaaa.getAddress());
-      default -> Optional.empty();
-    };
   }
 
   private List<Record> ask(Name owner, int type, TSIG key, boolean tcp) throws IOException {

@@ -24,9 +24,6 @@ sealed interface PushPlan {
    * @param addresses canonical texts; none withdraws the name
    */
   record Wanted(long epoch, String site, Set<String> addresses) {
-    public Wanted {
-      addresses = Set.copyOf(addresses);
-    }
 
     /** As the mark tells it. */
     String owner() {
@@ -42,12 +39,7 @@ sealed interface PushPlan {
    * @param ttl of them; -1 without any
    * @param alias whether the name is a CNAME
    */
-  record Observed(List<String> marks, Set<String> addresses, long ttl, boolean alias) {
-    public Observed {
-      marks = List.copyOf(marks);
-      addresses = Set.copyOf(addresses);
-    }
-  }
+  record Observed(List<String> marks, Set<String> addresses, long ttl, boolean alias) {}
 
   /** The server says what it should. */
   record Done(EpochMark mark) implements PushPlan {}
@@ -74,11 +66,8 @@ sealed interface PushPlan {
     if (observed.marks().isEmpty()) {
       return new Update(Optional.empty(), new EpochMark(wanted.epoch(), 1, wanted.owner()));
     }
-    Optional<EpochMark> mark =
-        observed.marks().size() == 1
-            ? EpochMark.parse(observed.marks().getFirst())
-            : Optional.empty();
-    if (mark.isEmpty()) {
+    Optional<EpochMark> mark = EpochMark.parse(observed.marks().getFirst());
+    if (mark.isEmpty() || observed.marks().size() > 1) {
       return new Blocked(
           "the TXT at " + EpochMark.LABEL + " in front of the name is not MPP's; remove it");
     }

@@ -60,11 +60,10 @@ record PushRule(ServiceName service, long leaseNanos, boolean withdraw) {
             && s.entry().servedBy().filter(self.site()::equals).isPresent()
             && !failed
             && !addresses.isEmpty();
-    if (!serves && !withdraw) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        new PushPlan.Wanted(s.entry().epoch(), self.site().name(), serves ? addresses : Set.of()));
+    Set<String> told = serves ? addresses : Set.of();
+    return serves || withdraw
+        ? Optional.of(new PushPlan.Wanted(s.entry().epoch(), self.site().name(), told))
+        : Optional.empty();
   }
 
   static String canonical(String address) {

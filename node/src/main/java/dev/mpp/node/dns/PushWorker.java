@@ -1,11 +1,9 @@
 package dev.mpp.node.dns;
 
-import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteCommand.Journal;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.io.IOException;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -19,13 +17,12 @@ import org.xbill.DNS.TSIG;
  * <p>The rule is asked again, by the clock, before every message that changes something. What is
  * still on its way when the lease ends is stopped by the server: see {@link EpochMark}.
  */
-final class PushWorker implements Runnable {
+final class PushWorker extends Teller {
   private static final long LOOK_MILLIS = 1000;
   private static final long RECHECK_NANOS = 60_000_000_000L;
   private static final long ALARM_NANOS = 5_000_000_000L;
 
   /** Reads the key anew: it may have been changed. */
-  @FunctionalInterface
   interface Key {
     TSIG read() throws IOException;
   }
@@ -44,19 +41,18 @@ final class PushWorker implements Runnable {
     FAILED
   }
 
+  final DynamicUpdate target;
   private final PushRule rule;
-  private final DynamicUpdate target;
   private final Key key;
   private final Supplier<@Nullable NodeSnapshot> snapshot;
   private final LongSupplier nanos;
-  private final Signal changes;
-  private final Consumer<SiteCommand.Journal> journal;
-  private final Backoff backoff = new Backoff(200, 10_000);
-  private final Map<Result, Long> counts = new ConcurrentHashMap<>();
+  private final Consumer<Journal> journal;
+
   private Optional<PushPlan.Wanted> tried = Optional.empty();
   private Optional<PushPlan.Wanted> confirmed = Optional.empty();
   private Optional<EpochMark> written = Optional.empty();
   private long nextAt;
+  private int failures;
   private boolean tcp;
   private Optional<Result> reported = Optional.empty();
   private volatile Told told = new Told(Optional.empty(), 0, 0, "");
@@ -70,11 +66,16 @@ final class PushWorker implements Runnable {
    * @param trouble why it is not; empty while nothing is known
    */
   private record Told(
-      Optional<PushPlan.Wanted> wanted, long since, long confirmedAt, String trouble) {}
+      Optional<PushPlan.Wanted> wanted, long since, long confirmedAt, String trouble) {
+    String why() {
+      return trouble.isEmpty() ? "" : ": " + trouble;
+    }
+  }
 
   /**
+   * To be woken whenever the snapshot changed in what the rule looks at.
+   *
    * @param snapshot the newest; null before the first
-   * @param changes raised whenever the snapshot changed in what the rule looks at
    */
   PushWorker(
       PushRule rule,
@@ -82,28 +83,13 @@ final class PushWorker implements Runnable {
       Key key,
       Supplier<@Nullable NodeSnapshot> snapshot,
       LongSupplier nanos,
-      Signal changes,
-      Consumer<SiteCommand.Journal> journal) {
+      Consumer<Journal> journal) {
     this.rule = rule;
     this.target = target;
     this.key = key;
     this.snapshot = snapshot;
     this.nanos = nanos;
-    this.changes = changes;
     this.journal = journal;
-  }
-
-  @Override
-  public void run() {
-    long seen = 0;
-    while (!changes.ended()) {
-      long wait = step();
-      try {
-        seen = changes.await(seen, wait);
-      } catch (InterruptedException e) {
-        return;
-      }
-    }
   }
 
   private Optional<PushPlan.Wanted> wanted() {
@@ -112,6 +98,7 @@ final class PushWorker implements Runnable {
   }
 
   /** One attempt if one is due; milliseconds until the next look. */
+  @Override
   long step() {
     Optional<PushPlan.Wanted> wanted = wanted();
     long now = nanos.getAsLong();
@@ -119,7 +106,7 @@ final class PushWorker implements Runnable {
       tried = wanted;
       nextAt = now;
       reported = Optional.empty();
-      backoff.reset();
+      failures = 0;
       told = new Told(wanted, now, 0, "");
     }
     if (wanted.isPresent() && nextAt - now <= 0) {
@@ -152,15 +139,12 @@ final class PushWorker implements Runnable {
       nextAt = nanos.getAsLong(); // the role or the lease has gone meanwhile: nothing is sent
       return;
     }
-    DynamicUpdate.Outcome outcome = target.send(update, wanted.addresses(), with, tcp);
-    switch (outcome) {
-      case ACCEPTED -> {
-        written = Optional.of(update.mark());
-        counted(Result.ACCEPTED);
-        nextAt = nanos.getAsLong(); // and is read back at once
-      }
-      case OVERTAKEN ->
-          trouble(Result.OVERTAKEN, "the mark changed while it was being replaced; reading again");
+    if (target.send(update, wanted.addresses(), with, tcp) == DynamicUpdate.Outcome.ACCEPTED) {
+      written = Optional.of(update.mark());
+      counted(Result.ACCEPTED);
+      nextAt = nanos.getAsLong(); // and is read back at once
+    } else {
+      trouble(Result.OVERTAKEN, "the mark changed while it was being replaced; reading again");
     }
   }
 
@@ -173,7 +157,7 @@ final class PushWorker implements Runnable {
       report(wanted, mark.text(), "confirmed by the server: " + text(wanted));
     }
     told = new Told(Optional.of(wanted), told.since(), now, "");
-    backoff.reset();
+    failures = 0;
     nextAt = now + RECHECK_NANOS;
   }
 
@@ -181,7 +165,7 @@ final class PushWorker implements Runnable {
     counted(result);
     long now = nanos.getAsLong();
     told = new Told(tried, told.confirmedAt() == 0 ? told.since() : now, 0, why);
-    nextAt = now + backoff.failed() * 1_000_000;
+    nextAt = now + backoff(failures++, 200, 10_000);
     // An overtaken update is the race that the mark is for. Everything else is told once, as it may
     // go on for days; what it is at present, the status says.
     if (result != Result.OVERTAKEN && !reported.equals(Optional.of(result))) {
@@ -191,15 +175,9 @@ final class PushWorker implements Runnable {
   }
 
   private void report(PushPlan.Wanted wanted, String to, String text) {
-    journal.accept(
-        new SiteCommand.Journal(
-            rule.service().name(),
-            "dns-push",
-            DnsOutbound.text(target.server()),
-            "",
-            to,
-            wanted.epoch(),
-            text));
+    String service = rule.service().name();
+    String server = text(target.server());
+    journal.accept(new Journal(service, "dns-push", server, "", to, wanted.epoch(), text));
   }
 
   private static String text(PushPlan.Wanted wanted) {
@@ -208,20 +186,8 @@ final class PushWorker implements Runnable {
         : String.join(", ", wanted.addresses().stream().sorted().toList());
   }
 
-  private void counted(Result result) {
-    counts.merge(result, 1L, Long::sum);
-  }
-
-  long count(Result result) {
-    return counts.getOrDefault(result, 0L);
-  }
-
-  DynamicUpdate target() {
-    return target;
-  }
-
   private String what() {
-    return "DNS push of " + rule.service() + " to " + DnsOutbound.text(target.server());
+    return "DNS push of " + rule.service() + " to " + text(target.server());
   }
 
   /** Where it stands, in a sentence. */
@@ -231,29 +197,18 @@ final class PushWorker implements Runnable {
       return what() + ": not this site's to say at present";
     }
     PushPlan.Wanted wanted = now.wanted().get();
-    String said = "epoch " + wanted.epoch() + ", " + text(wanted);
-    return what()
-        + ": "
-        + said
-        + (now.confirmedAt() != 0
-            ? ", confirmed " + seconds(now.confirmedAt()) + " s ago"
-            : ", not confirmed" + (now.trouble().isEmpty() ? "" : ": " + now.trouble()));
+    long at = now.confirmedAt();
+    String state = at != 0 ? "confirmed " + seconds(at) + " s ago" : "not confirmed" + now.why();
+    return "%s: epoch %s, %s, %s".formatted(what(), wanted.epoch(), text(wanted), state);
   }
 
-  /** What an operator has to know: it does not work, and not for a moment only. */
+  /** It does not work, and not for a moment only. */
+  @Override
   Optional<String> alarm() {
     Told now = told;
-    boolean late =
-        now.wanted().isPresent()
-            && now.confirmedAt() == 0
-            && nanos.getAsLong() - now.since() > ALARM_NANOS;
-    return late
-        ? Optional.of(
-            what()
-                + " is not confirmed for "
-                + seconds(now.since())
-                + " s"
-                + (now.trouble().isEmpty() ? "" : ": " + now.trouble()))
+    boolean open = now.wanted().isPresent() && now.confirmedAt() == 0;
+    return open && nanos.getAsLong() - now.since() > ALARM_NANOS
+        ? Optional.of(what() + " is not confirmed for " + seconds(now.since()) + " s" + now.why())
         : Optional.empty();
   }
 

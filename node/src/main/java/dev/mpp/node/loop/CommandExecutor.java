@@ -2,10 +2,10 @@ package dev.mpp.node.loop;
 
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.node.config.FenceConfig;
 import dev.mpp.node.ledger.Agreement;
 import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.MySqlServer.Done;
@@ -25,8 +25,9 @@ import java.util.concurrent.Executors;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,70 +40,46 @@ public final class CommandExecutor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CommandExecutor.class);
   private static final Duration CHANGE = Duration.ofSeconds(2);
 
+  private final RunningNode running;
   private final SiteId self;
   private final Agreement agreement;
   private final Map<NodeAddress, MySqlServer> local;
   private final Map<NodeAddress, NodePoller> pollers;
   private final BiFunction<ServiceName, NodeAddress, MySqlServer> remote;
-  private final Function<ServiceName, List<FenceConfig.Hook>> commands;
-  private final FenceHooks hooks;
   private final Map<NodeAddress, MySqlServer> remotes = new ConcurrentHashMap<>();
   private final KeptOnDisk kept;
-  private final LongSupplier clock;
-  private final Consumer<SiteEvent> events;
   private final ExecutorService threads =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("command-", 0).factory());
 
   /**
    * @param local servers of this site; they may change, and so may {@code pollers}
    * @param remote opens another site's server for fence tier 2
-   * @param commands of the operator, for fence tier 4; asked before each run
    * @param kept keeps what an ACTIVE server was told of the others
-   * @param clock of the instants in commands
    */
   public CommandExecutor(
-      SiteId self,
+      RunningNode running,
       Agreement agreement,
       Map<NodeAddress, MySqlServer> local,
       Map<NodeAddress, NodePoller> pollers,
       BiFunction<ServiceName, NodeAddress, MySqlServer> remote,
-      Function<ServiceName, List<FenceConfig.Hook>> commands,
-      KeptOnDisk kept,
-      LongSupplier clock,
-      Consumer<SiteEvent> events) {
-    this.self = self;
+      KeptOnDisk kept) {
+    this.running = running;
+    this.self = running.config().site();
     this.agreement = agreement;
     this.local = local;
     this.pollers = pollers;
     this.remote = remote;
-    this.commands = commands;
-    this.hooks = new FenceHooks(self);
     this.kept = kept;
-    this.clock = clock;
-    this.events = events;
   }
 
-  /**
-   * Performs any command but {@code Journal}, {@code KeepOverride}, {@code Remember} and {@code
-   * Answer}, which are the loop's.
-   */
+  /** Performs any command but those that are the loop's or the process's. */
   void perform(SiteCommand command) {
     switch (command) {
-      case SiteCommand.Propose p ->
-          agreement
-              .propose(p.command())
-              .whenComplete(
-                  (outcome, failure) -> {
-                    if (failure != null) {
-                      LOG.debug("proposal {} not confirmed: {}", p.command(), failure.toString());
-                    }
-                  });
-      case SiteCommand.FenceNode f -> {
-        ServerCommand fence = new ServerCommand.Fence(f.reason(), false);
-        answer(
-            () -> server(f.node()).perform(fence, Duration.ofNanos(f.budget())),
-            r -> fenced(f.service(), f.node(), f.commandId(), r));
-      }
+      case SiteCommand.Propose p -> propose(p.command());
+      case SiteCommand.FenceNode f ->
+          answer(
+              work(f.node(), new ServerCommand.Fence(f.reason(), false), f.budget()),
+              r -> fenced(f.service(), f.node(), f.commandId(), r));
       case SiteCommand.FenceRemote f -> {
         ServerCommand fence = new ServerCommand.Fence(f.reason(), f.released());
         answer(
@@ -111,19 +88,13 @@ public final class CommandExecutor implements AutoCloseable {
       }
       case SiteCommand.FenceHook f ->
           run(
-              () -> hooks.run(f, commands.apply(f.service()), anywhere(f.service(), f.node())),
+              () -> runHooks(f),
               why -> new SiteEvent.HookDone(f.service(), f.node(), f.commandId(), false, why));
-      case SiteCommand.Prepare p -> {
-        ServerCommand prepare = new ServerCommand.Prepare();
-        answer(
-            () -> server(p.node()).perform(prepare, Duration.ofNanos(p.budget())),
-            r -> prepared(p, r));
-      }
+      case SiteCommand.Prepare p ->
+          answer(work(p.node(), new ServerCommand.Prepare(), p.budget()), r -> prepared(p, r));
       case SiteCommand.MakeWritable w -> {
-        ServerCommand open =
-            new ServerCommand.Open(w.service().name(), w.epoch(), self.name(), w.first());
-        answer(
-            () -> server(w.node()).perform(open, Duration.ofNanos(w.budget())), r -> opened(w, r));
+        var open = new ServerCommand.Open(w.service().name(), w.epoch(), self.name(), w.first());
+        answer(work(w.node(), open, w.budget()), r -> opened(w, r));
       }
       case SiteCommand.AdoptServer a -> {
         ServerCommand adopt = new ServerCommand.Adopt(a.service().name(), a.epoch(), self.name());
@@ -148,43 +119,50 @@ public final class CommandExecutor implements AutoCloseable {
       }
       case SiteCommand.LeaveOpen l ->
           change(l.service(), l.node(), l.commandId(), s -> leaveOpen(s, l));
-      case SiteCommand.SemiSync c ->
-          change(
-              c.service(),
-              c.node(),
-              c.commandId(),
-              new ServerCommand.Acknowledged(c.what()),
-              CHANGE);
+      case SiteCommand.SemiSync c -> {
+        ServerCommand wait = new ServerCommand.Acknowledged(c.what());
+        change(c.service(), c.node(), c.commandId(), wait, CHANGE);
+      }
       case SiteCommand.HoldDeadMan h -> at(h.node(), s -> s.holdDeadManUntil(h.until()));
       case SiteCommand.TakeDeadMan t -> at(t.node(), s -> s.takeDeadManUntil(t.until()));
       case SiteCommand.DropDeadMan d -> at(d.node(), MySqlServer::dropDeadMan);
       case SiteCommand.Tolerate t ->
-          change(
-              t.service(),
-              t.node(),
-              t.commandId(),
-              s -> {
-                Duration left = Duration.ofNanos(Math.max(0, t.until() - clock.getAsLong()));
-                return s.perform(new ServerCommand.Tolerate(left), CHANGE);
-              });
-      case SiteCommand.PollWithin p -> {
-        NodePoller poller = pollers.get(p.node());
-        if (poller != null) {
-          poller.within(p.delay());
-        }
-      }
+          change(t.service(), t.node(), t.commandId(), s -> tolerate(s, t));
+      case SiteCommand.PollWithin p ->
+          Optional.ofNullable(pollers.get(p.node())).ifPresent(poller -> poller.within(p.delay()));
       case SiteCommand.PreferLeadership p -> agreement.preferLeadership();
       case SiteCommand.YieldLeadership y -> agreement.yieldLeadership(y.to());
       case SiteCommand.Reaches r -> agreement.reaches(r.seenAt());
       case SiteCommand.ForceTakeover f -> agreement.force(f.service(), f.by(), f.reason());
-      case SiteCommand.End e -> throw new IllegalArgumentException("the process's: " + e);
-      case SiteCommand.Stay s -> throw new IllegalArgumentException("the process's: " + s);
-      case SiteCommand.Journal j -> throw new IllegalArgumentException("the loop's: " + j);
-      case SiteCommand.KeepOverride k -> throw new IllegalArgumentException("the store's: " + k);
-      case SiteCommand.Remember r -> throw new IllegalArgumentException("the store's: " + r);
-      case SiteCommand.Show s -> throw new IllegalArgumentException("the loop's: " + s);
-      case SiteCommand.Answered a -> throw new IllegalArgumentException("the loop's: " + a);
+      case SiteCommand.KeepOverride k -> kept.keep(k);
+      case SiteCommand.Remember r -> kept.keep(r);
+      case SiteCommand.End _, SiteCommand.Stay _ ->
+          throw new IllegalArgumentException("the process's: " + command);
+      case SiteCommand.Journal _, SiteCommand.Show _, SiteCommand.Answered _ ->
+          throw new IllegalArgumentException("the loop's: " + command);
     }
+  }
+
+  private void propose(LedgerCommand command) {
+    agreement
+        .propose(command)
+        .whenComplete(
+            (_, failure) -> {
+              if (failure != null) {
+                LOG.debug("proposal {} not confirmed: {}", command, failure.toString());
+              }
+            });
+  }
+
+  /** Fence tier 4, with the commands that the configuration has now. */
+  private SiteEvent runHooks(SiteCommand.FenceHook f) {
+    var hooks = running.settings().hooks(f.service());
+    return new FenceHooks(self).run(f, hooks, anywhere(f.service(), f.node()));
+  }
+
+  private Done tolerate(MySqlServer server, SiteCommand.Tolerate t) {
+    Duration left = Duration.ofNanos(Math.max(0, t.until() - running.nanos()));
+    return server.perform(new ServerCommand.Tolerate(left), CHANGE);
   }
 
   /** Every command is answered, whatever breaks on the way. */
@@ -198,17 +176,17 @@ public final class CommandExecutor implements AutoCloseable {
             LOG.error("command failed", e);
             answer = broken.apply("internal error: " + e);
           }
-          events.accept(answer);
+          running.post(answer);
         });
   }
 
+  private Supplier<Done> work(NodeAddress node, ServerCommand command, long budgetNanos) {
+    return () -> server(node).perform(command, Duration.ofNanos(budgetNanos));
+  }
+
   private void change(
-      ServiceName service,
-      NodeAddress node,
-      long commandId,
-      ServerCommand command,
-      Duration budget) {
-    change(service, node, commandId, s -> s.perform(command, budget));
+      ServiceName service, NodeAddress node, long id, ServerCommand command, Duration budget) {
+    change(service, node, id, s -> s.perform(command, budget));
   }
 
   private void change(
@@ -269,20 +247,25 @@ public final class CommandExecutor implements AutoCloseable {
   }
 
   private static SiteEvent prepared(SiteCommand.Prepare p, Done r) {
+    long id = p.commandId();
     return new SiteEvent.PrepareDone(
-        p.service(),
-        p.node(),
-        p.commandId(),
-        r.ok(),
-        r.executed(),
-        r.detail(),
-        r.ended(),
-        r.applies());
+        p.service(), p.node(), id, r.ok(), r.executed(), r.detail(), r.ended(), r.applies());
   }
 
   private static SiteEvent opened(SiteCommand.MakeWritable w, Done r) {
     return new SiteEvent.WritableDone(
         w.service(), w.node(), w.commandId(), r.ok(), r.detail(), r.ended());
+  }
+
+  /** Skipped poll cycles of the servers that have any. */
+  Map<NodeAddress, Long> skippedPolls() {
+    return pollers.values().stream()
+        .filter(poller -> poller.skipped() > 0)
+        .collect(Collectors.toMap(NodePoller::address, NodePoller::skipped, Math::max));
+  }
+
+  Agreement.Health ledger() {
+    return agreement.health();
   }
 
   /** What becomes of the application's events when the role moves, in a sentence each. */
@@ -328,19 +311,15 @@ public final class CommandExecutor implements AutoCloseable {
     return List.copyOf(all);
   }
 
-  private static Set<String> addresses(String host) {
-    Set<String> all = new TreeSet<>();
+  private static List<String> addresses(String host) {
     try {
-      for (InetAddress address : InetAddress.getAllByName(host)) {
-        all.add(address.getHostAddress());
-        if (address.isLoopbackAddress()) {
-          // On one machine a connection to any loopback address comes from the first.
-          all.add("127.0.0.1");
-        }
-      }
+      List<InetAddress> all = List.of(InetAddress.getAllByName(host));
+      // On one machine a connection to any loopback address comes from the first.
+      Stream<String> first =
+          all.stream().filter(InetAddress::isLoopbackAddress).map(_ -> "127.0.0.1");
+      return Stream.concat(all.stream().map(InetAddress::getHostAddress), first).toList();
     } catch (UnknownHostException e) {
-      return Set.of();
+      return List.of();
     }
-    return all;
   }
 }

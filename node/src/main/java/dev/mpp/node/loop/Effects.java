@@ -13,25 +13,24 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.node.api.control.NodeControl;
+import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.ledger.Agreement;
-import dev.mpp.node.poll.NodePoller;
-import dev.mpp.node.poll.SystemTime;
+import dev.mpp.node.poll.Rounds;
 import dev.mpp.node.snapshot.Chronicle;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.store.JournalEvent;
 import dev.mpp.node.store.NodeRecord;
 import dev.mpp.node.store.NodeStore;
+import dev.mpp.node.store.Retention;
+import dev.mpp.node.store.StoreException;
 import dev.mpp.proto.v1.JournalEntry;
-import java.util.Collection;
-import java.util.HashMap;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,11 +44,8 @@ public final class Effects implements NodeLoop.Shell {
 
   private final RepeatedEntries repeated = new RepeatedEntries();
   private final NodeStore store;
-  private final KeptOnDisk kept;
   private final CommandExecutor actuator;
-  private final Collection<NodePoller> pollers;
-  private final Supplier<Agreement.Health> ledger;
-  private final SystemTime time;
+  private final RunningNode node;
   private final Consumer<SiteView> peers;
   private final Consumer<NodeSnapshot> readers;
   private final Consumer<InstanceState> twin;
@@ -58,31 +54,24 @@ public final class Effects implements NodeLoop.Shell {
   private volatile Consumer<SiteCommand.Journal> entries = entry -> {};
   private volatile BiConsumer<LedgerCommand.StartSwitchover, Runnable> gate =
       (planned, begin) -> begin.run();
-  private volatile @Nullable NodeLoop loop;
 
   /**
-   * @param pollers of this site's servers; they may change
    * @param peers gets the view whenever it changed
    * @param readers gets every snapshot
    * @param twin gets what the site's other instance shall know
    * @param ending gets whether this process may end, after it was asked for that
    */
   public Effects(
+      RunningNode node,
       NodeStore store,
       CommandExecutor actuator,
-      Collection<NodePoller> pollers,
-      Supplier<Agreement.Health> ledger,
-      SystemTime time,
       Consumer<SiteView> peers,
       Consumer<NodeSnapshot> readers,
       Consumer<InstanceState> twin,
       Consumer<SiteCommand> ending) {
     this.store = store;
-    this.kept = new KeptOnDisk(store, time);
     this.actuator = actuator;
-    this.pollers = pollers;
-    this.ledger = ledger;
-    this.time = time;
+    this.node = node;
     this.peers = peers;
     this.readers = readers;
     this.twin = twin;
@@ -99,19 +88,11 @@ public final class Effects implements NodeLoop.Shell {
     gate = asked;
   }
 
-  public void attach(NodeLoop started) {
-    loop = started;
-  }
-
   // ---- the loop's side ----------------------------------------------------------------------
 
   @Override
   public void perform(SiteCommand command) {
-    if (command instanceof SiteCommand.KeepOverride k) {
-      kept.keep(k);
-    } else if (command instanceof SiteCommand.Remember r) {
-      kept.keep(r);
-    } else if (command instanceof SiteCommand.End || command instanceof SiteCommand.Stay) {
+    if (command instanceof SiteCommand.End || command instanceof SiteCommand.Stay) {
       ending.accept(command);
     } else if (command instanceof SiteCommand.Propose p
         && p.command() instanceof LedgerCommand.StartSwitchover planned) {
@@ -126,7 +107,7 @@ public final class Effects implements NodeLoop.Shell {
   public long journal(SiteCommand.Journal j) {
     entries.accept(j);
     synchronized (repeated) {
-      if (!repeated.written(j, time.nanos())) {
+      if (!repeated.written(j, node.nanos())) {
         JOURNAL.debug("{} {} {} — {}", j.service(), j.kind(), j.subject(), j.reason());
         return store.lastSequence();
       }
@@ -139,16 +120,57 @@ public final class Effects implements NodeLoop.Shell {
    *
    * @param all those that are not due yet, too
    */
-  void counts(boolean all) {
+  private void counts(boolean all) {
     List<SiteCommand.Journal> counts;
     synchronized (repeated) {
-      counts = all ? repeated.rest(time.nanos()) : repeated.due(time.nanos());
+      counts = all ? repeated.rest(node.nanos()) : repeated.due(node.nanos());
     }
     counts.forEach(this::write);
   }
 
+  /** Keeps the journal small: writes the counts of what repeats, and removes what is too old. */
+  public final class JournalKeeper extends Rounds {
+    private static final Logger LOG = LoggerFactory.getLogger(JournalKeeper.class);
+    private static final Duration COUNTS = Duration.ofSeconds(10);
+
+    /** First a minute after the start, which has enough to do. */
+    private static final int FIRST_PRUNE = 6;
+
+    private static final int PRUNES = 360;
+
+    private int rounds;
+
+    public JournalKeeper() {
+      super(Thread.ofVirtual().name("journal-keeper"));
+    }
+
+    @Override
+    protected Duration round() throws InterruptedException {
+      counts(false);
+      boolean due = rounds++ % PRUNES == FIRST_PRUNE;
+      try {
+        while (due && prune(node.config().journal())) {
+          Thread.sleep(COUNTS); // Others write, too.
+        }
+      } catch (StoreException e) {
+        LOG.warn("old entries of the journal are not removed: {}", e.getMessage());
+      }
+      return COUNTS;
+    }
+
+    private boolean prune(MppConfig.Journal most) throws StoreException {
+      return store.prune(new Retention(most.keep(), most.size()), node.time().wallMillis());
+    }
+
+    @Override
+    public void close() {
+      super.close();
+      counts(true);
+    }
+  }
+
   private long write(SiteCommand.Journal j) {
-    long wall = time.wallMillis();
+    long wall = node.time().wallMillis();
     JournalEvent event =
         new JournalEvent(
             wall,
@@ -163,13 +185,8 @@ public final class Effects implements NodeLoop.Shell {
             j.lasted() == 0 ? 0 : wall - j.lasted() / 1_000_000,
             j.lost().map(Gap::words).orElse(""));
     NodeStore.Appended appended = store.append(event);
-    JOURNAL.info(
-        "{} {} {}{} — {}",
-        j.service(),
-        j.kind(),
-        j.subject(),
-        change(j.from(), j.to()),
-        j.reason());
+    String change = change(j.from(), j.to());
+    JOURNAL.info("{} {} {}{} — {}", j.service(), j.kind(), j.subject(), change, j.reason());
     var entry = entry(new dev.mpp.node.store.JournalEntry(appended.sequence(), event));
     watchers.forEach(w -> w.entry(entry));
     var unused = appended.durable().thenRun(() -> watchers.forEach(NodeControl.Watcher::committed));
@@ -184,13 +201,9 @@ public final class Effects implements NodeLoop.Shell {
   public void changed(@Nullable PoolState before, PoolState after, SiteView.PoolView view) {
     for (int i = 0; i < after.nodes().size(); i++) {
       PoolState.Node n = after.nodes().get(i);
-      Optional<PoolState.Node> was = before == null ? Optional.empty() : before.node(n.address());
-      if (was.isPresent() && was.get().equals(n)) {
-        continue;
-      }
-      NodeRecord record = record(n, i, view);
-      if (was.isEmpty() || !record.equals(record(was.get(), i, view))) {
-        var unused = store.save(record);
+      PoolState.Node was = before == null ? null : before.node(n.address()).orElse(null);
+      if (was == null || (!was.equals(n) && !record(n, i, view).equals(record(was, i, view)))) {
+        var _ = store.save(record(n, i, view));
       }
     }
   }
@@ -210,6 +223,7 @@ public final class Effects implements NodeLoop.Shell {
 
   @Override
   public void snapshot(NodeSnapshot snapshot, boolean viewChanged) {
+    node.show(snapshot);
     readers.accept(snapshot);
     if (viewChanged) {
       peers.accept(snapshot.local());
@@ -224,19 +238,12 @@ public final class Effects implements NodeLoop.Shell {
 
   @Override
   public Map<NodeAddress, Long> skippedPolls() {
-    Map<NodeAddress, Long> skipped = new HashMap<>();
-    for (NodePoller p : pollers) {
-      long count = p.skipped();
-      if (count > 0) {
-        skipped.put(p.address(), count);
-      }
-    }
-    return skipped;
+    return actuator.skippedPolls();
   }
 
   @Override
   public Agreement.Health ledger() {
-    return ledger.get();
+    return actuator.ledger();
   }
 
   @Override
@@ -246,18 +253,8 @@ public final class Effects implements NodeLoop.Shell {
 
   // ---- the operators' side ------------------------------------------------------------------
 
-  private NodeLoop running() {
-    NodeLoop l = loop;
-    if (l == null) {
-      throw new IllegalStateException("this node is still starting");
-    }
-    return l;
-  }
-
   public NodeSnapshot snapshot() {
-    return running()
-        .snapshot()
-        .orElseThrow(() -> new IllegalStateException("this node is still starting"));
+    return node.shown();
   }
 
   /** What becomes of the application's events when the role moves, in a sentence each. */
@@ -271,11 +268,15 @@ public final class Effects implements NodeLoop.Shell {
 
   /** Hands an operator's order to the loop; completes with its answer. */
   public CompletableFuture<List<Answer>> ask(SiteEvent order) {
-    return running().ask(order);
+    return node.ask(order);
   }
 
   public static JournalEntry entry(dev.mpp.node.store.JournalEntry e) {
     JournalEvent j = e.event();
+    String text =
+        Chronicle.tells(j.kind())
+            ? j.reason()
+            : (change(j.from(), j.to()) + " " + j.reason()).strip();
     return JournalEntry.newBuilder()
         .setSequence(e.sequence())
         .setWallMillis(j.wallMillis())
@@ -283,10 +284,7 @@ public final class Effects implements NodeLoop.Shell {
         .setKind(j.kind())
         .setSubject(j.subject())
         .setEpoch(j.epoch())
-        .setText(
-            Chronicle.tells(j.kind())
-                ? j.reason()
-                : (change(j.from(), j.to()) + " " + j.reason()).strip())
+        .setText(text)
         .setUser(j.by())
         .setHash(e.hash())
         .setSinceWallMillis(j.sinceMillis())

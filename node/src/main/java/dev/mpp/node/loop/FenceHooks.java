@@ -30,18 +30,12 @@ import java.util.stream.IntStream;
  * server is fenced when it refuses writes, or connections, after the command. Blocks the calling
  * (virtual) thread for at most the deadlines of the commands and {@link #VERIFY} each.
  */
-final class FenceHooks {
+record FenceHooks(SiteId self) {
   /** A fence that looks at the server after the command. */
   static final Duration VERIFY = Duration.ofMillis(1500);
 
   /** Of one of the two connection attempts that nobody may answer. */
-  private static final Duration CONNECT = Duration.ofMillis(700);
-
-  private final SiteId self;
-
-  FenceHooks(SiteId self) {
-    this.self = self;
-  }
+  private static final int CONNECT_MILLIS = 700;
 
   /**
    * Runs those of the commands that are for this result of the other tiers, in order, until one of
@@ -53,52 +47,50 @@ final class FenceHooks {
     for (Hook hook : hooks) {
       boolean wanted = f.failed() || hook.when() == HookWhen.ALWAYS;
       if (wanted && !(verified && f.failed())) {
-        verified = one(f, hook, server, said);
+        Said one = one(f, hook, server);
+        verified = one.fenced();
+        said.add(hook.command().getFirst() + " " + one.text());
       }
     }
     return new SiteEvent.HookDone(
         f.service(), f.node(), f.commandId(), verified, String.join("; ", said));
   }
 
-  private boolean one(SiteCommand.FenceHook f, Hook hook, MySqlServer server, List<String> said) {
-    String name = hook.command().getFirst();
+  /**
+   * @param text goes on after the name of the command
+   */
+  private record Said(boolean fenced, String text) {}
+
+  private Said one(SiteCommand.FenceHook f, Hook hook, MySqlServer server) {
     HookProcess.Result r;
     try {
       r = HookProcess.run(hook.command(), environment(f), hook.deadline());
     } catch (IOException e) {
-      said.add(name + " could not be started: " + e.getMessage());
-      return false;
+      return new Said(false, "could not be started: " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      said.add(name + " was interrupted");
-      return false;
+      return new Said(false, "was interrupted");
     }
     String output = r.output().isEmpty() ? "" : ", its last lines: " + r.output();
     if (r.exit().isEmpty()) {
-      said.add(
-          "%s ran longer than %s and was killed with its children%s"
-              .formatted(name, Durations.print(hook.deadline()), output));
-      return false;
+      String deadline = Durations.print(hook.deadline());
+      return new Said(
+          false, "ran longer than " + deadline + " and was killed with its children" + output);
     }
     if (r.exit().getAsInt() != 0) {
-      said.add("%s ended with status %d%s".formatted(name, r.exit().getAsInt(), output));
-      return false;
+      return new Said(false, "ended with status " + r.exit().getAsInt() + output);
     }
-    String took = String.format(Locale.ROOT, " (%.0f ms)", r.nanos() / 1e6);
-    Done after = server.perform(new ServerCommand.Fence("after " + name, false), VERIFY);
-    boolean fenced = after.outcome() == Done.Outcome.FENCED || after.outcome() == Done.Outcome.DOWN;
-    if (fenced) {
-      said.add(name + " ended with status 0" + took + ", verified: " + after.detail() + output);
-      return true;
+    String ended = String.format(Locale.ROOT, "ended with status 0 (%.0f ms), ", r.nanos() / 1e6);
+    String reason = "after " + hook.command().getFirst();
+    Done after = server.perform(new ServerCommand.Fence(reason, false), VERIFY);
+    if (after.outcome() == Done.Outcome.FENCED || after.outcome() == Done.Outcome.DOWN) {
+      return new Said(true, ended + "verified: " + after.detail() + output);
     }
-    if (hook.unreachableIsFenced() && unreachable(f.node())) {
-      said.add(name + " ended with status 0" + took + ", and the server does not answer" + output);
-      return true;
+    if (hook.unreachableIsFenced() && IntStream.range(0, 2).allMatch(_ -> silent(f.node()))) {
+      return new Said(true, ended + "and the server does not answer" + output);
     }
-    said.add(
-        "%s ended with status 0%s, but the server is not fenced (%s: %s)%s"
-            .formatted(name, took, after.outcome(), after.detail(), output));
-    return false;
+    String why = after.outcome() + ": " + after.detail();
+    return new Said(false, ended + "but the server is not fenced (" + why + ")" + output);
   }
 
   /** What a command is told. Nothing of it is secret. */
@@ -115,15 +107,10 @@ final class FenceHooks {
     return env;
   }
 
-  /** Two attempts that time out, or that no router knows a way for. */
-  private static boolean unreachable(NodeAddress node) {
-    return IntStream.range(0, 2).allMatch(attempt -> silent(node));
-  }
-
+  /** An attempt that times out, or that no router knows a way for. */
   private static boolean silent(NodeAddress node) {
     try (Socket socket = new Socket()) {
-      socket.connect(
-          new InetSocketAddress(node.host(), node.port()), Math.toIntExact(CONNECT.toMillis()));
+      socket.connect(new InetSocketAddress(node.host(), node.port()), CONNECT_MILLIS);
       return false;
     } catch (SocketTimeoutException | NoRouteToHostException e) {
       return true;

@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  *       reach that server; so it is on disk before the server hears of it.
  * </ul>
  */
-public final class KeptOnDisk {
+public record KeptOnDisk(NodeStore store, SystemTime time) {
   private static final Logger LOG = LoggerFactory.getLogger(KeptOnDisk.class);
 
   /** The longest an operator can set: a wall clock that jumped back does not stretch it further. */
@@ -45,30 +45,18 @@ public final class KeptOnDisk {
 
   private static final long ON_DISK_SECONDS = 2;
 
-  private final NodeStore store;
-  private final SystemTime time;
-
-  public KeptOnDisk(NodeStore store, SystemTime time) {
-    this.store = store;
-    this.time = time;
-  }
-
   /** Keeps or forgets one. Never blocks. */
   void keep(SiteCommand.KeepOverride k) {
-    if (k.override().isPresent()) {
-      OverrideView o = k.override().get();
-      var unused =
-          store.save(
-              new OverrideRecord(
-                  k.service(),
-                  k.node(),
-                  o.what().toString(),
-                  o.untilWallMillis(),
-                  o.by(),
-                  o.reason()));
-    } else {
-      var unused = store.forgetOverride(k.service(), k.node());
-    }
+    var _ =
+        k.override()
+            .map(o -> store.save(record(k, o)))
+            .orElseGet(() -> store.forgetOverride(k.service(), k.node()));
+  }
+
+  private static OverrideRecord record(SiteCommand.KeepOverride k, OverrideView o) {
+    String parts = o.what().toString();
+    return new OverrideRecord(
+        k.service(), k.node(), parts, o.untilWallMillis(), o.by(), o.reason());
   }
 
   /** Never blocks. */
@@ -101,9 +89,8 @@ public final class KeptOnDisk {
       if (servers.stream().allMatch(isNew)) {
         for (String line : store.get(key(s.name())).orElse("").lines().toList()) {
           List<NodeAddress> nodes = Arrays.stream(line.split(" ")).map(NodeAddress::parse).toList();
-          loop.accept(
-              new SiteEvent.LeftOpenBefore(
-                  s.name(), nodes.getFirst(), nodes.subList(1, nodes.size())));
+          List<NodeAddress> followers = nodes.subList(1, nodes.size());
+          loop.accept(new SiteEvent.LeftOpenBefore(s.name(), nodes.getFirst(), followers));
         }
       }
       for (NodeAddress node : servers) {
@@ -142,43 +129,31 @@ public final class KeptOnDisk {
     NodeOverride what = NodeOverride.NONE;
     for (String part : o.parts().split(" ")) {
       int equals = part.indexOf('=');
-      what =
-          what.with(
-              NodeOverride.parse(
-                  part.substring(0, Math.max(0, equals)), part.substring(equals + 1)));
+      String name = part.substring(0, Math.max(0, equals));
+      what = what.with(NodeOverride.parse(name, part.substring(equals + 1)));
     }
     long left =
         o.untilWallMillis() == 0 ? 0 : Math.min(o.untilWallMillis() - wallMillis, LONGEST_MILLIS);
+    OverrideView view = new OverrideView(what, o.untilWallMillis(), o.by(), o.reason());
     return new SiteEvent.OverrideRestored(
-        o.service(),
-        o.node(),
-        new OverrideView(what, o.untilWallMillis(), o.by(), o.reason()),
-        Duration.ofMillis(left).toNanos());
+        o.service(), o.node(), view, TimeUnit.MILLISECONDS.toNanos(left));
   }
 
   private void drop(OverrideRecord o, String why, long wallMillis) {
     LOG.warn("override of {} dropped ({}): {}", o.node(), o.parts(), why);
-    var forgotten = store.forgetOverride(o.service(), o.node());
-    var entry =
+    var _ = store.forgetOverride(o.service(), o.node());
+    String service = o.service().name();
+    String node = o.node().toString();
+    String text = why + "; set by " + o.by() + ": " + o.reason();
+    var _ =
         store.append(
-            new JournalEvent(
-                wallMillis,
-                o.service().name(),
-                "override",
-                o.node().toString(),
-                o.parts(),
-                "",
-                0,
-                why + "; set by " + o.by() + ": " + o.reason(),
-                ""));
+            new JournalEvent(wallMillis, service, "override", node, o.parts(), "", 0, text, ""));
   }
 
   /** Whether the override's node is in a pool of this site. */
   public static boolean configured(MppConfig config, OverrideRecord o) {
-    return config
-        .service(o.service())
-        .filter(s -> s.serversAt(config.site()).contains(o.node()))
-        .isPresent();
+    return config.service(o.service()).stream()
+        .anyMatch(s -> s.serversAt(config.site()).contains(o.node()));
   }
 
   /** Before the server is told; returns when it is on disk beside what it was told before. */

@@ -15,9 +15,12 @@ import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.Status;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.site.SiteController;
+import dev.mpp.core.twin.InstanceElection;
+import dev.mpp.node.config.SiteConfig;
 import dev.mpp.node.ledger.Agreement;
 import dev.mpp.node.poll.SystemTime;
 import dev.mpp.node.snapshot.NodeSnapshot;
+import dev.mpp.node.snapshot.NodeSnapshot.SiteAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -89,15 +92,15 @@ public final class NodeLoop implements AutoCloseable {
   private final SiteController controller;
   private final Shell shell;
   private final SystemTime time;
-  private final Supplier<List<ServiceAddresses>> services;
+  private final Supplier<Map<ServiceName, List<SiteAddress>>> services;
   private final ActiveServers servers = new ActiveServers();
-  private final List<Member> peers;
+  private final List<SiteConfig> peers;
   private final boolean insecure;
   private final Consumer<Throwable> onFatal;
   private final Mailbox<Letter> mailbox = new Mailbox<>(MAILBOX);
   private final SnapshotPace pace = new SnapshotPace();
   private final List<Runnable> answers = new ArrayList<>();
-  private final Thread thread;
+  private final Thread thread = Thread.ofPlatform().name("loop").unstarted(this::run);
   private final Map<ServiceName, PoolState> seen = new HashMap<>();
   private volatile boolean closed;
   private volatile @Nullable NodeSnapshot snapshot;
@@ -107,22 +110,17 @@ public final class NodeLoop implements AutoCloseable {
   private long lastEventSequence;
   private long leaderAt = LeaseClock.NEVER;
 
-  /** A service and every site's addresses for it. */
-  public record ServiceAddresses(ServiceName name, List<NodeSnapshot.SiteAddress> sites) {}
-
-  public record Member(SiteId site, boolean witness) {}
-
   /**
-   * @param services asked for each snapshot; one that the controller has not, or not yet, is left
-   *     out
+   * @param services every site's addresses for each; asked for each snapshot; one that the
+   *     controller has not, or not yet, is left out
    * @param onFatal told when the controller threw: the process must fence and end
    */
   public NodeLoop(
       SiteController controller,
       Shell shell,
       SystemTime time,
-      Supplier<List<ServiceAddresses>> services,
-      List<Member> peers,
+      Supplier<Map<ServiceName, List<SiteAddress>>> services,
+      List<SiteConfig> peers,
       boolean insecure,
       Consumer<Throwable> onFatal) {
     this.controller = controller;
@@ -132,7 +130,6 @@ public final class NodeLoop implements AutoCloseable {
     this.peers = List.copyOf(peers);
     this.insecure = insecure;
     this.onFatal = onFatal;
-    this.thread = Thread.ofPlatform().name("loop").unstarted(this::run);
   }
 
   public void start() {
@@ -153,7 +150,7 @@ public final class NodeLoop implements AutoCloseable {
 
   private void put(Letter letter) {
     try {
-      if (isPoll(letter.event())) {
+      if (polled(letter.event()) != null) {
         mailbox.putPoll(letter);
       } else {
         mailbox.put(letter);
@@ -168,8 +165,13 @@ public final class NodeLoop implements AutoCloseable {
     return Optional.ofNullable(snapshot);
   }
 
-  private static boolean isPoll(SiteEvent event) {
-    return event instanceof SiteEvent.NodeAnswered || event instanceof SiteEvent.NodeUnreachable;
+  /** The service that a poll is of; null for what is no poll. */
+  private static @Nullable ServiceName polled(SiteEvent event) {
+    return switch (event) {
+      case SiteEvent.NodeAnswered a -> a.service();
+      case SiteEvent.NodeUnreachable u -> u.service();
+      default -> null;
+    };
   }
 
   /**
@@ -184,7 +186,7 @@ public final class NodeLoop implements AutoCloseable {
           controller
               .peer(p.view().site())
               .view()
-              .filter(last -> !ViewChange.matters(last, p.view()))
+              .filter(v -> !ViewChange.matters(v, p.view()))
               .isPresent();
       case SiteEvent.PeerLink l -> l.up() == controller.peer(l.peer()).up();
       case SiteEvent.CheckpointResult c -> c.ok() && isShownReached(c.spec());
@@ -234,8 +236,9 @@ public final class NodeLoop implements AutoCloseable {
 
   /** Returns whether it may have been news: a mere sign of life needs no tick soon after it. */
   private boolean handle(Letter letter) {
-    if (isPoll(letter.event())) {
-      poll(letter.event());
+    ServiceName polled = polled(letter.event());
+    if (polled != null) {
+      poll(polled, letter.event());
       return true;
     }
     boolean news = !isSignOfLife(letter.event());
@@ -253,13 +256,7 @@ public final class NodeLoop implements AutoCloseable {
   }
 
   /** Most polls bring nothing but new positions. */
-  private void poll(SiteEvent event) {
-    ServiceName service =
-        switch (event) {
-          case SiteEvent.NodeAnswered a -> a.service();
-          case SiteEvent.NodeUnreachable u -> u.service();
-          default -> throw new IllegalArgumentException("no poll: " + event);
-        };
+  private void poll(ServiceName service, SiteEvent event) {
     if (!controller.has(service)) {
       return; // it was taken out of the configuration while the poll ran
     }
@@ -327,16 +324,16 @@ public final class NodeLoop implements AutoCloseable {
             now,
             view,
             peers.stream().map(this::peer).toList(),
-            services.get().stream()
-                .filter(s -> controller.has(s.name()))
-                .map(s -> service(s, view, now))
+            services.get().entrySet().stream()
+                .filter(s -> controller.has(s.getKey()))
+                .map(s -> service(s.getKey(), s.getValue(), view, now))
                 .toList(),
             controller.siteOrders(),
             ledger,
             controller.ledgerFreshAt(),
             insecure,
             lastEventSequence,
-            twin(now));
+            controller.twin().map(t -> twin(t, now)));
     snapshot = next;
     shell.snapshot(next, changed);
     controller.twinState(view, now, time.wallMillis()).ifPresent(t -> tell(t, changed));
@@ -350,16 +347,9 @@ public final class NodeLoop implements AutoCloseable {
     pace.made(now, time.nanos());
   }
 
-  private Optional<NodeSnapshot.Twin> twin(long now) {
-    return controller
-        .twin()
-        .map(
-            t ->
-                new NodeSnapshot.Twin(
-                    t.up(),
-                    t.heardAt(),
-                    controller.twinSentence(now).orElseThrow(),
-                    t.heard().map(InstanceState::view)));
+  private NodeSnapshot.Twin twin(InstanceElection t, long now) {
+    String sentence = controller.twinSentence(now).orElseThrow();
+    return new NodeSnapshot.Twin(t.up(), t.heardAt(), sentence, t.heard().map(InstanceState::view));
   }
 
   private void tell(InstanceState state, boolean changed) {
@@ -378,10 +368,8 @@ public final class NodeLoop implements AutoCloseable {
 
   private SiteView.Replica replica(Agreement.Health ledger, long now) {
     long fresh = controller.ledgerFreshAt();
-    return new SiteView.Replica(
-        ledger.leader(),
-        ledger.appliedIndex(),
-        fresh == LeaseClock.NEVER ? -1 : (now - fresh) / 1_000_000);
+    long age = fresh == LeaseClock.NEVER ? -1 : (now - fresh) / 1_000_000;
+    return new SiteView.Replica(ledger.leader(), ledger.appliedIndex(), age);
   }
 
   private void lead(Agreement.Health ledger, long now) {
@@ -390,40 +378,35 @@ public final class NodeLoop implements AutoCloseable {
     }
     leaderAt = now;
     Optional<SiteId> leader =
-        ledger.leader().isEmpty() ? Optional.empty() : Optional.of(new SiteId(ledger.leader()));
+        Optional.of(ledger.leader()).filter(l -> !l.isEmpty()).map(SiteId::new);
     controller.leader(leader, now).ifPresent(shell::perform);
   }
 
-  private NodeSnapshot.Peer peer(Member m) {
-    PeerTrack p = controller.peer(m.site());
-    return new NodeSnapshot.Peer(
-        m.site(), m.witness(), p.up(), p.heardAt(), p.rttMicros(), p.view());
+  private NodeSnapshot.Peer peer(SiteConfig s) {
+    PeerTrack p = controller.peer(s.id());
+    return new NodeSnapshot.Peer(s.id(), s.witness(), p.up(), p.heardAt(), p.rttMicros(), p.view());
   }
 
-  private NodeSnapshot.Service service(ServiceAddresses s, SiteView own, long now) {
-    LeaseClock lease = controller.lease(s.name());
+  private NodeSnapshot.Service service(
+      ServiceName name, List<SiteAddress> sites, SiteView own, long now) {
+    LeaseClock lease = controller.lease(name);
     servers.agreed(lease.entry(), now);
     return new NodeSnapshot.Service(
-        s.name(),
+        name,
         lease.entry(),
         lease.leaseEnd(),
-        controller.holding(s.name(), now),
+        controller.holding(name, now),
         controller.acts() ? lease.validUntil() : lease.leaseEnd(),
-        controller.sentence(s.name(), now),
-        s.sites().stream().map(a -> address(s.name(), a, own)).toList());
+        controller.sentence(name, now),
+        sites.stream().map(a -> address(name, a, own)).toList());
   }
 
-  private NodeSnapshot.SiteAddress address(
-      ServiceName service, NodeSnapshot.SiteAddress configured, SiteView own) {
-    SiteId site = configured.site();
-    return site.equals(own.site())
-        ? servers.of(service, configured, own.pool(service), true, LeaseClock.NEVER)
-        : servers.of(
-            service,
-            configured,
-            controller.peer(site).view().flatMap(v -> v.pool(service)),
-            false,
-            controller.peer(site).heardAt());
+  private SiteAddress address(ServiceName name, SiteAddress configured, SiteView own) {
+    if (configured.site().equals(own.site())) {
+      return servers.of(name, configured, own.pool(name), true, LeaseClock.NEVER);
+    }
+    PeerTrack p = controller.peer(configured.site());
+    return servers.of(name, configured, p.view().flatMap(v -> v.pool(name)), false, p.heardAt());
   }
 
   @Override

@@ -115,7 +115,7 @@ public final class RoleTimes {
     private void role(NodeSnapshot.Service old, NodeSnapshot.Service v, SiteId self, long now) {
       Optional<SiteId> holder = v.entry().holder();
       boolean newEpoch = v.entry().epoch() > old.entry().epoch();
-      boolean vacant = holder.isEmpty() || lapsed(v, now);
+      boolean vacant = holder.isEmpty() || (!v.holding() && v.leaseEnd() - now <= 0);
       if (failedAt != null
           && old.entry().holder().filter(self::equals).isPresent()
           && (holder.isEmpty() || newEpoch)) {
@@ -161,13 +161,8 @@ public final class RoleTimes {
     }
 
     private static String where(NodeSnapshot.Service v) {
-      return v.entry().holder().map(SiteId::name).orElse("nobody")
-          + " in epoch "
-          + v.entry().epoch();
-    }
-
-    private static boolean lapsed(NodeSnapshot.Service v, long now) {
-      return !v.holding() && v.leaseEnd() - now <= 0;
+      String holder = v.entry().holder().map(SiteId::name).orElse("nobody");
+      return holder + " in epoch " + v.entry().epoch();
     }
 
     private void put(String stage, long nanos, String text) {

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -68,16 +69,14 @@ public final class StaleClients extends Rounds {
   private static final long SOON = Duration.ofMillis(200).toNanos();
   private static final long SELDOM = Duration.ofSeconds(5).toNanos();
 
-  /** Performs it on a server of any site. */
-  public interface Servers {
-    MySqlServer of(ServiceName service, NodeAddress server);
-  }
-
   private final Supplier<MppConfig> config;
   private final Supplier<@Nullable NodeSnapshot> snapshot;
   private final LongSupplier nanos;
   private final NodeStore store;
-  private final Servers reach;
+
+  /** A server of any site. */
+  private final BiFunction<ServiceName, NodeAddress, MySqlServer> reach;
+
   private final Executor threads;
 
   /** By service and server, as in the store. */
@@ -88,7 +87,7 @@ public final class StaleClients extends Rounds {
       Supplier<@Nullable NodeSnapshot> snapshot,
       LongSupplier nanos,
       NodeStore store,
-      Servers reach,
+      BiFunction<ServiceName, NodeAddress, MySqlServer> reach,
       Executor threads) {
     super(Thread.ofVirtual().name("stale-clients"));
     this.config = config;
@@ -149,10 +148,9 @@ public final class StaleClients extends Rounds {
       ServiceConfig service, long epoch, Standby.Active active, NodeSnapshot s, long now) {
     for (ServiceConfig.ServiceSite site : service.sites()) {
       for (NodeAddress server : site.servers()) {
+        String key = "clients " + service.name() + " " + server;
         servers
-            .computeIfAbsent(
-                "clients " + service.name() + " " + server,
-                key -> new Former(service.name(), site.site(), server, key))
+            .computeIfAbsent(key, _ -> new Former(service.name(), site.site(), server, key))
             .look(active, epoch, s, now);
       }
     }
@@ -231,10 +229,9 @@ public final class StaleClients extends Rounds {
           && s.peers().stream()
               .filter(p -> !p.witness() && p.fresh(now))
               .flatMap(p -> p.view().stream())
-              .map(SiteView::roles)
               .anyMatch(
-                  roles ->
-                      roles.stream()
+                  view ->
+                      view.roles().stream()
                           .noneMatch(r -> r.service().equals(service) && r.epoch() >= epoch))) {
         return false;
       }
@@ -250,7 +247,7 @@ public final class StaleClients extends Rounds {
     private void pursue(Standby.Active active, NodeSnapshot s, long now) {
       if (asked != null) {
         if (asked.isDone()) {
-          answered(asked.join(), active, now);
+          answered(asked.join(), now);
           asked = null;
         }
       } else if (now >= due(round)) {
@@ -265,18 +262,18 @@ public final class StaleClients extends Rounds {
         long those = upTo;
         asked =
             CompletableFuture.supplyAsync(
-                    () -> reach.of(service, server).sendAway(those, BUDGET), threads)
+                    () -> reach.apply(service, server).sendAway(those, BUDGET), threads)
                 .exceptionally(e -> new SentAway(false, those, 0, 0, String.valueOf(e.getCause())));
       }
     }
 
-    private void answered(SentAway a, Standby.Active active, long now) {
+    private void answered(SentAway a, long now) {
       if (a.ended() > 0) {
         LOG.info(
             "{}: {} clients were idle and are sent to {}, which takes writes",
             server,
             a.ended(),
-            active.server());
+            led);
       }
       upTo = a.upTo();
       if (a.ok() && a.busy() == 0) {

@@ -1,22 +1,42 @@
 package dev.mpp.node.reload;
 
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.event.SiteSettings;
+import dev.mpp.core.model.Answer;
+import dev.mpp.core.model.NodeAddress;
+import dev.mpp.dns.DnsResponder;
 import dev.mpp.node.api.control.ConfigControl;
+import dev.mpp.node.config.ConfigKeys;
+import dev.mpp.node.config.ConfigKeys.Value;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.config.yaml.ConfigException;
 import dev.mpp.node.config.yaml.Problem;
+import dev.mpp.node.dns.DnsTables;
+import dev.mpp.node.hook.RoleHooks;
+import dev.mpp.node.loop.KeptOnDisk;
+import dev.mpp.node.loop.RunningNode;
+import dev.mpp.node.notify.Notifier;
 import dev.mpp.node.peers.PeerConfiguration;
+import dev.mpp.node.wiring.CheckpointWiring;
+import dev.mpp.node.wiring.DnsSettings;
+import dev.mpp.node.wiring.RunningCheckpoints;
 import dev.mpp.proto.v1.CompareConfigurationsReply;
 import dev.mpp.proto.v1.ConfigChange;
 import dev.mpp.proto.v1.ConfigFinding;
-import dev.mpp.proto.v1.OtherConfiguration;
 import dev.mpp.proto.v1.ReloadReply;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Consumer;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -28,7 +48,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class ConfigReload implements ConfigControl {
   private static final Logger LOG = LoggerFactory.getLogger(ConfigReload.class);
-  private static final String KIND = "configuration";
+  private static final long ANSWER_SECONDS = 10;
+  private static final Value NONE = new Value("none", "");
 
   /** An entry of the journal is to be read, and the log has every key. */
   private static final int JOURNALLED = 8;
@@ -44,102 +65,33 @@ public final class ConfigReload implements ConfigControl {
     ConfigFile.Loaded read() throws ConfigException;
   }
 
-  private final Source source;
-  private final LiveSettings live;
-  private final LiveSettings.Parts parts;
-  private final Consumer<SiteCommand.Journal> journal;
-  private final Supplier<List<PeerConfiguration>> peers;
-  private volatile Optional<String> alarm = Optional.empty();
-
   /**
+   * The few parts that work by themselves, and have to be told; the others ask for the settings.
+   *
+   * @param settings the controller's settings of a configuration
+   * @param kept has what is on disk of servers that are new here
+   * @param dns empty where this process answers no DNS
    * @param peers asks the other sites; may block for some seconds
    */
-  public ConfigReload(
-      Source source,
-      LiveSettings live,
-      LiveSettings.Parts parts,
-      Consumer<SiteCommand.Journal> journal,
-      Supplier<List<PeerConfiguration>> peers) {
+  public record Parts(
+      Function<MppConfig, SiteSettings> settings,
+      LocalServers servers,
+      KeptOnDisk kept,
+      RunningCheckpoints checkpoints,
+      Optional<DnsResponder> dns,
+      Notifier notifier,
+      RoleHooks hooks,
+      Supplier<List<PeerConfiguration>> peers) {}
+
+  private final Source source;
+  private final RunningNode node;
+  private final Parts parts;
+  private volatile Optional<String> alarm = Optional.empty();
+
+  public ConfigReload(Source source, RunningNode node, Parts parts) {
     this.source = source;
-    this.live = live;
+    this.node = node;
     this.parts = parts;
-    this.journal = journal;
-    this.peers = peers;
-  }
-
-  @Override
-  public synchronized ReloadReply reload(boolean dryRun, String by, String reason) {
-    ReloadReply done = reload(dryRun);
-    if (!dryRun) {
-      alarm = alarm(done);
-      log(done);
-      String site = live.config().site().name();
-      String why = reason.isEmpty() ? "" : reason + " — ";
-      journal.accept(new SiteCommand.Journal("", KIND, site, "", "", 0, why + text(done), by));
-    }
-    return done;
-  }
-
-  @Override
-  public CompareConfigurationsReply compare() {
-    NodeSettings own = live.now();
-    Map<String, String> keys = own.shared().keys().get();
-    return CompareConfigurationsReply.newBuilder()
-        .setSite(own.config().site().name())
-        .setConfigHash(own.hash())
-        .addAllOthers(peers.get().stream().map(p -> other(p, keys)).toList())
-        .build();
-  }
-
-  private static OtherConfiguration other(PeerConfiguration peer, Map<String, String> own) {
-    var other = OtherConfiguration.newBuilder().setSite(peer.peer()).setProblem(peer.problem());
-    peer.configuration()
-        .ifPresent(
-            c ->
-                other
-                    .setConfigHash(c.hash())
-                    .addAllDifferences(ConfigChanges.between(own, c.keys().get())));
-    return other.build();
-  }
-
-  private ReloadReply reload(boolean dryRun) {
-    ConfigFile.Loaded loaded;
-    try {
-      loaded = source.read();
-    } catch (ConfigException e) {
-      return refused(findings(e.problems()), findings(e.warnings()));
-    }
-    MppConfig read = loaded.config();
-    MppConfig runs = live.config();
-    MppConfig next = RunningConfig.after(runs, read);
-    List<ConfigChange> changes = ConfigChanges.of(runs, next, read);
-    List<ConfigFinding> warnings = findings(loaded.warnings());
-    try {
-      if (dryRun) {
-        live.judge(next, parts);
-      } else if (changes.stream().anyMatch(ConfigReload::atOnce)) {
-        live.use(next, changes.stream().anyMatch(ConfigReload::isProbed), parts);
-      }
-    } catch (LiveSettings.Refused e) {
-      return refused(
-          e.answers().stream().map(a -> finding("", a.why(), a.remedy())).toList(), warnings);
-    } catch (IOException e) {
-      String what = String.valueOf(e.getMessage());
-      return refused(List.of(finding("", what, "")), warnings);
-    }
-    return ReloadReply.newBuilder()
-        .addAllChanges(changes)
-        .addAllWarnings(warnings)
-        .setConfigHash(live.now().hash())
-        .build();
-  }
-
-  private ReloadReply refused(List<ConfigFinding> problems, List<ConfigFinding> warnings) {
-    return ReloadReply.newBuilder()
-        .addAllProblems(problems)
-        .addAllWarnings(warnings)
-        .setConfigHash(live.now().hash())
-        .build();
   }
 
   /** What the file says and the node does not do; empty when nothing. */
@@ -147,33 +99,145 @@ public final class ConfigReload implements ConfigControl {
     return alarm;
   }
 
-  private static Optional<String> alarm(ReloadReply done) {
-    if (!done.getProblemsList().isEmpty()) {
-      return Optional.of(
-          "mpp.yml was read anew and not used; correct it before MPP is restarted: "
-              + place(done.getProblemsList().getFirst())
-              + done.getProblemsList().getFirst().getWhat());
+  @Override
+  public synchronized ReloadReply reload(boolean dryRun, String by, String reason) {
+    ReloadReply.Builder reply = ReloadReply.newBuilder();
+    try {
+      ConfigFile.Loaded loaded = source.read();
+      reply.addAllWarnings(findings(loaded.warnings()));
+      MppConfig next = RunningConfig.after(node.config(), loaded.config());
+      List<ConfigChange> changes = changes(node.config(), next, loaded.config());
+      List<ConfigChange> now = those(changes, false);
+      if (dryRun || !now.isEmpty()) {
+        takeOver(next, now, dryRun)
+            .forEach(r -> reply.addProblems(finding("", r.why(), r.remedy())));
+      }
+      reply.addAllChanges(reply.getProblemsCount() == 0 ? changes : List.of());
+    } catch (ConfigException e) {
+      reply.addAllProblems(findings(e.problems())).addAllWarnings(findings(e.warnings()));
+    } catch (IOException e) {
+      reply.addProblems(finding("", String.valueOf(e.getMessage()), ""));
     }
-    String later = keys(done.getChangesList(), false);
-    return later.isEmpty()
-        ? Optional.empty()
-        : Optional.of("mpp.yml says otherwise than what runs; restart MPP for " + later);
+    ReloadReply done = reply.setConfigHash(node.settings().hash()).build();
+    if (!dryRun) {
+      String text = (reason.isEmpty() ? "" : reason + " — ") + report(done);
+      String site = node.config().site().name();
+      node.journal(new SiteCommand.Journal("", "configuration", site, "", "", 0, text, by));
+    }
+    return done;
+  }
+
+  /**
+   * Goes on with another configuration. The controller comes first: when it refuses, nothing has
+   * changed.
+   *
+   * @param next {@link RunningConfig#after} of the present one
+   * @param changes those that take effect at once
+   * @param dryRun only finds out whether the node could go on with it
+   * @return why it cannot now; nothing when it can
+   * @throws IOException why it could not; nothing has changed
+   */
+  private List<Answer.Refused> takeOver(MppConfig next, List<ConfigChange> changes, boolean dryRun)
+      throws IOException {
+    Optional<DnsTables> zone = node.settings().zone();
+    if (zone.isPresent()) {
+      zone = Optional.of(DnsSettings.verified(next, zone.get().signer()));
+    }
+    CheckpointWiring probes = new CheckpointWiring(next);
+    List<Answer.Refused> refused = parts.servers().moved(next);
+    if (!refused.isEmpty() || dryRun) {
+      return refused.isEmpty() ? ask(next, probes, true) : refused;
+    }
+    RunningNode.Settings after = RunningNode.Settings.of(next, zone);
+    // The controller commands a new server as soon as it knows of it.
+    Set<NodeAddress> added = parts.servers().open(next);
+    refused = ask(next, probes, false);
+    if (!refused.isEmpty()) {
+      parts.servers().keep(node.config());
+      return refused;
+    }
+    node.use(after);
+    if (!added.isEmpty()) {
+      parts.kept().restore(next, added, node::post);
+    }
+    parts.servers().keep(next);
+    if (changes.stream().anyMatch(ConfigReload::isProbed)) {
+      parts.checkpoints().use(probes);
+    }
+    parts.notifier().configure(next.messages());
+    parts.hooks().configure(next.messages().hooks());
+    parts.dns().ifPresent(d -> d.limit(DnsSettings.limit(next.dns().orElseThrow().limits())));
+    return List.of();
+  }
+
+  private static boolean isProbed(ConfigChange c) {
+    return c.getKey().startsWith("checkpoints") || c.getKey().startsWith("profiles");
+  }
+
+  /** What the controller has against it. */
+  private List<Answer.Refused> ask(MppConfig next, CheckpointWiring probes, boolean dryRun)
+      throws IOException {
+    var event = new SiteEvent.SettingsChanged(parts.settings().apply(next), probes.specs(), dryRun);
+    try {
+      return node.ask(event).get(ANSWER_SECONDS, TimeUnit.SECONDS).stream()
+          .filter(Answer.Refused.class::isInstance)
+          .map(Answer.Refused.class::cast)
+          .toList();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted", e);
+    } catch (ExecutionException | TimeoutException e) {
+      throw new IOException(
+          "no answer in time; the node may still take some of it: reload again", e);
+    }
+  }
+
+  /** Logs what came of it and sets the alarm; returns the sentence for the journal. */
+  private String report(ReloadReply done) {
+    List<ConfigFinding> problems = done.getProblemsList();
+    problems.forEach(p -> LOG.error("{} ({})", text(p), p.getRemedy()));
+    done.getWarningsList().forEach(w -> LOG.warn("{} ({})", text(w), w.getRemedy()));
+    if (!problems.isEmpty()) {
+      String first = text(problems.getFirst());
+      String more = problems.size() == 1 ? "" : "; and " + (problems.size() - 1) + " more";
+      alarm =
+          Optional.of(
+              "mpp.yml was read anew and not used; correct it before MPP is restarted: " + first);
+      LOG.error("read anew: not used, nothing has changed: {} problems", problems.size());
+      return "the configuration was read anew and not used, nothing has changed: " + first + more;
+    }
+    for (ConfigChange c : done.getChangesList()) {
+      String when = c.getRestart() ? ", with the next restart" : "";
+      LOG.info("{}: {} -> {}{}", c.getKey(), c.getBefore(), c.getAfter(), when);
+    }
+    List<ConfigChange> now = those(done.getChangesList(), false);
+    List<ConfigChange> later = those(done.getChangesList(), true);
+    String changed = some(now, c -> c.getKey() + " " + c.getBefore() + " -> " + c.getAfter());
+    String waiting = some(later, ConfigChange::getKey);
+    String remedy = "mpp.yml says otherwise than what runs; restart MPP for " + waiting;
+    alarm = later.isEmpty() ? Optional.empty() : Optional.of(remedy);
+    LOG.info("read anew: {} keys changed, {} wait for a restart", now.size(), later.size());
+    return "the configuration was read anew: "
+        + (now.isEmpty() ? "nothing changed" : "changed " + changed)
+        + (later.isEmpty() ? "" : "; a restart is needed for " + waiting);
+  }
+
+  private static List<ConfigChange> those(List<ConfigChange> changes, boolean restart) {
+    return changes.stream().filter(c -> c.getRestart() == restart).toList();
+  }
+
+  private static String some(List<ConfigChange> changes, Function<ConfigChange, String> text) {
+    String some = changes.stream().limit(JOURNALLED).map(text).collect(Collectors.joining(", "));
+    int more = changes.size() - JOURNALLED;
+    return more > 0 ? some + " and " + more + " more" : some;
+  }
+
+  private static String text(ConfigFinding finding) {
+    return (finding.getPlace().isEmpty() ? "" : finding.getPlace() + ": ") + finding.getWhat();
   }
 
   private static ConfigFinding finding(String place, String what, String remedy) {
     return ConfigFinding.newBuilder().setPlace(place).setWhat(what).setRemedy(remedy).build();
-  }
-
-  private static boolean atOnce(ConfigChange c) {
-    return !c.getRestart();
-  }
-
-  private static String place(ConfigFinding finding) {
-    return finding.getPlace().isEmpty() ? "" : finding.getPlace() + ": ";
-  }
-
-  private static boolean isProbed(ConfigChange c) {
-    return atOnce(c) && (c.getKey().startsWith("checkpoints") || c.getKey().startsWith("profiles"));
   }
 
   private static List<ConfigFinding> findings(List<Problem> problems) {
@@ -182,47 +246,67 @@ public final class ConfigReload implements ConfigControl {
         .toList();
   }
 
-  private static void log(ReloadReply done) {
-    done.getProblemsList()
-        .forEach(p -> LOG.error("{}{} ({})", place(p), p.getWhat(), p.getRemedy()));
-    done.getWarningsList()
-        .forEach(w -> LOG.warn("{}{} ({})", place(w), w.getWhat(), w.getRemedy()));
-    for (ConfigChange c : done.getChangesList()) {
-      String when = atOnce(c) ? "" : ", with the next restart";
-      LOG.info("{}: {} -> {}{}", c.getKey(), c.getBefore(), c.getAfter(), when);
+  // What differs between two configurations, key by key.
+
+  /**
+   * @param runs with what the node runs
+   * @param next with what it would go on
+   * @param read what the file says
+   */
+  static List<ConfigChange> changes(MppConfig runs, MppConfig next, MppConfig read) {
+    Map<String, Value> before = ConfigKeys.of(runs);
+    Map<String, Value> after = ConfigKeys.of(read);
+    Map<String, Value> taken = ConfigKeys.of(next);
+    List<ConfigChange> changes = new ArrayList<>();
+    for (String key : differing(before, after)) {
+      Value is = after.getOrDefault(key, NONE);
+      String was = before.getOrDefault(key, NONE).text();
+      changes.add(
+          ConfigChange.newBuilder()
+              .setKey(key)
+              .setBefore(was)
+              .setAfter(was.equals(is.text()) ? "another one, which is not shown" : is.text())
+              .setRestart(!taken.getOrDefault(key, NONE).exact().equals(is.exact()))
+              .build());
     }
-    if (done.getProblemsList().isEmpty()) {
-      long now = done.getChangesList().stream().filter(ConfigReload::atOnce).count();
-      long later = done.getChangesList().size() - now;
-      LOG.info("read anew: {} keys changed, {} wait for a restart", now, later);
-    } else {
-      LOG.error(
-          "read anew: not used, nothing has changed: {} problems", done.getProblemsList().size());
-    }
+    return changes;
   }
 
-  private static String text(ReloadReply done) {
-    if (!done.getProblemsList().isEmpty()) {
-      ConfigFinding first = done.getProblemsList().getFirst();
-      int more = done.getProblemsList().size() - 1;
-      return "the configuration was read anew and not used, nothing has changed: %s%s%s"
-          .formatted(place(first), first.getWhat(), more == 0 ? "" : "; and " + more + " more");
+  @Override
+  public CompareConfigurationsReply compare() {
+    RunningNode.Settings own = node.settings();
+    Map<String, String> here = own.shared().keys().get();
+    var reply = CompareConfigurationsReply.newBuilder().setSite(own.config().site().name());
+    for (PeerConfiguration peer : parts.peers().get()) {
+      var other = reply.addOthersBuilder().setSite(peer.peer()).setProblem(peer.problem());
+      if (peer.configuration().isPresent()) {
+        other.setConfigHash(peer.configuration().get().hash());
+        Map<String, String> there = peer.configuration().get().keys().get();
+        for (String key : differing(here, there)) {
+          var difference = other.addDifferencesBuilder().setKey(key);
+          difference.setHere(here.getOrDefault(key, NONE.text()));
+          difference.setThere(there.getOrDefault(key, NONE.text()));
+        }
+      }
     }
-    String now = keys(done.getChangesList(), true);
-    String later = keys(done.getChangesList(), false);
-    return "the configuration was read anew: "
-        + (now.isEmpty() ? "nothing changed" : "changed " + now)
-        + (later.isEmpty() ? "" : "; a restart is needed for " + later);
+    return reply.setConfigHash(own.hash()).build();
   }
 
-  private static String keys(List<ConfigChange> changes, boolean now) {
-    List<ConfigChange> these = changes.stream().filter(c -> atOnce(c) == now).toList();
-    String some =
-        these.stream()
-            .limit(JOURNALLED)
-            .map(c -> now ? c.getKey() + " " + c.getBefore() + " -> " + c.getAfter() : c.getKey())
-            .collect(Collectors.joining(", "));
-    int more = these.size() - JOURNALLED;
-    return more > 0 ? some + " and " + more + " more" : some;
+  /** Of what only one of them has the first key alone: a service is one change, and not thirty. */
+  private static <V> List<String> differing(Map<String, V> here, Map<String, V> there) {
+    Set<String> keys = new LinkedHashSet<>(here.keySet());
+    keys.addAll(there.keySet());
+    List<String> all = new ArrayList<>();
+    String whole = "";
+    for (String key : keys) {
+      boolean within = !whole.isEmpty() && key.startsWith(whole) && !key.equals(whole);
+      V own = here.get(key);
+      V other = there.get(key);
+      if (!within && (own == null || !own.equals(other))) {
+        whole = own == null || other == null ? key : "";
+        all.add(key);
+      }
+    }
+    return all;
   }
 }

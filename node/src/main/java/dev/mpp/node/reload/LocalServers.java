@@ -1,12 +1,12 @@
 package dev.mpp.node.reload;
 
-import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.node.config.LeaseConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
+import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.account.DeadManTimings;
 import dev.mpp.node.mysql.account.FenceOptions;
@@ -28,8 +28,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
-import java.util.function.LongSupplier;
+import java.util.function.Function;
 
 /**
  * The servers of this site while the node runs: each is controlled and polled for as long as the
@@ -37,17 +36,13 @@ import java.util.function.LongSupplier;
  */
 public final class LocalServers implements AutoCloseable {
 
-  private final LiveSettings live;
+  private final RunningNode node;
   private final MySqlServers.Opener mysql;
   private final boolean observe;
-  private final LongSupplier nanos;
   private final SplittableRandom chance;
-  private final Consumer<SiteEvent> post;
   private final LoginLimiter handshakes = LoginLimiter.perCore();
-
   private final Map<NodeAddress, MySqlServer> servers = new ConcurrentHashMap<>();
   private final Map<NodeAddress, NodePoller> pollers = new ConcurrentHashMap<>();
-
   private final Map<NodeAddress, ServiceName> services = new HashMap<>();
 
   /** Of those that are polled. */
@@ -58,61 +53,55 @@ public final class LocalServers implements AutoCloseable {
   /**
    * @param mysql opens them
    * @param observe every service is only observed
-   * @param post gets what polls find
    */
-  public LocalServers(
-      LiveSettings live,
-      MySqlServers.Opener mysql,
-      boolean observe,
-      LongSupplier nanos,
-      SplittableRandom chance,
-      Consumer<SiteEvent> post) {
-    this.live = live;
+  public LocalServers(RunningNode node, MySqlServers.Opener mysql, boolean observe) {
+    this.node = node;
     this.mysql = mysql;
     this.observe = observe;
-    this.nanos = nanos;
-    this.chance = chance;
-    this.post = post;
+    this.chance = node.chance();
   }
 
   /** One of this site, which is polled, fenced and opened. */
   private MySqlServer controlled(ServiceConfig service, NodeAddress server) {
-    ServerOptions plain = options(service, server);
+    ServerOptions plain = options(service, server, s -> s.heartbeat().interval());
     ServerOptions options =
         service
             .replication()
-            .map(ServiceWiring::replication)
-            .map(plain::withReplication)
-            .orElse(plain)
-            .withPace(() -> live.now().ownPace(service));
+            .map(r -> plain.withReplication(ServiceWiring.replication(r)))
+            .orElse(plain);
     return MySqlServers.switched(mysql, options, handshakes, !(observe || service.observe()));
   }
 
   /** One of another site, for as long as one order about it takes. */
-  public MySqlServer remote(ServiceName name, NodeAddress node) {
-    ServiceConfig service = Objects.requireNonNull(live.now().services().get(name));
-    return mysql.open(options(service, node), LoginLimiter.perCore());
+  public MySqlServer remote(ServiceName name, NodeAddress server) {
+    ServiceConfig service = Objects.requireNonNull(node.settings().services().get(name));
+    return mysql.open(options(service, server, _ -> Duration.ZERO), LoginLimiter.perCore());
   }
 
   /** In pair mode, one of the other site: looked at, and fenced before its role is taken. */
-  public MySqlServer looked(ServiceConfig service, NodeAddress node) {
-    return mysql.open(options(service, node), handshakes);
+  public MySqlServer looked(ServiceConfig service, NodeAddress server) {
+    return mysql.open(options(service, server, _ -> Duration.ZERO), handshakes);
   }
 
-  private ServerOptions options(ServiceConfig service, NodeAddress node) {
-    LeaseConfig.DeadMan d = live.config().deadMan();
-    return ServerOptions.of(
-            node,
-            service.name().name(),
-            ServiceWiring.manager(service.mysql()),
-            service.poll().timeout())
-        .withTimings(new DeadManTimings(d.timeout(), d.period(), d.killBudget()), nanos)
-        .withPace(() -> live.now().pace(service))
-        .withFence(
-            new FenceOptions(
-                service.fence().blockAccounts().stream().map(FenceOptions.Account::parse).toList(),
-                service.fence().offlineMode()))
-        .withServers(() -> live.now().serversOf(service.name()));
+  /**
+   * @param beats the time between two heartbeats; zero for none
+   */
+  private ServerOptions options(
+      ServiceConfig service, NodeAddress server, Function<ServiceConfig, Duration> beats) {
+    ServiceName name = service.name();
+    LeaseConfig.DeadMan d = node.config().deadMan();
+    var blocked = service.fence().blockAccounts().stream().map(FenceOptions.Account::parse);
+    var manager = ServiceWiring.manager(service.mysql());
+    return ServerOptions.of(server, name.name(), manager, service.poll().timeout())
+        .withTimings(new DeadManTimings(d.timeout(), d.period(), d.killBudget()), node::nanos)
+        .withFence(new FenceOptions(blocked.toList(), service.fence().offlineMode()))
+        .withServers(() -> node.settings().servers().getOrDefault(name, Set.of()))
+        .withPace(
+            () -> {
+              // As it is configured now; as given where it is not, or not yet.
+              ServiceConfig now = node.settings().services().getOrDefault(name, service);
+              return new ServerOptions.Pace(now.poll().timeout(), beats.apply(now));
+            });
   }
 
   public Map<NodeAddress, MySqlServer> servers() {
@@ -143,8 +132,12 @@ public final class LocalServers implements AutoCloseable {
       ServiceName now = services.getOrDefault(wanted.getKey(), next);
       if (!now.equals(next)) {
         String why =
-            "%s is a server of %s and cannot become one of %s at once"
-                .formatted(wanted.getKey(), now, next);
+            wanted.getKey()
+                + " is a server of "
+                + now
+                + " and cannot become one of "
+                + next
+                + " at once";
         moved.add(new Answer.Refused(why, "take it out and reload, then add it and reload again"));
       }
     }
@@ -159,26 +152,22 @@ public final class LocalServers implements AutoCloseable {
   public synchronized Set<NodeAddress> open(MppConfig config) {
     Map<NodeAddress, ServiceConfig> wanted = in(config);
     Set<NodeAddress> added = new HashSet<>();
-    wanted.forEach(
-        (address, service) -> {
-          if (!closed && !servers.containsKey(address)) {
-            MySqlServer server = controlled(service, address);
-            Duration spread = NodePoller.spread(added.size(), wanted.size());
-            pollers.put(
-                address,
-                new NodePoller(
-                    service.name(),
-                    server,
-                    service.poll().interval(),
-                    spread,
-                    PollClock.system(),
-                    chance.split(),
-                    post));
-            servers.put(address, server);
-            services.put(address, service.name());
-            added.add(address);
-          }
-        });
+    for (var entry : wanted.entrySet()) {
+      NodeAddress address = entry.getKey();
+      ServiceName name = entry.getValue().name();
+      if (!closed && !servers.containsKey(address)) {
+        MySqlServer server = controlled(entry.getValue(), address);
+        Duration every = entry.getValue().poll().interval();
+        Duration spread = NodePoller.spread(added.size(), wanted.size());
+        pollers.put(
+            address,
+            new NodePoller(
+                name, server, every, spread, PollClock.system(), chance.split(), node::post));
+        servers.put(address, server);
+        services.put(address, name);
+        added.add(address);
+      }
+    }
     return added;
   }
 

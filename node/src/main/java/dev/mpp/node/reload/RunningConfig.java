@@ -8,7 +8,10 @@ import dev.mpp.node.config.DnsConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.Schema;
 import dev.mpp.node.config.ServiceConfig;
+import dev.mpp.node.config.ServiceConfig.Heartbeat;
+import dev.mpp.node.config.ServiceConfig.ServiceSite;
 import dev.mpp.node.config.SiteConfig;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,46 +26,29 @@ import java.util.stream.Collectors;
  * the times it began with, and the proof that two servers are never writable needs them equal. In
  * pair mode the checkpoints are part of that proof, too, and so is {@code rpo}.
  */
-final class RunningConfig {
-  private final MppConfig runs;
-  private final MppConfig read;
-  private final boolean pair;
-
-  private RunningConfig(MppConfig runs, MppConfig read) {
-    this.runs = runs;
-    this.read = read;
-    this.pair = runs.mode() == MppConfig.Mode.PAIR;
-  }
-
+record RunningConfig(MppConfig runs, MppConfig read, boolean pair) {
   /**
    * @param runs with what the process runs
    * @param read what its file says now
    */
   static MppConfig after(MppConfig runs, MppConfig read) {
-    return new RunningConfig(runs, read).after();
+    return new RunningConfig(runs, read, runs.mode() == MppConfig.Mode.PAIR).after();
   }
 
   private MppConfig after() {
+    List<SiteConfig> sites = runs.sites().stream().map(this::site).toList();
+    Optional<DnsConfig> dns = runs.dns().map(this::dns);
     return ConfigKeys.with(
-        after("", runs, read),
-        Map.of(
-            "sites", runs.sites().stream().map(this::site).toList(),
-            "services", services(),
-            "dns", dns()));
+        after("", runs, read), Map.of("sites", sites, "services", services(), "dns", dns));
   }
 
   /** The old record with the new values of what needs no restart. */
   private <R extends Record> R after(String key, R old, R now) {
     Map<String, Object> values = new HashMap<>();
-    ConfigKeys.components(old.getClass())
-        .forEach(
-            c ->
-                values.put(
-                    c.getName(),
-                    after(
-                        ConfigKeys.key(key, c),
-                        ConfigKeys.value(old, c),
-                        ConfigKeys.value(now, c))));
+    for (var c : ConfigKeys.components(old.getClass())) {
+      String at = ConfigKeys.key(key, c);
+      values.put(c.getName(), after(at, ConfigKeys.value(old, c), ConfigKeys.value(now, c)));
+    }
     return ConfigKeys.with(old, values);
   }
 
@@ -110,19 +96,15 @@ final class RunningConfig {
     boolean stricter = others && now.rpo().compareTo(old.rpo()) < 0;
     ServiceConfig rpo = same && !stricter ? now : old;
     boolean beats = old.heartbeat().interval().isZero() == now.heartbeat().interval().isZero();
+    Duration interval = (beats ? now : old).heartbeat().interval();
     ServiceConfig fitting =
         ConfigKeys.with(
             now,
-            Map.of(
-                "rpo",
-                rpo.rpo(),
-                "bound",
-                rpo.bound(),
-                "roles",
-                same ? now.roles() : old.roles(),
-                "heartbeat",
-                new ServiceConfig.Heartbeat(
-                    (beats ? now : old).heartbeat().interval(), now.heartbeat().onStall())));
+            Map.ofEntries(
+                Map.entry("rpo", rpo.rpo()),
+                Map.entry("bound", rpo.bound()),
+                Map.entry("roles", (same ? now : old).roles()),
+                Map.entry("heartbeat", new Heartbeat(interval, now.heartbeat().onStall()))));
     return ConfigKeys.with(
         after("services[]", old, fitting),
         Map.of("sites", old.sites().stream().map(at -> at(at, now, same)).toList()));
@@ -134,21 +116,18 @@ final class RunningConfig {
         s.roles().getClass(),
         s.semiSync(),
         s.replication().isPresent(),
-        s.sites().stream()
-            .collect(Collectors.toMap(ServiceConfig.ServiceSite::site, at -> at.pool().name())));
+        s.sites().stream().collect(Collectors.toMap(ServiceSite::site, at -> at.pool().name())));
   }
 
   private static Map<SiteId, List<PoolConfig.Member>> servers(ServiceConfig s) {
-    return s.sites().stream()
-        .collect(Collectors.toMap(ServiceConfig.ServiceSite::site, at -> at.pool().nodes()));
+    return s.sites().stream().collect(Collectors.toMap(ServiceSite::site, at -> at.pool().nodes()));
   }
 
-  private ServiceConfig.ServiceSite at(
-      ServiceConfig.ServiceSite old, ServiceConfig service, boolean same) {
-    ServiceConfig.ServiceSite now = service.at(old.site()).orElse(old);
+  private ServiceSite at(ServiceSite old, ServiceConfig service, boolean same) {
+    ServiceSite now = service.at(old.site()).orElse(old);
     PoolConfig pool = now.pool();
     PoolConfig servers = same ? pool : old.pool();
-    return new ServiceConfig.ServiceSite(
+    return new ServiceSite(
         old.site(),
         same && !pair ? now.addresses() : old.addresses(),
         new PoolConfig(
@@ -166,17 +145,11 @@ final class RunningConfig {
     return runs.services().stream().anyMatch(s -> s.servers().contains(server));
   }
 
-  private Optional<DnsConfig> dns() {
-    return runs.dns()
-        .map(
-            old ->
-                read.dns()
-                    .filter(now -> now.zone().equals(old.zone()))
-                    .map(now -> dns(old, now))
-                    .orElse(old));
-  }
-
-  private DnsConfig dns(DnsConfig old, DnsConfig now) {
+  private DnsConfig dns(DnsConfig old) {
+    DnsConfig now = read.dns().filter(d -> d.zone().equals(old.zone())).orElse(null);
+    if (now == null) {
+      return old;
+    }
     // Nobody may keep an address for longer than the lease that is in force.
     boolean shorter = now.ttl().compareTo(runs.lease().duration()) <= 0;
     return ConfigKeys.with(after("dns", old, now), Map.of("ttl", shorter ? now.ttl() : old.ttl()));

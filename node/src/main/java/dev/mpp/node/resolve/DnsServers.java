@@ -9,7 +9,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -76,25 +76,18 @@ public final class DnsServers {
   /** The name servers of a deployment; {@code dns:} must be there. */
   public static List<Server> of(MppConfig config) {
     DnsConfig dns = config.dns().orElseThrow();
-    Map<String, Integer> ports = ports(config, dns);
-    return dns.nameServers().stream()
-        .map(
-            n ->
-                new Server(
-                    n.name(),
-                    new InetSocketAddress(
-                        InetAddress.ofLiteral(n.address()),
-                        ports.getOrDefault(n.address(), DOMAIN))))
-        .toList();
-  }
-
-  /** A process of ours may answer on another port than 53, behind a redirection. */
-  private static Map<String, Integer> ports(MppConfig config, DnsConfig dns) {
-    Map<String, Integer> ports = new LinkedHashMap<>();
+    // A process of ours may answer on another port than 53, behind a redirection.
+    Map<String, Integer> ports = new HashMap<>();
     for (SiteConfig s : config.sites()) {
       ports.put(s.address(), s.ports().dns());
       dns.listenAt(s.id()).forEach(a -> ports.put(a, s.ports().dns()));
     }
-    return ports;
+    List<Server> all = new ArrayList<>();
+    for (DnsConfig.NameServer n : dns.nameServers()) {
+      int port = ports.getOrDefault(n.address(), DOMAIN);
+      all.add(
+          new Server(n.name(), new InetSocketAddress(InetAddress.ofLiteral(n.address()), port)));
+    }
+    return all;
   }
 }

@@ -18,6 +18,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
@@ -29,7 +30,6 @@ import org.slf4j.LoggerFactory;
 import org.xbill.DNS.DNSKEYRecord;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Name;
-import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
@@ -115,17 +115,15 @@ public final class KeyWatch extends Rounds {
   private Map<String, String> strangers() {
     Set<Integer> own = new TreeSet<>(signer.publishedTags());
     Map<String, String> all = new TreeMap<>();
-    others
-        .get()
-        .forEach(
-            (server, tags) -> {
-              if (!tags.equals(own)) {
-                all.put(
-                    "keys of " + server,
-                    "%s publishes the DNSSEC keys %s of %s, and this site %s: copy the key directory to every site, and compare the clocks"
-                        .formatted(server, new TreeSet<>(tags), signer.zone(), own));
-              }
-            });
+    for (var other : others.get().entrySet()) {
+      Set<Integer> tags = new TreeSet<>(other.getValue());
+      if (!tags.equals(own)) {
+        all.put(
+            "keys of " + other.getKey(),
+            "%s publishes the DNSSEC keys %s of %s, and this site %s: copy the key directory to every site, and compare the clocks"
+                .formatted(other.getKey(), tags, signer.zone(), own));
+      }
+    }
     return all;
   }
 
@@ -137,29 +135,18 @@ public final class KeyWatch extends Rounds {
   /** By what they are about: their words may change with the time. */
   private Map<String, String> warnings() {
     Map<String, String> all = new LinkedHashMap<>();
-    String clock = signer.clockTrouble();
-    if (clock != null) {
-      all.put("clock", clock);
-    }
-    signer
-        .filesTrouble()
-        .ifPresent(
-            t ->
-                all.put(
-                    "files",
-                    "changed DNSSEC keys of %s are not used: %s".formatted(signer.zone(), t)));
+    Optional.ofNullable(signer.clockTrouble()).ifPresent(t -> all.put("clock", t));
+    String files = "changed DNSSEC keys of " + signer.zone() + " are not used: ";
+    signer.filesTrouble().ifPresent(t -> all.put("files", files + t));
     long end = signer.ring().seriesEnds().orElse(Long.MAX_VALUE);
     long left = end - wall.instant().getEpochSecond();
     if (left <= NOTICE.toSeconds()) {
       String how = left > 0 ? "ends" : "ended";
+      LocalDate day = LocalDate.ofInstant(Instant.ofEpochSecond(end), ZoneOffset.UTC);
       all.put(
           how,
           "the series of ZSKs of %s %s on %s; the last one goes on signing: make more (mpp dns keygen %s --dir DIR --zsk --count N) and copy them to every site"
-              .formatted(
-                  signer.zone(),
-                  how,
-                  LocalDate.ofInstant(Instant.ofEpochSecond(end), ZoneOffset.UTC),
-                  signer.zone()));
+              .formatted(signer.zone(), how, day, signer.zone()));
     }
     all.putAll(lasting);
     return all;
@@ -200,12 +187,10 @@ public final class KeyWatch extends Rounds {
     Map<String, Set<Integer>> all = new HashMap<>();
     for (Server server : servers) {
       try {
-        Message answer =
-            new DnsClient(server.address(), TIMEOUT)
-                .ask(DnsClient.question(zone, Type.DNSKEY, false))
-                .message();
+        DnsClient client = new DnsClient(server.address(), TIMEOUT);
+        Message answer = client.ask(DnsClient.question(zone, Type.DNSKEY, false)).message();
         Set<Integer> tags = new HashSet<>();
-        for (Record record : answer.getSection(Section.ANSWER)) {
+        for (var record : answer.getSection(Section.ANSWER)) {
           if (record instanceof DNSKEYRecord key) {
             tags.add(key.getFootprint());
           }

@@ -8,6 +8,7 @@ import dev.mpp.proto.v1.NameServer;
 import dev.mpp.proto.v1.NameServers;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -17,7 +18,6 @@ import org.xbill.DNS.Name;
 import org.xbill.DNS.Rcode;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
-import org.xbill.DNS.TextParseException;
 import org.xbill.DNS.Type;
 
 /**
@@ -51,17 +51,13 @@ public final class ServiceAnswers implements Supplier<NameServers> {
     MppConfig present = config.get();
     List<Server> servers = present.dns().isPresent() ? DnsServers.of(present) : List.of();
     List<String> services = present.services().stream().map(s -> s.name().name()).toList();
-    List<CompletableFuture<NameServer>> asked =
-        servers.stream()
-            .map(
-                s ->
-                    CompletableFuture.supplyAsync(
-                        () -> ask(s, services), Thread::startVirtualThread))
-            .toList();
-    NameServers now =
-        NameServers.newBuilder()
-            .addAllNameServers(asked.stream().map(CompletableFuture::join).toList())
-            .build();
+    List<CompletableFuture<NameServer>> asked = new ArrayList<>();
+    for (Server server : servers) {
+      asked.add(
+          CompletableFuture.supplyAsync(() -> ask(server, services), Thread::startVirtualThread));
+    }
+    List<NameServer> answers = asked.stream().map(CompletableFuture::join).toList();
+    NameServers now = NameServers.newBuilder().addAllNameServers(answers).build();
     newest = now;
     askedAt = System.nanoTime();
     return now;
@@ -87,12 +83,12 @@ public final class ServiceAnswers implements Supplier<NameServers> {
   }
 
   private static NameAnswer.Builder ask(DnsClient client, String service) throws IOException {
-    DnsClient.Answer four = client.ask(DnsClient.question(name(service), Type.A, false));
-    List<Record> found = four.message().getSection(Section.ANSWER);
-    DnsClient.Answer said =
-        found.isEmpty() && four.message().getRcode() == Rcode.NOERROR
-            ? client.ask(DnsClient.question(name(service), Type.AAAA, false))
-            : four;
+    Name name = Name.fromConstantString(service + ".");
+    DnsClient.Answer said = client.ask(DnsClient.question(name, Type.A, false));
+    if (said.message().getSection(Section.ANSWER).isEmpty()
+        && said.message().getRcode() == Rcode.NOERROR) {
+      said = client.ask(DnsClient.question(name, Type.AAAA, false));
+    }
     Message message = said.message();
     List<Record> records =
         message.getSection(Section.ANSWER).stream()
@@ -107,13 +103,5 @@ public final class ServiceAnswers implements Supplier<NameServers> {
     return message.getRcode() == Rcode.NOERROR
         ? answer
         : answer.setProblem(Rcode.string(message.getRcode()));
-  }
-
-  private static Name name(String service) {
-    try {
-      return Name.fromString(service, Name.root);
-    } catch (TextParseException e) {
-      throw new IllegalArgumentException(service + ": " + e.getMessage(), e);
-    }
   }
 }

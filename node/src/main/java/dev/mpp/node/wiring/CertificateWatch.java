@@ -1,8 +1,16 @@
 package dev.mpp.node.wiring;
 
-import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteCommand.Journal;
+import dev.mpp.node.config.HttpsConfig;
+import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.poll.Rounds;
+import dev.mpp.tls.Identity;
+import dev.mpp.tls.ServerCertificate;
 import dev.mpp.tls.SiteTls;
+import dev.mpp.tls.TlsProblem;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -13,8 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks at this site's certificates every few seconds and says, once each, what changed: new ones
- * in use, files that cannot be used, an end that comes near. On one virtual thread of its own.
+ * Opens the certificates that a configuration names. Looks at those of the site every few seconds
+ * and says, once each, what changed: new ones in use, files that cannot be used, an end that comes
+ * near. On one virtual thread of its own.
  */
 public final class CertificateWatch extends Rounds {
   private static final Logger LOG = LoggerFactory.getLogger(CertificateWatch.class);
@@ -24,7 +33,7 @@ public final class CertificateWatch extends Rounds {
 
   private final SiteTls tls;
   private final InstantSource wall;
-  private final Consumer<SiteCommand.Journal> journal;
+  private final Consumer<Journal> journal;
   private final Runnable tick;
   private Instant expires;
   private Optional<String> problem = Optional.empty();
@@ -34,13 +43,57 @@ public final class CertificateWatch extends Rounds {
    * @param tick done each time too
    */
   public CertificateWatch(
-      SiteTls tls, InstantSource wall, Consumer<SiteCommand.Journal> journal, Runnable tick) {
+      SiteTls tls, InstantSource wall, Consumer<Journal> journal, Runnable tick) {
     super(Thread.ofVirtual().name("certificates"));
     this.tls = tls;
     this.wall = wall;
     this.journal = journal;
     this.tick = tick;
     this.expires = tls.expires();
+  }
+
+  /**
+   * Those of the site; empty when the configuration names none.
+   *
+   * @throws IOException with the remedy when they cannot be used
+   */
+  public static Optional<SiteTls> site(MppConfig config) throws IOException {
+    if (config.tls().isEmpty()) {
+      return Optional.empty();
+    }
+    Identity own = Identity.site(config.deployment(), config.site().name());
+    try {
+      return Optional.of(SiteTls.open(config.tls().get(), own, InstantSource.system()));
+    } catch (TlsProblem e) {
+      throw new IOException("tls: " + e.getMessage(), e);
+    }
+  }
+
+  /**
+   * What the port for people from elsewhere shows.
+   *
+   * @return empty when the configuration has no such port
+   * @throws IOException when its files cannot be used
+   */
+  public static Optional<ServerCertificate> web(MppConfig config) throws IOException {
+    if (config.https().isEmpty()) {
+      return Optional.empty();
+    }
+    HttpsConfig https = config.https().get();
+    try {
+      return Optional.of(
+          ServerCertificate.open(https.certificate(), https.key(), InstantSource.system()));
+    } catch (TlsProblem e) {
+      throw new IOException("https: " + e.getMessage(), e);
+    }
+  }
+
+  /** Seconds since 1970 at which they end. */
+  public static void gauge(MeterRegistry registry, SiteTls tls) {
+    Gauge.builder("mpp.certificate.expiry.timestamp", tls, t -> t.expires().getEpochSecond())
+        .description("When the first of this site's certificates expires, in seconds since 1970")
+        .baseUnit("seconds")
+        .register(registry);
   }
 
   @Override
@@ -76,13 +129,13 @@ public final class CertificateWatch extends Rounds {
   }
 
   private static String sentence(Duration left, Instant end) {
+    String remedy = "issue new ones (mpp certs issue) and replace the files";
+    String in = left.toDays() > 0 ? left.toDays() + " days" : left.toHours() + " hours";
     return left.isNegative()
-        ? "this site's certificates expired on "
-            + end
-            + ": no new connection is possible; issue new ones (mpp certs issue) and replace the files"
-        : "this site's certificates expire on %s, in %s: issue new ones (mpp certs issue) and replace the files; no restart is needed"
-            .formatted(
-                end, left.toDays() > 0 ? left.toDays() + " days" : left.toHours() + " hours");
+        ? "this site's certificates expired on %s: no new connection is possible; %s"
+            .formatted(end, remedy)
+        : "this site's certificates expire on %s, in %s: %s; no restart is needed"
+            .formatted(end, in, remedy);
   }
 
   /** What a status screen has to warn of now; empty when all is well. */
@@ -99,7 +152,6 @@ public final class CertificateWatch extends Rounds {
 
   private void say(String text) {
     LOG.warn("{}", text);
-    journal.accept(
-        new SiteCommand.Journal("", "certificate", tls.identity().name(), "", "", 0, text));
+    journal.accept(new Journal("", "certificate", tls.identity().name(), "", "", 0, text));
   }
 }

@@ -6,57 +6,51 @@ import dev.mpp.checkpoints.Password;
 import dev.mpp.checkpoints.Probe;
 import dev.mpp.checkpoints.Probes;
 import dev.mpp.core.reach.CheckpointSpec;
-import dev.mpp.core.reach.Profile;
-import dev.mpp.core.site.CheckpointBoard;
+import dev.mpp.core.reach.Verdict;
 import dev.mpp.node.config.CheckpointsConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ProbeSpecs;
-import dev.mpp.node.config.Secret;
 import dev.mpp.node.mysql.account.LoginPasswords;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
-/** The checkpoints of one site, from the configuration. */
+/**
+ * The checkpoints of one site, from the configuration, and how a target answers now. Safe for any
+ * thread.
+ */
 public final class CheckpointWiring {
+  private static final int AT_ONCE = 8;
+  private static final Duration LONGEST_WAIT = Duration.ofSeconds(2);
+
   private final MppConfig config;
-  private final Probes probes = Probes.platform();
+  private final BiFunction<CheckpointSpec, Optional<Password>, Probe> probes;
+  private final List<CheckpointSpec> specs;
   private final List<CheckpointRunner.Task> tasks;
-  private final CheckpointDesk desk;
+  private final Semaphore places = new Semaphore(AT_ONCE, true);
 
   public CheckpointWiring(MppConfig config) {
+    this(config, Probes.platform()::of);
+  }
+
+  CheckpointWiring(MppConfig config, BiFunction<CheckpointSpec, Optional<Password>, Probe> probes) {
     this.config = config;
-    Optional<CheckpointsConfig> own = config.checkpointsOf(config.site());
-    ProbeSpecs specs =
-        new ProbeSpecs(
-            config.profiles(),
-            own.map(CheckpointsConfig::interval).orElse(Profile.DEFAULT.interval()));
-    this.tasks =
-        own.stream()
-            .flatMap(c -> c.probes().stream())
-            .map(specs::parse)
-            .map(spec -> new CheckpointRunner.Task(spec, probe(spec)))
-            .toList();
-    this.desk =
-        new CheckpointDesk(
-            tasks.stream().map(CheckpointRunner.Task::spec).toList(), specs::parse, this::probe);
+    this.probes = probes;
+    this.specs = ProbeSpecs.of(config, config.site());
+    this.tasks = specs.stream().map(spec -> new CheckpointRunner.Task(spec, probe(spec))).toList();
   }
 
-  /** For operators: what is configured, and a probe on demand. */
-  public CheckpointDesk desk() {
-    return desk;
-  }
-
+  /** Every configured checkpoint of this site, in the order of the file. */
   public List<CheckpointSpec> specs() {
-    return desk.list();
-  }
-
-  public List<CheckpointBoard.Spec> board() {
-    return specs().stream().map(CheckpointBoard.Spec::of).toList();
+    return specs;
   }
 
   public CheckpointRunner start(
@@ -65,22 +59,49 @@ public final class CheckpointWiring {
     return CheckpointRunner.start(tasks, atOnce, pacer, random, consumer);
   }
 
+  /**
+   * Probes once, now, without effect on the counters of a checkpoint. Blocks for at most 2 s and
+   * the timeout of the checkpoint and 1 s.
+   *
+   * <p>The target need not be configured, unless the profile logs in: a password only goes where
+   * the configuration sends it.
+   *
+   * @param text {@code class:method:target:profile}; the class does not matter here
+   * @return what was found; everything wrong with the target is in it
+   * @throws IllegalArgumentException if the text is no checkpoint, with the reason
+   * @throws IllegalStateException if too many tests run already, for 2 s
+   */
+  public Verdict test(String text) throws InterruptedException {
+    CheckpointSpec spec = ProbeSpecs.at(config, config.site()).parse(text);
+    if (spec.profile().mysql().user().isPresent() && !specs.contains(spec)) {
+      throw new IllegalArgumentException(
+          "profile \""
+              + spec.profileName()
+              + "\" logs in with a password, and only to the targets that the configuration names:"
+              + " test one of those, or use a profile without a user");
+    }
+    Probe asked = probe(spec);
+    if (!places.tryAcquire(LONGEST_WAIT.toMillis(), TimeUnit.MILLISECONDS)) {
+      throw new IllegalStateException(
+          "busy: " + AT_ONCE + " tests of checkpoints run already; try again in a moment");
+    }
+    try {
+      return asked.run();
+    } finally {
+      places.release();
+    }
+  }
+
   private Probe probe(CheckpointSpec spec) {
-    return probes.of(
+    return probes.apply(
         spec,
         Optional.ofNullable(config.profiles().get(spec.profileName()))
             .flatMap(CheckpointsConfig.Profile::password)
-            .map(Kept::new));
+            .map(ServiceWiring.KeptPassword::new)
+            .map(kept -> new Logins(LoginPasswords.ofCheckpoint(kept, System::nanoTime))));
   }
 
-  /** A password kept where the configuration says. */
-  private static final class Kept implements Password {
-    private final LoginPasswords passwords;
-
-    Kept(Secret secret) {
-      this.passwords = LoginPasswords.ofCheckpoint(new KeptPassword(secret), System::nanoTime);
-    }
-
+  private record Logins(LoginPasswords passwords) implements Password {
     @Override
     public Optional<String> next(Set<String> sent) throws IOException {
       try {

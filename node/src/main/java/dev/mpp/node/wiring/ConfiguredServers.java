@@ -58,9 +58,6 @@ public final class ConfiguredServers {
    * @param hosts where MPP's nodes connect from, as in account names
    */
   public record Server(NodeAddress address, ServiceConfig service, List<String> hosts) {
-    public Server {
-      hosts = List.copyOf(hosts);
-    }
 
     /** For looking at it: no account is made. */
     public Server(NodeAddress address, ServiceConfig service) {
@@ -218,7 +215,7 @@ public final class ConfiguredServers {
     if (nodes.isEmpty()) {
       return List.copyOf(all.values());
     }
-    List<Server> chosen = new java.util.ArrayList<>();
+    List<Server> chosen = new ArrayList<>();
     for (String text : nodes) {
       Server server;
       try {
@@ -227,14 +224,8 @@ public final class ConfiguredServers {
         throw new Unusable(e.getMessage() + "; write HOST:PORT");
       }
       if (server == null) {
-        throw new Unusable(
-            "%s is no server of %s; its servers: %s"
-                .formatted(
-                    text,
-                    file,
-                    all.keySet().stream()
-                        .map(NodeAddress::toString)
-                        .collect(Collectors.joining(", "))));
+        String its = all.keySet().stream().map(String::valueOf).collect(Collectors.joining(", "));
+        throw new Unusable("%s is no server of %s; its servers: %s".formatted(text, file, its));
       }
       chosen.add(server);
     }

@@ -1,9 +1,7 @@
 package dev.mpp.node.wiring;
 
-import dev.mpp.core.lease.LeaseEntry;
-import dev.mpp.core.model.Reach;
+import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.model.SiteView;
 import dev.mpp.dns.DnsResponderConfig;
 import dev.mpp.dns.answer.ServerCookies;
 import dev.mpp.dns.answer.ServerIdentity;
@@ -14,16 +12,20 @@ import dev.mpp.dns.dnssec.ZoneSigner;
 import dev.mpp.dns.limit.RateLimit;
 import dev.mpp.dns.record.AccessList;
 import dev.mpp.dns.record.DnsName;
-import dev.mpp.dns.record.RrType;
+import dev.mpp.dns.transfer.TransferRule;
+import dev.mpp.dns.transfer.TransferZones;
+import dev.mpp.dns.transfer.TsigKey;
 import dev.mpp.dns.zone.ExtraRecords;
 import dev.mpp.dns.zone.StalePolicy;
 import dev.mpp.dns.zonefile.ZoneFile;
 import dev.mpp.dns.zonefile.ZoneFileException;
 import dev.mpp.node.config.DnsConfig;
 import dev.mpp.node.config.MppConfig;
+import dev.mpp.node.config.Secret;
+import dev.mpp.node.dns.DnsOutbound;
 import dev.mpp.node.dns.DnsTables;
-import dev.mpp.node.ledger.Agreement;
-import dev.mpp.node.loop.NodeLoop;
+import dev.mpp.node.loop.RunningNode;
+import dev.mpp.node.resolve.HostPort;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -34,16 +36,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/** What {@code dns:} means to the responder and to the zone. */
+/** What {@code dns:} means to the responder, to the zone, and to the other name servers. */
 public final class DnsSettings {
   private static final int COOKIE_SECRET = 16;
-
-  /** What the node makes at the names of services, whether it has some at present or not. */
-  private static final Set<Integer> MADE_HERE =
-      Set.of(RrType.A, RrType.AAAA, RrType.SRV, RrType.TXT, RrType.CNAME);
 
   private DnsSettings() {}
 
@@ -60,11 +60,10 @@ public final class DnsSettings {
                 .toList();
     String name = config.site().name() + config.instance().map(i -> "-" + i).orElse("");
     Optional<String> id = dns.limits().identify() ? Optional.of(name) : Optional.empty();
-    DnsResponderConfig responder =
-        DnsResponderConfig.listeningOn(listen)
-            .withCookies(cookies())
-            .withIdentity(new ServerIdentity(id, dns.limits().version()));
-    return responder.withLimit(limit(dns.limits()));
+    return DnsResponderConfig.listeningOn(listen)
+        .withCookies(cookies())
+        .withIdentity(new ServerIdentity(id, dns.limits().version()))
+        .withLimit(limit(dns.limits()));
   }
 
   /** Without a limit everybody is exempt. */
@@ -129,56 +128,9 @@ public final class DnsSettings {
   /** As above, with the signer that the zone has. */
   public static DnsTables verified(MppConfig config, Optional<ZoneSigner> signer)
       throws IOException {
-    DnsTables.Settings settings = tables(config);
-    DnsTables tables = new DnsTables(settings, signer);
-    List<NodeSnapshot.Service> services = new ArrayList<>();
-    for (NodeLoop.ServiceAddresses s : ServiceWiring.addresses(config)) {
-      Optional<SiteId> first = s.sites().stream().map(NodeSnapshot.SiteAddress::site).findFirst();
-      LeaseEntry entry =
-          LeaseEntry.none(s.name())
-              .change()
-              .epoch(1)
-              .holder(first, "trial")
-              .renewal(1)
-              .serving(true)
-              .servedBy(first)
-              .build();
-      services.add(new NodeSnapshot.Service(s.name(), entry, 1, false, 1, "", s.sites()));
-    }
-    for (String name : tables.names(services)) {
-      Optional<String> place = settings.extra().at(name, MADE_HERE);
-      if (place.isPresent()) {
-        throw new IOException(
-            "the DNS zone cannot be served: "
-                + place.get()
-                + ": addresses, SRV, TXT and CNAME of "
-                + name
-                + " are the node's; remove the record");
-      }
-    }
-    SiteView self =
-        new SiteView(
-            config.site(),
-            "",
-            0,
-            false,
-            "",
-            "",
-            Reach.GLOBAL,
-            List.of(),
-            List.of(),
-            List.of(),
-            List.of(),
-            Optional.empty(),
-            Optional.empty(),
-            "",
-            false);
+    DnsTables tables = new DnsTables(tables(config), signer);
     try {
-      NodeSnapshot trial =
-          new NodeSnapshot(
-              0, self, List.of(), services, new Agreement.Health("", "", 0, 0), 0, false, 0);
-      var unusedTable = tables.table(trial);
-      var unusedCopy = tables.copy(trial);
+      tables.trial(config.site(), RunningNode.Settings.addresses(config));
     } catch (IllegalArgumentException e) {
       throw new IOException("the DNS zone cannot be served: " + e.getMessage(), e);
     }
@@ -208,6 +160,77 @@ public final class DnsSettings {
       return ZoneFile.extra("dns.records", dns.records(), dns.zone() + ".");
     } catch (ZoneFileException e) {
       throw new IllegalStateException("read when the configuration was, and now it is wrong", e);
+    }
+  }
+
+  /**
+   * Who may fetch the zone; empty without secondaries.
+   *
+   * @throws IOException if a key cannot be read, or two of one name differ
+   */
+  public static Optional<TransferZones> transfers(DnsConfig dns) throws IOException {
+    if (dns.secondaries().isEmpty()) {
+      return Optional.empty();
+    }
+    DnsConfig.Secondaries secondaries = dns.secondaries().get();
+    List<TransferRule> rules = new ArrayList<>();
+    for (DnsConfig.Secondary s : secondaries.servers()) {
+      Optional<TsigKey> key =
+          s.key().isPresent() ? Optional.of(key(s.key().get())) : Optional.empty();
+      Optional<AccessList> networks =
+          s.networks().isEmpty() ? Optional.empty() : Optional.of(AccessList.of(s.networks()));
+      rules.add(new TransferRule(networks, key));
+    }
+    try {
+      return Optional.of(new TransferZones(rules, List.of(), secondaries.transfers()));
+    } catch (IllegalArgumentException e) {
+      throw new IOException("dns.secondaries: " + e.getMessage(), e);
+    }
+  }
+
+  /**
+   * What is told to others; empty where there is nobody to tell.
+   *
+   * @param tables of the zone at the moment
+   */
+  public static Optional<DnsOutbound> outbound(
+      DnsConfig dns,
+      Supplier<DnsTables> tables,
+      Optional<TransferZones> zones,
+      Supplier<@Nullable NodeSnapshot> snapshot,
+      LongSupplier nanos,
+      Consumer<SiteCommand.Journal> journal) {
+    List<DnsOutbound.Secondary> told = new ArrayList<>();
+    for (DnsConfig.Secondary s : dns.secondaries().map(d -> d.servers()).orElse(List.of())) {
+      Optional<DnsOutbound.KeySource> key = s.key().map(DnsSettings::source);
+      s.notified()
+          .forEach(at -> told.add(new DnsOutbound.Secondary(HostPort.literal(at, 53), key)));
+    }
+    List<DnsOutbound.Push> pushes = new ArrayList<>();
+    for (DnsConfig.Push p : dns.push()) {
+      InetSocketAddress at = HostPort.literal(p.server(), 53);
+      long ttl = p.ttl().toSeconds();
+      DnsOutbound.KeySource key = source(p.key());
+      pushes.add(new DnsOutbound.Push(at, p.zone(), p.service(), p.name(), ttl, p.withdraw(), key));
+    }
+    return zones.isEmpty() && pushes.isEmpty()
+        ? Optional.empty()
+        : Optional.of(new DnsOutbound(tables, zones, told, pushes, snapshot, nanos, journal));
+  }
+
+  /** Read anew each time: a key is needed seldom, and may have been changed. */
+  private static DnsOutbound.KeySource source(Secret secret) {
+    return () -> {
+      secret.forget();
+      return key(secret);
+    };
+  }
+
+  static TsigKey key(Secret secret) throws IOException {
+    try {
+      return TsigKey.parse(secret.reveal());
+    } catch (IllegalArgumentException e) {
+      throw new IOException("the key from " + secret.origin() + ": " + e.getMessage(), e);
     }
   }
 }

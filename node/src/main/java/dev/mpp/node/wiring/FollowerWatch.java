@@ -6,6 +6,7 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.ready.Standby;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
+import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.mysql.admin.Follower;
 import dev.mpp.node.poll.Rounds;
 import dev.mpp.node.snapshot.NodeSnapshot;
@@ -16,9 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
-import java.util.function.LongSupplier;
-import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,50 +30,39 @@ public final class FollowerWatch extends Rounds {
   /** After a look that failed: each is a login. */
   private static final Duration LATER = Duration.ofSeconds(3);
 
-  private record Place(ServiceName service, NodeAddress server) {}
+  private record Place(ServiceName service, NodeAddress server) {
+    Stream<String> alarm(String warning) {
+      return warning.isEmpty()
+          ? Stream.of()
+          : Stream.of(service + ": follower " + server + ": " + warning);
+    }
+  }
 
-  private final Supplier<MppConfig> config;
-  private final Supplier<@Nullable NodeSnapshot> snapshot;
-  private final LongSupplier nanos;
-  private final Consumer<Journal> journal;
+  private final RunningNode node;
   private final Map<Place, Follower> followers = new ConcurrentHashMap<>();
 
-  /**
-   * @param config asked each time, so that a reload adds and removes followers
-   */
-  public FollowerWatch(
-      Supplier<MppConfig> config,
-      Supplier<@Nullable NodeSnapshot> snapshot,
-      LongSupplier nanos,
-      Consumer<Journal> journal) {
+  /** A reload adds and removes followers. */
+  public FollowerWatch(RunningNode node) {
     super(Thread.ofVirtual().name("followers"));
-    this.config = config;
-    this.snapshot = snapshot;
-    this.nanos = nanos;
-    this.journal = journal;
+    this.node = node;
   }
 
   /** For {@code mpp status}: who does not follow, and the remedy. */
   public List<String> alarms() {
     return followers.entrySet().stream()
-        .map(e -> Map.entry(e.getKey(), e.getValue().warning()))
-        .filter(e -> !e.getValue().isEmpty())
-        .map(
-            e ->
-                "%s: follower %s: %s"
-                    .formatted(e.getKey().service(), e.getKey().server(), e.getValue()))
+        .flatMap(e -> e.getKey().alarm(e.getValue().warning()))
         .sorted()
         .toList();
   }
 
   @Override
   protected Duration round() {
-    MppConfig now = config.get();
+    MppConfig now = node.config();
     Set<Place> wanted = new HashSet<>();
     for (ServiceConfig service : now.services()) {
       for (NodeAddress server : service.at(now.site()).map(s -> s.followers()).orElse(List.of())) {
         Place place = new Place(service.name(), server);
-        if (managed(snapshot.get(), place).isPresent()) {
+        if (managed(node.snapshot(), place).isPresent()) {
           wanted.add(place);
           if (!followers.containsKey(place)) {
             begin(service, place);
@@ -103,8 +91,8 @@ public final class FollowerWatch extends Rounds {
             ServiceWiring.manager(service.mysql()),
             service.replication().map(r -> ServiceWiring.replication(r).credentials()),
             (to, why) -> {
-              long epoch = managed(snapshot.get(), place).map(s -> s.entry().epoch()).orElse(0L);
-              journal.accept(
+              long epoch = managed(node.snapshot(), place).map(s -> s.entry().epoch()).orElse(0L);
+              node.journal(
                   new Journal(service.name().name(), "follow", server, "", to, epoch, why, ""));
             });
     followers.put(place, follower);
@@ -123,8 +111,8 @@ public final class FollowerWatch extends Rounds {
 
   /** Whoever paused the service may be working on its servers. */
   private Optional<NodeAddress> active(Place place) {
-    NodeSnapshot now = snapshot.get();
-    long at = nanos.getAsLong();
+    NodeSnapshot now = node.snapshot();
+    long at = node.nanos();
     return now == null
         ? Optional.empty()
         : managed(now, place)

@@ -11,6 +11,7 @@ import dev.mpp.core.pair.Target.Kind;
 import dev.mpp.core.reach.CheckpointMethod;
 import dev.mpp.core.reach.CheckpointSpec;
 import dev.mpp.node.config.MppConfig;
+import dev.mpp.node.config.ProbeSpecs;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.config.SiteConfig;
 import dev.mpp.node.ledger.pair.PairAgreement;
@@ -21,13 +22,13 @@ import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -36,6 +37,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 
 /**
  * What of the peer's site answers from here, all at once. Whatever is in doubt counts as an answer:
@@ -46,12 +48,8 @@ public final class PeerLook implements PairAgreement.Lookout, AutoCloseable {
   private static final long WITHIN_SECONDS = 4;
   private static final Duration FENCE = Duration.ofMillis(500);
 
-  private interface Eye {
-    Answer look() throws InterruptedException;
-  }
-
-  private final Map<Target, Eye> calm = new LinkedHashMap<>();
-  private final Map<Target, Eye> silent = new LinkedHashMap<>();
+  private final Map<Target, Callable<Answer>> calm = new LinkedHashMap<>();
+  private final Map<Target, Callable<Answer>> silent = new LinkedHashMap<>();
   private final BiFunction<ServiceConfig, NodeAddress, MySqlServer> opener;
   private final Map<Target, MySqlServer> servers = new ConcurrentHashMap<>();
   private final ExecutorService threads =
@@ -62,38 +60,31 @@ public final class PeerLook implements PairAgreement.Lookout, AutoCloseable {
    */
   public PeerLook(MppConfig config, BiFunction<ServiceConfig, NodeAddress, MySqlServer> opener) {
     this.opener = opener;
-    SiteConfig peer = PairWiring.peer(config);
+    SiteConfig peer = ServiceWiring.peer(config);
+    SiteConfig.Ports ports = peer.ports();
     for (String address : peer.ways()) {
-      for (int port :
-          List.of(peer.ports().exchange(), peer.ports().ledger(), peer.ports().http())) {
+      for (int port : List.of(ports.exchange(), ports.ledger(), ports.http())) {
         connect(Kind.MPP, Optional.empty(), address, port);
       }
     }
-    PairWiring.specs(config, peer.id()).stream()
+    ProbeSpecs.of(config, peer.id()).stream()
         .filter(s -> s.kind() == dev.mpp.core.model.CheckpointClass.EDGE)
         .forEach(this::edge);
     config.services().forEach(s -> service(s, peer.id()));
   }
 
   public List<Target> targets() {
-    List<Target> all = new ArrayList<>(calm.keySet());
-    all.addAll(silent.keySet());
-    return all;
+    return Stream.concat(calm.keySet().stream(), silent.keySet().stream()).toList();
   }
 
   private void connect(Kind kind, Optional<ServiceName> service, String host, int port) {
-    calm.put(new Target(kind, service, shown(host, port)), () -> knock(host, port));
-  }
-
-  private static String shown(String host, int port) {
-    return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+    String shown = (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+    calm.put(new Target(kind, service, shown), () -> knock(host, port));
   }
 
   /** A wrong answer is an answer, so of a probe over TCP only the connection counts. */
   private void edge(CheckpointSpec spec) {
-    boolean datagrams =
-        spec.method() == CheckpointMethod.DNS || spec.method() == CheckpointMethod.ICMP;
-    if (!datagrams) {
+    if (spec.method() != CheckpointMethod.DNS && spec.method() != CheckpointMethod.ICMP) {
       connect(Kind.EDGE, Optional.empty(), spec.host(), spec.port());
       return;
     }
@@ -157,9 +148,9 @@ public final class PeerLook implements PairAgreement.Lookout, AutoCloseable {
   @Override
   public Map<Target, Answer> look(boolean fence) {
     Map<Target, Future<Answer>> running = new HashMap<>();
-    calm.forEach((t, eye) -> running.put(t, threads.submit(eye::look)));
+    calm.forEach((t, eye) -> running.put(t, threads.submit(eye)));
     if (fence) {
-      silent.forEach((t, eye) -> running.put(t, threads.submit(eye::look)));
+      silent.forEach((t, eye) -> running.put(t, threads.submit(eye)));
     }
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(WITHIN_SECONDS);
     Map<Target, Answer> answers = new HashMap<>();

@@ -1,6 +1,6 @@
 package dev.mpp.node.wiring;
 
-import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteCommand.Journal;
 import dev.mpp.node.http.CounterSource;
 import dev.mpp.tls.Rejections;
 import java.time.Duration;
@@ -9,8 +9,8 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -25,9 +25,9 @@ public final class RejectedAttempts implements Rejections, CounterSource {
   static final String KIND = "rejected";
   private static final String OTHERS = "many others";
 
-  private final Consumer<SiteCommand.Journal> journal;
+  private final Consumer<Journal> journal;
   private final LongSupplier nanos;
-  private final Map<String, AtomicLong> totals = new ConcurrentHashMap<>();
+  private final Map<String, Long> totals = new ConcurrentHashMap<>();
   private final Map<Attempt, Flood> floods = new LinkedHashMap<>();
 
   private record Attempt(String endpoint, String source, String why) {}
@@ -38,29 +38,26 @@ public final class RejectedAttempts implements Rejections, CounterSource {
    * @param journal writes an entry; must not block
    * @param nanos monotonic
    */
-  public RejectedAttempts(Consumer<SiteCommand.Journal> journal, LongSupplier nanos) {
+  public RejectedAttempts(Consumer<Journal> journal, LongSupplier nanos) {
     this.journal = journal;
     this.nanos = nanos;
   }
 
   @Override
   public void rejected(String endpoint, String source, String why) {
-    totals.computeIfAbsent(endpoint, d -> new AtomicLong()).incrementAndGet();
-    List<SiteCommand.Journal> entries = new ArrayList<>();
+    totals.merge(endpoint, 1L, Long::sum);
+    List<Journal> entries;
     synchronized (this) {
-      entries.addAll(ended());
+      entries = ended();
       Attempt attempt = new Attempt(endpoint, source, why);
       if (!floods.containsKey(attempt) && floods.size() >= SOURCES) {
         attempt =
             new Attempt(endpoint, OTHERS, "more than " + SOURCES + " kinds of attempts at a time");
       }
-      Flood known = floods.get(attempt);
-      floods.put(
-          attempt,
-          known == null
-              ? new Flood(nanos.getAsLong(), 0)
-              : new Flood(known.since(), known.more() + 1));
-      if (known == null) {
+      Flood known = floods.putIfAbsent(attempt, new Flood(nanos.getAsLong(), 0));
+      if (known != null) {
+        floods.put(attempt, new Flood(known.since(), known.more() + 1));
+      } else {
         entries.add(entry(attempt, attempt.why()));
       }
     }
@@ -69,36 +66,31 @@ public final class RejectedAttempts implements Rejections, CounterSource {
 
   /** Writes what has become complete; to be called now and then. */
   public void tick() {
-    List<SiteCommand.Journal> entries;
+    List<Journal> entries;
     synchronized (this) {
       entries = ended();
     }
     entries.forEach(journal);
   }
 
-  private List<SiteCommand.Journal> ended() {
+  private List<Journal> ended() {
     long now = nanos.getAsLong();
-    List<SiteCommand.Journal> entries = new ArrayList<>();
-    floods
-        .entrySet()
-        .removeIf(
-            e -> {
-              boolean over = now - e.getValue().since() >= WINDOW.toNanos();
-              if (over && e.getValue().more() > 0) {
-                entries.add(
-                    entry(
-                        e.getKey(),
-                        "%d more within %d s: %s"
-                            .formatted(e.getValue().more(), WINDOW.toSeconds(), e.getKey().why())));
-              }
-              return over;
-            });
+    List<Journal> entries = new ArrayList<>();
+    for (Attempt attempt : List.copyOf(floods.keySet())) {
+      Flood flood = Objects.requireNonNull(floods.get(attempt));
+      if (now - flood.since() >= WINDOW.toNanos()) {
+        floods.remove(attempt);
+        if (flood.more() > 0) {
+          String more = "%d more within %d s: ".formatted(flood.more(), WINDOW.toSeconds());
+          entries.add(entry(attempt, more + attempt.why()));
+        }
+      }
+    }
     return entries;
   }
 
-  private static SiteCommand.Journal entry(Attempt attempt, String text) {
-    return new SiteCommand.Journal(
-        "", KIND, attempt.source(), "", "", 0, attempt.endpoint() + ": " + text);
+  private static Journal entry(Attempt attempt, String text) {
+    return new Journal("", KIND, attempt.source(), "", "", 0, attempt.endpoint() + ": " + text);
   }
 
   @Override
@@ -117,7 +109,7 @@ public final class RejectedAttempts implements Rejections, CounterSource {
     for (String endpoint : List.of("exchange", "ledger", "operator", "twin")) {
       counts.put(Map.of("endpoint", endpoint), 0L);
     }
-    totals.forEach((endpoint, n) -> counts.put(Map.of("endpoint", endpoint), n.get()));
+    totals.forEach((endpoint, n) -> counts.put(Map.of("endpoint", endpoint), n));
     return counts;
   }
 }

@@ -2,6 +2,7 @@ package dev.mpp.node.wiring;
 
 import dev.mpp.checkpoints.CheckpointRunner;
 import dev.mpp.checkpoints.Pacer;
+import dev.mpp.core.reach.CheckpointSpec;
 import dev.mpp.core.reach.Verdict;
 import dev.mpp.node.api.control.Checkpoints;
 import dev.mpp.proto.v1.ListedCheckpoint;
@@ -61,22 +62,20 @@ public final class RunningCheckpoints implements Checkpoints, AutoCloseable {
 
   @Override
   public List<ListedCheckpoint> list() {
-    return wiring.specs().stream()
-        .map(
-            s ->
-                Checkpoints.listed(
-                    s.toString(),
-                    s.method().toString(),
-                    s.profile().timeout(),
-                    s.profile().interval()))
-        .toList();
+    return wiring.specs().stream().map(RunningCheckpoints::listed).toList();
+  }
+
+  private static ListedCheckpoint listed(CheckpointSpec s) {
+    var profile = s.profile();
+    return Checkpoints.listed(
+        s.toString(), s.method().toString(), profile.timeout(), profile.interval());
   }
 
   @Override
   public TestCheckpointReply test(String spec) {
     String text = spec.strip();
     try {
-      Verdict verdict = wiring.desk().test(text);
+      Verdict verdict = wiring.test(text);
       return TestCheckpointReply.newBuilder()
           .setCheckpoint(text)
           .setOk(verdict.ok())

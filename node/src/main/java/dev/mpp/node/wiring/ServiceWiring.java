@@ -1,34 +1,52 @@
 package dev.mpp.node.wiring;
 
 import dev.mpp.core.event.SiteSettings;
+import dev.mpp.core.event.SiteSettings.Twin;
 import dev.mpp.core.explain.FailoverPlan;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.pair.PairConfig;
+import dev.mpp.core.pair.PairTiming;
+import dev.mpp.core.pair.Target;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.reach.CheckpointSpec;
+import dev.mpp.core.reach.ReachRule;
 import dev.mpp.node.config.LeaseConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.MySqlConfig;
+import dev.mpp.node.config.ProbeSpecs;
+import dev.mpp.node.config.Secret;
 import dev.mpp.node.config.ServiceConfig;
-import dev.mpp.node.loop.NodeLoop;
+import dev.mpp.node.config.SiteConfig;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.Encryption;
 import dev.mpp.node.mysql.account.KnownServersFile;
+import dev.mpp.node.mysql.account.PasswordSource;
 import dev.mpp.node.mysql.account.ReplicationAccount;
 import dev.mpp.node.mysql.account.ServerOptions;
-import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.store.NodeRecord;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** From the configuration and the store to what the controller takes. Pure. */
+/**
+ * From the configuration and the store to what the controller takes, and the ledger of a pair.
+ * Pure.
+ */
 public final class ServiceWiring {
   private ServiceWiring() {}
 
@@ -45,6 +63,7 @@ public final class ServiceWiring {
           .ifPresentOrElse(
               here -> services.add(service(s, here.pool())), () -> observed.add(s.name()));
     }
+
     return new SiteSettings(
         config.site(),
         incarnation,
@@ -55,16 +74,15 @@ public final class ServiceWiring {
         members(config),
         services,
         observed,
-        config
-            .twin()
-            .map(
-                other ->
-                    new SiteSettings.Twin(
-                        config.instance().orElseThrow(), other.name(), config.votes())),
-        config.services().stream()
-            .filter(s -> observe || s.observe())
-            .map(ServiceConfig::name)
-            .collect(Collectors.toSet()));
+        config.twin().map(t -> new Twin(config.instance().orElseThrow(), t.name(), config.votes())),
+        names(config, s -> observe || s.observe()));
+  }
+
+  private static Set<ServiceName> names(MppConfig config, Predicate<ServiceConfig> of) {
+    return config.services().stream()
+        .filter(of)
+        .map(ServiceConfig::name)
+        .collect(Collectors.toSet());
   }
 
   /** MPP's own account on the servers of a service. */
@@ -102,9 +120,9 @@ public final class ServiceWiring {
 
   private static Map<SiteId, SiteSettings.Member> members(MppConfig config) {
     Map<SiteId, SiteSettings.Member> members = new LinkedHashMap<>();
-    config
-        .sites()
-        .forEach(s -> members.put(s.id(), new SiteSettings.Member(s.witness(), s.priority())));
+    for (SiteConfig s : config.sites()) {
+      members.put(s.id(), new SiteSettings.Member(s.witness(), s.priority()));
+    }
     return members;
   }
 
@@ -121,17 +139,13 @@ public final class ServiceWiring {
         config.dns().stream().mapToLong(d -> d.ttl().toNanos()).findFirst(),
         service.bound(),
         config.mode() == MppConfig.Mode.PAIR
-            ? config.sites().stream()
-                .mapToLong(s -> PairWiring.timing(config, s.id()).takeover())
-                .max()
+            ? config.sites().stream().mapToLong(s -> timing(config, s.id()).takeover()).max()
             : OptionalLong.empty());
   }
 
   private static SiteSettings.Service service(ServiceConfig s, PoolConfig pool) {
     Map<SiteId, List<NodeAddress>> pools = new LinkedHashMap<>();
-    for (ServiceConfig.ServiceSite site : s.sites()) {
-      pools.put(site.site(), site.servers());
-    }
+    s.sites().forEach(site -> pools.put(site.site(), site.servers()));
     return SiteSettings.Service.of(
         s.name(),
         pool,
@@ -178,19 +192,91 @@ public final class ServiceWiring {
     return fresh;
   }
 
-  private static NodeSnapshot.SiteAddress address(ServiceConfig.ServiceSite p) {
-    List<NodeAddress> pool = p.servers();
-    return p.byServer()
-        ? NodeSnapshot.SiteAddress.ofServers(p.site(), pool)
-        : new NodeSnapshot.SiteAddress(p.site(), p.addresses(), pool);
+  // A pair, or a site alone.
+
+  /** The other site; this one when there is none. */
+  static SiteConfig peer(MppConfig config) {
+    return config.peers().stream().findFirst().orElse(config.self());
   }
 
-  public static List<NodeLoop.ServiceAddresses> addresses(MppConfig config) {
-    return config.services().stream()
-        .map(
-            s ->
-                new NodeLoop.ServiceAddresses(
-                    s.name(), s.sites().stream().map(ServiceWiring::address).toList()))
-        .toList();
+  public static PairConfig pair(MppConfig config, String incarnation, List<Target> targets) {
+    SiteId peer = peer(config).id();
+    Comparator<SiteConfig> preferred =
+        Comparator.comparingInt(SiteConfig::priority).reversed().thenComparing(SiteConfig::id);
+    return new PairConfig(
+        config.site(),
+        peer,
+        incarnation,
+        Collections.min(config.sites(), preferred).id(),
+        names(config, _ -> true),
+        names(config, s -> s.rpo() == ServiceConfig.Rpo.ZERO),
+        targets,
+        timing(config, peer));
+  }
+
+  /**
+   * @param silent the site that the other one would take over from
+   */
+  private static PairTiming timing(MppConfig config, SiteId silent) {
+    long own = detection(config, config.site());
+    return PairTiming.of(timing(config), detection(config, silent), own, glance(config));
+  }
+
+  /** Nanoseconds that the site's slowest checkpoint needs, at worst, to be FAIL. */
+  private static long detection(MppConfig config, SiteId site) {
+    return ProbeSpecs.of(config, site).stream()
+        .map(CheckpointSpec::profile)
+        .map(p -> p.interval().plus(p.timeout()).multipliedBy(p.ladder().fail()).plusSeconds(1))
+        .mapToLong(Duration::toNanos)
+        .reduce(0, Math::max);
+  }
+
+  /** Of each service's fastest checkpoint that shows the reach it demands; the slowest of those. */
+  private static long glance(MppConfig config) {
+    List<CheckpointSpec> own = ProbeSpecs.of(config, config.site());
+    long slowest = 0;
+    for (ServiceConfig s : config.services()) {
+      OptionalLong fastest =
+          own.stream()
+              .filter(c -> ReachRule.of(c.kind()).sufficientFor(s.requireReach()))
+              .map(CheckpointSpec::profile)
+              .map(p -> p.interval().multipliedBy(11).dividedBy(10).plus(p.timeout()))
+              .mapToLong(d -> d.plusMillis(500).toNanos())
+              .min();
+      slowest = Math.max(slowest, fastest.orElse(0));
+    }
+    return slowest;
+  }
+
+  /** A password kept where the configuration says, for logins to servers. */
+  record KeptPassword(Secret secret) implements PasswordSource {
+    @Override
+    public String get() {
+      try {
+        return secret.reveal();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    @Override
+    public List<String> older() {
+      return secret.older();
+    }
+
+    @Override
+    public boolean refused(String password) {
+      return secret.refused(password);
+    }
+
+    @Override
+    public String place() {
+      return secret.origin();
+    }
+
+    @Override
+    public String review() {
+      return secret.review();
+    }
   }
 }

@@ -7,70 +7,57 @@ import dev.mpp.core.ready.ServerTraits;
 import dev.mpp.core.ready.Standby;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
-import dev.mpp.node.snapshot.NodeSnapshot;
-import io.micrometer.core.instrument.Gauge;
+import dev.mpp.node.loop.RunningNode;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.util.HashMap;
-import java.util.HashSet;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongSupplier;
-import java.util.function.Supplier;
-import java.util.function.ToDoubleFunction;
+import org.jspecify.annotations.Nullable;
 
 /** What the servers of every site are like, as this process heard last. Thread-safe. */
 public final class TraitsBoard implements Standby.Known {
   private record Server(SiteId site, ServiceName service, NodeAddress address) {}
 
-  private static final NodeAddress ANY = new NodeAddress("any", NodeAddress.DEFAULT_PORT);
+  private final RunningNode node;
 
-  private record Configured(MppConfig by, Set<Server> servers) {}
+  /** Servers and gauges that it does not have are gone. */
+  private volatile MppConfig known;
 
-  private final Supplier<MppConfig> config;
-  private volatile Configured configured;
-  private volatile Runnable gauges = () -> {};
+  private @Nullable MultiGauge gauges;
   private final Map<Server, ServerTraits> all = new ConcurrentHashMap<>();
   private final AtomicInteger news = new AtomicInteger();
 
-  /**
-   * @param config asked each time
-   */
-  public TraitsBoard(Supplier<MppConfig> config) {
-    this.config = config;
-    this.configured = new Configured(config.get(), servers(config.get()));
+  public TraitsBoard(RunningNode node) {
+    this.node = node;
+    this.known = node.config();
   }
 
-  private static Set<Server> servers(MppConfig config) {
-    Set<Server> configured = new HashSet<>();
-    for (ServiceConfig service : config.services()) {
-      for (ServiceConfig.ServiceSite site : service.sites()) {
-        site.servers().forEach(a -> configured.add(new Server(site.site(), service.name(), a)));
-      }
-    }
-    return configured;
-  }
-
-  private Set<Server> configured() {
-    MppConfig now = config.get();
-    Configured last = configured;
-    if (last.by() != now) {
-      last = new Configured(now, servers(now));
-      configured = last;
-      all.keySet().retainAll(last.servers());
-      gauges.run();
-    }
-    return last.servers();
+  private boolean isConfigured(Server server) {
+    ServiceConfig service = node.settings().services().get(server.service());
+    return service != null && service.serversAt(server.site()).contains(server.address());
   }
 
   /** Takes what is told of a server; one that is not configured here is ignored. */
   public void put(SiteId site, ServerTraits traits) {
+    followConfiguration();
     Server server = new Server(site, traits.service(), traits.address());
-    if (configured().contains(server) && !traits.equals(all.put(server, traits))) {
+    if (isConfigured(server) && !traits.equals(all.put(server, traits))) {
       news.incrementAndGet();
+    }
+  }
+
+  /** Forgets what a reload has taken out. */
+  void followConfiguration() {
+    MppConfig now = node.config();
+    if (known != now) {
+      known = now;
+      all.keySet().removeIf(server -> !isConfigured(server));
+      show();
     }
   }
 
@@ -80,38 +67,34 @@ public final class TraitsBoard implements Standby.Known {
   }
 
   /** How many things each site's servers have otherwise than the ACTIVE one. */
-  public void gauge(MeterRegistry registry, Supplier<NodeSnapshot> snapshot, LongSupplier nanos) {
-    Map<Server, Gauge> shown = new HashMap<>();
-    gauges = () -> gauge(shown, registry, s -> count(s, snapshot.get(), nanos));
-    gauges.run();
+  public synchronized void gauge(MeterRegistry registry) {
+    gauges =
+        MultiGauge.builder("mpp.standby.differences")
+            .description(
+                "What servers of the site have otherwise than the ACTIVE one (mpp ready);"
+                    + " NaN while one was not compared")
+            .register(registry);
+    show();
   }
 
   /** Services come and go with the configuration. */
-  private synchronized void gauge(
-      Map<Server, Gauge> shown, MeterRegistry registry, ToDoubleFunction<Server> count) {
-    Set<Server> sites = new HashSet<>();
-    configured.servers().forEach(s -> sites.add(new Server(s.site(), s.service(), ANY)));
-    shown.entrySet().stream()
-        .filter(e -> !sites.contains(e.getKey()))
-        .forEach(e -> registry.remove(e.getValue()));
-    shown.keySet().retainAll(sites);
-    for (Server site : sites) {
-      shown.computeIfAbsent(
-          site,
-          s ->
-              Gauge.builder("mpp.standby.differences", () -> count.applyAsDouble(s))
-                  .description(
-                      "What servers of the site have otherwise than the ACTIVE one (mpp ready);"
-                          + " NaN while one was not compared")
-                  .tags("service", s.service().name(), "site", s.site().name())
-                  .register(registry));
+  private synchronized void show() {
+    List<MultiGauge.Row<?>> rows = new ArrayList<>();
+    for (ServiceConfig service : known.services()) {
+      for (SiteId site : service.siteIds()) {
+        Tags tags = Tags.of("service", service.name().name(), "site", site.name());
+        rows.add(MultiGauge.Row.of(tags, () -> count(service.name(), site)));
+      }
+    }
+    if (gauges != null) {
+      gauges.register(rows);
     }
   }
 
-  private double count(Server of, NodeSnapshot snapshot, LongSupplier nanos) {
+  private double count(ServiceName service, SiteId site) {
     List<Standby> there =
-        snapshot.standbys(of.service(), nanos.getAsLong(), this).stream()
-            .filter(s -> s.site().equals(of.site()))
+        node.shown().standbys(service, node.nanos(), this).stream()
+            .filter(s -> s.site().equals(site))
             .toList();
     return there.stream().allMatch(Standby::compared)
         ? there.stream().mapToLong(Standby::count).sum()

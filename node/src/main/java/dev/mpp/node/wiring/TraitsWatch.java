@@ -12,6 +12,7 @@ import dev.mpp.core.ready.ServerTraits.Kind;
 import dev.mpp.core.ready.Standby;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
+import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.TraitsReader;
 import dev.mpp.node.poll.Rounds;
@@ -20,13 +21,12 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -69,30 +69,27 @@ public final class TraitsWatch extends Rounds {
     String problem = "";
     @Nullable ServerTraits last;
 
-    Watched(ServiceConfig service, NodeAddress address, Credentials manager, long due) {
+    Watched(ServiceConfig service, NodeAddress address, long due) {
       this.service = service.name();
       this.address = address;
-      this.manager = manager;
-      this.follower =
-          service
-              .replication()
-              .map(r -> ServiceWiring.replication(r).credentials().with(manager.encryption()));
+      this.manager = ServiceWiring.manager(service.mysql());
+      var account = service.replication().map(ServiceWiring::replication);
+      this.follower = account.map(a -> a.credentials().with(manager.encryption()));
       this.due = due;
     }
   }
 
   private final SiteId site;
-  private final Supplier<MppConfig> config;
-  private List<Watched> servers = List.of();
+  private final RunningNode node;
+
+  /** By service and address, in the order of the file. */
+  private Map<String, Watched> servers = Map.of();
 
   /** By which the list was made. */
   private @Nullable MppConfig known;
 
-  private final Supplier<@Nullable NodeSnapshot> snapshot;
-  private final LongSupplier nanos;
   private final TraitsBoard board;
   private final Consumer<ServerTraits> changed;
-  private final Consumer<SiteEvent> post;
 
   /** By service: what was told last of those that this site serves. */
   private final Map<ServiceName, Map<SiteId, String>> strands = new HashMap<>();
@@ -103,44 +100,29 @@ public final class TraitsWatch extends Rounds {
   private long hurry = Long.MIN_VALUE;
 
   /**
-   * @param config asked each time
    * @param board gets what a server is like
    * @param changed gets the same, at first and whenever that changed
-   * @param post gets what this means for planned moves
    */
-  public TraitsWatch(
-      Supplier<MppConfig> config,
-      Supplier<@Nullable NodeSnapshot> snapshot,
-      LongSupplier nanos,
-      TraitsBoard board,
-      Consumer<ServerTraits> changed,
-      Consumer<SiteEvent> post) {
+  public TraitsWatch(RunningNode node, TraitsBoard board, Consumer<ServerTraits> changed) {
     super(Thread.ofPlatform().daemon().name("traits"));
-    this.site = config.get().site();
-    this.config = config;
-    this.snapshot = snapshot;
-    this.nanos = nanos;
+    this.site = node.config().site();
+    this.node = node;
     this.board = board;
     this.changed = changed;
-    this.post = post;
   }
 
   /** Those of the configuration; what is known of one that stays is kept. */
   private void configured() {
-    MppConfig now = config.get();
+    MppConfig now = node.config();
     if (now == known) {
       return;
     }
     known = now;
-    Map<String, Watched> before = new HashMap<>();
-    servers.forEach(w -> before.put(w.service + " " + w.address, w));
-    List<Watched> next = new ArrayList<>();
+    Map<String, Watched> next = new LinkedHashMap<>();
     for (ServiceConfig service : now.services()) {
-      Credentials manager = ServiceWiring.manager(service.mysql());
       for (NodeAddress a : service.serversAt(site)) {
-        next.add(
-            before.getOrDefault(
-                service.name() + " " + a, new Watched(service, a, manager, nanos.getAsLong())));
+        String key = service.name() + " " + a;
+        next.put(key, servers.getOrDefault(key, new Watched(service, a, node.nanos())));
       }
     }
     servers = next;
@@ -148,7 +130,7 @@ public final class TraitsWatch extends Rounds {
 
   @Override
   protected Duration round() {
-    NodeSnapshot now = snapshot.get();
+    NodeSnapshot now = node.snapshot();
     if (now != null) {
       tick(now);
     }
@@ -157,19 +139,19 @@ public final class TraitsWatch extends Rounds {
 
   private void tick(NodeSnapshot now) {
     configured();
-    long at = nanos.getAsLong();
+    long at = node.nanos();
     boolean soon = soon(at);
     Map<String, NodeView> nodes = new HashMap<>();
-    now.local()
-        .pools()
-        .forEach(p -> p.nodes().forEach(n -> nodes.put(p.service() + " " + n.address(), n)));
+    for (var pool : now.local().pools()) {
+      pool.nodes().forEach(n -> nodes.put(pool.service() + " " + n.address(), n));
+    }
     List<Watched> due = new ArrayList<>();
-    for (Watched w : servers) {
-      NodeView node = nodes.get(w.service + " " + w.address);
-      if (node == null || node.req() != 0) {
+    for (Watched w : servers.values()) {
+      NodeView polled = nodes.get(w.service + " " + w.address);
+      if (polled == null || polled.req() != 0) {
         continue; // It does not answer polls.
       }
-      lag(w, node, at);
+      lag(w, polled, at);
       // An expensive one waits for its turn whatever is changed elsewhere.
       if (at - w.due >= 0 || (soon && w.costs * SHARE < EVERY)) {
         w.due = Math.min(w.due, at);
@@ -178,7 +160,7 @@ public final class TraitsWatch extends Rounds {
     }
     strands(now, at);
     for (Watched w : due) {
-      if (closed() || nanos.getAsLong() - at > LONGEST) {
+      if (closed() || node.nanos() - at > LONGEST) {
         return; // The others follow in the next round: the lag is to be seen every few seconds.
       }
       look(w);
@@ -208,7 +190,7 @@ public final class TraitsWatch extends Rounds {
       } else if (newest != compared || !strands.containsKey(s.name())) {
         Map<SiteId, String> next = Standby.strands(now.standbys(s.name(), at, board));
         if (!next.equals(strands.put(s.name(), next))) {
-          post.accept(new SiteEvent.Strands(s.name(), next));
+          node.post(new SiteEvent.Strands(s.name(), next));
         }
       }
     }
@@ -217,27 +199,23 @@ public final class TraitsWatch extends Rounds {
 
   private static void lag(Watched w, NodeView node, long at) {
     if (node.state() == State.STANDBY) {
-      node.facts()
-          .flatMap(ServerFacts::replication)
-          .map(ServerFacts.Replication::lagSeconds)
-          .ifPresent(lag -> lag.ifPresent(seconds -> w.lag.seen(seconds, at)));
+      var replication = node.facts().flatMap(ServerFacts::replication);
+      replication.ifPresent(r -> r.lagSeconds().ifPresent(seconds -> w.lag.seen(seconds, at)));
     }
   }
 
   private void look(Watched w) {
-    long begin = nanos.getAsLong();
+    long begin = node.nanos();
     Optional<ServerTraits> read = read(w);
-    long end = nanos.getAsLong();
+    long end = node.nanos();
     w.costs = end - begin;
     w.due = end + Math.max(Math.max(EVERY, servers.size() * APART), w.costs * SHARE);
-    read.map(t -> t.measured(ServerTraits.LAG, w.lag.most()))
-        .filter(t -> !t.equals(w.last))
-        .ifPresent(
-            t -> {
-              w.last = t;
-              board.put(site, t);
-              changed.accept(t);
-            });
+    ServerTraits traits = read.map(t -> t.measured(ServerTraits.LAG, w.lag.most())).orElse(null);
+    if (traits != null && !traits.equals(w.last)) {
+      w.last = traits;
+      board.put(site, traits);
+      changed.accept(traits);
+    }
   }
 
   private Optional<ServerTraits> read(Watched w) {
@@ -262,13 +240,13 @@ public final class TraitsWatch extends Rounds {
       Map<String, String> there = new TreeMap<>(traits.all().getOrDefault(Kind.ACCOUNT, Map.of()));
       there.keySet().removeIf(name -> !name.startsWith("'" + follower.user() + "'@"));
       String by = follower.password().get() + there;
-      if (!by.equals(w.tried)) {
-        TraitsReader.refuses(w.address, follower, CONNECT)
-            .ifPresent(
-                why -> {
-                  w.refusal = why;
-                  w.tried = by;
-                });
+      Optional<String> why =
+          by.equals(w.tried)
+              ? Optional.empty()
+              : TraitsReader.refuses(w.address, follower, CONNECT);
+      if (why.isPresent()) {
+        w.refusal = why.get();
+        w.tried = by;
       }
     }
     return w.refusal;

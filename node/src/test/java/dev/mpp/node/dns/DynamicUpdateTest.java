@@ -78,7 +78,6 @@ class DynamicUpdateTest {
         () -> key,
         snapshot::get,
         () -> NOW,
-        new Signal(),
         journal::add);
   }
 

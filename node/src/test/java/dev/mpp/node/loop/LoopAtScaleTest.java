@@ -54,7 +54,7 @@ class LoopAtScaleTest {
   private final Recorder shell = new Recorder();
   private final NodeLoop loop =
       new NodeLoop(
-          nodes.controller(time.nanos()), shell, time, List::of, List.of(), true, fatal::set);
+          nodes.controller(time.nanos()), shell, time, Map::of, List.of(), true, fatal::set);
 
   /** Performs nothing but fences, which succeed; notes when the loop came to what. */
   private final class Recorder implements NodeLoop.Shell {

@@ -58,7 +58,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A site with the production controller, loop, pollers, store, operator API and CLI; only the
@@ -103,7 +102,6 @@ public final class PaperSite implements AutoCloseable {
   private final CommandExecutor actuator;
   private final NodeLoop loop;
   private final OperatorServer api;
-  private volatile @Nullable NodeLoop target;
 
   public PaperSite(Path dir) throws Exception {
     this(dir, P, S, Optional.empty());
@@ -139,7 +137,8 @@ public final class PaperSite implements AutoCloseable {
     config =
         ConfigFile.load(Files.writeString(dir.resolve("mpp.yml"), text), Optional.empty()).config();
     store = NodeStore.open(config.dataDir(), new Silent());
-    Consumer<SiteEvent> post = e -> java.util.Objects.requireNonNull(target).post(e);
+    RunningNode node = new RunningNode(config);
+    Consumer<SiteEvent> post = node::post;
     List<PaperServer> all = new ArrayList<>();
     Map<NodeAddress, NodePoller> byAddress = new HashMap<>();
     for (NodeAddress a : pool) {
@@ -180,44 +179,32 @@ public final class PaperSite implements AutoCloseable {
             new Events(post), ServedBefore.by(config.services().getFirst().name(), config.site()));
     actuator =
         new CommandExecutor(
-            config.site(),
+            node,
             ledger,
             Map.copyOf(controlled),
             byAddress,
-            (service, node) -> {
+            (service, server) -> {
               throw new IllegalStateException("no other site has servers");
             },
-            service -> List.of(),
-            new KeptOnDisk(store, time),
-            time::nanos,
-            post);
+            new KeptOnDisk(store, time));
     RoleTimes times = new RoleTimes(time::wallMillis);
     Effects shell =
-        new Effects(
-            store,
-            actuator,
-            pollers,
-            ledger::health,
-            time,
-            view -> {},
-            times::on,
-            twin -> {},
-            end -> {});
+        new Effects(node, store, actuator, view -> {}, times::on, twin -> {}, end -> {});
     loop =
         new NodeLoop(
             controller,
             shell,
             time,
-            () -> ServiceWiring.addresses(config),
-            config.peers().stream().map(p -> new NodeLoop.Member(p.id(), p.witness())).toList(),
+            () -> node.settings().addresses(),
+            config.peers(),
             true,
             e -> violations.add("the loop failed: " + e));
-    target = loop;
+    node.attach(shell, loop);
     loop.start();
     new KeptOnDisk(store, time).restore(config, post);
 
     pollers.forEach(NodePoller::start);
-    shell.attach(loop);
+
     ledger.start();
     OperatorDesk desk =
         new OperatorDesk(

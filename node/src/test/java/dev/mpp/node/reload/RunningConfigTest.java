@@ -56,7 +56,8 @@ final class RunningConfigTest {
     MppConfig runs = in(mode, first);
     for (MppConfig one : Samples.ALL.subList(1, Samples.ALL.size())) {
       MppConfig read = in(one.mode() == first.mode() ? mode : other(mode), one);
-      List<ConfigChange> changes = ConfigChanges.of(runs, RunningConfig.after(runs, read), read);
+      List<ConfigChange> changes =
+          ConfigReload.changes(runs, RunningConfig.after(runs, read), read);
       assertFalse(changes.isEmpty(), () -> "a change that no key shows: " + one);
       changes.forEach(c -> all.merge(c.getKey(), !c.getRestart(), Boolean::logicalAnd));
     }
@@ -86,7 +87,7 @@ final class RunningConfigTest {
     assertTrue(FILE.contains(from), from);
     MppConfig runs = read(FILE);
     MppConfig read = read(FILE.replace(from, to));
-    return ConfigChanges.of(runs, RunningConfig.after(runs, read), read).stream()
+    return ConfigReload.changes(runs, RunningConfig.after(runs, read), read).stream()
         .map(
             c ->
                 (c.getRestart() ? "later " : "now ")

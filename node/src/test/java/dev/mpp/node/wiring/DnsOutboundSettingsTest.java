@@ -98,16 +98,15 @@ final class DnsOutboundSettingsTest {
     assertEquals("[2001:db8::20]:53", second.server());
     assertEquals("db.provider.test", second.name());
     assertTrue(second.withdraw());
-    assertEquals(
-        DnsOutboundSettings.key(first.key()), DnsOutboundSettings.key(second.key()), "one file");
+    assertEquals(DnsSettings.key(first.key()), DnsSettings.key(second.key()), "one file");
 
     DnsTables tables = DnsSettings.verified(config, () -> 0);
     assertEquals(
         Optional.of(new DnsTables.Secondaries(60, 3)), DnsSettings.tables(config).secondaries());
-    var zones = DnsOutboundSettings.transfers(dns);
+    var zones = DnsSettings.transfers(dns);
     assertTrue(zones.isPresent());
     try (var outbound =
-        DnsOutboundSettings.outbound(dns, () -> tables, zones, () -> null, () -> 0, j -> {})
+        DnsSettings.outbound(dns, () -> tables, zones, () -> null, () -> 0, j -> {})
             .orElseThrow()) {
       assertEquals(
           List.of(
@@ -126,11 +125,10 @@ final class DnsOutboundSettingsTest {
   void withoutBothNothingIsTold() throws Exception {
     DnsTables tables = DnsSettings.verified(config(""), () -> 0);
     DnsConfig dns = config("").dns().orElseThrow();
-    assertEquals(Optional.empty(), DnsOutboundSettings.transfers(dns));
+    assertEquals(Optional.empty(), DnsSettings.transfers(dns));
     assertEquals(
         Optional.empty(),
-        DnsOutboundSettings.outbound(
-            dns, () -> tables, Optional.empty(), () -> null, () -> 0, j -> {}));
+        DnsSettings.outbound(dns, () -> tables, Optional.empty(), () -> null, () -> 0, j -> {}));
   }
 
   @ParameterizedTest(name = "{1}")
@@ -171,7 +169,7 @@ final class DnsOutboundSettingsTest {
         config("secondaries: {servers: [{key-file: xfr.key}, {key-file: other.key}]}")
             .dns()
             .orElseThrow();
-    IOException e = assertThrows(IOException.class, () -> DnsOutboundSettings.transfers(dns));
+    IOException e = assertThrows(IOException.class, () -> DnsSettings.transfers(dns));
     assertTrue(String.valueOf(e.getMessage()).contains("two different keys are called xfr."));
   }
 

@@ -352,12 +352,10 @@ final class Block {
           // A name that is wrong was reported where it is given, and not at each reference.
         }
       }
-      default ->
-          unexpected(
-              called,
-              value,
-              "a single value",
-              "write one value, in quotes if it begins with [ or {");
+      default -> {
+        String remedy = "write one value, in quotes if it begins with [ or {";
+        unexpected(called, value, "a single value", remedy);
+      }
     }
     return null;
   }
@@ -394,14 +392,13 @@ final class Block {
   }
 
   private void unexpected(String called, YamlNode value, String wanted, String remedy) {
-    boolean nothing = value instanceof Nothing;
-    file.findings.problem(
-        value.at(),
-        called
-            + (nothing
-                ? " has no value"
-                : " is " + value.kind() + " where " + wanted + " is expected"),
-        nothing ? "give it a value or remove the key" : remedy);
+    if (value instanceof Nothing) {
+      file.findings.problem(
+          value.at(), called + " has no value", "give it a value or remove the key");
+    } else {
+      String what = called + " is " + value.kind() + " where " + wanted + " is expected";
+      file.findings.problem(value.at(), what, remedy);
+    }
   }
 
   /** The words of a command, which has to be there where it is used. */
@@ -427,20 +424,24 @@ final class Block {
 
   /** The block under a key; an empty one where this block stands if the file does not have it. */
   Block block(String key) {
-    return blocks.computeIfAbsent(
-        key,
-        k -> {
-          Key row = row(k);
-          String below = row.form().startsWith("as ") ? row.form().substring(3) : sub(k);
-          Optional<Mapping> mapping = node(k).flatMap(n -> mapping(name(k), n));
-          Block made =
-              new Block(file, below, name(k), mapping.orElse(new Mapping(at(k), List.of())), used);
-          if (row.isRequired() && !written(k)) {
-            missing(k);
-          }
-          made.absent = row.isRequired() && mapping.isEmpty();
-          return made;
-        });
+    return blocks.computeIfAbsent(key, this::readBlock);
+  }
+
+  private Block readBlock(String key) {
+    Key row = row(key);
+    String below = row.form().startsWith("as ") ? row.form().substring(3) : sub(key);
+    Optional<Mapping> mapping = node(key).flatMap(n -> mapping(name(key), n));
+    Block made =
+        new Block(file, below, name(key), mapping.orElse(new Mapping(at(key), List.of())), used);
+    require(key);
+    made.absent = row.isRequired() && mapping.isEmpty();
+    return made;
+  }
+
+  private void require(String key) {
+    if (row(key).isRequired() && !written(key)) {
+      missing(key);
+    }
   }
 
   private String sub(String key) {
@@ -449,22 +450,19 @@ final class Block {
 
   /** The blocks of a list. */
   List<Block> entries(String key) {
-    return entries.computeIfAbsent(
-        key,
-        k -> {
-          Key row = row(k);
-          if (row.isRequired() && !written(k)) {
-            missing(k);
-          }
-          List<YamlNode> items = list(k);
-          List<Block> made = new ArrayList<>();
-          for (int i = 0; i < items.size(); i++) {
-            String called = name(k) + "[" + i + "]";
-            mapping(called, items.get(i))
-                .ifPresent(m -> made.add(new Block(file, sub(k) + "[]", called, m, used)));
-          }
-          return made;
-        });
+    return entries.computeIfAbsent(key, this::readEntries);
+  }
+
+  private List<Block> readEntries(String key) {
+    require(key);
+    List<YamlNode> items = list(key);
+    List<Block> made = new ArrayList<>();
+    for (int i = 0; i < items.size(); i++) {
+      String called = name(key) + "[" + i + "]";
+      mapping(called, items.get(i))
+          .ifPresent(m -> made.add(new Block(file, sub(key) + "[]", called, m, used)));
+    }
+    return made;
   }
 
   /** The blocks whose keys are names that the file gives, by these. */

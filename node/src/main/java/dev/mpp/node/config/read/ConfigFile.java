@@ -15,7 +15,6 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermission;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -29,11 +28,7 @@ public final class ConfigFile {
   private ConfigFile() {}
 
   /** A usable configuration and what is doubtful in it. */
-  public record Loaded(MppConfig config, List<Problem> warnings) {
-    public Loaded {
-      warnings = List.copyOf(warnings);
-    }
-  }
+  public record Loaded(MppConfig config, List<Problem> warnings) {}
 
   /**
    * Reads and checks a configuration file. Asks no network and starts no process.
@@ -72,16 +67,14 @@ public final class ConfigFile {
   private static Optional<String> text(Path file, Findings findings) {
     try (InputStream in = Files.newInputStream(file)) {
       // Whoever writes it decides which servers are opened, and which programs run.
-      if (Forms.exposed(file, PosixFilePermission.GROUP_WRITE, PosixFilePermission.OTHERS_WRITE)) {
+      if (Forms.exposed(file, "----w--w-")) {
         findings.warning(
             Position.START, "others than its owner can write this file", "chmod go-w " + file);
       }
       byte[] octets = in.readNBytes(LARGEST + 1);
       if (octets.length > LARGEST) {
-        findings.problem(
-            Position.START,
-            "the file is larger than " + (LARGEST >> 20) + " MiB",
-            "give the path of a configuration of MPP");
+        String what = "the file is larger than " + (LARGEST >> 20) + " MiB";
+        findings.problem(Position.START, what, "give the path of a configuration of MPP");
         return Optional.empty();
       }
       return Optional.of(
@@ -89,10 +82,8 @@ public final class ConfigFile {
     } catch (CharacterCodingException e) {
       findings.problem(Position.START, "the file is not UTF-8 text", "save it as UTF-8");
     } catch (IOException e) {
-      findings.problem(
-          Position.START,
-          Files.exists(file) ? "the file cannot be read" : "there is no such file",
-          "check the path and its permissions");
+      String what = Files.exists(file) ? "the file cannot be read" : "there is no such file";
+      findings.problem(Position.START, what, "check the path and its permissions");
     }
     return Optional.empty();
   }

@@ -27,7 +27,6 @@ import dev.mpp.node.config.yaml.ConfigException;
 import dev.mpp.node.config.yaml.Suggestion;
 import dev.mpp.tls.TlsFiles;
 import java.io.IOException;
-import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -102,21 +101,15 @@ final class ConfigReader {
         s -> s.find(ServiceName.class, "name").ifPresent(n -> top.file.services.add(n.name())));
     Map<String, CheckpointsConfig.Profile> profiles = profiles();
     https();
-    MppConfig config =
-        top.as(
-                MppConfig.class,
-                Map.of(
-                    "deployment", top.find(String.class, "deployment").orElse(""),
-                    "site", id.orElse(new SiteId("unknown")),
-                    "instance", twin,
-                    "sites", sites,
-                    "services", services.stream().flatMap(s -> service(s).stream()).toList(),
-                    "profiles", profiles,
-                    "checkpoints", checkpoints(profiles),
-                    "dns", dns(),
-                    "messages",
-                        top.as(NotifyConfig.class, Map.of("targets", targets())).orElseThrow()))
-            .orElseThrow();
+    Map<String, Object> made = new HashMap<>(Map.of("instance", twin, "sites", sites));
+    made.put("deployment", top.find(String.class, "deployment").orElse(""));
+    made.put("site", id.orElse(new SiteId("unknown")));
+    made.put("services", services.stream().flatMap(s -> service(s).stream()).toList());
+    made.put("profiles", profiles);
+    made.put("checkpoints", checkpoints(profiles));
+    made.put("dns", dns());
+    made.put("messages", top.as(NotifyConfig.class, Map.of("targets", targets())).orElseThrow());
+    MppConfig config = top.as(MppConfig.class, made).orElseThrow();
     Rules rules = new Rules(config, top);
     rules.judge();
     top.file.findings.refuseIfAny();
@@ -129,18 +122,12 @@ final class ConfigReader {
     List<SiteConfig> sites = new ArrayList<>();
     for (Block site : top.entries("sites")) {
       site.raw("name").filter(n -> !n.isBlank()).forEach(top.file.sites::add);
-      for (RecordComponent c : ConfigKeys.components(SiteConfig.Ports.class)) {
-        site.block("ports").standard(ConfigKeys.name(c), ConfigKeys.value(ports, c));
-      }
+      ConfigKeys.values(ports).forEach(site.block("ports")::standard);
       // The first of two instances votes. A list without any is reported by its rule.
-      Optional<String> first =
-          site.entries("instances").stream()
-              .findFirst()
-              .map(i -> i.find(String.class, "address").orElse("localhost"));
-      site.as(
-              SiteConfig.class,
-              site.has("instances") ? Map.of("address", first.orElse("localhost")) : Map.of())
-          .ifPresent(sites::add);
+      Optional<Block> first = site.entries("instances").stream().findFirst();
+      String address = first.flatMap(i -> i.find(String.class, "address")).orElse("localhost");
+      Map<String, String> made = site.has("instances") ? Map.of("address", address) : Map.of();
+      site.as(SiteConfig.class, made).ifPresent(sites::add);
     }
     return sites;
   }
@@ -249,10 +236,10 @@ final class ConfigReader {
     boolean given = bounded.has("seconds") || bounded.has("transactions");
     RpoBound bound =
         new RpoBound(
-            seconds.map(s -> OptionalLong.of(s * 1_000_000_000L)).orElse(OptionalLong.empty()),
-            transactions
-                .map(t -> OptionalLong.of(t))
-                .orElse(seconds.isEmpty() ? OptionalLong.of(0) : OptionalLong.empty()));
+            seconds.stream().mapToLong(s -> s * 1_000_000_000L).findFirst(),
+            seconds.isPresent() && transactions.isEmpty()
+                ? OptionalLong.empty()
+                : OptionalLong.of(transactions.orElse(0)));
     return Map.of(
         "rpo", ServiceConfig.Rpo.BOUNDED, "bound", given ? Optional.of(bound) : Optional.empty());
   }
@@ -266,13 +253,8 @@ final class ConfigReader {
       at.judge();
       return Optional.empty();
     }
-    return at.as(
-        ServiceConfig.ServiceSite.class,
-        Map.of(
-            "addresses",
-            addresses.contains("servers") ? List.of() : addresses,
-            "pool",
-            pool.get()));
+    List<String> own = addresses.contains("servers") ? List.of() : addresses;
+    return at.as(ServiceConfig.ServiceSite.class, Map.of("addresses", own, "pool", pool.get()));
   }
 
   /** One line, or a block with the same keys. */
@@ -320,17 +302,19 @@ final class ConfigReader {
             .map(probe -> probe.substring(probe.lastIndexOf(':') + 1))
             .collect(Collectors.toSet());
     Map<String, CheckpointsConfig.Profile> profiles = new LinkedHashMap<>();
-    top.block("profiles")
-        .named("<name>")
-        .forEach(
-            (name, block) -> {
-              block.used = used.contains(name);
-              if (block.has("user") && !block.has("password")) {
-                block.missing("password");
-              }
-              block.as(CheckpointsConfig.Profile.class).ifPresent(p -> profiles.put(name, p));
-            });
+    for (var named : top.block("profiles").named("<name>").entrySet()) {
+      Block block = named.getValue();
+      block.used = used.contains(named.getKey());
+      login(block);
+      block.as(CheckpointsConfig.Profile.class).ifPresent(p -> profiles.put(named.getKey(), p));
+    }
     return profiles;
+  }
+
+  private static void login(Block at) {
+    if (at.has("user") && !at.has("password")) {
+      at.missing("password");
+    }
   }
 
   private List<CheckpointsConfig> checkpoints(Map<String, CheckpointsConfig.Profile> profiles) {
@@ -426,20 +410,15 @@ final class ConfigReader {
         String encryption = target.get(String.class, "encryption");
         target.standard(
             "port", encryption.equals("tls") ? 465 : encryption.equals("none") ? 25 : 587);
-        if (target.has("user") && !target.has("password")) {
-          target.missing("password");
-        }
+        login(target);
       }
       Class<? extends Record> type = WAYS.get(kind);
       // What cannot be read is reported, and the rest of the target read all the same.
       Optional<NotifyConfig.Way> way =
           type == null ? Optional.empty() : target.as(type).map(NotifyConfig.Way.class::cast);
       List<String> command = kind.equals("command") ? target.strings("command") : List.of();
-      target
-          .as(
-              NotifyConfig.Target.class,
-              Map.of("way", way.orElseGet(() -> new NotifyConfig.Command(command))))
-          .ifPresent(all::add);
+      Map<String, ?> made = Map.of("way", way.orElseGet(() -> new NotifyConfig.Command(command)));
+      target.as(NotifyConfig.Target.class, made).ifPresent(all::add);
     }
     return all;
   }

@@ -27,16 +27,16 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -378,7 +378,7 @@ final class Forms {
         return false;
       }
       SecretSource.file(path, shape);
-      if (exposed(path, PosixFilePermission.OTHERS_READ, PosixFilePermission.OTHERS_WRITE)) {
+      if (exposed(path, "------rw-")) {
         at.warning(place, "@ names " + path + ", which everybody can read", "chmod 0600 it");
       }
       return true;
@@ -399,11 +399,15 @@ final class Forms {
     }
   }
 
-  /** Whether somebody may do one of these with a file; no where nobody can tell. */
-  static boolean exposed(Path file, PosixFilePermission... to) {
+  /**
+   * Whether somebody may do one of these with a file; no where nobody can tell.
+   *
+   * @param to as {@code ls -l} shows permissions
+   */
+  static boolean exposed(Path file, String to) {
     try {
-      Set<PosixFilePermission> allowed = Files.getPosixFilePermissions(file);
-      return List.of(to).stream().anyMatch(allowed::contains);
+      return !Collections.disjoint(
+          Files.getPosixFilePermissions(file), PosixFilePermissions.fromString(to));
     } catch (UnsupportedOperationException | IOException e) {
       return false; // a file system without POSIX permissions, or gone meanwhile
     }

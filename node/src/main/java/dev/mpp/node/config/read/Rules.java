@@ -13,6 +13,7 @@ import dev.mpp.node.config.MppConfig.Mode;
 import dev.mpp.node.config.MySqlConfig;
 import dev.mpp.node.config.MySqlConfig.MySqlTls;
 import dev.mpp.node.config.NotifyConfig;
+import dev.mpp.node.config.OpenIdConfig;
 import dev.mpp.node.config.ProbeSpecs;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.config.ServiceConfig.Rpo;
@@ -22,11 +23,9 @@ import dev.mpp.node.config.yaml.Addresses;
 import dev.mpp.node.config.yaml.Durations;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermission;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -187,14 +186,10 @@ final class Rules {
     when(config.insecure() && top.has("tls"), top, "insecure");
     Path data = config.dataDir();
     when(Files.exists(data) && !Files.isDirectory(data), top, "data-dir", data);
-    config
-        .https()
-        .flatMap(h -> h.openid())
-        .ifPresent(
-            o -> {
-              boolean none = Stream.of(o.admin(), o.operator(), o.viewer()).allMatch(List::isEmpty);
-              when(none, block(o), "nobody");
-            });
+    for (OpenIdConfig o : config.https().flatMap(h -> h.openid()).stream().toList()) {
+      boolean none = Stream.of(o.admin(), o.operator(), o.viewer()).allMatch(List::isEmpty);
+      when(none, block(o), "nobody");
+    }
     timings();
     mode();
     Block ports = top.block("ports");
@@ -264,34 +259,21 @@ final class Rules {
     boolean witness = written <= 2 && config.sites().stream().anyMatch(SiteConfig::witness);
     when(witness, top, "lonely-witness", one ? "a witness only" : "one site and a witness");
     String makes = word(possible(written));
-    when(
-        written > 0 && !witness && config.mode() != possible(written),
-        top,
-        "mode",
-        word(config.mode()),
-        written,
-        one ? "site" : "sites",
-        one ? "s" : "",
-        makes,
-        config.mode() == Mode.QUORUM ? WITNESS : "write mode: " + makes + ", or remove the key");
+    boolean wrong = written > 0 && !witness && config.mode() != possible(written);
+    String sites = one ? "site" : "sites";
+    String remedy =
+        config.mode() == Mode.QUORUM ? WITNESS : "write mode: " + makes + ", or remove the key";
+    when(wrong, top, "mode", word(config.mode()), written, sites, one ? "s" : "", makes, remedy);
   }
 
   private void ports(Block at, SiteConfig.Ports ports) {
     Map<Object, String> users = new HashMap<>();
-    named(ports)
-        .forEach(
-            (name, port) -> {
-              String other = users.putIfAbsent(port, name);
-              String key = other == null || at.has(name) ? name : other;
-              when(other != null, at, "port", key, String.valueOf(other), name, port);
-            });
-  }
-
-  private static Map<String, Object> named(SiteConfig.Ports ports) {
-    Map<String, Object> named = new LinkedHashMap<>();
-    ConfigKeys.components(SiteConfig.Ports.class)
-        .forEach(c -> named.put(ConfigKeys.name(c), ConfigKeys.value(ports, c)));
-    return named;
+    for (var port : ConfigKeys.values(ports).entrySet()) {
+      String name = port.getKey();
+      String other = users.putIfAbsent(port.getValue(), name);
+      String key = other == null || at.has(name) ? name : other;
+      when(other != null, at, "port", key, String.valueOf(other), name, port.getValue());
+    }
   }
 
   /** Where the processes of a site listen. */
@@ -320,7 +302,7 @@ final class Rules {
       }
       if (site.id().equals(config.site()) && config.https().isPresent()) {
         int https = config.https().get().port();
-        named(site.ports())
+        ConfigKeys.values(site.ports())
             .forEach((name, p) -> when(p.equals(https), top, "port", "https", "https", name, p));
       }
     }
@@ -387,11 +369,9 @@ final class Rules {
     when(verifies && !at.has("authority"), at, "no-authority");
     when(at.has("authority") && !verifies, at, "authority");
     boolean known = at.has("server-public-key-file");
-    when(
-        m.insecureServerKey() && (known || m.tls() == MySqlTls.REQUIRED || verifies),
-        at,
-        "server-key",
-        known ? "\"server-public-key-file\" is given" : "tls is required");
+    String although = known ? "\"server-public-key-file\" is given" : "tls is required";
+    boolean needless = known || m.tls() == MySqlTls.REQUIRED || verifies;
+    when(m.insecureServerKey() && needless, at, "server-key", although);
   }
 
   private void accounts(ServiceConfig s) {
@@ -426,8 +406,8 @@ final class Rules {
       List<String> written = at.strings("addresses");
       when(here.byServer() && written.size() > 1, at, "servers-alone");
       String names =
-          here.pool().nodes().stream()
-              .map(m -> m.address().host())
+          here.servers().stream()
+              .map(NodeAddress::host)
               .filter(h -> Addresses.literal(h).isEmpty())
               .collect(Collectors.joining(", "));
       when(written.contains("servers") && !names.isEmpty(), at, "servers-names", names);
@@ -458,10 +438,9 @@ final class Rules {
   private void ports(Block at, NodeAddress server, SiteConfig site) {
     String host = Addresses.canonical(server.host());
     if (addresses(site).stream().map(Addresses::canonical).anyMatch(host::equals)) {
-      named(site.ports())
+      ConfigKeys.values(site.ports())
           .forEach(
-              (name, port) ->
-                  when(port.equals(server.port()), at, "server-port", server, name, site.id()));
+              (n, p) -> when(p.equals(server.port()), at, "server-port", server, n, site.id()));
     }
   }
 
@@ -483,18 +462,15 @@ final class Rules {
     Duration day = Duration.ofDays(1);
     Optional<Duration> good =
         dns.dnssec().map(d -> d.validity().dividedBy(4)).map(q -> q.compareTo(day) < 0 ? q : day);
-    dns.secondaries()
-        .ifPresent(
-            s -> {
-              Duration most = good.orElse(s.expire());
-              boolean longer = s.expire().compareTo(most) > 0;
-              when(longer, at, "expire", s.expire().toHours(), most.toHours());
-              for (DnsConfig.Secondary one : s.servers()) {
-                Block server = block(one);
-                boolean open = !server.has("networks") && !server.has("key");
-                when(open, server, "secondary", server.name);
-              }
-            });
+    if (dns.secondaries().isPresent()) {
+      Duration expire = dns.secondaries().get().expire();
+      Duration most = good.orElse(expire);
+      when(expire.compareTo(most) > 0, at, "expire", expire.toHours(), most.toHours());
+      for (DnsConfig.Secondary one : dns.secondaries().get().servers()) {
+        Block server = block(one);
+        when(!server.has("networks") && !server.has("key"), server, "secondary", server.name);
+      }
+    }
     Set<String> pushed = new HashSet<>();
     for (DnsConfig.Push p : dns.push()) {
       when(!isWithin(p.name(), p.zone()), block(p), "push-zone", p.zone(), p.name());
@@ -519,14 +495,7 @@ final class Rules {
   }
 
   private void key(Block at, Path key) {
-    boolean exposed =
-        Forms.exposed(
-            key,
-            PosixFilePermission.GROUP_READ,
-            PosixFilePermission.GROUP_WRITE,
-            PosixFilePermission.OTHERS_READ,
-            PosixFilePermission.OTHERS_WRITE);
-    when(exposed, at, "key", key);
+    when(Forms.exposed(key, "---rw-rw-"), at, "key", key);
   }
 
   private boolean probes(SiteId site, String kind) {
@@ -577,9 +546,8 @@ final class Rules {
   /** Where a DNS failure would hurt, and where DNS could send writers to a read-only server. */
   private void doubt(ServiceConfig s, ServiceSite here) {
     Block at = block(here);
-    for (PoolConfig.Member member : here.pool().nodes()) {
-      String name = member.address().host();
-      when(Addresses.literal(name).isEmpty(), at, "server-name", name);
+    for (NodeAddress server : here.servers()) {
+      when(Addresses.literal(server.host()).isEmpty(), at, "server-name", server.host());
     }
     for (String address : here.addresses()) {
       for (ServiceSite other : s.sites()) {
@@ -597,8 +565,7 @@ final class Rules {
   }
 
   private void doubt(CheckpointsConfig c, Function<CheckpointSpec, Optional<String>> obstacle) {
-    ProbeSpecs specs = new ProbeSpecs(config.profiles(), c.interval());
-    List<CheckpointSpec> probes = c.probes().stream().map(specs::parse).toList();
+    List<CheckpointSpec> probes = ProbeSpecs.of(config, c.site());
     // A target that went silent holds its place for the timeout; failing ones get half of them.
     double wanted =
         probes.stream()

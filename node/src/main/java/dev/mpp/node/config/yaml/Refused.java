@@ -18,9 +18,4 @@ public final class Refused extends IllegalArgumentException {
   public String remedy() {
     return remedy;
   }
-
-  @Override
-  public String getMessage() {
-    return String.valueOf(super.getMessage());
-  }
 }

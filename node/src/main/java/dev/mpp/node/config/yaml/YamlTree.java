@@ -27,6 +27,7 @@ import org.yaml.snakeyaml.error.MarkedYAMLException;
  */
 public final class YamlTree {
   private static final YAMLFactory YAML = new YAMLFactory();
+  private static final String EXAMPLE = "start from the example in docs/configuration.md";
 
   private final YAMLParser parser;
   private final Findings findings;
@@ -52,8 +53,7 @@ public final class YamlTree {
   private Optional<Mapping> document() throws IOException {
     JsonToken first = parser.nextToken();
     if (first == null) {
-      findings.problem(
-          Position.START, "the file is empty", "start from the example in docs/configuration.md");
+      findings.problem(Position.START, "the file is empty", EXAMPLE);
       return Optional.empty();
     }
     YamlNode top = node(first);
@@ -64,9 +64,7 @@ public final class YamlTree {
       return Optional.of(mapping);
     }
     findings.problem(
-        top.at(),
-        "the file holds " + top.kind() + " where keys are expected",
-        "start from the example in docs/configuration.md");
+        top.at(), "the file holds " + top.kind() + " where keys are expected", EXAMPLE);
     return Optional.empty();
   }
 
@@ -105,10 +103,8 @@ public final class YamlTree {
       if (before == null) {
         entries.add(new Entry(keyAt, key, value));
       } else {
-        findings.problem(
-            keyAt,
-            "\"" + key + "\" was already given in line " + before.line(),
-            "keep one of the two");
+        String what = "\"" + key + "\" was already given in line " + before.line();
+        findings.problem(keyAt, what, "keep one of the two");
       }
     }
     return new Mapping(at, List.copyOf(entries));

@@ -9,6 +9,7 @@ import dev.mpp.checkpoints.CheckpointRunner;
 import dev.mpp.checkpoints.Pacer;
 import dev.mpp.core.reach.CheckpointSpec;
 import dev.mpp.core.reach.Verdict;
+import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.read.ConfigFile;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -31,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** From the file to the probes, over real sockets. */
-class CheckpointDeskTest {
+class CheckpointWiringTest {
   private static final String FILE =
       """
       deployment: demo
@@ -54,13 +55,17 @@ class CheckpointDeskTest {
   @TempDir Path dir;
 
   private CheckpointWiring wiring(int port) throws Exception {
+    return new CheckpointWiring(config(port));
+  }
+
+  private MppConfig config(int port) throws Exception {
     Path file = Files.writeString(dir.resolve("mpp.yml"), FILE.formatted(port));
-    return new CheckpointWiring(ConfigFile.load(file, Optional.empty()).config());
+    return ConfigFile.load(file, Optional.empty()).config();
   }
 
   @Test
   void theListIsWhatThisSiteProbesWithEverythingFilledIn() throws Exception {
-    List<CheckpointSpec> specs = wiring(7).desk().list();
+    List<CheckpointSpec> specs = wiring(7).specs();
     assertEquals(
         List.of(
             "external:simple:127.0.0.1:7", "edge:dns:127.0.0.1:ns", "internal:mysql:127.0.0.1:db"),
@@ -80,7 +85,7 @@ class CheckpointDeskTest {
   @Test
   void aTestProbesNowWhetherConfiguredOrNot() throws Exception {
     try (ServerSocket target = new ServerSocket(0, 5, InetAddress.getByName("127.0.0.1"))) {
-      CheckpointDesk desk = wiring(target.getLocalPort()).desk();
+      CheckpointWiring desk = wiring(target.getLocalPort());
       String text = "external:simple:127.0.0.1:" + target.getLocalPort();
       assertEquals("connected", desk.test(text).message());
       assertTrue(desk.test(text.replace("external", "internal")).ok());
@@ -100,7 +105,7 @@ class CheckpointDeskTest {
 
   @Test
   void whatIsNoCheckpointIsSaidSo() throws Exception {
-    CheckpointDesk desk = wiring(7).desk();
+    CheckpointWiring desk = wiring(7);
     for (String wrong :
         List.of("", "127.0.0.1", "external:ping:127.0.0.1:7", "external:http:127.0.0.1:db")) {
       assertThrows(IllegalArgumentException.class, () -> desk.test(wrong), wrong);
@@ -126,14 +131,13 @@ class CheckpointDeskTest {
 
   @Test
   void tooManyTestsAtOnceAreRefusedInsteadOfQueued() throws Exception {
-    CheckpointSpec spec = CheckpointSpec.parse("edge:simple:127.0.0.1:7", java.util.Map.of());
+    String any = "edge:simple:127.0.0.1:7";
     CountDownLatch release = new CountDownLatch(1);
     CountDownLatch running = new CountDownLatch(8);
-    CheckpointDesk desk =
-        new CheckpointDesk(
-            List.of(spec),
-            text -> spec,
-            s ->
+    CheckpointWiring desk =
+        new CheckpointWiring(
+            config(7),
+            (spec, password) ->
                 () -> {
                   running.countDown();
                   release.await();
@@ -142,10 +146,10 @@ class CheckpointDeskTest {
     try (ExecutorService pool = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<Verdict>> tests = new ArrayList<>();
       for (int i = 0; i < 8; i++) {
-        tests.add(pool.submit(() -> desk.test("any")));
+        tests.add(pool.submit(() -> desk.test(any)));
       }
       assertTrue(running.await(10, TimeUnit.SECONDS));
-      Future<Verdict> ninth = pool.submit(() -> desk.test("any"));
+      Future<Verdict> ninth = pool.submit(() -> desk.test(any));
       ExecutionException busy =
           assertThrows(ExecutionException.class, () -> ninth.get(10, TimeUnit.SECONDS));
       assertTrue(busy.getCause() instanceof IllegalStateException, "" + busy.getCause());

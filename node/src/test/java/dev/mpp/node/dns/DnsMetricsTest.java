@@ -1,4 +1,4 @@
-package dev.mpp.node.wiring;
+package dev.mpp.node.dns;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;

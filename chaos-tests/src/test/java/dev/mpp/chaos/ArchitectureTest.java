@@ -49,14 +49,14 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 18_780,
+          "core", 18_900,
           "checkpoints", 2_770,
           "dns-responder", 8_300,
-          "node", 56_320,
+          "node", 50_500,
           "deploy", 3_130,
-          "chaos-tests", 20_140,
-          "lab", 1_050,
-          "testkit", 600);
+          "chaos-tests", 17_850,
+          "lab", 820,
+          "testkit", 560);
 
   private static final Pattern NO_CODE =
       Pattern.compile("\\s*(//.*|/\\*(?!M?!).*|\\*.*|#.*|--.*|<!--.*)?");

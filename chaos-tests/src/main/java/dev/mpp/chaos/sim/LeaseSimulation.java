@@ -261,13 +261,19 @@ public final class LeaseSimulation {
   private static List<String> unlisted(SimWorld world) {
     return world.services.stream()
         .filter(s -> world.shape.rpoZero() && world.ledger.entry(s.name).inSync().size() < 2)
-        .filter(s -> world.shape.data() > 1 || !world.ledger.entry(s.name).relayLog().known())
+        .filter(s -> world.shape.data() > 1 || unnamed(world, s))
         .filter(
             s ->
                 s.servers.stream()
                     .allMatch(one -> one.writable() || (one.connected() && one.applierRunning)))
         .map(s -> s.name + ": both sites follow, in sync " + world.ledger.entry(s.name).inSync())
         .toList();
+  }
+
+  /** Of a site that is alone, whose pool has a server that could acknowledge. */
+  private static boolean unnamed(SimWorld world, SimService s) {
+    return !world.ledger.entry(s.name).relayLog().known()
+        && world.sites[0].pool(s.name).stream().filter(n -> !world.isForReports(n)).count() > 1;
   }
 
   /**
@@ -344,7 +350,7 @@ public final class LeaseSimulation {
     for (SimSite site : world.sites) {
       if (site.index != active.site
           && site.has(service)
-          && site.sentence(service).contains("ready to take over")) {
+          && site.sentence(service).contains("ready to take over with")) {
         return true;
       }
     }

@@ -12,6 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class LeaseSimulationTest {
@@ -45,6 +46,16 @@ final class LeaseSimulationTest {
   void norDoMoreWithSeveralServersASite(int sites) throws InterruptedException {
     areSafe(
         new LeaseSimulation.Plan(sites, 1, Broken.NOTHING, true), FROM + WITH_SEVERAL_SERVERS, 8);
+  }
+
+  /**
+   * A forced takeover whose first promotion failed; a failback to a server that left rows out; a
+   * server that was left open, then fenced, then taken out of the pool.
+   */
+  @ParameterizedTest
+  @CsvSource({"2,202431", "2,201784", "3,201505", "2,202417", "1,201226", "1,201498"})
+  void norThoseThatWereMended(int sites, long seed) throws InterruptedException {
+    areSafe(new LeaseSimulation.Plan(sites, 2, Broken.NOTHING, true), seed, 1);
   }
 
   private static void areSafe(int sites, long from, int count) throws InterruptedException {

@@ -66,7 +66,9 @@ public final class Candidates {
       NodeTrack primary = state.track(state.pool().byPriority().getFirst());
       boolean behind =
           !primary.address.equals(active.address())
-              && (!primary.caughtUp || !primary.unable().isEmpty());
+              && (!primary.caughtUp
+                  || !primary.unable().isEmpty()
+                  || !state.evidence.doubts(primary).isEmpty());
       return state.pool().withBehind(behind ? Set.of(primary.address) : Set.of());
     }
     return state.pool().withBehind(afterTheBest(now));

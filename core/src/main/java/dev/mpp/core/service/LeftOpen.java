@@ -146,6 +146,11 @@ public final class LeftOpen {
                 .anyMatch(t -> t != null && t.trouble == null && t.connected()));
   }
 
+  /** Whether the disk may name a former ACTIVE server, which the next process would wait for. */
+  boolean namesAnother() {
+    return guards() && state.hadActive() && !(told && state.active() != null);
+  }
+
   /** Tells the ACTIVE node that it may stay open without this process. */
   public void tell(StepContext turn) {
     // The other nodes of a cluster are open, too, and each would have to be told.
@@ -205,6 +210,7 @@ public final class LeftOpen {
     for (NodeTrack t : state.tracks()) {
       if (!t.fence.isPending()) {
         closed.remove(t.address);
+
       } else if (guards() && !isClosed(t)) {
         pursue(t, turn);
       }

@@ -144,8 +144,14 @@ public final class Openings {
    */
   private String lacks(NodeTrack t, long now) {
     boolean first = state.candidates.first().isPresent();
-    if (state.cluster() || state.tracks().size() == 1 || first || state.lossAccepted(now)) {
+    if (state.cluster() || state.tracks().size() == 1 || first) {
       return "";
+    }
+    if (state.lossAccepted(now)) { // an operator gives up what is gone, not what can be fetched
+      NodeTrack writer = state.entry().writer().map(state::trackOrNull).orElse(null);
+      boolean asked = writer != null && writer.trouble == null && state.evidence.asks(now);
+      boolean near = asked || t.facts().flatMap(state.evidence::donor).isPresent();
+      return near && state.managed() ? EligibilityRule.lacks(state.evidence.lacks(t)) : "";
     }
     String unsent = unsent(t);
     if (!unsent.isEmpty() || !state.service.rpoZero() || state.entry().inSync().isEmpty()) {

@@ -115,6 +115,9 @@ public final class PoolChange {
             Answer.refused(
                 t.address + " may take writes: " + (open ? t.fence.reason() : "it is being opened"),
                 AGAIN));
+      } else if (out && state.leftOpen.namesAnother()) {
+        String what = "after a restart MPP would wait for %s to close itself".formatted(t.address);
+        all.add(Answer.refused(what, "reload again once a server is ACTIVE (mpp status)"));
       } else if (out) {
         Optional.ofNullable(leaves(t, state, next.isPresent(), stay)).ifPresent(all::add);
       }

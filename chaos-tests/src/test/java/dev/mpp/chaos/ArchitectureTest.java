@@ -54,7 +54,7 @@ class ArchitectureTest {
           "dns-responder", 8_300,
           "node", 50_500,
           "deploy", 3_130,
-          "chaos-tests", 17_850,
+          "chaos-tests", 17_880,
           "lab", 820,
           "testkit", 560);
 

@@ -1,5 +1,6 @@
 package dev.mpp.chaos.applications;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mpp.chaos.applications.Applications.Incident;
 import dev.mpp.chaos.applications.Client.Way;
 import dev.mpp.chaos.demo.Demo;
@@ -8,7 +9,10 @@ import dev.mpp.chaos.lab.Lab;
 import dev.mpp.chaos.lab.LabOptions;
 import dev.mpp.chaos.lab.Listed;
 import dev.mpp.chaos.lab.Load;
+import dev.mpp.chaos.lab.Report;
+import dev.mpp.chaos.lab.Run;
 import dev.mpp.chaos.lab.Script;
+import dev.mpp.chaos.lab.Table;
 import dev.mpp.chaos.process.Console;
 import dev.mpp.chaos.process.Folder;
 import dev.mpp.chaos.process.Machine;
@@ -16,7 +20,9 @@ import dev.mpp.chaos.process.Trouble;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -91,7 +97,26 @@ public final class ApplicationsCommand implements Callable<Integer> {
         Case one = new Case(incident.label(), incident.text()).by(incident.injury());
         scripts.add(one.tried(two, _ -> List.of(new Applications(demo, programs, able, incident))));
       }
-      return options.play(demo, scripts);
+      return options.play(demo, scripts, reports -> options.note(table(reports, able)));
     }
+  }
+
+  /** Of the first run of each. */
+  private static String table(List<Report> reports, List<Client> clients) {
+    List<ObjectNode> rows = new ArrayList<>();
+    for (Client client : clients) {
+      rows.add(Table.row("client", client.label()));
+      reports.forEach(
+          r -> rows.getLast().put(r.script(), cell(r.runs().getFirst(), client.label())));
+    }
+    return "Seconds until writes succeed again (failed writes)\n" + Table.text(rows);
+  }
+
+  private static String cell(Run run, String client) {
+    OptionalLong back = run.figure(client);
+    String seconds =
+        back.isEmpty() ? "never" : String.format(Locale.ROOT, "%.1f", back.getAsLong() / 1e3);
+    long failed = run.figure(client + " failed").orElse(0);
+    return run.figures().containsKey(client) ? seconds + " (" + failed + ")" : "-";
   }
 }

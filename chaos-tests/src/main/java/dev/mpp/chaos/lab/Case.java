@@ -51,11 +51,14 @@ public final class Case implements Listed {
   enum Trait {
     /** It may be one loss too many: then every site has to say which server is to be started. */
     TOO_MANY,
-    /** It is the standby's server that fails. */
+    /** With {@link Case#told}: it is the standby's server of which operators must be told. */
     AT_STANDBY,
     /** MPP cannot fence: the old server's dead-man has its budget. */
     DEAD_MAN,
-    /** A server that was stopped by a signal is writable by its flag when it goes on. */
+    /**
+     * Of a frozen ACTIVE server, which is writable by its flag when it goes on: flags are not
+     * judged.
+     */
     STOPPED,
     /** First another member than the ACTIVE's is made the leader. */
     OTHER_LEADER,

@@ -461,6 +461,9 @@ public final class Lab implements Deployment {
   void copyData(Site site, DatabaseServer to) {
     var open = servers().stream().filter(s -> !s.equals(to) && s.writable()).findFirst();
     DatabaseServer from = open.orElseGet(() -> server(peer(site)));
+    if (from.running().isEmpty()) {
+      throw new Trouble("no server runs of which %s could get a copy".formatted(to.address()));
+    }
     console.say("%s gets a copy of the data of %s".formatted(to.address(), from.address()));
     to.kill();
     from.copyTo(to);

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import picocli.CommandLine;
@@ -79,6 +80,11 @@ public final class LabOptions {
 
   /** One after the other, on one deployment: one that does not get whole again ends them all. */
   public int play(Deployment lab, List<? extends Script> scripts) {
+    return play(lab, scripts, _ -> {});
+  }
+
+  /** The same; {@code atLast} gets the reports once they are printed. */
+  public int play(Deployment lab, List<? extends Script> scripts, Consumer<List<Report>> atLast) {
     List<Report> reports = new ArrayList<>();
     for (Script script : scripts) {
       reports.add(run(new Runner(lab, script, seed, false), 0));
@@ -86,7 +92,9 @@ public final class LabOptions {
         break;
       }
     }
-    return print(reports);
+    int status = print(reports);
+    atLast.accept(reports);
+    return status;
   }
 
   /** A run that fails spoils its deployment: the next one begins on another. */

@@ -71,6 +71,9 @@ public final class Soak implements Script, Observer {
   private void weigh(Trial trial, String figure, long bytes) {
     long kb = bytes / 1_024;
     trial.figures.put(figure, OptionalLong.of(kb));
+    if (bytes == 0) {
+      trial.trouble(figure + " could not be measured");
+    }
     if (EVERY.multipliedBy(played).compareTo(SETTLED) <= 0) {
       settled.merge(figure, kb, Math::max);
     } else if (kb > NOISE * settled.getOrDefault(figure, 0L)) {

@@ -76,8 +76,12 @@ abstract class ManagedSitesContract extends LoopbackSites {
   }
 
   private static boolean writable(ServerProcess server) {
+    return says(server, "SELECT " + server.readOnly(), "0");
+  }
+
+  private static boolean says(ServerProcess server, String query, String answer) {
     try {
-      return server.ask("SELECT " + server.readOnly()).equals("0");
+      return server.ask(query).equals(answer);
     } catch (SQLException killed) {
       return false; // a fence ends every session that is not MPP's
     }
@@ -109,7 +113,7 @@ abstract class ManagedSitesContract extends LoopbackSites {
       within(
           CHANGE,
           () -> "a row of " + active.address() + " arrives at " + s.address() + " " + names(),
-          () -> s.ask("SELECT COUNT(*) FROM app.locks WHERE id = " + id).equals("1"));
+          () -> says(s, "SELECT COUNT(*) FROM app.locks WHERE id = " + id, "1"));
     }
   }
 

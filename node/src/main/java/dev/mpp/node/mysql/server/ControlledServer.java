@@ -207,7 +207,7 @@ final class ControlledServer implements MySqlServer {
       if (by == null || !s.promoted() || s.admin.within(ARMING, c -> Rows.any(c, armed))) {
         return;
       }
-      Done again = opening.adopt(by, s.clock.getAsLong() + ARMING.toNanos());
+      Done again = opening.adopt(by, false, s.clock.getAsLong() + ARMING.toNanos());
       log.warn(
           "{}: its dead-man was not armed any more, as after DROP DATABASE mpp: {}",
           address(),
@@ -309,7 +309,7 @@ final class ControlledServer implements MySqlServer {
       }
       case ServerCommand.Adopt a -> {
         long mark = mark();
-        Done d = opening.adopt(a, deadline);
+        Done d = opening.adopt(a, true, deadline);
         unmark(mark, d.ok());
         if (d.ok()) {
           active(a);

@@ -448,17 +448,22 @@ final class ServerOpening {
         : "read_only=0, but the canary is of epoch " + Rows.text(row, "epoch");
   }
 
-  Done adopt(ServerCommand.Adopt a, long deadline) {
+  /**
+   * @param first it is not MPP's yet: a dead-man that may have been armed without an answer is
+   *     disarmed. That of the ACTIVE server stays, as the lock may just have been given up
+   */
+  Done adopt(ServerCommand.Adopt a, boolean first, long deadline) {
     try {
       return Done.unless(
-          refusal(a, deadline), "taken over in epoch " + a.epoch() + ", writable all the while");
+          refusal(a, first, deadline),
+          "taken over in epoch " + a.epoch() + ", writable all the while");
     } catch (LinkException e) {
       return Done.of(false, e.getMessage());
     }
   }
 
   /** The canary first: while the dead-man is not armed nothing that fails can stop a writer. */
-  private String refusal(ServerCommand.Adopt a, long deadline) throws LinkException {
+  private String refusal(ServerCommand.Adopt a, boolean first, long deadline) throws LinkException {
     s.lock.await(deadline);
     if (s.admin.call(deadline, c -> Rows.isSet(c, "read_only"))) {
       return "the server is read-only";
@@ -468,11 +473,11 @@ final class ServerOpening {
     String history = s.admin.call(deadline, c -> KnownGaps.none(s.dialect().executed(c)));
     String problem =
         commit(new Canary(a.service(), a.epoch(), a.site(), history, s.lock.id()), deadline);
-    return problem.isEmpty() ? arm(a, deadline) : problem;
+    return problem.isEmpty() ? arm(a, first, deadline) : problem;
   }
 
   /** In the session that holds the lock: while that lives, the lock is held. */
-  private String arm(ServerCommand.Adopt a, long deadline) throws LinkException {
+  private String arm(ServerCommand.Adopt a, boolean first, long deadline) throws LinkException {
     String before = s.admin.call(deadline, SemiSyncNames::waiting);
     try {
       return s.lock.whileHeld(
@@ -489,7 +494,7 @@ final class ServerOpening {
                 : verdict;
           });
     } catch (LinkException e) {
-      throw new LinkException(e.kind(), e.getMessage() + disarmed(e));
+      throw new LinkException(e.kind(), e.getMessage() + (first ? disarmed(e) : ""));
     }
   }
 

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Does MPP work with these servers? bench/matrix.sh [DIR...]
 # On each: a running pair is adopted; the ACTIVE server is killed, another site takes over, and the lost one comes back;
-# a planned switchover. Prints a table (Markdown); exit status 1 when something failed. Needs Linux and root.
+# a planned switchover. Prints a table (Markdown); exit status 1 when something failed. Times are shown, not judged.
+# Needs Linux and root; logs of what failed are on standard error.
 # DIR has bin/mariadbd or bin/mysqld. Without one: the installed MariaDB; with micromamba on the PATH MySQL 8.0, 8.4 and
 # 9; with debootstrap MariaDB of Debian's stable and unstable. They are kept in ~/.cache/mpp.
 set -euo pipefail
@@ -53,6 +54,8 @@ import json, sys
 for line in open(sys.argv[1]):
     case = json.loads(line) if line.startswith("{") else {}
     if case.get("script", case.get("name")) == sys.argv[2]:
+        if "runs" in case:
+            case["verdict"] = "fail" if any(run["violations"] for run in case["runs"]) else "pass"
         found = case[sys.argv[3]] if sys.argv[3] in case else case["figures"].get(sys.argv[3], {})
         print(found.get("median", "-") if isinstance(found, dict) else found)
 PYTHON
@@ -64,12 +67,16 @@ echo "|---|---|---|---|---|---|"
 for server in "${servers[@]}"; do
   option=()
   [[ -z $server ]] || option=(--server "$server")
-  ./mpp chaos first-day adopt "${option[@]}" --json >"$work/adopt" 2>"$work/adopt.log" || failed=1
-  ./mpp chaos kill-active-mysql switchover "${option[@]}" --json >"$work/cases" 2>"$work/cases.log" || failed=1
+  ./mpp chaos first-day adopt "${option[@]}" --json >"$work/adopt" 2>"$work/adopt.log" || true
+  ./mpp chaos kill-active-mysql switchover "${option[@]}" --json >"$work/cases" 2>"$work/cases.log" || true
   name=$(field "$work/cases" switchover server)
-  echo "| ${name:-$server} | $(field "$work/adopt" adopt verdict) | $(field "$work/cases" kill-active-mysql verdict)" \
-    "| $(field "$work/cases" kill-active-mysql newActiveMs) ms | $(field "$work/cases" switchover verdict)" \
-    "| $(field "$work/cases" switchover pauseMs) ms |"
-  [[ -n $name ]] || tail -n 5 "$work"/*.log >&2
+  row="| ${name:-$server} | $(field "$work/adopt" adopt verdict) | $(field "$work/cases" kill-active-mysql verdict)"
+  row+=" | $(field "$work/cases" kill-active-mysql newActiveMs) ms | $(field "$work/cases" switchover verdict)"
+  row+=" | $(field "$work/cases" switchover pauseMs) ms |"
+  echo "$row"
+  if [[ $row != *"| pass | pass |"*"| pass |"* ]]; then
+    failed=1
+    tail -n 30 "$work"/*.log >&2
+  fi
 done
 exit $failed

@@ -132,10 +132,7 @@ public final class LabMain implements Callable<Integer> {
     List<Case> chosen = Cases.named(names);
     if (dataSites != 2 || chosen.stream().anyMatch(Cases.SERVERS::contains)) {
       boolean fits = dataSites >= 1 && dataSites <= 7 && servers <= 9 && servers * dataSites >= 3;
-      boolean meant =
-          chosen.stream()
-              .allMatch(c -> Cases.SERVERS.contains(c) || (dataSites == 1 && c == Cases.ALONE));
-      if (!(meant || servers == 1) || !fits) {
+      if (!(Cases.SERVERS.containsAll(chosen) || servers == 1) || !fits) {
         throw new Trouble(
             "1 to 7 --data-sites need 3 servers or more; with several at a site only the cases of"
                 + " servers are played",

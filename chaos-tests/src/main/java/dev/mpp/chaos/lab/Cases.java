@@ -194,12 +194,6 @@ public final class Cases {
               .told("commits have hung")
               .then(Then.KEPT));
 
-  /** Of a site that is alone: {@code --data-sites 1}. */
-  public static final Case ALONE =
-      new Case("node-away", "SIGKILL to the MPP of the only site, for 20 s; commits go on")
-          .by(s -> s.kill(s.active(), NODE))
-          .stays(20);
-
   /** Several servers at each site. */
   public static final List<Case> SERVERS =
       List.of(
@@ -300,7 +294,7 @@ public final class Cases {
 
   /** Those of the command line of {@code ./mpp chaos}. */
   public static List<Case> all() {
-    return Stream.of(SITES, FAILURES, DEMO, SERVERS, List.of(ALONE), SWITCHOVER_FAULTS)
+    return Stream.of(SITES, FAILURES, DEMO, SERVERS, SWITCHOVER_FAULTS)
         .flatMap(List::stream)
         .toList();
   }

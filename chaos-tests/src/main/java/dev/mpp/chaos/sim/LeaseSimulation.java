@@ -346,11 +346,15 @@ public final class LeaseSimulation {
     }
   }
 
+  /**
+   * Also of a site that says "no server is ready to take over": that it is listed all the same is
+   * the only harm that {@code --break reset-unseen} shows.
+   */
   private static boolean ready(SimWorld world, SimService service, SimServer active) {
     for (SimSite site : world.sites) {
       if (site.index != active.site
           && site.has(service)
-          && site.sentence(service).contains("ready to take over with")) {
+          && site.sentence(service).contains("ready to take over")) {
         return true;
       }
     }

@@ -22,7 +22,10 @@ public final class Soak implements Script, Observer {
   private static final Duration EVERY = Duration.ofMinutes(3);
   private static final Duration SETTLED = Duration.ofMinutes(30);
 
-  /** Compiled code, and a ledger between two snapshots, differ by so much. */
+  /** The ledger drops its log a segment at a time: 512 KB, and its snapshots. */
+  private static final long SEGMENT_KB = 600;
+
+  /** Compiled code, and what is under way, differ by so much. */
   private static final double NOISE = 1.1;
 
   private static final Pattern LIVE_BYTES = Pattern.compile("Total\\s+\\d+\\s+(\\d+)");
@@ -76,7 +79,7 @@ public final class Soak implements Script, Observer {
     }
     if (EVERY.multipliedBy(played).compareTo(SETTLED) <= 0) {
       settled.merge(figure, kb, Math::max);
-    } else if (kb > NOISE * settled.getOrDefault(figure, 0L)) {
+    } else if (kb > Math.max(SEGMENT_KB, NOISE * settled.getOrDefault(figure, 0L))) {
       trial.trouble("%s: %d, in the first half hour %d".formatted(figure, kb, settled.get(figure)));
     }
   }

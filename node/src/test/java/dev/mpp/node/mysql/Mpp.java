@@ -22,8 +22,10 @@ public final class Mpp {
   /** What a command did. */
   public record Result(int exit, String out, String err) {}
 
-  public Mpp(Path dir, ServerProcess first, ServerProcess second) throws IOException {
+  public Mpp(Path dir, ServerProcess first, ServerProcess second) throws Exception {
     this(dir, "", first.address(), second.address());
+    first.awaitDeadMan();
+    second.awaitDeadMan();
   }
 
   /**

@@ -7,6 +7,7 @@ import dev.mpp.core.lease.LedgerOutcome;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -24,7 +25,9 @@ class ProposalOrderTest {
   /** The claims of many services that start together; each is an entry of its own. */
   @Test
   void aBeatDoesNotWaitForThousandsOfClaims() throws Exception {
-    try (RatisCluster cluster = new RatisCluster(directory, 3, 60_000).startAll(true)) {
+    try (RatisCluster cluster = new RatisCluster(directory, 3, 60_000)) {
+      cluster.propose = Duration.ofSeconds(5); // the order is judged, on a machine however busy
+      cluster.startAll(true);
       SiteId site = cluster.follower();
       cluster.beat(site);
       List<CompletableFuture<LedgerOutcome>> claims =

@@ -111,6 +111,9 @@ public final class RatisCluster implements AutoCloseable {
   /** For how long a renewal keeps other sites out. */
   public Duration lease = Duration.ZERO;
 
+  /** After which a proposal is given up. */
+  public Duration propose = LedgerConfig.Timings.DEFAULT.propose();
+
   /** What the members' configurations say. */
   public Map<ServiceName, Set<SiteId>> pools = Map.of();
 
@@ -150,7 +153,7 @@ public final class RatisCluster implements AutoCloseable {
         new LedgerConfig.Timings(
             c.timings().electionMin(),
             c.timings().electionMax(),
-            c.timings().propose(),
+            propose,
             c.timings().preferLeadership(),
             lease),
         snapshotEvery,

@@ -328,6 +328,18 @@ public abstract class ServerProcess implements AutoCloseable {
     }
   }
 
+  /** MariaDB's data say that the event ran long ago, until it has run here. MySQL notes no run. */
+  public void awaitDeadMan() throws Exception {
+    String late =
+        """
+        SELECT COUNT(*) FROM information_schema.EVENTS
+        WHERE EVENT_NAME = 'dead_man' AND STATUS = 'ENABLED' AND @@event_scheduler = 'ON'
+          AND VERSION() LIKE '%MariaDB%'
+          AND COALESCE(LAST_EXECUTED, LAST_ALTERED) < NOW() - INTERVAL 2 SECOND
+        """;
+    Eventually.within(Duration.ofSeconds(60), "its dead-man runs", () -> ask(late).equals("0"));
+  }
+
   /** SIGSTOP; returns when the kernel shows the process stopped. */
   public void freeze() throws Exception {
     signal("-STOP");

@@ -93,6 +93,7 @@ public final class LeaseSimulation {
     SimWorld world =
         new SimWorld(shape, chance, plan.broken(), telling ? story : null, skipping, decided);
     world.tell("seed " + seed + ": " + shape);
+    world.relaxes = seed % 16 == 6 && siblings && shape.rpoZero() && !shape.pair() && bug == null;
     SimFirstDay.begin(world, seed);
     long begin = world.time.now();
     pass(world, START);
@@ -155,6 +156,9 @@ public final class LeaseSimulation {
         }
         if (reloads && chance.oneIn(3)) {
           orders.reload();
+        }
+        if (world.relaxes) {
+          world.time.after(chance.ms(0, 9_000), orders::relax);
         }
         if (injuries != null && chance.oneIn(3)) {
           injuries.strike();

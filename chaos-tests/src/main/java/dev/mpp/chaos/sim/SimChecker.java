@@ -180,7 +180,9 @@ final class SimChecker {
     if (!shape.rpoZero() && !first && shape.bound().isEmpty()) {
       return;
     }
-    boolean accepted = s.forced == server.site || s.lossy == server.site;
+    boolean relaxed = !first && !sites.get(server.site).file(server.service.name).rpoZero();
+    boolean accepted =
+        s.forced == server.site || s.lossy == server.site || (shape.rpoZero() && relaxed);
     s.forced = -1;
     s.lossy = -1;
     if (shape.bound().isPresent() && !first) {

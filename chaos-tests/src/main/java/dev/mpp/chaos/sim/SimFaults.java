@@ -117,14 +117,16 @@ final class SimFaults {
   }
 
   private void freezeServer() {
-    if (!world.shape.rpoZero() && !world.broken.is(Break.SERVER_FREEZES)) {
-      return; // assumption A9: without semi-synchronous replication nothing stops what it
-      // acknowledges
-    }
     SimServer s = server();
-    told("freeze server", s.address);
-    s.freeze();
+    freeze(s);
     world.time.after(duration(), () -> thaw(s));
+  }
+
+  private void freeze(SimServer s) {
+    if (world.mayHang() || world.broken.is(Break.SERVER_FREEZES)) {
+      told("freeze server", s.address);
+      s.freeze();
+    }
   }
 
   private void thaw(SimServer s) {
@@ -185,8 +187,7 @@ final class SimFaults {
   private void acknowledgerReturns() {
     withActive(
         (active, first) -> {
-          told("freeze who acknowledges, until another one does:", first.address);
-          first.freeze();
+          freeze(first);
           long back = chance.ms(4_000, 14_000);
           world.time.after(back, () -> returns(active, first));
         });
@@ -214,8 +215,7 @@ final class SimFaults {
   private void activeSleeps() {
     withActive(
         (active, acknowledger) -> {
-          told("freeze server", active.address);
-          active.freeze();
+          freeze(active);
           long fenced = 3_500 * MS + world.shape.timing().deadMan();
           world.time.after(fenced + chance.ms(-1_000, 1_000), () -> thaw(active));
         });

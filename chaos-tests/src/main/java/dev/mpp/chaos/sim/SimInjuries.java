@@ -63,8 +63,7 @@ final class SimInjuries {
   }
 
   private void hangDisk(SimServer s) {
-    // Assumption A9: without semi-synchronous replication nothing stops what it confirms later.
-    if (world.shape.rpoZero() && s.answers()) {
+    if (world.mayHang() && s.answers()) {
       told("the disk hangs of", s);
       s.hangDisk(chance.ms(500, world.calm ? 60_000 : 20_000));
     }

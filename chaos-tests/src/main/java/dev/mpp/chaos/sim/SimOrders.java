@@ -5,6 +5,7 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.SiteOrder;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeOverride;
+import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -12,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** What operators order in the middle of it, at random, at any site. */
 final class SimOrders {
@@ -102,21 +104,39 @@ final class SimOrders {
         later.put(other, chance.ms(0, 60_000));
       }
     }
+    ServiceName name = service.name;
+    Consumer<SimSite> follows =
+        other -> other.reload(name, s -> other.with(s, owner.id, owner.pool(name)), true, () -> {});
     owner.reload(
-        service.name,
-        owner.id,
-        () -> pool,
+        name,
+        s -> owner.with(s, owner.id, pool),
+        false,
         () ->
-            later.forEach(
-                (other, delay) ->
-                    world.time.after(
-                        delay,
-                        () ->
-                            other.reload(
-                                service.name,
-                                owner.id,
-                                () -> owner.pool(service.name),
-                                () -> {}))));
+            later.forEach((other, delay) -> world.time.after(delay, () -> follows.accept(other))));
+  }
+
+  /** Of one site, the ACTIVE one more often than others, and for a while. */
+  void relax() {
+    SimService service = world.chance.of(world.services);
+    SimSite site = world.sites[world.chance.below(world.shape.data())];
+    for (SimSite other : world.sites) {
+      site = other.active(service) && world.chance.oneIn(2) ? other : site;
+    }
+    SimSite at = site;
+    rpo(
+        at,
+        service,
+        false,
+        () -> world.time.after(world.chance.ms(0, 20_000), () -> rpo(at, service, true, () -> {})));
+  }
+
+  private void rpo(SimSite site, SimService service, boolean zero, Runnable then) {
+    told("rpo: " + (zero ? "zero" : "availability") + " for " + service.name + " at " + site.id);
+    site.reload(
+        service.name,
+        s -> world.service(s.name(), s.pools(), site.pool(s.name()), zero),
+        true,
+        then);
   }
 
   private void told(String what) {

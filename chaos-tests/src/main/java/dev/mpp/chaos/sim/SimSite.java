@@ -33,7 +33,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -263,18 +263,20 @@ final class SimSite {
    * Its configuration is read anew, or by its next process. One that the controller refuses changes
    * nothing; only servers of its own can be a reason for that.
    *
-   * @param of the site whose pool has other servers
    * @param file what is written there when it is read
+   * @param insists one that was refused is read again
    * @param then called once it is in use
    */
-  void reload(ServiceName service, SiteId of, Supplier<List<NodeAddress>> file, Runnable then) {
+  void reload(
+      ServiceName service,
+      UnaryOperator<SiteSettings.Service> file,
+      boolean insists,
+      Runnable then) {
     List<SimPoller> before = List.copyOf(pollers);
     accepted = false;
     if (alive()) {
       List<SiteSettings.Service> next =
-          services.stream()
-              .map(s -> s.name().equals(service) ? with(s, of, file.get()) : s)
-              .toList();
+          services.stream().map(s -> s.name().equals(service) ? file.apply(s) : s).toList();
       poll(next);
       handle(new SiteEvent.SettingsChanged(settings(next), List.of(), false));
       services = accepted ? next : services;
@@ -282,8 +284,8 @@ final class SimSite {
     if (!accepted) {
       pollers.clear();
       pollers.addAll(before);
-      if (!alive() || !of.equals(id)) {
-        world.time.after(5_000 * MS, () -> reload(service, of, file, then));
+      if (!alive() || insists) {
+        world.time.after(5_000 * MS, () -> reload(service, file, insists, then));
       }
     } else {
       then.run();
@@ -292,11 +294,11 @@ final class SimSite {
 
   /** The servers of its own pool, as it has read them last. */
   List<NodeAddress> pool(ServiceName service) {
-    return services.stream()
-        .filter(s -> s.name().equals(service))
-        .findFirst()
-        .map(s -> Objects.requireNonNull(s.pools().get(id)))
-        .orElseThrow();
+    return Objects.requireNonNull(file(service).pools().get(id));
+  }
+
+  SiteSettings.Service file(ServiceName service) {
+    return services.stream().filter(s -> s.name().equals(service)).findFirst().orElseThrow();
   }
 
   /** That server lets MPP in no more, or again. */
@@ -314,10 +316,10 @@ final class SimSite {
     return pollers.stream().anyMatch(p -> p.address().equals(server));
   }
 
-  private SiteSettings.Service with(SiteSettings.Service s, SiteId of, List<NodeAddress> pool) {
+  SiteSettings.Service with(SiteSettings.Service s, SiteId of, List<NodeAddress> pool) {
     Map<SiteId, List<NodeAddress>> pools = new LinkedHashMap<>(s.pools());
     pools.put(of, pool);
-    return world.service(s.name(), pools, Objects.requireNonNull(pools.get(id)));
+    return world.service(s.name(), pools, Objects.requireNonNull(pools.get(id)), s.rpoZero());
   }
 
   /** Polls exactly the servers of the services. */

@@ -66,6 +66,9 @@ final class SimWorld {
   /** The faults are over: statements succeed, proposals are committed promptly. */
   boolean calm;
 
+  /** Operators have sites go by {@code rpo: availability} for a while. */
+  boolean relaxes;
+
   private long sessions;
 
   /**
@@ -139,7 +142,12 @@ final class SimWorld {
       for (int i = 0; i < shape.data(); i++) {
         bySite
             .get(i)
-            .add(service(service.name, pools, Objects.requireNonNull(pools.get(ids.get(i)))));
+            .add(
+                service(
+                    service.name,
+                    pools,
+                    Objects.requireNonNull(pools.get(ids.get(i))),
+                    shape.rpoZero()));
       }
     }
     return bySite;
@@ -161,6 +169,11 @@ final class SimWorld {
     return nodes;
   }
 
+  /** Assumption A9: unless commits wait, nothing stops what a server confirms when it goes on. */
+  boolean mayHang() {
+    return shape.rpoZero() && !relaxes;
+  }
+
   /** In one schedule of three the third server of a pool is never opened. */
   boolean isForReports(NodeAddress node) {
     return node.host().endsWith(".3") && shape.writeEvery() % 3 == 0;
@@ -170,7 +183,7 @@ final class SimWorld {
    * @param own servers of the site whose settings these are, the PRIMARY first
    */
   SiteSettings.Service service(
-      ServiceName name, Map<SiteId, List<NodeAddress>> pools, List<NodeAddress> own) {
+      ServiceName name, Map<SiteId, List<NodeAddress>> pools, List<NodeAddress> own, boolean zero) {
     List<PoolConfig.Member> nodes = new ArrayList<>();
     for (NodeAddress a : own) {
       NodeType type =
@@ -184,7 +197,7 @@ final class SimWorld {
         PoolConfig.failover("pool", nodes),
         pools,
         draft -> {
-          draft.rpoZero = shape.rpoZero();
+          draft.rpoZero = zero;
           draft.semiSync = shape.rpoZero();
           draft.managed = shape.managed();
           draft.bound = broken.is(Break.NO_BOUND) ? Optional.empty() : shape.bound();

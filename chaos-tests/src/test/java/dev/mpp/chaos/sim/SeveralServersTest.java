@@ -213,7 +213,7 @@ final class SeveralServersTest {
     SimSite site = world.sites[active.site];
     Stream.of(world.sites).filter(s -> s != site).forEach(s -> s.kill(true));
     pass(10_000);
-    site.reload(service.name, site.id, () -> List.of(active.address), () -> {});
+    site.reload(service.name, s -> site.with(s, site.id, List.of(active.address)), false, () -> {});
     assertFalse(site.accepted, this::told);
     assertTrue(told().contains("the ledger is not up to date here"), this::told);
   }
@@ -275,6 +275,46 @@ final class SeveralServersTest {
       within(20_000, () -> writer().isPresent());
       nothingWasLost();
     }
+  }
+
+  /** A site that goes by {@code rpo: zero} still would take over as one that has everything. */
+  @ParameterizedTest
+  @CsvSource({"1,3", "3,1"})
+  void rpoZeroEndsWhileAServerIsAboutToBeListed(int sites, int servers) {
+    serves(sites, servers, 1);
+    world.faults.crash(first);
+    within(5_000, () -> told().contains("DROPPED"));
+    story.clear();
+    world.sites[active.site].applyLag = 3_000 * MS;
+    within(10_000, () -> told().contains("acknowledges every commit"));
+    availability();
+    for (int ms = 0; ms < 12_000; ms++) {
+      pass(1);
+      assertTrue(active.semiSync || listed().isEmpty(), this::told);
+    }
+    assertFalse(active.semiSync, this::told);
+  }
+
+  @Test
+  void commitsStopWaitingThoughMppEndedInTheMiddleOfThat() {
+    serves(1, 3, 1);
+    world.sites[0].applyLag = 500 * MS;
+    availability();
+    within(1_000, () -> listed().isEmpty());
+    world.sites[0].kill(false);
+    pass(500);
+    world.faults.heal();
+    within(10_000, () -> listed().isEmpty() && active.writable() && !active.semiSync);
+  }
+
+  private void availability() {
+    SimSite site = world.sites[active.site];
+    site.reload(
+        service.name,
+        s -> world.service(s.name(), s.pools(), site.pool(s.name()), false),
+        false,
+        () -> {});
+    assertTrue(site.accepted, this::told);
   }
 
   private void bar(SimServer s) {

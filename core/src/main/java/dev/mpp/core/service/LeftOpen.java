@@ -138,7 +138,8 @@ public final class LeftOpen {
 
   /** Whether the ACTIVE server stays open without this process. */
   public boolean told() {
-    boolean spared = state.sync != null && state.several(); // only others can keep it open
+    boolean spared =
+        state.service.acknowledged() && state.several(); // only others can keep it open
     return told
         && (!spared
             || asked.stream()

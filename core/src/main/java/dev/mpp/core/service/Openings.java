@@ -356,9 +356,7 @@ public final class Openings {
 
   private void isActive(NodeTrack t, PoolEvent event, StepContext turn) {
     t.pollsSincePromoted = 0;
-    if (state.sync != null) {
-      state.sync = state.sync.next();
-    }
+    state.sync = state.sync.next();
     state.step(event, turn);
   }
 

@@ -240,7 +240,7 @@ public final class Promotion {
     needed = required.or(() -> confirmed);
     LeaseEntry g = state.entry();
     boolean released = state.lease.afterRelease();
-    if (required.isPresent() && state.sync != null) {
+    if (required.isPresent()) {
       // The server that handed over is told to acknowledge without being called.
       state.sync.calls.unanswered(g.writer().orElse(null), turn.now());
     }
@@ -462,10 +462,9 @@ public final class Promotion {
       semiSync(true, turn);
     }
     state.pollWithin(node(), JOIN_POLL, turn);
-    SyncKeeper sync = state.sync;
     Optional<RelayLog> log =
-        commandId == 0 && sync != null
-            ? partner.flatMap(p -> sync.acknowledges(p, track, turn))
+        commandId == 0
+            ? partner.flatMap(p -> state.sync.acknowledges(p, track, turn))
             : Optional.empty();
     partnerLog = log.orElse(partnerLog);
     if (log.isEmpty() && turn.now() - startedAt >= JOIN_WITHIN) {

@@ -7,14 +7,12 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.Acknowledge;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
-import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.Call;
 import dev.mpp.core.model.State;
 import dev.mpp.core.pool.PoolState;
 import java.util.Optional;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,11 +49,6 @@ public final class Reconciler {
   /** The last call that was obeyed: none is obeyed twice. */
   private @Nullable Call obeyed;
 
-  /** Commits may wait for a server that nobody would replace: {@code rpo} was zero before. */
-  boolean leftWaiting;
-
-  private long delistedAt = LeaseClock.NEVER;
-
   Reconciler(ServiceController state) {
     this.state = state;
   }
@@ -65,10 +58,6 @@ public final class Reconciler {
     Optional<Call> call = state.several() ? state.call(turn) : Optional.empty();
     call.filter(c -> !c.acknowledges() && open(c, turn)).ifPresent(c -> stopReceiver(c, turn));
     call.filter(c -> c.acknowledges() && open(c, turn)).ifPresent(c -> resume(c, turn));
-    NodeTrack writer = state.sync == null ? state.active() : null;
-    if (writer != null) {
-      windDown(writer, turn);
-    }
     if (state.paused() || state.cluster()) {
       return; // whoever paused may be working on it; a cluster replicates by itself
     }
@@ -97,23 +86,6 @@ public final class Reconciler {
   private void alone(NodeTrack t, StepContext turn) {
     if ((state.managed() ? t.receives : t.connected()) && t.pollsSincePromoted >= 2) {
       stop(t, "it is ACTIVE and follows nobody", turn);
-    }
-  }
-
-  /** In the usual order: the ledger lists nobody, then commits stop waiting. */
-  private void windDown(NodeTrack active, StepContext turn) {
-    if (state.entry().relayLog().known()) {
-      leftWaiting = true;
-      if (later(delistedAt, turn)) {
-        delistedAt = turn.now();
-        long unused = SyncKeeper.list(state, Set.of(state.self()), RelayLog.UNKNOWN, turn);
-      }
-    } else if (leftWaiting && active.waits) {
-      if (later(active.semiSyncCommandAt, turn)) {
-        stopWaiting(active, turn);
-      }
-    } else if (active.askedAt >= active.semiSyncCommandAt + RETRY) {
-      leftWaiting = false;
     }
   }
 

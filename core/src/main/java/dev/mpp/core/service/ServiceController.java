@@ -161,8 +161,8 @@ public final class ServiceController {
   /** What promotions may have lost. */
   final LossRecord losses = new LossRecord(this);
 
-  /** Who acknowledges the writes of an ACTIVE server here; null where nobody shall. */
-  @Nullable SyncKeeper sync;
+  /** Who acknowledges the writes of an ACTIVE server here. */
+  SyncKeeper sync;
 
   public final EligibilityRule eligibility = new EligibilityRule(this);
 
@@ -198,7 +198,7 @@ public final class ServiceController {
     this.evidence = new Evidence(this);
     this.candidates = new Candidates(this);
     this.leftOpen = new LeftOpen(this, restored.keepers());
-    this.sync = service.acknowledged() ? new SyncKeeper(this, new Calls(this)) : null;
+    this.sync = new SyncKeeper(this, new Calls(this));
     track();
   }
 
@@ -246,13 +246,6 @@ public final class ServiceController {
     }
     if (!before.equals(List.copyOf(tracks.keySet()))) {
       leftOpen.poolChanged(before, now);
-    }
-    if (sync == null && service.acknowledged()) {
-      sync = new SyncKeeper(this, new Calls(this));
-      sync.inherit(true, now);
-    } else if (sync != null && !service.acknowledged()) {
-      sync = null;
-      replication.leftWaiting = true;
     }
     snapshot.changed();
   }
@@ -369,7 +362,7 @@ public final class ServiceController {
   }
 
   Optional<SiteView.Call> ownCall() {
-    return sync == null ? Optional.empty() : sync.calls.current();
+    return sync.calls.current();
   }
 
   /** Those of a site as they were seen last. */
@@ -567,9 +560,7 @@ public final class ServiceController {
 
   private void changeDone(SiteEvent.ChangeDone e, StepContext turn) {
     openings.changeDone(e, turn);
-    if (sync != null) {
-      sync.changeDone(e, turn.now());
-    }
+    sync.changeDone(e, turn.now());
     succession.changeDone(e, turn);
     unmanage.changeDone(e, turn);
     leftOpen.changeDone(e, turn);
@@ -589,7 +580,7 @@ public final class ServiceController {
     boolean accepted = outcome instanceof LedgerOutcome.Accepted;
     if (own && command instanceof LedgerCommand.SetInSyncSites i) {
       openings.stated(i.origin().sequence(), outcome);
-      if (sync != null && accepted) {
+      if (accepted) {
         sync.stated(i);
       }
     }
@@ -666,9 +657,7 @@ public final class ServiceController {
     role.pursue(succession.mayRelease(turn.now()), turn);
 
     leftOpen.tell(turn);
-    if (sync != null) {
-      sync.pursue(turn);
-    }
+    sync.pursue(turn);
     moves.consider(settled(turn.now()), turn);
     polls.ask(turn);
     replication.pursue(turn);
@@ -695,7 +684,7 @@ public final class ServiceController {
     if (lease.mayAct(now)) {
       long end = lease.validUntil() - config.timing().fenceBudget();
       long calm = rests(now) ? service.pollInterval() : IDLE;
-      return Math.min(end, now + (sync != null && sync.busy ? SYNCING : calm));
+      return Math.min(end, now + (sync.busy ? SYNCING : calm));
     }
     if (lease.holds(now) || lease.claimable(now)) {
       return now + BUSY;

@@ -141,9 +141,7 @@ public final class Succession {
     long now = turn.now();
     boolean role = left.what() != Bequest.What.NOTHING;
     boolean restart = left.what() == Bequest.What.RESTART;
-    if (state.sync != null) {
-      state.sync.inherit(left.what() == Bequest.What.INSTANCE, now);
-    }
+    state.sync.inherit(left.what() == Bequest.What.INSTANCE && state.service.semiSync(), now);
     if (role) {
       state.openings.quietUntil(left.opensUntil());
       // A released role is somebody else's at once; and the servers have to be polled first.
@@ -219,7 +217,7 @@ public final class Succession {
 
   private boolean settled(long now) {
     return state.openings.opening() == null
-        && (state.sync == null || !state.sync.unsettled(now))
+        && !state.sync.unsettled(now)
         && !state.releasing()
         && state.tracks().stream().noneMatch(t -> t.writableInFlight);
   }

@@ -196,7 +196,7 @@ public final class SwitchoverController {
     since = turn.now();
     nextProposal = LeaseClock.NEVER;
     ended = "";
-    if (state.sync != null && !m.by().equals(POLICY)) {
+    if (!m.by().equals(POLICY)) {
       state.sync.calls.forgive();
     }
     enter(SwitchoverPhase.CATCH_UP, m, "ordered by %s: %s".formatted(m.by(), m.reason()), turn);

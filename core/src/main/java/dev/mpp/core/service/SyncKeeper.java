@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * it follows closely  -> the ACTIVE waits for it -> it has all from before -> ledger: it is listed
  * it is lost          -> ledger: nobody is listed -> the ACTIVE stops waiting
+ * nobody shall        -> the same
  * another one can     -> ledger: nobody is listed -> its session at the ACTIVE is ended
  *                     -> the next one is called, while commits wait for 3 s at most -> as above
  * </pre>
@@ -189,7 +190,12 @@ public final class SyncKeeper {
     boolean acts = state.lease.mayAct(turn.now());
     if (acts && active != null && !active.fence.isPending()) {
       if (active.pollsSincePromoted >= 1 && active.facts().isPresent()) {
-        keep(active, active.facts().get(), turn);
+        polls = active.pollsSincePromoted;
+        if (state.service.acknowledged()) {
+          keep(active, active.known(), turn);
+        } else {
+          windDown(active, turn);
+        }
         active.semiSyncCommandAt = Math.max(active.semiSyncCommandAt, commandedAt);
       }
     } else if (acts && state.pool().allowed() && !state.paused() && state.evidence.silent()) {
@@ -238,9 +244,29 @@ public final class SyncKeeper {
     }
   }
 
+  /**
+   * Nobody would replace who acknowledges. Commits that wait without a time-out do so since {@code
+   * rpo} was zero, under this process or one before it.
+   */
+  private void windDown(NodeTrack active, StepContext turn) {
+    ServerFacts.SemiSync is = active.known().semiSync();
+    String why = "no server has to acknowledge any more";
+    calls.withdraw();
+    waitingFor = null;
+    vacantSince = LeaseClock.NEVER;
+    busy = maybeListed();
+    boolean ours =
+        state.service.semiSync() && (state.managed() || state.service.pools().size() == 1);
+    if (maybeListed()) {
+      delist(why, turn);
+    } else if (is.sourceEnabled() && is.loose().isEmpty() && ours && polls >= trustFrom) {
+      state.journal(turn, "in-sync", active.address, "", "commits stop waiting: " + why);
+      stopWaiting(active.address, why, turn);
+    }
+  }
+
   private Look look(NodeTrack active, ServerFacts facts, StepContext turn) {
     long now = turn.now();
-    polls = active.pollsSincePromoted;
     boolean several = state.several();
     boolean waiting = facts.semiSync().sourceEnabled();
     if (!several) {
@@ -587,17 +613,13 @@ public final class SyncKeeper {
     }
   }
 
+  /** Returns the sequence of the proposal. */
   private long propose(Set<SiteId> sites, RelayLog by, String why, StepContext turn) {
     if (!why.equals(said)) {
       said = why;
       state.journal(turn, "in-sync", self, entry().inSync(), sites, why);
     }
-    return list(state, sites, by, turn);
-  }
-
-  /** Returns the sequence of the proposal. */
-  static long list(ServiceController state, Set<SiteId> sites, RelayLog by, StepContext turn) {
-    long epoch = state.entry().epoch();
+    long epoch = entry().epoch();
     return turn.propose(
         origin -> new LedgerCommand.SetInSyncSites(origin, state.name(), epoch, sites, by));
   }

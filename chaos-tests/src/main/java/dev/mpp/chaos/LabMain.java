@@ -76,7 +76,8 @@ public final class LabMain implements Callable<Integer> {
 
   @Option(
       names = "--data-sites",
-      description = "sites with servers, 1 to 7; any case with --servers 1 (default: 2)")
+      description =
+          "sites with servers, 1 to 7 (default: 2); any case with --servers 1; one site has none to take over in site-dark and slow-line")
   private int dataSites = 2;
 
   @Option(

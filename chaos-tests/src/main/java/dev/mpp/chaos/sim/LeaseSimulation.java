@@ -270,6 +270,14 @@ public final class LeaseSimulation {
             s ->
                 s.servers.stream()
                     .allMatch(one -> one.writable() || (one.connected() && one.applierRunning)))
+        // Assumption A14, of a server that was taken out of its pool.
+        .filter(
+            s ->
+                s.servers.stream()
+                    .allMatch(
+                        one ->
+                            world.sites[one.site].polls(one.address)
+                                || s.servers.stream().noneMatch(one::countedBy)))
         .map(s -> s.name + ": both sites follow, in sync " + world.ledger.entry(s.name).inSync())
         .toList();
   }
@@ -350,15 +358,11 @@ public final class LeaseSimulation {
     }
   }
 
-  /**
-   * Also of a site that says "no server is ready to take over": that it is listed all the same is
-   * the only harm that {@code --break reset-unseen} shows.
-   */
   private static boolean ready(SimWorld world, SimService service, SimServer active) {
     for (SimSite site : world.sites) {
       if (site.index != active.site
           && site.has(service)
-          && site.sentence(service).contains("ready to take over")) {
+          && site.sentence(service).contains("ready to take over with")) {
         return true;
       }
     }

@@ -180,7 +180,7 @@ final class SimChecker {
     if (!shape.rpoZero() && !first && shape.bound().isEmpty()) {
       return;
     }
-    boolean relaxed = !first && !sites.get(server.site).file(server.service.name).rpoZero();
+    boolean relaxed = !first && sites.get(server.site).relaxed(server.service.name);
     boolean accepted =
         s.forced == server.site || s.lossy == server.site || (shape.rpoZero() && relaxed);
     s.forced = -1;

@@ -117,13 +117,19 @@ final class SimFaults {
   }
 
   private void freezeServer() {
-    SimServer s = server();
-    freeze(s);
-    world.time.after(duration(), () -> thaw(s));
+    if (freezes()) {
+      SimServer s = server();
+      freeze(s);
+      world.time.after(duration(), () -> thaw(s));
+    }
+  }
+
+  private boolean freezes() {
+    return world.mayHang() || world.broken.is(Break.SERVER_FREEZES);
   }
 
   private void freeze(SimServer s) {
-    if (world.mayHang() || world.broken.is(Break.SERVER_FREEZES)) {
+    if (freezes()) {
       told("freeze server", s.address);
       s.freeze();
     }

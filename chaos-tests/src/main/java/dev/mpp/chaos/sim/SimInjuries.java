@@ -27,6 +27,9 @@ final class SimInjuries {
   /** Few kinds in one run: a rare one strikes often enough to meet what it takes. */
   private final List<Consumer<SimServer>> kinds;
 
+  /** Nobody repairs the last injury. */
+  private boolean unattended;
+
   SimInjuries(SimWorld world, Chance own) {
     this.world = world;
     this.chance = world.chance;
@@ -170,6 +173,7 @@ final class SimInjuries {
    * @return whether whom the ledger lists then has all that it takes to take over
    */
   boolean last(SimServer active) {
+    unattended = true;
     List<SimServer> others = active.service.servers.stream().filter(s -> s != active).toList();
     switch (chance.below(8)) {
       case 0 -> others.forEach(this::delay);
@@ -238,6 +242,9 @@ final class SimInjuries {
    * latter again while status says that rows are missing.
    */
   void repair(SimService service) {
+    if (unattended) {
+      return;
+    }
     Optional<SimServer> active = active(service);
     for (SimServer s : service.servers) {
       s.delay(false);

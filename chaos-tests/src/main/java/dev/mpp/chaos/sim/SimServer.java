@@ -388,10 +388,14 @@ final class SimServer {
     }
     long last = log.lastSequence();
     acknowledge(semiSync ? acked : log.total());
-    log.reset();
-    // With the bug the numbers have grown again before anybody looks.
-    long first = world.broken.is(Break.RESET_UNSEEN) ? Math.max(1, last - 3) : 1;
-    stint = new Stint(world.nextStint(), id, first);
+    if (world.broken.is(Break.RESET_UNSEEN)) { // it shows the same as before when somebody looks
+      stint = new Stint(world.nextStint(), id, last);
+      log.add(stint, 1);
+      applied = log.total();
+    } else {
+      log.reset();
+      stint = new Stint(world.nextStint(), id, 1);
+    }
     for (SimServer s : service.servers) {
       s.numbersTwice |= s != this;
       s.connect();

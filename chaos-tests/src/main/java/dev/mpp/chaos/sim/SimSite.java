@@ -112,6 +112,7 @@ final class SimSite {
   private boolean viewChanged;
   private long lastView;
   private long frozenAt;
+  private long relaxedAt = Long.MIN_VALUE;
   private final boolean[] linkTold;
   private @Nullable LedgerState fork;
 
@@ -279,6 +280,7 @@ final class SimSite {
           services.stream().map(s -> s.name().equals(service) ? file.apply(s) : s).toList();
       poll(next);
       handle(new SiteEvent.SettingsChanged(settings(next), List.of(), false));
+      relaxedAt = file(service).rpoZero() ? relaxedAt : world.time.now();
       services = accepted ? next : services;
     }
     if (!accepted) {
@@ -295,6 +297,11 @@ final class SimSite {
   /** The servers of its own pool, as it has read them last. */
   List<NodeAddress> pool(ServiceName service) {
     return Objects.requireNonNull(file(service).pools().get(id));
+  }
+
+  /** Whether it goes by {@code rpo: availability}, or may have when it chose a server. */
+  boolean relaxed(ServiceName service) {
+    return !file(service).rpoZero() || relaxedAt > world.time.now() - 15_000 * MS;
   }
 
   SiteSettings.Service file(ServiceName service) {

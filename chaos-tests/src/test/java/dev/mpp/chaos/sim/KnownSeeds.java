@@ -37,7 +37,7 @@ public final class KnownSeeds {
       case SERVER_FREEZES -> LongStream.of(29);
       case REUSED_GTIDS -> LongStream.of(531);
       case SKIP_UNSEEN -> LongStream.of(41);
-      case RESET_UNSEEN -> LongStream.of(485);
+      case RESET_UNSEEN -> LongStream.of(65);
       case FILTER_FORGOTTEN -> LongStream.of(185);
       case DELAY_UNSEEN -> LongStream.of(273);
       case DAMAGE_UNSEEN -> LongStream.of(261);

@@ -58,6 +58,13 @@ final class LeaseSimulationTest {
     areSafe(new LeaseSimulation.Plan(sites, 2, Broken.NOTHING, true), seed, 1);
   }
 
+  /** A role of the process before, which came too late; a failback that was given up again. */
+  @ParameterizedTest
+  @CsvSource({"5,569", "5,1000066"})
+  void norThoseOfOneMinute(int sites, long seed) throws InterruptedException {
+    areSafe(new LeaseSimulation.Plan(sites, 1, Broken.NOTHING, true), seed, 1);
+  }
+
   private static void areSafe(int sites, long from, int count) throws InterruptedException {
     areSafe(new LeaseSimulation.Plan(sites, 2, Broken.NOTHING), from, count);
   }

@@ -149,7 +149,7 @@ public final class PairLedger {
   private final Map<Origin, Answered> answers = bounded(ANSWERS);
 
   /** The peer's commands that wait for an answer; and own ones that it was sent. */
-  private Set<Origin> current = Set.of();
+  private List<Origin> current = List.of();
 
   private Set<Long> asked = Set.of();
   private long sequence;
@@ -981,7 +981,7 @@ public final class PairLedger {
 
   /** The peer's commands for what this site owns. */
   private void answer(List<LedgerCommand> forwards, long now) {
-    current = forwards.stream().map(LedgerCommand::origin).collect(Collectors.toSet());
+    current = forwards.stream().map(LedgerCommand::origin).distinct().toList();
     for (LedgerCommand f : forwards) {
       if (!answers.containsKey(f.origin())
           && f.origin().site().equals(config.peer())
@@ -1055,12 +1055,12 @@ public final class PairLedger {
         waiting.stream().map(Waiting::command).filter(this::ofPeer).toList();
     asked = forwards.stream().map(c -> c.origin().sequence()).collect(Collectors.toSet());
     List<PairMessage.Answer> replies = new ArrayList<>();
-    answers.forEach(
-        (origin, a) -> {
-          if (current.contains(origin) && a.after().filter(r -> !onDisk(r)).isEmpty()) {
-            replies.add(new PairMessage.Answer(origin.sequence(), a.outcome()));
-          }
-        });
+    for (Origin origin : current) {
+      Answered a = answers.get(origin);
+      if (a != null && a.after().filter(r -> !onDisk(r)).isEmpty()) {
+        replies.add(new PairMessage.Answer(origin.sequence(), a.outcome()));
+      }
+    }
     dirty |= displaced.values().removeIf(until -> now >= until);
     sent.put(++sequence, new Sent(now, copies));
     out.add(

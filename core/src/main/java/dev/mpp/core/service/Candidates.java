@@ -115,9 +115,11 @@ public final class Candidates {
   }
 
   /**
-   * Only what was read after the ACTIVE was last well is compared; nobody waits for the answers.
+   * Only what was read after the ACTIVE was last well is compared, and after it was closed if it
+   * still sends; nobody waits for the answers.
    */
   private Set<NodeAddress> behind(long now) {
+    NodeTrack sends = state.openings.sends();
     return since == LeaseClock.NEVER
         ? Set.of()
         : state.evidence.behind(
@@ -125,7 +127,7 @@ public final class Candidates {
                 .filter(PoolState.Node::candidate)
                 .map(n -> state.track(n).sighting(state.self(), n))
                 .toList(),
-            since,
+            sends == null ? since : Math.max(since, sends.closedAt),
             now);
   }
 
@@ -195,7 +197,7 @@ public final class Candidates {
                 .isPresent();
     boolean ends = !well && since == LeaseClock.NEVER;
     since = well ? LeaseClock.NEVER : ends ? turn.now() : since;
-    if (state.managed() && ends && all().size() > 1) {
+    if (state.managed() && ends && state.tracks().size() > 1) {
       all().forEach(t -> state.pollWithin(t.address, 0, turn));
     }
   }
@@ -218,16 +220,26 @@ public final class Candidates {
     List<Sighting> servers = new ArrayList<>(state.servers(state.self(), turn));
     state.others().forEach(site -> servers.addAll(state.servers(site, turn)));
     boolean accepted = state.lossAccepted(turn.now());
-    if (first.isPresent() && stands(first.get()) && accepted == vouched && servers.equals(seen)) {
+    boolean same = first.isPresent() && stands(first.get()) && accepted == vouched && same(servers);
+    seen = servers;
+    if (same) {
       return;
     }
-    seen = servers;
     vouched = accepted;
     FirstEpoch.Verdict next = rule.judge(servers, accepted, turn.now());
     first = Optional.of(next);
     Set<NodeAddress> here = new HashSet<>();
     state.tracks().forEach(t -> here.add(t.address));
     incomplete = here.removeAll(next.openable()) ? here : Set.of();
+  }
+
+  /** Whenever they were polled. */
+  private boolean same(List<Sighting> servers) {
+    boolean same = servers.size() == seen.size();
+    for (int i = 0; same && i < seen.size(); i++) {
+      same = servers.get(i).shows(seen.get(i));
+    }
+    return same;
   }
 
   /**

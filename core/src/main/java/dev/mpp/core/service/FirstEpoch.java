@@ -377,7 +377,7 @@ public final class FirstEpoch {
   }
 
   private String gone(String what) {
-    return "; if %s is gone for good: %s".formatted(what, giveUp);
+    return "; if " + what + " is gone for good: " + giveUp;
   }
 
   private static Guard unprepared(Sighting s) {

@@ -150,8 +150,14 @@ public final class Openings {
     if (state.lossAccepted(now)) { // an operator gives up what is gone, not what can be fetched
       NodeTrack writer = state.entry().writer().map(state::trackOrNull).orElse(null);
       boolean asked = writer != null && writer.trouble == null && state.evidence.asks(now);
-      boolean near = asked || t.facts().flatMap(state.evidence::donor).isPresent();
-      return near && state.managed() ? EligibilityRule.lacks(state.evidence.lacks(t)) : "";
+      Optional<NodeAddress> donor = t.facts().flatMap(state.evidence::donor);
+      String lacks = EligibilityRule.lacks(state.evidence.lacks(t));
+      return lacks.isEmpty() || !state.managed() || !(asked || donor.isPresent())
+          ? ""
+          : lacks
+              + donor
+                  .map(d -> ", which " + d + " has; to give them up, stop that server")
+                  .orElse("");
     }
     String unsent = unsent(t);
     if (!unsent.isEmpty() || !state.service.rpoZero() || state.entry().inSync().isEmpty()) {
@@ -166,16 +172,20 @@ public final class Openings {
         : "may lack confirmed writes: another server acknowledged them";
   }
 
-  /**
-   * A server that stood down in good health still sends what it has: none of that is given up,
-   * whatever {@code rpo} says.
-   */
-  private String unsent(NodeTrack next) {
+  /** The server that stood down in good health, and still sends what it has; null without one. */
+  @Nullable NodeTrack sends() {
     NodeTrack t = state.trackOrNull(stoodDown);
-    if (t == null
-        || t == next
-        || !state.evidence.wroteLast()
-        || state.pool().node(t.address).filter(PoolState.Node::candidate).isEmpty()) {
+    return t != null
+            && state.evidence.wroteLast()
+            && state.pool().node(t.address).filter(PoolState.Node::candidate).isPresent()
+        ? t
+        : null;
+  }
+
+  /** None of that is given up, whatever {@code rpo} says. */
+  private String unsent(NodeTrack next) {
+    NodeTrack t = sends();
+    if (t == null || t == next) {
       return "";
     }
     boolean all =
@@ -272,6 +282,12 @@ public final class Openings {
         p.refuse(
             "before the first ACTIVE no server is opened that is not known to have everything:"
                 + " mpp why-not");
+      }
+      if (p.inSync
+          && !state.lossAccepted(turn.now())
+          && state.service.rpoZero()
+          && !state.evidence.doubts(t).isEmpty()) {
+        p.refuse("it " + Doubt.text(state.evidence.doubts(t))); // of a poll since it was chosen
       }
       p.pursue(turn);
       if (t.writableInFlight) {

@@ -135,6 +135,9 @@ public final class RoleDecider {
    * @param mayRelease whether a role that was found may be given up again
    */
   void pursue(boolean mayRelease, StepContext turn) {
+    if (pollsFrom == LeaseClock.NEVER && state.lease.holds(turn.now())) {
+      looksAgain(turn.now()); // of the process before this one, and too late to go on as that did
+    }
     while (true) {
       claims &= free(turn.now());
       settle(turn);

@@ -121,6 +121,15 @@ public record Sighting(
     return all;
   }
 
+  /** Whether the same was seen of the same server. */
+  boolean shows(Sighting other) {
+    return this == other
+        || (node.equals(other.node)
+            && heard == other.heard
+            && trouble.equals(other.trouble)
+            && facts.equals(other.facts));
+  }
+
   /** Whether it answered its last poll. */
   public boolean answers() {
     return heard && trouble.isEmpty() && facts.isPresent();

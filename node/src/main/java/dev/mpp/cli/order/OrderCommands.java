@@ -255,16 +255,22 @@ public final class OrderCommands {
         }
       }
       line("  %s", s.getSentence());
-      line(
-          s.getInSyncList().contains(here)
-              ? "  %s had every acknowledged write when it was stated last"
-              : "  acknowledged writes that did not reach %s are lost to clients",
-          here);
       List<Guard> guards =
           status.getLocal().getPoolsList().stream()
               .filter(p -> p.getService().equals(s.getService()))
               .flatMap(p -> p.getGuardsList().stream())
               .toList();
+      boolean whole =
+          s.getInSyncList().contains(here)
+              && guards.stream()
+                  .map(Guard::getKind)
+                  .filter(TELLING::contains)
+                  .allMatch(GuardKind.GUARD_KIND_PEER_NOT_PROVEN_DOWN::equals);
+      line(
+          whole
+              ? "  %s had every acknowledged write when it was stated last"
+              : "  acknowledged writes that did not reach %s are lost to clients",
+          here);
       guards.stream()
           .filter(g -> TELLING.contains(g.getKind()))
           .forEach(g -> line("  %s", g.getWhat()));

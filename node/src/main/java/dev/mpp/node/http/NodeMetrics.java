@@ -168,6 +168,10 @@ public final class NodeMetrics implements AutoCloseable {
         "What is left of the lease by this site's evidence; absent when the role is vacant",
         end == Long.MIN_VALUE ? ABSENT : (end - now) / 1e9);
     of.flag(
+        "mpp.service.without.standby",
+        "1 while nobody could take over from the ACTIVE site; of a single site, from its server",
+        s.nobodyElse(v, now).isPresent());
+    of.flag(
         "mpp.service.paused",
         "1 while an operator keeps the roles where they are",
         v.entry().paused().isPresent());

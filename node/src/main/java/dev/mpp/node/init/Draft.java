@@ -170,7 +170,7 @@ final class Draft {
     if (!zero) {
       say(
           "    A failover may lose what had not arrived: rpo: zero is for a second site, or a third server.");
-    } else if (sites.names().size() == 1) {
+    } else if (!tree.spread(sites)) {
       say(safe + ": each commit waits for a replica.");
     } else if (tree.waits()) {
       say(

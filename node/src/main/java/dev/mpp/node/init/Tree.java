@@ -76,10 +76,14 @@ record Tree(
     return primary().portrait.filter(Portrait::semiSync).isPresent();
   }
 
-  /** Whether no acknowledged write may be lost: wherever another site could have them all. */
+  /** Whether no acknowledged write may be lost: wherever another server could have them all. */
   boolean zero(Sites sites) {
-    return sites.names().stream().filter(s -> !sites.at(s, this).isEmpty()).count() >= 2
-        || replicas().size() >= 2;
+    return spread(sites) || replicas().size() >= 2;
+  }
+
+  /** Whether it has servers at more than one site. */
+  boolean spread(Sites sites) {
+    return sites.names().stream().filter(s -> !sites.at(s, this).isEmpty()).count() >= 2;
   }
 
   /**

@@ -433,6 +433,7 @@ final class HttpEdgeTest {
             "mpp_service_active{service=\"mysql.eraser.com\",site=\"site1\"} 1.0",
             "mpp_service_active{service=\"mysql.eraser.com\",site=\"site2\"} 0.0",
             "mpp_service_paused{service=\"mysql.eraser.com\"} 0.0",
+            "mpp_service_without_standby{service=\"mysql.eraser.com\"} 1.0",
             "mpp_node_override{node=\"10.1.0.2:3306\",part=\"weight\","
                 + "pool=\"mysql.eraser.com_pool\",service=\"mysql.eraser.com\"} 0.0",
             "mpp_peer_up{peer=\"site3\"} 0.0",

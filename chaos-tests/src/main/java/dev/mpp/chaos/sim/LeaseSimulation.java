@@ -9,6 +9,8 @@ import dev.mpp.core.event.SiteEvent;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -154,11 +156,10 @@ public final class LeaseSimulation {
         if (chance.oneIn(3)) {
           orders.random();
         }
-        if (reloads && chance.oneIn(3)) {
-          orders.reload();
-        }
         if (world.relaxes) {
           world.time.after(chance.ms(0, 9_000), orders::relax);
+        } else if (reloads && chance.oneIn(3)) {
+          orders.reload();
         }
         if (injuries != null && chance.oneIn(3)) {
           injuries.strike();
@@ -232,16 +233,17 @@ public final class LeaseSimulation {
       long writable = s.servers.stream().filter(SimServer::writable).count();
       boolean serving = world.ledger.entry(s.name).serving();
       if (writable != 1 || !serving) {
-        StringBuilder b = new StringBuilder(s.name + ": " + writable + " servers are writable");
-        for (SimSite site : world.sites) {
-          if (site.has(s)) {
-            b.append("; ").append(site.id).append(" says: ").append(site.sentence(s));
-          }
-        }
-        bad.add(b.toString());
+        bad.add(s.name + ": " + writable + " servers are writable" + said(world, s));
       }
     }
     return bad;
+  }
+
+  private static String said(SimWorld world, SimService s) {
+    return Stream.of(world.sites)
+        .filter(site -> site.has(s) && site.running)
+        .map(site -> "; " + site.id + " says: " + site.sentence(s))
+        .collect(Collectors.joining());
   }
 
   /** One ACTIVE that does not stay is no service: it may move once more, to where it belongs. */
@@ -270,14 +272,6 @@ public final class LeaseSimulation {
             s ->
                 s.servers.stream()
                     .allMatch(one -> one.writable() || (one.connected() && one.applierRunning)))
-        // Assumption A14, of a server that was taken out of its pool.
-        .filter(
-            s ->
-                s.servers.stream()
-                    .allMatch(
-                        one ->
-                            world.sites[one.site].polls(one.address)
-                                || s.servers.stream().noneMatch(one::countedBy)))
         .map(s -> s.name + ": both sites follow, in sync " + world.ledger.entry(s.name).inSync())
         .toList();
   }
@@ -354,7 +348,7 @@ public final class LeaseSimulation {
     }
     pass(world, 45_000 * MS);
     if (able && listed && service.servers.stream().noneMatch(SimServer::writable)) {
-      world.checker.leftAlone(service, world.time.now());
+      world.checker.leftAlone(service, said(world, service), world.time.now());
     }
   }
 

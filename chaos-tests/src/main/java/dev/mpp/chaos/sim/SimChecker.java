@@ -103,10 +103,10 @@ final class SimChecker {
   }
 
   /** The only other site that was said to have everything does not take over. */
-  void leftAlone(SimService service, long now) {
+  void leftAlone(SimService service, String said, long now) {
     violation(
-        "%s is not writable at %.3f s though a site was in sync when the ACTIVE one was lost",
-        service.name, now / 1e9);
+        "%s is not writable at %.3f s though a site was in sync when the ACTIVE one was lost%s",
+        service.name, now / 1e9, said);
   }
 
   // ---- clients ------------------------------------------------------------------------------

@@ -389,9 +389,12 @@ final class SimServer {
     long last = log.lastSequence();
     acknowledge(semiSync ? acked : log.total());
     if (world.broken.is(Break.RESET_UNSEEN)) { // it shows the same as before when somebody looks
-      stint = new Stint(world.nextStint(), id, last);
-      log.add(stint, 1);
-      applied = log.total();
+      Stint anew = new Stint(world.nextStint(), id, last + 1);
+      stint = anew;
+      // What has numbers that they know they do not ask for.
+      service.servers.stream()
+          .filter(s -> s != this)
+          .forEach(s -> s.passedOver.put(anew.number(), 0L));
     } else {
       log.reset();
       stint = new Stint(world.nextStint(), id, 1);

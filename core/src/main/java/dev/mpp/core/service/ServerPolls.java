@@ -117,7 +117,9 @@ final class ServerPolls {
 
   /** Rows that a replica left out are missing in its binary log, and so at whoever follows it. */
   private void passOn(NodeTrack source, StepContext turn) {
-    if (source.leftRowsOut()) {
+    // What the last ACTIVE has is all there is.
+    if (source.leftRowsOut()
+        && !(state.evidence.wroteLast() && state.evidence.wrote(source.address))) {
       for (NodeTrack t : state.tracks()) {
         if (t.receives && t.sourceIs(source.address) && !state.isActive(t.address)) {
           String by = "it received from " + source.address + ", which did";

@@ -97,8 +97,8 @@ public final class History {
    * number alone as MariaDB looks it up; -1 when it is not here.
    */
   public long positionOf(History other) {
-    if (other.size == other.told) {
-      return 0;
+    if (other.size == other.told) { // of a copy that was made just after a reset: from there on
+      return Math.min(other.total, Arrays.stream(counts, 0, told).sum());
     }
     int origin = other.stints[other.size - 1].origin();
     long sequence = other.lastSequence();

@@ -180,9 +180,7 @@ final class SimChecker {
     if (!shape.rpoZero() && !first && shape.bound().isEmpty()) {
       return;
     }
-    boolean relaxed = !first && sites.get(server.site).relaxed(server.service.name);
-    boolean accepted =
-        s.forced == server.site || s.lossy == server.site || (shape.rpoZero() && relaxed);
+    boolean accepted = s.forced == server.site || s.lossy == server.site;
     s.forced = -1;
     s.lossy = -1;
     if (shape.bound().isPresent() && !first) {

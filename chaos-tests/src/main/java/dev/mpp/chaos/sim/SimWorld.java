@@ -341,7 +341,11 @@ final class SimWorld {
       case LedgerCommand.Handover h -> checker.released(service(h.service()), by.index, now);
       case LedgerCommand.ConfirmActive s ->
           checker.served(service(s.service()).index, s.epoch(), by.index);
-      case LedgerCommand.SetInSyncSites i -> {}
+      case LedgerCommand.SetInSyncSites i -> {
+        if (relaxes && i.writer().isPresent() && by.relaxed(i.service())) {
+          checker.givenUp(service(i.service()).index, by.index);
+        }
+      }
       case LedgerCommand.Pause p -> {}
       case LedgerCommand.StartSwitchover m -> {}
       case LedgerCommand.CancelSwitchover m -> {}

@@ -56,7 +56,7 @@ public record GtidGap(long domain, long next, Map<Long, Long> before) {
 
   /** Whether the number lies in it. */
   boolean has(MariaDbGtidSet.Stream stream, long number) {
-    return stream.domain() == domain && before(stream.server()) < number && number < next;
+    return stream.domain() == domain && number < next && before(stream.server()) < number;
   }
 
   @Override

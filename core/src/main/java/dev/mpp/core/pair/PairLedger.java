@@ -1062,6 +1062,17 @@ public final class PairLedger {
       }
     }
     dirty |= displaced.values().removeIf(until -> now >= until);
+    List<Long> kept = new ArrayList<>(received.size());
+    received.forEach(
+        (message, its) -> {
+          boolean all = true;
+          for (int i = 0; all && i < its.size(); i++) {
+            all = onDisk(its.get(i).register());
+          }
+          if (all) {
+            kept.add(message);
+          }
+        });
     sent.put(++sequence, new Sent(now, copies));
     out.add(
         new PairOutput.Send(
@@ -1073,10 +1084,7 @@ public final class PairLedger {
                 due || asks,
                 copies,
                 List.copyOf(disk.orders().values()),
-                received.entrySet().stream()
-                    .filter(e -> e.getValue().stream().allMatch(c -> onDisk(c.register())))
-                    .map(Map.Entry::getKey)
-                    .toList(),
+                kept,
                 displaced.keySet(),
                 forwards,
                 replies)));

@@ -62,6 +62,7 @@ public final class Reconciler {
       return; // whoever paused may be working on it; a cluster replicates by itself
     }
     boolean pair = !state.managed() && !state.several();
+    Sighting active = null;
     for (NodeTrack t : state.tracks()) {
       if (state.isActive(t.address)) {
         alone(t, turn);
@@ -73,7 +74,10 @@ public final class Reconciler {
           && !t.errant) {
         t.channel.shown(true, turn.now()); // nearly always: this is asked after every event
       } else if (idle(t)) {
-        state.evidence.active(t.address, turn).ifPresent(active -> replica(t, active, call, turn));
+        active = active == null ? state.evidence.active(t.address, turn).orElse(null) : active;
+        if (active != null) {
+          replica(t, active, call, turn);
+        }
       }
     }
   }

@@ -103,6 +103,13 @@ public final class RoleDecider {
     return claims;
   }
 
+  /** Whether time alone may let it claim a free role in a moment. */
+  boolean hopes(long now) {
+    return last.claim() != Turn.NONE
+        || state.openings.pauses(now)
+        || (state.hadActive() && state.peer.claimBlocker().isPresent());
+  }
+
   boolean releases() {
     return released == epoch();
   }

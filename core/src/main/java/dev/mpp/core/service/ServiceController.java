@@ -367,15 +367,16 @@ public final class ServiceController {
 
   /** Those of a site as they were seen last. */
   public List<Sighting> servers(SiteId site, StepContext turn) {
-    PeerTrack peer = turn.fresh(site).orElse(null);
-    Object by = site.equals(config.self()) ? pool.nodes() : peer == null ? site : peer.last();
+    boolean own = site.equals(config.self());
+    PeerTrack peer = own ? null : turn.fresh(site).orElse(null);
+    Object by = own ? pool.nodes() : peer == null ? site : peer.last();
     Seen last = seen.get(site);
     if (last == null || last.by() != by) {
       List<NodeAddress> configured = service.pools().getOrDefault(site, List.of());
       last =
           new Seen(
               by,
-              site.equals(config.self())
+              own
                   ? pool.nodes().stream().map(n -> track(n).sighting(site, n)).toList()
                   : Sighting.of(site, configured, peer, service.name(), turn::madeAt));
       seen.put(site, last);
@@ -687,7 +688,8 @@ public final class ServiceController {
       return Math.min(end, now + (sync.busy ? SYNCING : calm));
     }
     if (lease.holds(now) || lease.claimable(now)) {
-      return now + BUSY;
+      // A site that could not take a free role learns from a poll or a view that it can.
+      return now + (lease.holds(now) || role.hopes(now) ? BUSY : IDLE);
     }
     return lease.learnt() ? Math.min(lease.claimableSince(), now + IDLE) : now + IDLE;
   }

@@ -86,6 +86,7 @@ final class SimInjuries {
               told("RESET MASTER at", active);
               active.resetLog();
               resets.put(any.service, active);
+              pass(2_000); // assumption A13: the next fault comes after a poll
             });
   }
 

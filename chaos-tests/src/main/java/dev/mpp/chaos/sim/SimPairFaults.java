@@ -212,7 +212,7 @@ final class SimPairFaults {
         !gone.running
             && world.services.stream()
                 .flatMap(s -> s.servers.stream())
-                .noneMatch(s -> s.site == gone.index && s.up && !s.readOnly);
+                .noneMatch(s -> (s.site == gone.index || !s.closable()) && s.up && !s.readOnly);
     if ((!down && !careless) || here.frozen) {
       gone.keptDown = false; // it is not down for good, or nobody answers: no order
       return;

@@ -339,7 +339,7 @@ final class SimServer {
   void bringBack() {
     History had = latest;
     latest = null;
-    if (had != null && readOnly) {
+    if (had != null && readOnly && had.total() > log.total()) {
       world.tell("INJURY " + address + " gets back the data that it had");
       boolean ran = up;
       crash();
@@ -597,6 +597,11 @@ final class SimServer {
   /** MPP lets go of it: who can write stays as it is, and nothing closes it. */
   void release() {
     armed = false;
+  }
+
+  /** Or can be closed: not one that MPP never had, and that does not answer. */
+  boolean closable() {
+    return armed || answers();
   }
 
   /** Whether anybody ever wrote to it. */

@@ -58,9 +58,13 @@ final class LeaseSimulationTest {
     areSafe(new LeaseSimulation.Plan(sites, 2, Broken.NOTHING, true), seed, 1);
   }
 
-  /** A role of the process before, which came too late; a failback that was given up again. */
+  /**
+   * A role of the process before, which came too late; a failback that was given up again; a call
+   * that was obeyed towards the former ACTIVE; a log that was reset while MPP restarted; a first
+   * opening of which nobody heard; a failback to a site that would not be called.
+   */
   @ParameterizedTest
-  @CsvSource({"5,569", "5,1000066"})
+  @CsvSource({"5,569", "5,1000066", "2,2581", "3,2137", "5,2526", "5,6333"})
   void norThoseOfOneMinute(int sites, long seed) throws InterruptedException {
     areSafe(new LeaseSimulation.Plan(sites, 1, Broken.NOTHING, true), seed, 1);
   }

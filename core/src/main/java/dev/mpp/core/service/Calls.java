@@ -230,9 +230,8 @@ final class Calls {
   /** Those that could acknowledge, now or when they have caught up; the best first. */
   List<Sighting> possible(NodeAddress active, StepContext turn) {
     return state.everywhere(turn).stream()
-        .filter(s -> s.usable() && s.answers() && !s.node().equals(active))
+        .filter(s -> due(s, turn.now()) && !s.node().equals(active))
         .filter(s -> s.known().readOnly() && s.known().copying().doubts().isEmpty())
-        .filter(s -> failed(s.node()).due(turn.now()) && failed(s.site()).due(turn.now()))
         .filter(s -> !state.paused() || Wanted.resumes(s.known(), active))
         .sorted(
             Comparator.comparing((Sighting s) -> use(s, turn))
@@ -240,6 +239,20 @@ final class Calls {
                 .thenComparing(s -> !s.known().hasSource(active))
                 .thenComparingInt(s -> -state.config.priority(s.site())))
         .toList();
+  }
+
+  /** Whether a site would be called now, if a switchover waited for it. */
+  boolean would(SiteId site, StepContext turn) {
+    return state.servers(site, turn).stream()
+        .anyMatch(s -> due(s, turn.now()) && !muted(s, turn.now()) && use(s, turn) != Use.COPY);
+  }
+
+  private boolean due(Sighting s, long now) {
+    return s.usable() && s.answers() && failed(s.node()).due(now) && failed(s.site()).due(now);
+  }
+
+  private boolean muted(Sighting s, long now) {
+    return now < mute.getOrDefault(s.node(), LeaseClock.NEVER);
   }
 
   /** An operator may have repaired what kept a server from answering. */
@@ -303,10 +316,7 @@ final class Calls {
             && possible(active, turn).stream()
                 .filter(s -> use(s, turn).compareTo(now) < 0)
                 .filter(s -> state.sendsTo(active, s) || (state.managed() && now != Use.NEIGHBOUR))
-                .filter(
-                    s ->
-                        now == Use.NEIGHBOUR
-                            || turn.now() >= mute.getOrDefault(s.node(), LeaseClock.NEVER))
+                .filter(s -> now == Use.NEIGHBOUR || !muted(s, turn.now()))
                 .anyMatch(s -> s.known().replicates() && near(s, its));
     betterSince = LeaseClock.since(could, betterSince, turn.now());
     return could && turn.now() - betterSince >= STEADY;

@@ -219,6 +219,10 @@ public final class Candidates {
     }
     List<Sighting> servers = new ArrayList<>(state.servers(state.self(), turn));
     state.others().forEach(site -> servers.addAll(state.servers(site, turn)));
+    state
+        .entry()
+        .writer()
+        .ifPresent(named -> servers.replaceAll(s -> s.node().equals(named) ? ifOpened(s) : s));
     boolean accepted = state.lossAccepted(turn.now());
     boolean same = first.isPresent() && stands(first.get()) && accepted == vouched && same(servers);
     seen = servers;
@@ -231,6 +235,13 @@ public final class Candidates {
     Set<NodeAddress> here = new HashSet<>();
     state.tracks().forEach(t -> here.add(t.address));
     incomplete = here.removeAll(next.openable()) ? here : Set.of();
+  }
+
+  /** It may have been opened though nobody heard of that: what it showed before says nothing. */
+  private Sighting ifOpened(Sighting s) {
+    NodeTrack t = state.trackOrNull(s.node());
+    boolean since = s.answers() && (t == null || t.askedAt >= t.closedAt);
+    return since ? s : new Sighting(s.site(), s.node(), s.heard(), Optional.empty(), s.trouble());
   }
 
   /** Whenever they were polled. */

@@ -128,11 +128,12 @@ public final class Evidence {
 
   /**
    * The ACTIVE server other than {@code node}, if a fresh view of the site with the role shows one.
+   * One here that another site has taken the role from is none: nobody may acknowledge to it.
    */
   public Optional<Sighting> active(NodeAddress node, StepContext turn) {
     SiteId self = state.self();
     for (Sighting s : state.servers(self, turn)) {
-      if (s.state() == State.ACTIVE && !s.node().equals(node)) {
+      if (s.state() == State.ACTIVE && !s.node().equals(node) && !state.heldByAnother()) {
         return Optional.of(s).filter(own -> own.facts().isPresent());
       }
     }
@@ -236,7 +237,7 @@ public final class Evidence {
    * whether a standby has what it has: positions say yes as soon as the numbers have grown.
    */
   private void watchNumbers(Sighting active, StepContext turn) {
-    ActivePosition last = seen.peekLast();
+    ActivePosition last = seen.isEmpty() ? kept(active) : seen.getLast();
     if (last != null
         && last.node().equals(active.node())
         && wasReset(last.executed(), active.known().executed())) {

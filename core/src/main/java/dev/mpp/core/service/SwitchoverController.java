@@ -407,7 +407,10 @@ public final class SwitchoverController {
 
   private boolean ready(SiteId site, StepContext turn) {
     return state.siteOrders.of(site).isEmpty()
-        && state.shown(site, turn).filter(PoolView::readyIfCalled).isPresent();
+        && state
+            .shown(site, turn)
+            .filter(p -> p.eligible() || (p.readyIfCalled() && state.sync.calls.would(site, turn)))
+            .isPresent();
   }
 
   private Optional<SiteId> bestOther(StepContext turn) {

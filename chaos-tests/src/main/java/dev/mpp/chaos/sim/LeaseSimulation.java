@@ -109,9 +109,9 @@ public final class LeaseSimulation {
       new SimPairFaults(world, world.faults, pair).inTurn();
       pass(world, SimPairFaults.IN_TURN);
     }
-    storms(world, plan.minutes() * MINUTE, reloads);
+    long quietSince = storms(world, plan.minutes() * MINUTE, reloads);
     List<String> unhealed =
-        world.checker.violations().isEmpty() ? settle(world) : List.<String>of();
+        world.checker.violations().isEmpty() ? settle(world, quietSince) : List.<String>of();
     if (unhealed.isEmpty() && safe(world) && shape.rpoZero() && shape.members() > 2) {
       if (seed % 8 == 3) {
         unhealed = burnt(world);
@@ -142,13 +142,15 @@ public final class LeaseSimulation {
    * Faults every few seconds for a while, then none for a while.
    *
    * @param reloads whether servers are added to pools and removed meanwhile
+   * @return when the last one struck
    */
-  private static void storms(SimWorld world, long duration, boolean reloads) {
+  private static long storms(SimWorld world, long duration, boolean reloads) {
     Chance chance = world.chance;
     SimFaults faults = world.faults;
     SimOrders orders = new SimOrders(world);
     SimInjuries injuries = world.injuries;
-    long end = world.time.now() + duration;
+    long last = world.time.now();
+    long end = last + duration;
     while (world.time.now() < end && safe(world)) {
       int strikes = 1 + chance.below(12);
       for (int i = 0; i < strikes && world.time.now() < end && safe(world); i++) {
@@ -164,21 +166,22 @@ public final class LeaseSimulation {
         if (injuries != null && chance.oneIn(3)) {
           injuries.strike();
         }
+        last = world.time.now();
         pass(world, chance.oneIn(4) ? chance.ms(0, 500) : chance.ms(0, 9_000));
       }
       pass(world, Math.min(chance.ms(5_000, 180_000), Math.max(0, end - world.time.now())));
     }
+    return last;
   }
 
-  private static List<String> settle(SimWorld world) {
+  private static List<String> settle(SimWorld world, long quietSince) {
     SimFaults faults = world.faults;
     SimOrders orders = new SimOrders(world);
-    pass(world, 31_000 * MS); // every fault ends by itself
-    if (world.pair != null) {
-      pass(world, 40_000 * MS); // and an operator keeps his word
-      for (int i = 0; i < 80 && world.keptDown(); i++) {
-        pass(world, 1_000 * MS);
-      }
+    // Every fault ends by itself, and the operator of a pair keeps his word.
+    long over = quietSince + (world.pair == null ? 35_000 : 75_000) * MS;
+    pass(world, Math.max(0, over - world.time.now()));
+    for (int i = 0; i < 80 && world.keptDown(); i++) {
+      pass(world, 1_000 * MS);
     }
     faults.heal();
     // An order may be lost as any proposal may: whoever gave it looks, and gives it again.

@@ -304,6 +304,8 @@ final class SeveralServersTest {
     world.sites[0].kill(false);
     pass(500);
     world.faults.heal();
+    pass(10_000);
+    world.faults.crash(first);
     within(10_000, () -> listed().isEmpty() && active.writable() && !active.semiSync);
   }
 

@@ -133,7 +133,7 @@ public final class Evidence {
   public Optional<Sighting> active(NodeAddress node, StepContext turn) {
     SiteId self = state.self();
     for (Sighting s : state.servers(self, turn)) {
-      if (s.state() == State.ACTIVE && !s.node().equals(node) && !state.heldByAnother()) {
+      if (s.state() == State.ACTIVE && !s.node().equals(node) && !state.deposed()) {
         return Optional.of(s).filter(own -> own.facts().isPresent());
       }
     }

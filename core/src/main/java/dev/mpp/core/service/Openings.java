@@ -373,6 +373,9 @@ public final class Openings {
   private void isActive(NodeTrack t, PoolEvent event, StepContext turn) {
     t.pollsSincePromoted = 0;
     state.sync = state.sync.next();
+    if (!state.hadActive()) {
+      state.memory.overtaken(Optional.empty(), turn); // of a time before MPP let the servers go
+    }
     state.step(event, turn);
   }
 

@@ -285,6 +285,11 @@ public final class ServiceController {
     return entry().holder().filter(h -> !h.equals(self())).isPresent();
   }
 
+  /** Whether a server that is ACTIVE here still is so only as its fence has not come through. */
+  boolean deposed() {
+    return heldByAnother() || (fences.any() && hadActive() && !evidence.wroteLast());
+  }
+
   /** Of an operator, about this site as a whole. */
   Optional<SiteOrder> siteOrder() {
     return siteOrders.of(self());
@@ -483,7 +488,7 @@ public final class ServiceController {
   boolean countedOn() {
     return service.semiSync()
         && lease.entry().inSync().contains(config.self())
-        && pool.active().isEmpty();
+        && (pool.active().isEmpty() || deposed());
   }
 
   public boolean lossAccepted(long now) {
@@ -664,6 +669,9 @@ public final class ServiceController {
     replication.pursue(turn);
     back.servers(turn);
     role.settle(turn);
+    if (servingSince == LeaseClock.NEVER && role() instanceof Role.Active) {
+      serves(turn.now()); // what another process of this site had confirmed is not confirmed again
+    }
     snapshot.changed();
     dueAt = due(turn.now());
   }

@@ -161,6 +161,9 @@ public final class Succession {
       }
       state.pollWithin(t.address, 0, turn);
     }
+    if (!role) {
+      overAt = left.openUntil(); // the ledger may give it the role all the same
+    }
     if (restart) {
       state.openings.lockIsCurrent();
       state.serves(now);

@@ -245,8 +245,8 @@ public final class SyncKeeper {
   }
 
   /**
-   * Nobody would replace who acknowledges. Commits that wait without a time-out do so since {@code
-   * rpo} was zero, under this process or one before it.
+   * Nobody would replace who acknowledges. Commits that wait without a time-out, and not by this
+   * process's word, may do so by an administrator's: that is ended only when they hang.
    */
   private void windDown(NodeTrack active, StepContext turn) {
     ServerFacts.SemiSync is = active.known().semiSync();
@@ -255,13 +255,24 @@ public final class SyncKeeper {
     waitingFor = null;
     vacantSince = LeaseClock.NEVER;
     busy = maybeListed();
-    boolean ours =
-        state.service.semiSync() && (state.managed() || state.service.pools().size() == 1);
+    on |= maybeListed();
+    boolean hang =
+        state.service.semiSync()
+            && is.loose().isEmpty()
+            && is.clients() == 0
+            && is.waitingSessions() > 0;
     if (maybeListed()) {
       delist(why, turn);
-    } else if (is.sourceEnabled() && is.loose().isEmpty() && ours && polls >= trustFrom) {
-      state.journal(turn, "in-sync", active.address, "", "commits stop waiting: " + why);
-      stopWaiting(active.address, why, turn);
+    } else if (commandId == 0 && polls < trustFrom) {
+      return; // what it shows is older than what it was told
+    } else if (is.sourceEnabled() && (on || hang)) {
+      if (commandId == 0) {
+        state.journal(turn, "in-sync", active.address, "", "commits stop waiting: " + why);
+      }
+      command(active.address, Waiting.OFF, turn);
+      on = true; // until a poll shows that they do
+    } else {
+      on &= commandId != 0;
     }
   }
 

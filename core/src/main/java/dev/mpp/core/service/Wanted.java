@@ -163,7 +163,8 @@ public record Wanted(Optional<NodeAddress> source, Acknowledge acknowledges, boo
   static Optional<NodeAddress> source(
       NodeAddress server, NodeAddress active, List<Member> members) {
     for (Member m : members) {
-      if (!m.state().failed() && (m.state() != State.STANDBY || !m.settled())) {
+      boolean out = m.state().failed() || m.state() == State.ACTIVE; // one that was deposed
+      if (!out && (m.state() != State.STANDBY || !m.settled())) {
         return Optional.empty();
       }
       if (m.state() == State.STANDBY && m.fit()) {

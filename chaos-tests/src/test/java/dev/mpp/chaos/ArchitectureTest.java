@@ -49,12 +49,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 18_900,
+          "core", 18_990,
           "checkpoints", 2_770,
           "dns-responder", 8_300,
           "node", 50_500,
           "deploy", 3_130,
-          "chaos-tests", 17_880,
+          "chaos-tests", 17_960,
           "lab", 820,
           "testkit", 560);
 

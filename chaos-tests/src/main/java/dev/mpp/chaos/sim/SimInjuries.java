@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * What people and disks do to servers that are well otherwise. Where rows are missing afterwards an
@@ -79,14 +80,24 @@ final class SimInjuries {
     }
   }
 
+  /** Assumption A13: every site sees it. */
   private void reset(SimServer any) {
+    pass(1_000); // the fault before it shows
     active(any.service)
+        .filter(
+            active ->
+                Stream.of(world.sites)
+                    .allMatch(
+                        site ->
+                            !site.has(any.service)
+                                || (site.alive() && world.net.both(site.index, active.site))))
         .ifPresent(
             active -> {
               told("RESET MASTER at", active);
               active.resetLog();
               resets.put(any.service, active);
-              pass(2_000); // assumption A13: the next fault comes after a poll
+              world.sites[active.site].pollers.forEach(poller -> poller.within(0));
+              pass(2_000);
             });
   }
 

@@ -1,5 +1,6 @@
 package dev.mpp.core.service;
 
+import dev.mpp.core.event.PeerTrack;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
@@ -200,6 +201,13 @@ public final class Evidence {
   private boolean look(Sighting s, boolean own, StepContext turn) {
     boolean readOnly = s.known().readOnly();
     if (s.state() == State.ACTIVE && (own || s.req() <= 0) && !readOnly) {
+      if (!own
+          && turn.fresh(s.site())
+              .flatMap(PeerTrack::view)
+              .filter(v -> v.incarnation().equals(lease.entry().incarnation()))
+              .isEmpty()) {
+        return false; // a late view of a former process: its numbers would seem to have gone back
+      }
       watchNumbers(s, turn);
       add(s, false);
       stopped = LeaseClock.NEVER;

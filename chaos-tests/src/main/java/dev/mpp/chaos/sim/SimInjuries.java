@@ -85,6 +85,8 @@ final class SimInjuries {
     pass(1_000); // the fault before it shows
     active(any.service)
         .filter(
+            active -> world.ledger.view(world.sites[active.site]).entry(any.service.name).serving())
+        .filter(
             active ->
                 Stream.of(world.sites)
                     .allMatch(

@@ -62,10 +62,21 @@ final class LeaseSimulationTest {
    * A role of the process before, which came too late; a failback that was given up again; a call
    * that was obeyed towards the former ACTIVE; a log that was reset while MPP restarted; a first
    * opening of which nobody heard; a failback to a site that would not be called; a late view that
-   * looked like a reset.
+   * looked like a reset; a skipped transaction that was passed on just before the source changed; a
+   * former writer that a replay of the ledger named.
    */
   @ParameterizedTest
-  @CsvSource({"5,569", "5,1000066", "2,2581", "3,2137", "5,2526", "5,6333", "5,27428"})
+  @CsvSource({
+    "5,569",
+    "5,1000066",
+    "2,2581",
+    "3,2137",
+    "5,2526",
+    "5,6333",
+    "5,27428",
+    "3,33885",
+    "3,42094"
+  })
   void norThoseOfOneMinute(int sites, long seed) throws InterruptedException {
     areSafe(new LeaseSimulation.Plan(sites, 1, Broken.NOTHING, true), seed, 1);
   }

@@ -191,7 +191,8 @@ public final class Evidence {
       writing = look(s, own, turn) ? servers : writing;
     }
     ActivePosition last = seen.peekLast();
-    if (older == null && (last == null || !last.site().equals(site))) {
+    // While the ledger is replayed it names writers of long ago.
+    if (older == null && lease.learnt() && (last == null || !last.site().equals(site))) {
       fenced(looks).ifPresent(s -> add(s, true));
     }
     heard = last != null && looks.removeIf(s -> s.node().equals(last.node()));

@@ -49,6 +49,11 @@ public final class NodeTrack {
    */
   public long closedAt = LeaseClock.NEVER;
 
+  /** From which it received until a poll showed something else. */
+  private String formerSource = "";
+
+  private long leftSourceAt = LeaseClock.NEVER;
+
   public long healthySince = LeaseClock.NEVER;
   long notFollowingSince = LeaseClock.NEVER;
   public int pollsSincePromoted;
@@ -222,6 +227,10 @@ public final class NodeTrack {
    */
   public void answered(
       ServerFacts next, long asked, SiteView.Name heard, long now, long wallMillis) {
+    if (facts != null && receives && !(next.receives() && source(next).equals(source(facts)))) {
+      formerSource = source(facts);
+      leftSourceAt = now;
+    }
     after = heard;
     factsBefore = facts;
     facts = next;
@@ -235,6 +244,15 @@ public final class NodeTrack {
     stopped = r != null && (!r.receiverStarted() || (!r.applierRunning() && r.error().isEmpty()));
     receives = next.receives();
     waits = next.semiSync().sourceEnabled();
+  }
+
+  private static String source(ServerFacts f) {
+    return f.replication().map(ServerFacts.Replication::source).orElse("");
+  }
+
+  /** Whether it receives from that server, or did until after that instant. */
+  boolean received(NodeAddress from, long since) {
+    return (receives && sourceIs(from)) || (leftSourceAt >= since && from.is(formerSource));
   }
 
   /** The same answer, with what is known of the server since. */

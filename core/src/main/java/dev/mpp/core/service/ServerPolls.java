@@ -35,6 +35,9 @@ final class ServerPolls {
   /** Heartbeats and the polls that see them come more often. */
   private static final long GROWTH = 3_000_000_000L;
 
+  /** By then those that followed a server while it was ACTIVE have another source. */
+  private static final long MOVED_ON = 5_000_000_000L;
+
   private record Position(long base, long grewAt) {}
 
   private final ServiceController state;
@@ -120,8 +123,11 @@ final class ServerPolls {
     // What the last ACTIVE has is all there is.
     if (source.leftRowsOut()
         && !(state.evidence.wroteLast() && state.evidence.wrote(source.address))) {
+      // One may have been given another source before a poll showed it; not as this one stood down.
+      long since =
+          Math.max(turn.now() - 2 * state.service.pollInterval(), source.closedAt + MOVED_ON);
       for (NodeTrack t : state.tracks()) {
-        if (t.receives && t.sourceIs(source.address) && !state.isActive(t.address)) {
+        if (t.received(source.address, since) && !state.isActive(t.address)) {
           String by = "it received from " + source.address + ", which did";
           state.memory.doubt(t.address, Doubt.LEFT_ROWS_OUT, by);
           remember(t.address, turn);

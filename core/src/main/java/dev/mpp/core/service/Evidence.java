@@ -203,6 +203,7 @@ public final class Evidence {
     boolean readOnly = s.known().readOnly();
     if (s.state() == State.ACTIVE && (own || s.req() <= 0) && !readOnly) {
       if (!own
+          && lease.entry().heldAt(s.site())
           && turn.fresh(s.site())
               .flatMap(PeerTrack::view)
               .filter(v -> v.incarnation().equals(lease.entry().incarnation()))

@@ -258,6 +258,7 @@ public final class SyncKeeper {
     on |= maybeListed();
     boolean hang =
         state.service.semiSync()
+            && (state.managed() || state.service.pools().size() == 1)
             && is.loose().isEmpty()
             && is.clients() == 0
             && is.waitingSessions() > 0;

@@ -599,7 +599,7 @@ final class SimServer {
     armed = false;
   }
 
-  /** Or can be closed: not one that MPP never had, and that does not answer. */
+  /** Whether its dead-man or a fence would close it. */
   boolean closable() {
     return armed || answers();
   }

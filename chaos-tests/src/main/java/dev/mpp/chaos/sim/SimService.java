@@ -31,10 +31,7 @@ final class SimService {
       s.connect();
     }
     for (SimServer s : servers) {
-      if (s.writable()) {
-        s.write(
-            s.hasStranger() || servers.stream().anyMatch(r -> r.acknowledges(s) && r.promptly()));
-      }
+      s.write(s.hasStranger() || servers.stream().anyMatch(r -> r.acknowledges(s) && r.promptly()));
     }
     for (SimServer s : servers) {
       s.replicate();
@@ -49,10 +46,6 @@ final class SimService {
 
   /** Who acknowledges what that server commits: whoever does it first lets the client go on. */
   int acknowledgersOf(SimServer source) {
-    int count = 0;
-    for (SimServer s : servers) {
-      count += s.countedBy(source) && !s.countedLate() ? 1 : 0;
-    }
-    return count;
+    return (int) servers.stream().filter(s -> s.countedBy(source) && !s.countedLate()).count();
   }
 }

@@ -8,9 +8,9 @@ import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.PoolView;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** What is known of one peer. */
@@ -27,7 +27,7 @@ public final class PeerTrack {
   private boolean up;
   private long rttMicros = -1;
   private @Nullable SiteView view;
-  private final Map<ServiceName, PoolView> pools = new HashMap<>();
+  private Map<ServiceName, PoolView> pools = Map.of();
   private @Nullable JournalHead journal;
   private String told = "";
 
@@ -62,8 +62,7 @@ public final class PeerTrack {
       came.removeLast();
     }
     view = next;
-    pools.clear();
-    next.pools().forEach(p -> pools.put(p.service(), p));
+    pools = next.pools().stream().collect(Collectors.toMap(PoolView::service, p -> p, (a, b) -> b));
     return next.journal()
         .filter(head -> next.instance().isEmpty()) // two instances keep two journals
         .flatMap(head -> journal(head, same, next.incarnation()));
@@ -99,12 +98,11 @@ public final class PeerTrack {
 
   /** The newest view that had come by then; {@link SiteView.Name#NONE} when that is not known. */
   public SiteView.Name heardBefore(long instant) {
-    for (Came c : came) {
-      if (c.at() <= instant) {
-        return c.view();
-      }
-    }
-    return SiteView.Name.NONE;
+    return came.stream()
+        .filter(c -> c.at() <= instant)
+        .findFirst()
+        .map(Came::view)
+        .orElse(SiteView.Name.NONE);
   }
 
   boolean fresh(long now) {

@@ -74,16 +74,7 @@ public record NodeAddress(String host, int port) implements Comparable<NodeAddre
 
   /** Whether {@link #toString} is that text; asked for several times an event. */
   public boolean is(String text) {
-    if (!text.startsWith(host)) {
-      return text.startsWith("[") && text.equals(toString());
-    }
-    int at = text.length();
-    for (int rest = port; rest > 0; rest /= 10) {
-      if (--at <= host.length() || text.charAt(at) != '0' + rest % 10) {
-        return false;
-      }
-    }
-    return at == host.length() + 1 && text.charAt(at - 1) == ':' && host.indexOf(':') < 0;
+    return text.startsWith(host, text.startsWith("[") ? 1 : 0) && text.equals(toString());
   }
 
   /** {@code host:port}, with brackets around an IPv6 literal. */

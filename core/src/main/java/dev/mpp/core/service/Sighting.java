@@ -113,10 +113,8 @@ public record Sighting(
               n.lastWallMillis(),
               madeAt.applyAsLong(n.after())));
     }
-    for (int i = 0; i < configured.size(); i++) {
-      NodeAddress n = configured.get(i);
-      boolean usual = i < shown.size() && shown.get(i).address().equals(n);
-      if (!usual && shown.stream().noneMatch(v -> v.address().equals(n))) {
+    for (NodeAddress n : configured) {
+      if (shown.stream().noneMatch(v -> v.address().equals(n))) {
         all.add(new Sighting(site, n, pool != null, Optional.empty(), Optional.empty()));
       }
     }

@@ -209,7 +209,7 @@ public final class ServiceWiring {
         incarnation,
         Collections.min(config.sites(), preferred).id(),
         names(config, _ -> true),
-        names(config, s -> s.rpo() == ServiceConfig.Rpo.ZERO && s.sites().size() > 1),
+        names(config, s -> s.rpo() == ServiceConfig.Rpo.ZERO),
         targets,
         timing(config, peer));
   }

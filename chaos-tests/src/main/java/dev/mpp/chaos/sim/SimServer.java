@@ -260,6 +260,9 @@ final class SimServer {
     if (!frozen) {
       return;
     }
+    if (service.servers.size() > 2 && world.shape.rpoZero() && world.shape.managed() && !hides()) {
+      acknowledge(false); // A14; files here say otherwise, which MPP puts right where it is heard
+    }
     service.settle();
     frozen = false;
     thawed = !readOnly && !world.broken.is(Break.SERVER_FREEZES);

@@ -63,7 +63,8 @@ final class LeaseSimulationTest {
    * that was obeyed towards the former ACTIVE; a log that was reset while MPP restarted; a first
    * opening of which nobody heard; a failback to a site that would not be called; a late view that
    * looked like a reset; a skipped transaction that was passed on just before the source changed; a
-   * former writer that a replay of the ledger named.
+   * former writer that a replay of the ledger named; a forced takeover that went on after its first
+   * opening; a last writer that mpp.yml calls read-only.
    */
   @ParameterizedTest
   @CsvSource({
@@ -75,7 +76,10 @@ final class LeaseSimulationTest {
     "5,6333",
     "5,27428",
     "3,33885",
-    "3,42094"
+    "3,42094",
+    "2,62172",
+    "2,65005",
+    "3,74770"
   })
   void norThoseOfOneMinute(int sites, long seed) throws InterruptedException {
     areSafe(new LeaseSimulation.Plan(sites, 1, Broken.NOTHING, true), seed, 1);

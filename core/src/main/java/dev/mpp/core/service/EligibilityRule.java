@@ -205,7 +205,12 @@ public final class EligibilityRule {
       whole(candidate, found);
       boolean asked = state.lease.holds(now) && state.evidence.asks(now); // it is not opened before
       Gap gap = state.evidence.lacks(candidate);
-      if (!(gap instanceof Gap.Nothing) && !asked) {
+      boolean fetches = // when it is opened; no other site could take over sooner
+          state.managed()
+              && listed
+              && g.inSync().size() == 1
+              && candidate.facts().flatMap(state.evidence::donor).isPresent();
+      if (!(gap instanceof Gap.Nothing) && !asked && !fetches) {
         found.fails(
             Guard.Kind.NOT_IN_SYNC,
             () -> candidate.address + " " + lacks(gap),

@@ -240,6 +240,7 @@ public final class Openings {
         continue;
       }
       NodeTrack t = state.track(next.node());
+      state.orders.promotes(t, turn);
       String lacks = lacks(t, turn.now());
       if (waits(lacks, turn) || (lacks.isEmpty() && fetches && t.changing())) {
         fetch(t, turn);
@@ -293,6 +294,7 @@ public final class Openings {
       if (t.writableInFlight) {
         // Whatever it answers, clients may be told things from now on.
         t.closedAt = LeaseClock.NEVER;
+        state.orders.opens(t);
       }
     }
     if (p.stage() == Promotion.Stage.FAILED) {

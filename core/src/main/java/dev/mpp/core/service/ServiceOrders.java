@@ -46,6 +46,9 @@ public final class ServiceOrders {
   /** Sites that were not heard when that was said: it is about what only they have. */
   private Set<SiteId> givenUp = Set.of();
 
+  /** The server that may have taken writes since; null while there is none. */
+  private @Nullable NodeTrack opened;
+
   ServiceOrders(ServiceController state) {
     this.state = state;
   }
@@ -284,10 +287,29 @@ public final class ServiceOrders {
         said(FORCE, state.name(), e.by(), e.reason(), List.of(answer), trial, turn);
     if (trial) {
       state.lookAtFirst(turn);
-    } else if (answer.accepted() && state.peer.silent()) {
-      turn.add(new SiteCommand.ForceTakeover(state.name(), e.by(), e.reason()));
+    } else if (answer.accepted()) {
+      opened = null;
+      if (state.peer.silent()) {
+        turn.add(new SiteCommand.ForceTakeover(state.name(), e.by(), e.reason()));
+      }
     }
     return answer;
+  }
+
+  void opens(NodeTrack t) {
+    opened = t;
+  }
+
+  /** Nobody gave up what a server confirmed after the order: its neighbour has to have that. */
+  void promotes(NodeTrack t, StepContext turn) {
+    if (lossAccepted(turn.now()) && opened != null && opened != t) {
+      over(opened.address + " may have taken writes since", turn);
+    }
+  }
+
+  private void over(String why, StepContext turn) {
+    acceptedUntil = LeaseClock.NEVER;
+    state.journal(turn, "operator", state.name(), FORCE, "", "the order is over: " + why);
   }
 
   /**
@@ -306,12 +328,11 @@ public final class ServiceOrders {
     }
     SiteId changed = state.others().filter(s -> changed(s, turn)).findFirst().orElse(null);
     if (changed != null) {
-      acceptedUntil = LeaseClock.NEVER;
       String why =
-          "the order is over: %s is %s, and %s does not hold the role. If what only its servers had is gone for good, order it again"
+          "%s is %s, and %s does not hold the role. If what only its servers had is gone for good, order it again"
               .formatted(
                   changed, silent(changed, turn) ? "silent now" : "heard again", state.self());
-      state.journal(turn, "operator", state.name(), FORCE, "", why);
+      over(why, turn);
     } else if (state.heldByAnother()
         && !state.peer.silent()
         && !state.lease.claimable(turn.now())) {

@@ -260,7 +260,8 @@ final class SimServer {
     if (!frozen) {
       return;
     }
-    if (service.servers.size() > 2 && world.shape.rpoZero() && world.shape.managed() && !hides()) {
+    boolean several = service.servers.size() > 2 && world.shape.rpoZero() && world.shape.managed();
+    if (several && acknowledgesByFile && !hides()) {
       acknowledge(false); // A14; files here say otherwise, which MPP puts right where it is heard
     }
     service.settle();

@@ -209,6 +209,7 @@ public final class EligibilityRule {
           state.managed()
               && listed
               && g.inSync().size() == 1
+              && !state.openings.failedLately(now)
               && candidate.facts().flatMap(state.evidence::donor).isPresent();
       if (!(gap instanceof Gap.Nothing) && !asked && !fetches) {
         found.fails(

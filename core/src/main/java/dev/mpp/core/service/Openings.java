@@ -95,6 +95,11 @@ public final class Openings {
     return now < pausedUntil;
   }
 
+  /** What may well fail again waits longer: meanwhile status names it, and an order is taken. */
+  boolean failedLately(long now) {
+    return pauses(now - 9 * PAUSE);
+  }
+
   /** Empty once one has succeeded. */
   String failure() {
     return failure;

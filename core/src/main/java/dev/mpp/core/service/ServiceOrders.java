@@ -288,7 +288,7 @@ public final class ServiceOrders {
     if (trial) {
       state.lookAtFirst(turn);
     } else if (answer.accepted()) {
-      opened = null;
+      opened = state.candidates.goesOn().orElse(null);
       if (state.peer.silent()) {
         turn.add(new SiteCommand.ForceTakeover(state.name(), e.by(), e.reason()));
       }
@@ -302,7 +302,8 @@ public final class ServiceOrders {
 
   /** Nobody gave up what a server confirmed after the order: its neighbour has to have that. */
   void promotes(NodeTrack t, StepContext turn) {
-    if (lossAccepted(turn.now()) && opened != null && opened != t) {
+    boolean protects = !state.cluster() && (state.service.rpoZero() || !state.hadActive());
+    if (protects && lossAccepted(turn.now()) && opened != null && opened != t) {
       over(opened.address + " may have taken writes since", turn);
     }
   }
@@ -377,6 +378,10 @@ public final class ServiceOrders {
     }
     NodeTrack next = state.candidates.next();
     String risk = next == null ? "not known" : state.risk(next, turn.now()).text();
+    String since = next == null ? "" : EligibilityRule.lacks(state.evidence.lacks(next));
+    if (!since.isEmpty() && !state.entry().servedBy().equals(Optional.of(state.self()))) {
+      risk += "; of a server that was opened here since, it " + since;
+    }
     // Who is silent cannot resume it.
     Optional<String> pause =
         state

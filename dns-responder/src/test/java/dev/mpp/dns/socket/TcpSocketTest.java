@@ -177,7 +177,7 @@ class TcpSocketTest {
         Loopback.config("127.0.0.1").withTcp(new TcpLimits(8, 2, LONG, LONG));
     try (Loopback loopback = new Loopback(config)) {
       List<Socket> sockets = new ArrayList<>();
-      for (int id = 0; id < 4; id++) {
+      for (int id = 0; id < 3; id++) {
         Socket socket = new Socket();
         socket.setSoTimeout(Loopback.PATIENCE_MILLIS);
         // 127.0.1.0/24 for the first, 127.0.0.0/24 for the others
@@ -188,7 +188,8 @@ class TcpSocketTest {
         socket.getOutputStream().write(framedQuery(id));
         assertEquals(id, Loopback.readFramed(socket).getHeader().getID());
       }
-      assertEquals(END, sockets.get(1).getInputStream().read());
+      // A connection counts as idle a moment after its client has the answer.
+      eventually("a third one of that network is served", () -> served(loopback));
       assertEquals(1, loopback.counters().events(Event.TCP_EVICTED));
       sockets.get(0).getOutputStream().write(framedQuery(9));
       assertEquals(9, Loopback.readFramed(sockets.get(0)).getHeader().getID());

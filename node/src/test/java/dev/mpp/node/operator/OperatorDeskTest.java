@@ -11,6 +11,7 @@ import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.node.loop.PaperSite;
+import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.store.JournalEntry;
 import dev.mpp.node.store.NodeRecord;
 import dev.mpp.node.store.OverrideRecord;
@@ -241,7 +242,7 @@ class OperatorDeskTest {
   }
 
   @Test
-  void recoverAndActivatePrimary() {
+  void recoverAndActivatePrimary() throws Exception {
     site.await(State.ACTIVE, P);
     site.servers.get(P).kill();
     site.await(State.ACTIVE, S);
@@ -257,7 +258,10 @@ class OperatorDeskTest {
         recovered.out());
     site.servers.get(P).alive = true;
     site.await(State.STANDBY, P);
-    ok("activate-primary", "--reason", "it is the better machine");
+    Eventually.within(
+        Duration.ofSeconds(10),
+        "it has caught up, and the order is accepted",
+        () -> site.mpp("activate-primary", "--reason", "it is the better machine").exit() == 0);
     site.await(State.ACTIVE, P);
     assertTrue(site.servers.get(S).readOnly);
     assertEquals(

@@ -305,7 +305,7 @@ public abstract class ServerContract {
     db.thaw();
     awaitAnswer();
     Eventually.within(
-        Duration.ofSeconds(5),
+        Duration.ofSeconds(15), // a session in SLEEP() looks for its client every 5 s
         "no pile of sessions",
         () ->
             Integer.parseInt(

@@ -79,6 +79,7 @@ final class LeaseSimulationTest {
     "3,42094",
     "2,62172",
     "2,65005",
+    "2,79291",
     "3,74770"
   })
   void norThoseOfOneMinute(int sites, long seed) throws InterruptedException {

@@ -234,7 +234,13 @@ public final class Candidates {
     first = Optional.of(next);
     Set<NodeAddress> here = new HashSet<>();
     state.tracks().forEach(t -> here.add(t.address));
-    incomplete = here.removeAll(next.openable()) ? here : Set.of();
+    // Of those that differ an operator means the one that MPP may have opened before.
+    List<NodeAddress> named =
+        all().stream()
+            .map(t -> t.address)
+            .filter(n -> accepted && state.evidence.wrote(n) && next.openable().contains(n))
+            .toList();
+    incomplete = here.removeAll(named.isEmpty() ? next.openable() : named) ? here : Set.of();
   }
 
   /** It may have been opened though nobody heard of that: what it showed before says nothing. */

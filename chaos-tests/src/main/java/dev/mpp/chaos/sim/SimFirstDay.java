@@ -51,7 +51,8 @@ final class SimFirstDay {
         service.servers.stream().filter(s -> world.sites[s.site].polls(s.address)).toList();
     SimServer most = pools.getFirst();
     for (SimServer s : pools) {
-      most = s.executed().advance() > most.executed().advance() ? s : most;
+      long more = s.executed().advance() - most.executed().advance();
+      most = more > 0 || (more == 0 && most.lacksRows() && !s.lacksRows()) ? s : most;
     }
     if (service.servers.stream().anyMatch(SimServer::writable)) {
       return;

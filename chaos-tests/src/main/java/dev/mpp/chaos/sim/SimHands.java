@@ -123,7 +123,7 @@ final class SimHands {
                   .formatted(site.id, j.kind(), j.subject(), j.from(), j.to(), j.reason()));
         }
       }
-      case SiteCommand.KeepOverride k -> {}
+      case SiteCommand.KeepOverride _, SiteCommand.Repaired _ -> {}
       case SiteCommand.Remember r -> {
         site.remember(r);
         return false;

@@ -80,6 +80,8 @@ final class LeaseSimulationTest {
     "2,62172",
     "2,65005",
     "2,79291",
+    "2,82937",
+    "3,81885",
     "3,74770"
   })
   void norThoseOfOneMinute(int sites, long seed) throws InterruptedException {

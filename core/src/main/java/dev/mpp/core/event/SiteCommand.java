@@ -172,6 +172,9 @@ public sealed interface SiteCommand {
 
   record DropDeadMan(ServiceName service, NodeAddress node) implements SiteCommand {}
 
+  /** An operator vouches for its data: polls tell nothing of what it skipped until now. */
+  record Repaired(ServiceName service, NodeAddress node) implements SiteCommand {}
+
   /**
    * For a restart of this process: until that instant the node's dead-man does without the lock. An
    * instant that is over ends that; the lock is held again by then.

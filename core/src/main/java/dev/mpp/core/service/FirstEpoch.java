@@ -181,13 +181,16 @@ public final class FirstEpoch {
   public static String doubts(List<Sighting> servers, NodeAddress node) {
     Optional<Sighting> own = servers.stream().filter(s -> s.node().equals(node)).findFirst();
     return servers.stream()
-        .filter(other -> !other.node().equals(node))
         .map(other -> doubt(other, own.filter(s -> s.facts().isPresent())))
         .filter(d -> !d.isEmpty())
         .collect(Collectors.joining("; "));
   }
 
   private static String doubt(Sighting other, Optional<Sighting> own) {
+    if (own.filter(s -> s.node().equals(other.node())).isPresent()) {
+      String rows = other.known().copying().lacksRows();
+      return rows.isEmpty() ? "" : other + " left out or changed what it received (" + rows + ")";
+    }
     if (other.facts().isEmpty() || own.isEmpty()) {
       return "what " + other + " has is not known";
     }

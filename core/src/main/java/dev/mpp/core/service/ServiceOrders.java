@@ -135,6 +135,7 @@ public final class ServiceOrders {
         t.channel.forget();
         if (node.isPresent()) {
           state.memory.trust(t.address); // for all of a pool nobody vouches at once
+          turn.add(new SiteCommand.Repaired(state.name(), t.address));
         }
         state.polls.remember(t.address, turn);
       }

@@ -128,7 +128,8 @@ final class ServiceStatus {
       found.add(
           Guard.Kind.HOLD_DOWN,
           state.verdict.reason(),
-          "wait, or at once: mpp recover --pool NAME");
+          "wait, or at once, at %s: mpp recover --pool %s"
+              .formatted(state.self(), state.service.pool().name()));
     }
     does(decided, now, found);
     if (!state.lease.holds(now)) {

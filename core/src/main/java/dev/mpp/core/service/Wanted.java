@@ -101,10 +101,13 @@ public record Wanted(Optional<NodeAddress> source, Acknowledge acknowledges, boo
                 && !active.site().equals(state.self())
                 && (!state.service.managed() || follows(t, active.node()))
             : g.relayLog().isOf(server);
+    // Restarted with the variable on in its file, it would acknowledge on every connection.
+    boolean anew =
+        t.facts().filter(f -> f.semiSync().replicaEnabled() && !f.receives()).isPresent();
     Acknowledge acknowledges =
         open && call.orElseThrow().asks(server)
             ? Acknowledge.ONCE
-            : acknowledges(state.service, listed || server.equals(named));
+            : acknowledges(state.service, !anew && (listed || server.equals(named)));
     return new Wanted(source, acknowledges, listed && state.service.semiSync());
   }
 

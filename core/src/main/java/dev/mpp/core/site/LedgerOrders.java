@@ -238,7 +238,8 @@ final class LedgerOrders {
     } else if (!e.act() && !releasing && g.changesHands()) {
       answer = Answer.refused(name + " is changing hands: wait for its end (mpp status)");
     } else if (e.dryRun()) {
-      answer = Answer.done("nothing is missing");
+      answer =
+          Answer.begun(name + (e.act() ? " is managed" : " is released") + "; nothing is missing");
     } else {
       answer = Answer.begun((e.act() ? "managing " : "releasing ") + name);
     }

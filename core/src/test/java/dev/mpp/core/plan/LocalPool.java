@@ -327,7 +327,7 @@ public final class LocalPool {
       case SiteCommand.YieldLeadership y -> {}
       case SiteCommand.Reaches r -> {}
       case SiteCommand.ForceTakeover f -> {}
-      case SiteCommand.KeepOverride k -> {}
+      case SiteCommand.KeepOverride _, SiteCommand.Repaired _ -> {}
       case SiteCommand.Remember r -> {}
       case SiteCommand.Show s -> {}
       case SiteCommand.Manage m -> {}

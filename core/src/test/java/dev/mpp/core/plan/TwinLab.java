@@ -518,7 +518,7 @@ final class TwinLab {
       case SiteCommand.Manage m -> {}
       case SiteCommand.ReleaseServer r -> changed(i, r.node(), r.commandId());
       case SiteCommand.FenceHook h -> {}
-      case SiteCommand.KeepOverride k -> {}
+      case SiteCommand.KeepOverride _, SiteCommand.Repaired _ -> {}
       case SiteCommand.Remember r -> {}
       case SiteCommand.Answered a ->
           story.add(now / MS + " " + i.name + " " + Answer.lines(a.answers()));

@@ -236,7 +236,9 @@ final class DnsCheck {
       }
       parent(resolver, 53);
     } catch (IOException e) {
-      wrong("delegation: the resolver: %s; name another with --resolver", e.getMessage());
+      wrong(
+          "delegation: the resolver: %s; name another with --resolver. The parent zone needs %s",
+          e.getMessage(), delegationRecords());
     }
   }
 

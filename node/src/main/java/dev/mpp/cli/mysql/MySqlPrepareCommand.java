@@ -248,7 +248,7 @@ public final class MySqlPrepareCommand extends ServersCommand {
       case RESTART -> "needs a restart: add to the server's own configuration, section %s:";
       case NEXT -> "no restart is needed for this now; for the next one add to section %s:";
       case MANAGED ->
-          "once MPP manages it (mpp status names an ACTIVE), and not before, add to section %s, if it is not there: a primary that restarts earlier would stay read-only, a replica would not replicate:";
+          "once MPP manages it (it has adopted the primary, and does not only observe), and not before, add to section %s, if it is not there: a primary that restarts earlier would stay read-only, a replica would not replicate:";
     };
   }
 

@@ -118,8 +118,8 @@ public final class RejoinCommand extends ServersCommand {
   @Option(
       names = "--no-replication-tls",
       description =
-          "Replicate, and copy, in plain text, also where the ACTIVE has TLS; without this only"
-              + " where it has none.")
+          "Replicate, and copy, in plain text, also where the ACTIVE has TLS. A copy between"
+              + " MariaDB servers without TLS needs it.")
   private boolean plain;
 
   @Option(
@@ -266,6 +266,9 @@ public final class RejoinCommand extends ServersCommand {
     Rebuild meant = donor.rebuild(d, account, servers.timeout(), !plain);
     try (ServerSession here = meant.open(d.address())) {
       Rebuild rebuild = meant.planned(here);
+      var recover = Order.Recover.newBuilder().setServer(d.address().toString());
+      // The node of another site would refuse: before anybody is asked to agree.
+      var unused = cli.nodes().ask(n -> n.preview(Order.newBuilder().setRecover(recover).build()));
       if (!agreed(d, Optional.empty())) {
         return unconfirmed(d);
       }
@@ -277,7 +280,6 @@ public final class RejoinCommand extends ServersCommand {
         clean(rebuilt, active, "it followed another server: run this again");
         if (status == 0) {
           var unset = Order.OfServer.newBuilder().setServer(d.address().toString());
-          var recover = Order.Recover.newBuilder().setServer(d.address().toString());
           cli.order(Order.newBuilder().setUnsetServer(unset), "has a new copy of the data");
           cli.order(Order.newBuilder().setRecover(recover), "has a new copy of the data");
         }
@@ -384,7 +386,7 @@ public final class RejoinCommand extends ServersCommand {
     }
     if (shown.running()) {
       out.printf(
-          "%s follows %s. A failed server is taken back after the hold-down, or at once with: mpp recover %1$s%n",
+          "%s follows %s. A failed server is taken back after the hold-down, or at once, at its own site: mpp recover %1$s%n",
           session.address(), active);
       return 0;
     }

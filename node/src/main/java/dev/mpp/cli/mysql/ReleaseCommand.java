@@ -98,6 +98,10 @@ public final class ReleaseCommand extends ServersCommand {
       Order order =
           Order.newBuilder().setRelease(release).setReason(reason).setUser(who.user()).build();
       Answers.give(cli.terminal(), cli.nodes(), order, dry);
+      say(
+          "Give applications and load balancers the primary's own address: the name "
+              + name
+              + " and the checks end with MPP.");
       if (keep && chosen.stream().filter(s -> !s.follower()).count() > 2) {
         say(
             "If the primary waits for acknowledgements, switch them on at its replicas: MPP had them off.");
@@ -172,6 +176,9 @@ public final class ReleaseCommand extends ServersCommand {
     if (removal.statements().isEmpty()) {
       out.println("  nothing of MPP is there");
       return "";
+    }
+    if (server.service().replication().isPresent()) {
+      removal = removal.alone(server.others());
     }
     boolean waits = primary.filter(Primary::waits).isPresent();
     boolean called =

@@ -48,7 +48,7 @@ public final class UnprovenServers {
               .collect(Collectors.joining(", "));
       if (!unproven.isEmpty()) {
         all.add(
-            "%s: nothing shows who answers at %s; run mpp mysql trust --all, or have certificates verified (mysql.tls: verify-identity)"
+            "%s: nothing shows who answers at %s; run mpp mysql trust --all (it needs TLS there: ssl_cert, ssl_key), or have certificates verified (mysql.tls: verify-identity)"
                 .formatted(service.name().name(), unproven));
       }
     }

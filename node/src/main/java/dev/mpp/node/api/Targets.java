@@ -117,7 +117,9 @@ record Targets(NodeSnapshot snapshot) {
         snapshot.peers().stream()
             .filter(p -> p.view().stream().anyMatch(v -> v.pools().stream().anyMatch(has)))
             .map(
-                p -> "; it is %s of %s: ask a node of that site (--node)".formatted(kind, p.site()))
+                p ->
+                    "; it is %s of %s: run this on the MPP host of that site, or ask its node (--node)"
+                        .formatted(kind, p.site()))
             .findFirst()
             .orElse("; no site lists it (mpp list)");
     String why = what + " is not " + kind + " of " + snapshot.local().site() + owner;

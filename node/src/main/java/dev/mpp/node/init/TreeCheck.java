@@ -105,7 +105,7 @@ record TreeCheck(Discovery found, Tree tree, Sites sites, Changes changes) {
     }
     for (Member m : tree.replicas().stream().filter(Member::writable).toList()) {
       String text =
-          "ERROR WRITABLE_REPLICA | it is a replica and not read-only: what anybody writes there no other server has, and MPP takes over nothing while a second server is writable | SET GLOBAL %1$s = 1, and %1$s=1 in the configuration; writers there have to go to %2$s first";
+          "ERROR WRITABLE_REPLICA | it is a replica and not read-only: what anybody writes there no other server has, and MPP makes it read-only before it takes over | SET GLOBAL %1$s = 1, and %1$s=1 in the configuration; writers there have to go to %2$s first";
       changes.say(m, text, m.session.orElseThrow().dialect().readOnly(), primary.name());
     }
   }

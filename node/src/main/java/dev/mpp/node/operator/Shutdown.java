@@ -150,7 +150,7 @@ public final class Shutdown {
     return Answer.begun(
         alone
             ? "it ends; its servers take writes without it if they can, or are fenced"
-            : "it ends; what it holds is fenced and released, so that another site takes over");
+            : "it ends; where it is ACTIVE its server is fenced, so that another site takes over");
   }
 
   private void exit(int status) {

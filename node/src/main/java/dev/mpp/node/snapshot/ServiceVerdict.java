@@ -136,14 +136,18 @@ public record ServiceVerdict(
       if (service.entry().serving() || service.entry().servedBy().isPresent()) {
         return Optional.empty();
       }
-      List<NodeAddress> writers =
+      List<NodeView> writers =
           service.addresses().stream()
               .flatMap(at -> servers(at.site()))
-              .filter(n -> n.state() == State.STANDBY)
+              .filter(n -> !n.state().failed())
               .filter(n -> n.facts().filter(f -> !f.readOnly()).isPresent())
-              .map(NodeView::address)
               .toList();
-      return writers.size() == 1 ? Optional.of(writers.getFirst()) : Optional.empty();
+      // MPP makes replicas read-only first.
+      List<NodeView> meant =
+          writers.stream()
+              .filter(n -> writers.size() == 1 || !n.facts().orElseThrow().receives())
+              .toList();
+      return meant.size() == 1 ? Optional.of(meant.getFirst().address()) : Optional.empty();
     }
 
     private String released(Management m) {

@@ -271,7 +271,7 @@ public record Rebuild(
       case ServerIdentity.Anybody _ when !tls -> "skip-ssl\n";
       case ServerIdentity.Anybody a ->
           throw new IOException(
-              "%s has not shown who it is, so no tool may tell it a password: %s; or add --no-replication-tls, where servers have no TLS"
+              "%s has not shown who it is, so no tool may tell it a password. If servers have no TLS, add --no-replication-tls; otherwise: %s"
                   .formatted(to, a.remedy()));
       case ServerIdentity.Remembered r -> {
         X509Certificate known =

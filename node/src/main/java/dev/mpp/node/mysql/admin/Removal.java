@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.admin;
 
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.check.Preparation;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Deeds;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Takes away what {@link Preparation} made on a server that MPP has let go of: the dead-man event,
@@ -38,6 +40,24 @@ public record Removal(ServerSession server, List<String> statements) {
    */
   public static Removal plan(ServerSession administrator, String manager) throws IOException {
     return new Removal(administrator, administrator.ask(c -> statements(c, manager)));
+  }
+
+  /**
+   * The same, and a primary forgets its source if that is one of these servers: it followed that
+   * one before its promotion, and would again after a restart without {@code skip-slave-start}.
+   */
+  public Removal alone(Set<NodeAddress> others) throws IOException {
+    Optional<Channel> left = server.ask(c -> server.channel()).filter(c -> !c.receives());
+    if (!server.writable() || left.filter(c -> others.contains(c.address())).isEmpty()) {
+      return this;
+    }
+    List<String> all = new ArrayList<>(statements);
+    all.addAll(
+        0,
+        server.mariaDb()
+            ? List.of("STOP SLAVE", "RESET SLAVE ALL")
+            : List.of("STOP REPLICA FOR CHANNEL ''", "RESET REPLICA ALL FOR CHANNEL ''"));
+    return new Removal(server, all);
   }
 
   private static List<String> statements(Connection c, String manager) throws SQLException {

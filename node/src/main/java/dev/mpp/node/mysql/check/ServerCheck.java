@@ -420,7 +420,7 @@ public final class ServerCheck {
     if (dialect.mariaDb()) {
       server.say(
           !Deeds.managed(c)
-              ? "UNSEEN SKIP_SLAVE_START | the server does not tell it; until MPP manages the server nobody else starts its replication after a restart | skip-slave-start in the configuration, once mpp status names an ACTIVE"
+              ? "UNSEEN SKIP_SLAVE_START | the server does not tell it; until MPP manages the server nobody else starts its replication after a restart | skip-slave-start in the configuration, once MPP has adopted the primary (not while it only observes)"
               : Rows.number(Rows.row(c, WITH_THE_BOOT), "n") > 0
                   ? "ERROR SKIP_SLAVE_START | its receiver has run since the boot: nothing was compared, and a relay log with acknowledged transactions may have been thrown away | skip-slave-start in the configuration"
                   : "UNSEEN SKIP_SLAVE_START | the server does not tell it; its receiver was not started with the boot, as far as that shows | make sure that the configuration has skip-slave-start");

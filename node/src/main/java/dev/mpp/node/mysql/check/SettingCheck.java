@@ -249,7 +249,7 @@ final class SettingCheck {
     String check = s.name().toUpperCase(Locale.ROOT);
     if (!managed && waits(s) && !s.right()) {
       server.say(
-          "UNSEEN %s | is %s, as it has to be until MPP manages the server: nobody else would start its replication after a restart | %s in the configuration, once mpp status names an ACTIVE",
+          "UNSEEN %s | is %s, as it has to be until MPP manages the server: nobody else would start its replication after a restart | %s in the configuration, once MPP has adopted the primary (not while it only observes)",
           check, s.value(), s.line());
     } else if (s.wrong() == Level.OK) {
       server.say("OK %s | is %s; this service does not need it", check, s.value());
@@ -285,7 +285,7 @@ final class SettingCheck {
     }
     return managed
         ? "ERROR READ_ONLY_AT_BOOT | the server booted writable: after a crash two sites could be | %s=1 in the configuration"
-        : "WARNING READ_ONLY_AT_BOOT | the server boots writable, as it has to until MPP manages it; after a crash two sites could be, then | %s=1 in the configuration, once mpp status names an ACTIVE";
+        : "WARNING READ_ONLY_AT_BOOT | the server boots writable, as it has to until MPP manages it; after a crash two sites could be, then | %s=1 in the configuration, once MPP has adopted the primary (not while it only observes)";
   }
 
   private void binlogFilters() throws SQLException {

@@ -270,6 +270,11 @@ final class ControlledServer implements MySqlServer {
   }
 
   @Override
+  public void repaired() {
+    s.family.repaired();
+  }
+
+  @Override
   public Done perform(ServerCommand command, Duration budget) {
     long start = s.clock.getAsLong();
     long deadline = start + budget.toNanos();

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -64,6 +65,9 @@ public final class CopyingWatch {
 
   /** An expression: session numbers of the threads of replication, as receivers/appliers. */
   private final String threads;
+
+  /** Set by any thread: an operator vouches for its data as they are. */
+  final AtomicBoolean repaired = new AtomicBoolean();
 
   private final SkipWatch skips;
   private long started;
@@ -168,6 +172,11 @@ public final class CopyingWatch {
 
   /** A server that is writable writes itself what its position says. */
   private String lacks(Map<String, String> variables, Map<String, String> status) {
+    // One that stands still may yet be made to skip what it stands at.
+    if (repaired.getAndSet(false) && new Channel(dialect.mariaDb(), status).applies()) {
+      skips.begin();
+      skipped = "";
+    }
     if (!replica) {
       skips.begin();
       return status.isEmpty() ? "" : leavesOut(variables, status);

@@ -37,6 +37,13 @@ public final class Family {
     return known;
   }
 
+  public void repaired() {
+    ServerPoll known = polls;
+    if (known != null) {
+      known.copying.repaired.set(true);
+    }
+  }
+
   /** Of the session in hand; not called before a login. */
   public Dialect get() {
     return polls().dialect();

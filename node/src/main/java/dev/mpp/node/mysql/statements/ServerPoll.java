@@ -50,7 +50,7 @@ public final class ServerPoll {
   private final Dialect dialect;
   private final boolean mariaDb;
   private final String facts;
-  private final CopyingWatch copying;
+  final CopyingWatch copying;
   private final KnownGaps gaps = new KnownGaps();
   private final StrayWatch strays = new StrayWatch();
 

@@ -162,6 +162,16 @@ public abstract class CopyingContract {
     Eventually.within(
         BUDGET, "said some times", () -> copying().by(Doubt.LEAVES_ROWS_OUT).isEmpty());
 
+    // As after a new copy of the data, and mpp recover.
+    replica.run(replica.dialect("STOP SLAVE"));
+    source.run("INSERT INTO a.t VALUES (5)");
+    skipLast();
+    replica.run(replica.dialect("START SLAVE"));
+    source.run("INSERT INTO a.t VALUES (6)");
+    Eventually.within(BUDGET, "the next one is applied", () -> has("6") && appliedAll());
+    server.repaired();
+    assertEquals("", copying().by(Doubt.LEAVES_ROWS_OUT), "an operator vouches for it");
+
     source.run("SET sql_log_bin = 0; CREATE TABLE a.u (i INT PRIMARY KEY)");
     source.run("INSERT INTO a.u VALUES (1)");
     Eventually.within(

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.MySqlServer;
@@ -15,11 +16,14 @@ import dev.mpp.node.mysql.admin.Removal;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.connection.LoginLimiter;
 import dev.mpp.node.mysql.server.ObservedServer;
+import dev.mpp.node.mysql.statements.Channel;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -175,9 +179,14 @@ public abstract class ObservingContract {
       assertEquals("", Removal.source(admin).orElse(""));
     }
     String before = primary.ask("SELECT " + primary.position());
+    primary.run("SET GLOBAL general_log = OFF");
+    try (Connection root = primary.root()) { // as after a switchover
+      Channel.follow(root, replica.address(), Optional.of(ServerProcess.MANAGER), false);
+    }
+    Set<NodeAddress> both = Set.of(primary.address(), replica.address());
     for (ServerProcess s : List.of(replica, primary)) {
       try (ServerSession admin = session(s)) {
-        Removal removal = Removal.plan(admin, ServerProcess.MANAGER.user());
+        Removal removal = Removal.plan(admin, ServerProcess.MANAGER.user()).alone(both);
         assertFalse(removal.armed());
         if (s == replica) {
           assertEquals(primary.address().toString(), Removal.source(admin).orElse(""));
@@ -185,6 +194,7 @@ public abstract class ObservingContract {
         }
         removal.apply();
         assertEquals(List.of(), Removal.plan(admin, ServerProcess.MANAGER.user()).statements());
+        assertEquals(s == replica, admin.ask(c -> admin.channel()).isPresent());
       }
       assertEquals("0", s.ask("SELECT COUNT(*) FROM mysql.user WHERE User IN ('mpp', 'mppfence')"));
       assertEquals(s == replica ? "1" : "0", s.ask("SELECT " + s.readOnly()));

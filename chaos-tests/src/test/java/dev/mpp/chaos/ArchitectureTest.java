@@ -49,10 +49,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_000,
+          "core", 19_030,
           "checkpoints", 2_770,
           "dns-responder", 8_300,
-          "node", 50_500,
+          "node", 50_520,
           "deploy", 3_130,
           "chaos-tests", 17_960,
           "lab", 820,

@@ -82,6 +82,7 @@ final class LeaseSimulationTest {
     "2,79291",
     "2,82937",
     "3,81885",
+    "3,96729",
     "3,74770"
   })
   void norThoseOfOneMinute(int sites, long seed) throws InterruptedException {

@@ -139,11 +139,7 @@ public final class Differences {
   }
 
   private boolean same(String setting) {
-    List<String> both = List.of(value(active, setting), value(other, setting));
-    // MariaDB's 3 is as durable as 1.
-    return both.getFirst().equals(both.getLast())
-        || (setting.equals("innodb_flush_log_at_trx_commit")
-            && both.containsAll(List.of("1", "3")));
+    return value(active, setting).equals(value(other, setting));
   }
 
   private static String value(ServerTraits server, String name) {

@@ -115,7 +115,12 @@ public final class FirstEpoch {
 
   /** An operator chooses a site; of its servers the one that has most is meant. */
   private static boolean hasMore(Sighting other, Sighting s) {
-    return other.site().equals(s.site()) && !lacks(s, other).isEmpty() && lacks(other, s).isEmpty();
+    boolean more = !lacks(s, other).isEmpty() || (whole(other) && !whole(s));
+    return other.site().equals(s.site()) && more && lacks(other, s).isEmpty();
+  }
+
+  private static boolean whole(Sighting s) {
+    return s.known().copying().lacksRows().isEmpty();
   }
 
   /**
@@ -134,10 +139,7 @@ public final class FirstEpoch {
             .filter(s -> known.stream().allMatch(other -> lacks(s, other).isEmpty()))
             .toList();
     List<NodeAddress> whole =
-        complete.stream()
-            .filter(s -> s.known().copying().lacksRows().isEmpty())
-            .map(Sighting::node)
-            .toList();
+        complete.stream().filter(FirstEpoch::whole).map(Sighting::node).toList();
     if (!whole.isEmpty() || seen.isEmpty()) {
       return Verdict.open(whole);
     }

@@ -367,7 +367,10 @@ public record ServiceVerdict(
 
     private String recent(Chronicle.Outage o) {
       String ago = Elapsed.whole((now - o.at()) / 1_000_000);
-      return (o.moved() ? "taken over " : "back ") + ago + " ago after " + o.cost();
+      return (o.moved() ? "taken over " : "back ")
+          + ago
+          + (o.lasted().isEmpty() ? " ago; " : " ago after ")
+          + o.cost();
     }
 
     /** What the next failure would cost while no other site has every confirmed write. */

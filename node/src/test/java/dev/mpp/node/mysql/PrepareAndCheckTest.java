@@ -73,9 +73,9 @@ class PrepareAndCheckTest {
     String text = result.out().replace(node(prepared), "NODE").replace(version, "VERSION");
     assertEquals(
         """
-        NODE (mysql.eraser.test, VERSION): 0 errors, 4 warnings, 5 unseen, 20 right
-          WARNING  RPL_SEMI_SYNC_SLAVE_KILL_CONN_TIMEOUT  is 5: a takeover from a silent site waits that many seconds longer
-                     -> SET GLOBAL rpl_semi_sync_slave_kill_conn_timeout = 1, and rpl_semi_sync_slave_kill_conn_timeout=1 in the configuration
+        NODE (mysql.eraser.test, VERSION): 0 errors, 5 warnings, 5 unseen, 19 right
+          WARNING  INNODB_FLUSH_LOG_AT_TRX_COMMIT  is 1: once init-rpl-role=SLAVE is in its configuration, a crash loses the last confirmed transactions
+                     -> SET GLOBAL innodb_flush_log_at_trx_commit = 3, and innodb_flush_log_at_trx_commit=3 in the configuration
         """,
         text.lines().limit(3).collect(Collectors.joining("\n", "", "\n")));
     assertEquals(
@@ -85,6 +85,7 @@ class PrepareAndCheckTest {
             "UNSEEN INIT_RPL_ROLE",
             "UNSEEN SKIP_SLAVE_START",
             "UNSEEN TABLES",
+            "WARNING INNODB_FLUSH_LOG_AT_TRX_COMMIT",
             "WARNING RPL_SEMI_SYNC_MASTER_WAIT_POINT",
             "WARNING RPL_SEMI_SYNC_SLAVE_KILL_CONN_TIMEOUT",
             "WARNING SOURCE",
@@ -165,6 +166,7 @@ class PrepareAndCheckTest {
     assertFalse((done.out() + done.err()).contains("secret"), "the password is shown");
     assertEquals(before, bare.ask(STATE));
     assertEquals("1", bare.ask("SELECT @@global.read_only"));
+    assertEquals("3", bare.ask("SELECT @@global.innodb_flush_log_at_trx_commit"));
     Mpp.Result checked = mpp.asRoot("mysql", "check", node(bare));
     assertEquals(0, checked.exit(), checked.out() + checked.err());
     try (MySqlServer server = bare.manage(Duration.ofSeconds(1))) {

@@ -16,6 +16,7 @@ import dev.mpp.node.store.JournalEntry;
 import dev.mpp.node.store.NodeRecord;
 import dev.mpp.node.store.OverrideRecord;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

@@ -38,7 +38,7 @@ final class SettingCheck {
       gtid_strict_mode                      | ON         | %s | error     | a server that diverged is merged instead of refused
       event_scheduler                       | ON         | live | error     | the dead-man does not run
       sync_binlog                           | 1          | live | crash     | a crash of the host loses transactions from the binary log
-      innodb_flush_log_at_trx_commit        | 3 1        | live | crash     | a crash of the host loses committed transactions
+      innodb_flush_log_at_trx_commit        | %s
       rpl_semi_sync_slave_enabled           | %s
       rpl_semi_sync_slave_kill_conn_timeout | 1          | live | semi-warn | a takeover from a silent site waits that many seconds longer
       rpl_semi_sync_master_wait_point       | AFTER_SYNC | live | semi-warn | others see rows before they are acknowledged; MPP sets it when it switches waiting on
@@ -157,7 +157,14 @@ final class SettingCheck {
             ? "ON | live | semi | it acknowledges nothing: its site is never in sync"
             : "OFF | boot | semi-warn | of more than two servers only that acknowledges which MPP calls; this one would whenever somebody else starts its replication";
     if (dialect.mariaDb()) {
-      return MARIADB.formatted(aheadOfItsSource(replica) ? "boot" : "live", acknowledges, relay);
+      // With 1 a commit is on the disk only in the binary log, which the next start may cut off: it
+      // goes by the file as it is then, so the running value has to be 3 before that line is there.
+      String flush =
+          wanted.semiSync() && value("innodb_flush_log_at_trx_commit").equals("1")
+              ? "3 | live | warn | once init-rpl-role=SLAVE is in its configuration, a crash loses the last confirmed transactions"
+              : "3 1 | live | crash | a crash of the host loses committed transactions";
+      String strict = aheadOfItsSource(replica) ? "boot" : "live";
+      return MARIADB.formatted(strict, flush, acknowledges, relay);
     }
     // The plugins of today and of before 8.0.26 do the same. One that is missing can be loaded
     // while the server runs, which Preparation does.

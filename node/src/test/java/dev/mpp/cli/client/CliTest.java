@@ -166,8 +166,8 @@ final class CliTest {
         new Result(
             1,
             "",
-            "mpp: refused: 10.2.0.1:3306 is not a server of site1; it is a server of site2: ask a"
-                + " node of that site (--node)\n"),
+            "mpp: refused: 10.2.0.1:3306 is not a server of site1; it is a server of site2: run this"
+                + " on the MPP host of that site, or ask its node (--node)\n"),
         mpp("recover", "10.2.0.1"));
   }
 

@@ -144,8 +144,8 @@ final class OperatorCommandsTest {
         new OperatorBench.Result(
             1,
             "",
-            "mpp: refused: 10.2.0.1:3306 is not a server of site1; it is a server of site2: ask a"
-                + " node of that site (--node)\n"),
+            "mpp: refused: 10.2.0.1:3306 is not a server of site1; it is a server of site2: run this"
+                + " on the MPP host of that site, or ask its node (--node)\n"),
         mpp("server", "set", "10.2.0.1", "--weight", "0", "--reason", "x"));
     assertTrue(
         mpp("recover", "--pool", "nowhere").err().contains("nowhere is not a pool or service of"));

@@ -395,8 +395,9 @@ public abstract class DivergenceContract {
     }
     assertEquals(0, done.exit(), done.out() + done.err());
     assertTrue(done.out().contains("is no change of rows: ALTER TABLE app.t"), done.out());
+    assertInstanceOf(SiteEvent.DryRun.class, control.orders.getFirst());
     assertTrue(
-        assertInstanceOf(SiteEvent.OperatorOverride.class, control.orders.getFirst())
+        assertInstanceOf(SiteEvent.OperatorOverride.class, control.orders.get(1))
             .reason()
             .contains("discards " + lost),
         control.orders.toString());

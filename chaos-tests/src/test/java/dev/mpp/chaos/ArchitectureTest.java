@@ -52,7 +52,7 @@ class ArchitectureTest {
           "core", 19_030,
           "checkpoints", 2_770,
           "dns-responder", 8_300,
-          "node", 50_520,
+          "node", 50_545,
           "deploy", 3_130,
           "chaos-tests", 17_960,
           "lab", 820,

@@ -134,8 +134,12 @@ public final class ServiceOrders {
       if (!trial && (node.isEmpty() || node.get().equals(t.address))) {
         t.channel.forget();
         if (node.isPresent()) {
+          // Without --force nobody vouches for a skipped transaction that no poll has told yet.
+          boolean told = state.memory.of(t.address).doubts().containsKey(Doubt.LEFT_ROWS_OUT);
+          if ((told || e.force()) && t.trouble == null) {
+            turn.add(new SiteCommand.Repaired(state.name(), t.address));
+          }
           state.memory.trust(t.address); // for all of a pool nobody vouches at once
-          turn.add(new SiteCommand.Repaired(state.name(), t.address));
         }
         state.polls.remember(t.address, turn);
       }

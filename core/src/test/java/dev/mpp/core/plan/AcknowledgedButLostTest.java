@@ -286,6 +286,17 @@ final class AcknowledgedButLostTest extends HandPlay {
     assertTrue(kept(LEFT_OUT), commands.toString());
     event(new SiteEvent.OperatorRecover(S, Optional.of(NODE), false, "ann", "compared and mended"));
     assertTrue(kept(Kept.NOTHING), commands.toString());
+    assertTrue(commands.contains(new SiteCommand.Repaired(S, NODE)));
+  }
+
+  @Test
+  void pollsForgetOnlyWhatAnOperatorWasToldOrForces() {
+    SiteCommand forget = new SiteCommand.Repaired(S, NODE);
+    standby(replica(LISTED));
+    event(new SiteEvent.OperatorRecover(S, Optional.of(NODE), false, "ann", "it is back"));
+    assertFalse(commands.contains(forget));
+    event(new SiteEvent.OperatorRecover(S, Optional.of(NODE), true, "ann", "a new copy"));
+    assertTrue(commands.contains(forget));
   }
 
   private boolean kept(Kept what) {

@@ -281,7 +281,8 @@ public final class RejoinCommand extends ServersCommand {
         if (status == 0) {
           var unset = Order.OfServer.newBuilder().setServer(d.address().toString());
           cli.order(Order.newBuilder().setUnsetServer(unset), "has a new copy of the data");
-          cli.order(Order.newBuilder().setRecover(recover), "has a new copy of the data");
+          cli.order(
+              Order.newBuilder().setRecover(recover.setForce(true)), "has a new copy of the data");
         }
         return status;
       }

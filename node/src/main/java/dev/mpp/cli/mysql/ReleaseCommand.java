@@ -136,8 +136,12 @@ public final class ReleaseCommand extends ServersCommand {
     }
     List<Server> pools = chosen.stream().filter(s -> !s.follower()).toList();
     Optional<Primary> primary = Optional.empty();
+    List<Server> writers = new ArrayList<>();
     for (Server server : pools) {
       ServerSession s = Objects.requireNonNull(sessions.get(server.address()));
+      if (s.writable()) {
+        writers.add(server);
+      }
       if (pools.size() > 2 && server.service().replication().isPresent() && s.writable()) {
         primary = Optional.of(new Primary(Removal.position(s), Removal.waits(s)));
       }
@@ -147,7 +151,7 @@ public final class ReleaseCommand extends ServersCommand {
     for (Server server : chosen) {
       ServerSession session = Objects.requireNonNull(sessions.get(server.address()));
       out.println(server.address() + " (" + session.version() + ")");
-      String problem = clean(server, session, positions, primary);
+      String problem = clean(server, session, positions, primary, writers.equals(List.of(server)));
       if (!problem.isEmpty()) {
         left.add(server.address() + ": " + problem);
       }
@@ -169,7 +173,8 @@ public final class ReleaseCommand extends ServersCommand {
       Server server,
       ServerSession session,
       Map<String, String> positions,
-      Optional<Primary> primary)
+      Optional<Primary> primary,
+      boolean onlyWriter)
       throws IOException {
 
     Removal removal = Removal.plan(session, server.service().mysql().user());
@@ -177,7 +182,7 @@ public final class ReleaseCommand extends ServersCommand {
       out.println("  nothing of MPP is there");
       return "";
     }
-    if (server.service().replication().isPresent()) {
+    if (onlyWriter && server.service().replication().isPresent()) {
       removal = removal.alone(server.others());
     }
     boolean waits = primary.filter(Primary::waits).isPresent();

@@ -174,7 +174,7 @@ public final class CopyingWatch {
   private String lacks(Map<String, String> variables, Map<String, String> status) {
     // One that stands still may yet be made to skip what it stands at.
     if (repaired.getAndSet(false) && new Channel(dialect.mariaDb(), status).applies()) {
-      skips.begin();
+      skips.forget();
       skipped = "";
     }
     if (!replica) {

@@ -48,9 +48,13 @@ final class SkipCounter {
   private int reliable;
 
   void begin() {
+    forget();
+    reliable = 0;
+  }
+
+  void forget() {
     known = false;
     ahead = NONE;
-    reliable = 0;
   }
 
   static boolean isRead(Map<String, String> variables) {

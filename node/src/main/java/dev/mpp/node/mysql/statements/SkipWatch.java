@@ -17,6 +17,11 @@ public interface SkipWatch {
   /** The server may be another one, or was started anew: there is nothing to compare with. */
   void begin();
 
+  /** What was skipped until now is not told. */
+  default void forget() {
+    begin();
+  }
+
   /**
    * @param variables of the poll's first statement, read before {@code status}
    * @param status of replication; not empty
@@ -56,6 +61,12 @@ public interface SkipWatch {
     public void begin() {
       ahead = NONE;
       counter.begin();
+    }
+
+    @Override
+    public void forget() {
+      ahead = NONE;
+      counter.forget();
     }
 
     @Override

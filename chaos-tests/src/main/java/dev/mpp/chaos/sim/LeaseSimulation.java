@@ -408,7 +408,8 @@ public final class LeaseSimulation {
         }
         if (site.run == run) {
           bad.add(site.id + " could not be restarted without giving its roles up");
-        } else if (home(writable)
+        } else if (writable.size() == world.services.size() // not while one was on its way home
+            && home(writable)
             && (openings != world.checker.openings() || !writable.equals(writable(world)))) {
           bad.add("a planned restart of " + site.id + " interrupted the service");
         } else if (world.services.stream().anyMatch(s -> world.ledger.entry(s.name).grace() > 0)) {

@@ -190,6 +190,7 @@ class TcpSocketTest {
       }
       // A connection counts as idle a moment after its client has the answer.
       eventually("a third one of that network is served", () -> served(loopback));
+      assertTrue(answers(sockets.get(1)) != answers(sockets.get(2)), "one of its own is closed");
       assertEquals(1, loopback.counters().events(Event.TCP_EVICTED));
       sockets.get(0).getOutputStream().write(framedQuery(9));
       assertEquals(9, Loopback.readFramed(sockets.get(0)).getHeader().getID());
@@ -214,6 +215,15 @@ class TcpSocketTest {
       eventually("a new client is served", () -> served(loopback));
       assertTrue(System.nanoTime() - start < exchange.toNanos(), "only by the deadline");
       assertTrue(loopback.counters().events(Event.TCP_EVICTED) > 0);
+    }
+  }
+
+  private static boolean answers(Socket socket) {
+    try {
+      socket.getOutputStream().write(framedQuery(3));
+      return Loopback.readFramed(socket).getHeader().getID() == 3;
+    } catch (IOException e) {
+      return false;
     }
   }
 

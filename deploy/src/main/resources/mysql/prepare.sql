@@ -110,10 +110,10 @@ GRANT SELECT ON mpp.sources TO '${manager.user}'@'${manager.host}';
 
 -- The account the event and the procedures run as. Nobody can log in with it. BINLOG REPLAY: choose
 -- the number of a transaction; BINLOG ADMIN: sql_log_bin; RELOAD: RESET SLAVE;
--- REPLICATION MASTER ADMIN: gtid_binlog_state, and waiting for acknowledgements.
+-- REPLICATION MASTER ADMIN: gtid_binlog_state, and waiting for acknowledgements; SUPER: see mpp.arm.
 CREATE USER IF NOT EXISTS 'mppfence'@'localhost' ACCOUNT LOCK;
 /*M! GRANT READ ONLY ADMIN, CONNECTION ADMIN, PROCESS, BINLOG REPLAY, BINLOG ADMIN, BINLOG MONITOR,
-  RELOAD, REPLICATION MASTER ADMIN, REPLICATION SLAVE ADMIN, SLAVE MONITOR
+  RELOAD, REPLICATION MASTER ADMIN, REPLICATION SLAVE ADMIN, SLAVE MONITOR, SUPER
   ON *.* TO 'mppfence'@'localhost'*/;
 /*!80000 GRANT PROCESS, RELOAD ON *.* TO 'mppfence'@'localhost'*/;
 /*!80000 GRANT SYSTEM_VARIABLES_ADMIN, CONNECTION_ADMIN, SYSTEM_USER, REPLICATION_SLAVE_ADMIN
@@ -139,6 +139,9 @@ GRANT SHOW VIEW /*!80000 , EVENT*/ ON *.* TO 'mppfence'@'localhost';
 DELIMITER ;;
 
 -- Arms the dead-man of this server. Only the procedures that open a server or take it over call it.
+-- MariaDB with innodb_flush_log_at_trx_commit=1 has its last commits on disk in the binary log only, and
+-- a start with init-rpl-role=SLAVE cuts them off there. So it gets 3: here when it was started with that
+-- line, and in mpp.acknowledged, because the line may be in its file by now.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.arm*/;;
 CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.arm(
   IN of_semi_sync VARCHAR(255))
@@ -151,6 +154,10 @@ BEGIN
     SET SESSION sql_log_bin = logged;
     RESIGNAL;
   END;
+  /*M! IF @@GLOBAL.innodb_flush_log_at_trx_commit = 1 AND EXISTS (SELECT 1 FROM information_schema.GLOBAL_STATUS
+      WHERE VARIABLE_NAME = 'Rpl_status' AND VARIABLE_VALUE <> 'AUTH_MASTER') THEN
+    SET GLOBAL innodb_flush_log_at_trx_commit = 3;
+  END IF; */
   SET SESSION sql_log_bin = 0;
   INSERT INTO mpp.armed (id, semi_sync) VALUES (1, of_semi_sync)
     ON DUPLICATE KEY UPDATE grace_until = NULL;
@@ -543,6 +550,9 @@ BEGIN
     SET GLOBAL rpl_semi_sync_master_wait_point = of_point,
       GLOBAL rpl_semi_sync_master_timeout = of_timeout,
       GLOBAL rpl_semi_sync_master_wait_no_slave = alone;
+  END IF;
+  IF waits = 1 AND @@GLOBAL.innodb_flush_log_at_trx_commit = 1 THEN
+    SET GLOBAL innodb_flush_log_at_trx_commit = 3;
   END IF;
   IF waits IS NOT NULL THEN
     SET GLOBAL rpl_semi_sync_master_enabled = waits;
@@ -1370,7 +1380,7 @@ DO BEGIN
 END;;
 DELIMITER ;
 
-REPLACE INTO mpp.version (id, version) VALUES (1, 3);
+REPLACE INTO mpp.version (id, version) VALUES (1, 4);
 
 /*!80000 SET GLOBAL super_read_only =
   IF(IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(), @mpp_before, @@GLOBAL.super_read_only)*/;

@@ -49,11 +49,11 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_030,
+          "core", 19_045,
           "checkpoints", 2_770,
           "dns-responder", 8_300,
           "node", 50_545,
-          "deploy", 3_130,
+          "deploy", 3_140,
           "chaos-tests", 17_960,
           "lab", 820,
           "testkit", 560);

@@ -139,7 +139,10 @@ public final class Differences {
   }
 
   private boolean same(String setting) {
-    return value(active, setting).equals(value(other, setting));
+    String both = value(active, setting) + " " + value(other, setting);
+    // Both are durable, and MPP makes 3 of 1 on the MariaDB that takes writes.
+    return value(active, setting).equals(value(other, setting))
+        || (setting.equals("innodb_flush_log_at_trx_commit") && both.matches("[13] [13]"));
   }
 
   private static String value(ServerTraits server, String name) {

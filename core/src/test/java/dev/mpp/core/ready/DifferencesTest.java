@@ -72,6 +72,14 @@ final class DifferencesTest {
   }
 
   @Test
+  void bothDurableWaysToFlushAreTheSame() {
+    String flush = "innodb_flush_log_at_trx_commit";
+    String version = "11.4.5-MariaDB-log";
+    assertEquals(List.of(), settings(version, Map.of(flush, "3"), Map.of(flush, "1")));
+    assertEquals(1, settings(version, Map.of(flush, "3"), Map.of(flush, "2")).size());
+  }
+
+  @Test
   void whoHasTheIdentityOfTheActiveIsNamed() {
     Map<String, String> same = Map.of("server_id", "7", "server_uuid", "");
     List<String> said = said(settings("11.4.5-MariaDB-log", same, same));

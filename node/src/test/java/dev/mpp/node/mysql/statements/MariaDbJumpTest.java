@@ -119,6 +119,22 @@ class MariaDbJumpTest {
     server.dropDeadMan();
   }
 
+  /** Somebody took the line with the role from the page, and not the one that goes with it. */
+  @Test
+  void whatWasConfirmedOutlivesACrashAlsoWhereTheFileSaysFlushOne() throws Exception {
+    first.run("SET GLOBAL innodb_flush_log_at_trx_commit = 1");
+    promote(one, 1);
+    first.run("INSERT INTO app.t (v) VALUES (1)");
+    first.kill();
+    first.restart();
+    assertEquals("1", first.ask("SELECT COUNT(*) FROM app.t"));
+
+    // The line may be in the file without the running server knowing.
+    second.run("SET GLOBAL innodb_flush_log_at_trx_commit = 1");
+    ok(two.perform(new ServerCommand.Acknowledged(true), BUDGET));
+    assertEquals("3", second.ask("SELECT @@global.innodb_flush_log_at_trx_commit"));
+  }
+
   /** The highest number in a list of GTIDs. */
   private static long number(String state) {
     return GtidSet.parse(state).advance();

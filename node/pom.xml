@@ -168,7 +168,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <forkCount>5</forkCount>
+          <forkCount>6</forkCount>
           <runOrder>alphabetical</runOrder>
           <systemPropertyVariables>
             <surefire.forkNumber>${surefire.forkNumber}</surefire.forkNumber>

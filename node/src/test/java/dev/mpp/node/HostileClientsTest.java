@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import javax.net.ssl.SSLSocketFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.Test;
  * which has 192 MB. It knows nobody: without certificates a stranger gets as far as he can. At the
  * port https he tries it twice, in place of a handshake and after one.
  */
+@Tag("nightly")
 class HostileClientsTest extends LoopbackSites {
   private static final String OWN = "127.0.1.1";
   private static final long PATIENCE = 15_000_000_000L;

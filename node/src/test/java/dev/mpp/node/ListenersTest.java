@@ -19,9 +19,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The tables of docs/guarantees.md are what a running node has open, and connects to. */
+@Tag("nightly")
 class ListenersTest extends LoopbackSites {
   private static final Path DOCUMENT = Path.of("../docs/guarantees.md");
   private static final String OWN = "127.0.1.1";

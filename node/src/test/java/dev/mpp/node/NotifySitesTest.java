@@ -20,9 +20,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Two sites and a witness; the ACTIVE one is killed, and with it whoever would have told. */
+@Tag("nightly")
 class NotifySitesTest extends LoopbackSites {
   private static final Duration LONG = Duration.ofSeconds(90);
   private static final Pattern APPLIED = Pattern.compile("applied (\\d+)");

@@ -12,6 +12,7 @@ import dev.mpp.chaos.process.Console;
 import dev.mpp.chaos.process.Folder;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
 @Timeout(400)
+@Tag("nightly")
 class DashboardTest {
   static final String SERVICE = "mysql.eraser.test";
 

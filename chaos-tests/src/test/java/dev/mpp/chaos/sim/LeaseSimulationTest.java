@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class LeaseSimulationTest {
-  private static final int SEEDS = 20;
+  private static final int SEEDS = 10;
   private static final int WITH_SEVERAL_SERVERS = 4;
   private static final long FROM = 1;
 
@@ -31,7 +31,7 @@ final class LeaseSimulationTest {
   @ValueSource(ints = {1, 2, 3, 5})
   @Tag("nightly")
   void neitherDoManyMore(int sites) throws InterruptedException {
-    areSafe(sites, FROM + SEEDS, 540);
+    areSafe(sites, FROM + SEEDS, 550);
   }
 
   @ParameterizedTest

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.lease.LedgerCommand;
-import dev.mpp.core.lease.LedgerOutcome;
 import dev.mpp.core.lease.LedgerState;
 import dev.mpp.core.lease.Origin;
 import dev.mpp.core.lease.SiteOrder;
@@ -65,6 +64,7 @@ import org.apache.ratis.thirdparty.io.grpc.netty.GrpcSslContexts;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -73,6 +73,7 @@ import org.junit.jupiter.api.io.TempDir;
  * ledgers of the other two everything that the library's services take. The table of it is in
  * docs/guarantees.md.
  */
+@Tag("nightly")
 final class StolenCertificateTest {
   private static final Path TABLE = Path.of("../docs/guarantees.md");
   private static final Duration LIMIT = Duration.ofSeconds(20);
@@ -232,10 +233,16 @@ final class StolenCertificateTest {
               new LedgerCommand.StartSwitchover(cluster.origin(holder), SERVICE, 1, move),
               new LedgerCommand.Handover(
                   cluster.origin(holder), SERVICE, 1, "1", GtidSet.parse(gaps.toString())))) {
-        LedgerOutcome outcome = cluster.commit(holder, command, LIMIT);
-        assertEquals(new LedgerOutcome.Accepted(List.of(SERVICE)), outcome);
+        // Once: it may be applied though its answer is late, and the same again would be refused.
+        LedgerState before = cluster.run(holder).state();
+        var unused = cluster.run(holder).agreement.propose(command);
+        RatisCluster.await(
+            LIMIT,
+            command.getClass().getSimpleName(),
+            () -> !cluster.run(holder).state().entry(SERVICE).equals(before.entry(SERVICE)));
       }
       cluster.awaitSame();
+      assertEquals(Optional.of(target), cluster.run(active).state().entry(SERVICE).holder());
       assertEquals(term, cluster.run(active).agreement.health().term());
     }
   }

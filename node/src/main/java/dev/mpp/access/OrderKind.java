@@ -87,9 +87,7 @@ public enum OrderKind {
           "Every FAILED server of this pool; with a server, which pool is meant when it is in"
               + " several."),
       Argument.flag(
-          "force",
-          "--force",
-          "Also an ACTIVE server: it is fenced first, and the role may move. Of a replica with a new copy: what it seems to have skipped until now does not count.")),
+          "force", "--force", "Also an ACTIVE server: it is fenced first, and the role may move.")),
   ACTIVATE_PRIMARY(
       "activate-primary",
       Role.OPERATOR,

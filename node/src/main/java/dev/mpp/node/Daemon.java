@@ -141,8 +141,7 @@ record Daemon(
     if (loaded == null) {
       return WRONG_CONFIGURATION;
     }
-    ConfigReport.print(System.out, loaded);
-    Consumer<String> print = line -> System.out.println(PlainText.line(line));
+    List<String> warnings = new ArrayList<>();
     int status = 0;
     try {
       SiteTls tls = CertificateWatch.site(loaded.config()).orElse(null);
@@ -151,12 +150,14 @@ record Daemon(
       }
       CertificateWatch.web(loaded.config())
           .flatMap(ServerCertificate::warning)
-          .ifPresent(w -> print.accept("warning: " + w));
+          .ifPresent(w -> warnings.add("warning: " + w));
     } catch (IOException e) {
       complain(String.valueOf(e.getMessage()));
       status = WRONG_CONFIGURATION;
     }
-    return unproven(loaded.config(), print) ? status : WRONG_CONFIGURATION;
+    boolean readable = unproven(loaded.config(), warnings::add);
+    ConfigReport.print(System.out, loaded, warnings);
+    return readable ? status : WRONG_CONFIGURATION;
   }
 
   ConfigFile.Loaded read() throws ConfigException {

@@ -50,7 +50,7 @@ final class SimOrders {
         told("recover " + server.address);
         Optional<NodeAddress> node =
             chance.oneIn(3) ? Optional.empty() : Optional.of(server.address);
-        owner.event(new SiteEvent.OperatorRecover(service.name, node, true, "ann", ""));
+        owner.event(new SiteEvent.OperatorRecover(service.name, node, true, false, "ann", ""));
       }
       case 3 -> lift(owner, service, server);
       case 4 -> {
@@ -194,7 +194,8 @@ final class SimOrders {
       for (SimServer s : service.servers.stream().filter(s -> !s.lacksRows()).toList()) {
         told("recover " + s.address);
         world.sites[s.site].event(
-            new SiteEvent.OperatorRecover(service.name, Optional.of(s.address), true, "ann", ""));
+            new SiteEvent.OperatorRecover(
+                service.name, Optional.of(s.address), true, false, "ann", ""));
       }
     }
   }

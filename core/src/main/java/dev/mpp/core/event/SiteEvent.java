@@ -355,8 +355,14 @@ public sealed interface SiteEvent {
    * Operator: {@code mpp recover}; without a node, the whole pool.
    *
    * @param force also fences a server that is ACTIVE
+   * @param copied the server has a new copy of the data, which may look like a skipped transaction
    */
   record OperatorRecover(
-      ServiceName service, Optional<NodeAddress> node, boolean force, String by, String reason)
+      ServiceName service,
+      Optional<NodeAddress> node,
+      boolean force,
+      boolean copied,
+      String by,
+      String reason)
       implements ServiceOrder {}
 }

@@ -101,6 +101,12 @@ public record Fault(
         + (detail.isEmpty() ? "" : " (" + detail + ")");
   }
 
+  /** The remedy for somebody at that site: orders about a server are given at its own. */
+  public String remedy(SiteId asked) {
+    boolean there = !site.equals(asked) && remedy.matches(".*mpp (recover|rejoin|server) .*");
+    return there ? "on the MPP host of " + site + ": " + remedy : remedy;
+  }
+
   /** Stays the same while the fault takes other forms. */
   public String subject() {
     return server.map(s -> "server " + s + " of ").orElse("") + site;
@@ -155,7 +161,15 @@ public record Fault(
 
   private static Fault unable(SiteId site, PoolView pool, Guard g) {
     return switch (g.kind()) {
-      case NOT_IN_SYNC -> ofSite(site, What.CATCHING_UP, lag(pool), "");
+      case NOT_IN_SYNC -> {
+        String why = "if this stays: mpp why-not " + pool.service() + " " + site;
+        yield pool.nodes().stream()
+                .flatMap(n -> n.facts().stream())
+                .anyMatch(ServerFacts::replicates)
+            ? ofSite(site, What.CATCHING_UP, lag(pool), why)
+            : ofSite(
+                site, What.NOT_READY, "it does not replicate, and may lack confirmed writes", why);
+      }
       case HOLD_DOWN -> ofSite(site, What.RETURNS, brief(g.what()), g.remedy());
       default -> ofSite(site, What.NOT_READY, brief(g.what()), g.remedy());
     };
@@ -272,7 +286,7 @@ public record Fault(
             found(
                 What.OWN_WRITES,
                 detail,
-                "look at them: mpp errant {}; give them up: mpp rejoin {} --discard-errant --out discarded.sql --admin root");
+                "look at them: mpp errant {}; keep what is needed, then give them up: mpp rejoin {} --discard-errant --out discarded.sql --admin root");
         case LAGS ->
             found(
                 What.CATCHING_UP,
@@ -315,7 +329,7 @@ public record Fault(
         return found(
             What.LACKS_ROWS,
             brief(f.copying().lacksRows()),
-            "take that away, copy it anew (mpp rejoin {} --copy --admin root)");
+            "undo a setting, if it names one; then mpp rejoin {} --copy --admin root");
       }
       return n.state() == State.UNKNOWN && n.req() >= 0
           ? found(What.RETURNS, brief(n.message()), "")

@@ -45,7 +45,7 @@ public record MariaDbGtidSet(Map<Stream, Long> last, List<GtidGap> gaps) impleme
       String server = stream.domain() + "-" + stream.server() + "-";
       return to - from <= LEAP
           ? server + from + ".." + to
-          : server + to + " (the last since " + from + ")";
+          : server + to + " (and any from " + from + " on)";
     }
   }
 

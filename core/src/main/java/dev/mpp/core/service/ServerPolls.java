@@ -166,7 +166,7 @@ final class ServerPolls {
    */
   private void errant(NodeTrack t, Optional<Sighting> seen, StepContext turn) {
     // The ACTIVE goes on.
-    String its = t.lacking.isEmpty() ? "" : t.lacking.replaceAll(" \\(the last since \\d+\\)", "");
+    String its = t.lacking.isEmpty() ? "" : t.lacking.replaceAll(" \\(and any from \\d+ on\\)", "");
     if (its.isEmpty() || its.equals(t.lackingTold) || seen.isEmpty()) {
       return;
     }

@@ -134,9 +134,9 @@ public final class ServiceOrders {
       if (!trial && (node.isEmpty() || node.get().equals(t.address))) {
         t.channel.forget();
         if (node.isPresent()) {
-          // Without --force nobody vouches for a skipped transaction that no poll has told yet.
+          // Without a new copy nobody vouches for a skipped transaction that no poll has told yet.
           boolean told = state.memory.of(t.address).doubts().containsKey(Doubt.LEFT_ROWS_OUT);
-          if ((told || e.force()) && t.trouble == null) {
+          if ((told || e.copied()) && t.trouble == null) {
             turn.add(new SiteCommand.Repaired(state.name(), t.address));
           }
           state.memory.trust(t.address); // for all of a pool nobody vouches at once
@@ -144,7 +144,11 @@ public final class ServiceOrders {
         state.polls.remember(t.address, turn);
       }
     }
-    return Stream.concat(returning.stream(), nodes.stream()).toList();
+    boolean anew = !trial && node.isPresent() && vain.isEmpty() && !Answer.noneAccepted(nodes);
+    Answer next = Answer.begun("MPP polls it anew, and takes it back if it is well (mpp status)");
+    return Stream.of(returning.stream(), nodes.stream(), Stream.of(next).filter(_ -> anew))
+        .flatMap(a -> a)
+        .toList();
   }
 
   private Optional<Answer> notReady(SiteEvent.OperatorActivate e) {

@@ -160,6 +160,11 @@ final class LedgerFollower {
     return ownSince == LeaseClock.NEVER ? since + lease : Math.min(since, ownSince + lease) + lease;
   }
 
+  /** Whether it has been with a majority since this process started. */
+  boolean joined() {
+    return freshSince != LeaseClock.NEVER;
+  }
+
   void restored(LedgerState loaded, long now) {
     state = Optional.of(loaded);
     freshSince = LeaseClock.NEVER;

@@ -113,8 +113,11 @@ public final class SiteController {
     }
     evaluate(everybody, cut, turn);
     reaches(event, turn);
+    // Before its first majority a site would have had no role to lose.
+    boolean lost = cut && (checkpoints.pair() || ledger.joined());
     for (ObservedService s : services.watched.values()) {
-      s.evaluate(checkpoints.verdict(s.service(), s.pool(), cut), cut && !checkpoints.pair(), turn);
+      s.evaluate(
+          checkpoints.verdict(s.service(), s.pool(), lost), lost && !checkpoints.pair(), turn);
     }
     services.proposeObserved(turn);
     ledger.succeed(turn);

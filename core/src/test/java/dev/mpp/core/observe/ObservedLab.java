@@ -196,6 +196,7 @@ final class ObservedLab {
   }
 
   long now = 1000 * MS;
+  boolean majority = true;
   LedgerState ledger = LedgerState.EMPTY;
   final List<String> fences = new ArrayList<>();
   private final Deque<LedgerCommand> proposals = new ArrayDeque<>();
@@ -244,6 +245,9 @@ final class ObservedLab {
                         new SiteEvent.NodeAnswered(
                             S, s.server.address, s.server.facts(), now, now / MS)));
       }
+    }
+    if (!majority) {
+      proposals.clear();
     }
     for (LedgerCommand c = proposals.poll(); c != null; c = proposals.poll()) {
       LedgerState.Applied applied = ledger.apply(c);

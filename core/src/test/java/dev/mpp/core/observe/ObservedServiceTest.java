@@ -75,6 +75,23 @@ final class ObservedServiceTest {
   }
 
   @Test
+  void onlyAMajorityThatThereWasIsLost() {
+    ObservedLab lab = new ObservedLab(true);
+    for (boolean majority : List.of(false, true)) {
+      lab.majority = majority;
+      lab.run(30_000);
+    }
+    for (ObservedLab.Site s : List.of(lab.a, lab.b)) {
+      assertTrue(
+          s.wouldHave().stream().noneMatch(l -> l.contains("MPP would")), s.wouldHave()::toString);
+    }
+    lab.majority = false;
+    lab.run(30_000);
+    assertTrue(
+        lab.a.wouldHave().getLast().contains("had no majority"), lab.a.wouldHave()::toString);
+  }
+
+  @Test
   void aSilentSiteLosesTheRoleWhenItsLeaseWouldHaveEnded() {
     ObservedLab lab = new ObservedLab(true);
     lab.run(5_000);
@@ -138,7 +155,8 @@ final class ObservedServiceTest {
             site.event(new SiteEvent.OperatorActivate(ObservedLab.S, Optional.empty(), "ann", ""));
         case 9 ->
             site.event(
-                new SiteEvent.OperatorRecover(ObservedLab.S, Optional.empty(), false, "ann", ""));
+                new SiteEvent.OperatorRecover(
+                    ObservedLab.S, Optional.empty(), false, false, "ann", ""));
         case 10 -> site.event(new SiteEvent.OperatorTakeover(ObservedLab.S, "ann", "x"));
         default -> server.sequence += random.nextInt(5);
       }

@@ -268,7 +268,9 @@ final class AcknowledgedButLostTest extends HandPlay {
         guard(Guard.Kind.INCOMPLETE)
             .what()
             .contains("left out or changed what it received (replicate_ignore_table=a.b)"));
-    event(new SiteEvent.OperatorRecover(S, Optional.of(NODE), false, "ann", "compared and mended"));
+    event(
+        new SiteEvent.OperatorRecover(
+            S, Optional.of(NODE), false, false, "ann", "compared and mended"));
     assertTrue(claims(replica(LISTED)), controller.sentence(S, now));
   }
 
@@ -284,18 +286,20 @@ final class AcknowledgedButLostTest extends HandPlay {
   void whatItLeftOutIsKeptOnDisk() {
     standby(with(facts(true, true, true), LISTED, "replicate_ignore_table=a.b", 0));
     assertTrue(kept(LEFT_OUT), commands.toString());
-    event(new SiteEvent.OperatorRecover(S, Optional.of(NODE), false, "ann", "compared and mended"));
+    event(
+        new SiteEvent.OperatorRecover(
+            S, Optional.of(NODE), false, false, "ann", "compared and mended"));
     assertTrue(kept(Kept.NOTHING), commands.toString());
     assertTrue(commands.contains(new SiteCommand.Repaired(S, NODE)));
   }
 
   @Test
-  void pollsForgetOnlyWhatAnOperatorWasToldOrForces() {
+  void pollsForgetOnlyWhatAnOperatorWasToldOrCopiedAnew() {
     SiteCommand forget = new SiteCommand.Repaired(S, NODE);
     standby(replica(LISTED));
-    event(new SiteEvent.OperatorRecover(S, Optional.of(NODE), false, "ann", "it is back"));
+    event(new SiteEvent.OperatorRecover(S, Optional.of(NODE), false, false, "ann", "it is back"));
     assertFalse(commands.contains(forget));
-    event(new SiteEvent.OperatorRecover(S, Optional.of(NODE), true, "ann", "a new copy"));
+    event(new SiteEvent.OperatorRecover(S, Optional.of(NODE), false, true, "ann", "a new copy"));
     assertTrue(commands.contains(forget));
   }
 

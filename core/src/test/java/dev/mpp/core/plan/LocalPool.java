@@ -418,6 +418,7 @@ public final class LocalPool {
                   S,
                   random.nextBoolean() ? Optional.of(s.address) : Optional.empty(),
                   true,
+                  false,
                   "ann",
                   ""));
       default -> {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.explain.Fault;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
@@ -14,6 +15,7 @@ import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteView.PoolView;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 /** A standby that could not take writes: it says so before, and goes last. */
@@ -81,6 +83,32 @@ final class UnableStandbyTest {
   }
 
   /** To recover it is refused until then. */
+  @Test
+  void oneThatDoesNotReplicateIsNotSaidToCatchUp() {
+    for (boolean runs : List.of(true, false)) {
+      Play play = new Play(HandPlay.NODE);
+      play.standby(HandPlay.facts(true, true, runs));
+      PoolView v = play.view();
+      List<Guard> behind = List.of(new Guard(Guard.Kind.NOT_IN_SYNC, "may be missing", ""));
+      PoolView unlisted =
+          new PoolView(
+              v.service(),
+              v.name(),
+              v.status(),
+              false,
+              "",
+              v.best(),
+              0,
+              v.nodes(),
+              "",
+              behind,
+              v.call());
+      Fault fault = Fault.of(HandPlay.B, unlisted, false).getLast();
+      assertEquals(runs, fault.text(OptionalLong.empty()).contains("catching up"), fault::toString);
+      assertTrue(fault.remedy().contains("mpp why-not " + HandPlay.S), fault::toString);
+    }
+  }
+
   @Test
   void oneThatAnOverrideHoldsInAFailedStateIsSaidToBeLiftedFirst() {
     Play play = new Play(HandPlay.NODE);

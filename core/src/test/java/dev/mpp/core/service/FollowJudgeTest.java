@@ -115,6 +115,14 @@ final class FollowJudgeTest {
     assertTrue(remedy(errant).startsWith("look at them: mpp errant " + NODE));
   }
 
+  @Test
+  void anOrderAboutAServerNamesItsSiteToOthers() {
+    SiteId site = new SiteId("site2");
+    Fault f = new Fault(site, Optional.of(NODE), Fault.What.RETURNS, "it", "", "mpp recover H");
+    assertEquals("mpp recover H", f.remedy(site));
+    assertEquals("on the MPP host of site2: mpp recover H", f.remedy(new SiteId("site1")));
+  }
+
   private String remedy(String error) {
     assertEquals(PollResult.HEALTHY, at(10, true, ""));
     assertEquals(PollResult.HEALTHY, at(11, false, error));

@@ -205,7 +205,8 @@ final class ManagedReplicationTest extends HandPlay {
     assertEquals(ChannelRule.ATTEMPTS, tries);
     String message = node(SECOND).message();
     assertTrue(message.contains(KEY) && message.contains("mpp recover"), message);
-    event(new SiteEvent.OperatorRecover(S, Optional.of(SECOND), false, "ann", "row deleted"));
+    event(
+        new SiteEvent.OperatorRecover(S, Optional.of(SECOND), false, false, "ann", "row deleted"));
     poll(SECOND, new Broken().facts());
     event(new SiteEvent.Tick());
     assertFalse(take(SiteCommand.StartReplication.class).isEmpty());

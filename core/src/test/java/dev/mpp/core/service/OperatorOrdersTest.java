@@ -260,14 +260,14 @@ final class OperatorOrdersTest {
   @Test
   void recoveringTheActiveServerIsNothingToDoUnlessForced() {
     LocalPool pool = calm(2);
-    pool.event(new SiteEvent.OperatorRecover(LocalPool.S, Optional.of(P), false, "ann", ""));
+    pool.event(new SiteEvent.OperatorRecover(LocalPool.S, Optional.of(P), false, false, "ann", ""));
     assertTrue(
         Answer.lines(pool.answered).contains("nothing to recover"), Answer.lines(pool.answered));
     for (int i = 0; i < 30; i++) {
       pool.run(100);
       assertTrue(server(pool, P).writable(), () -> String.join("\n", pool.story));
     }
-    pool.event(new SiteEvent.OperatorRecover(LocalPool.S, Optional.of(P), true, "ann", ""));
+    pool.event(new SiteEvent.OperatorRecover(LocalPool.S, Optional.of(P), true, false, "ann", ""));
     pool.run(200);
     assertFalse(server(pool, P).writable());
   }
@@ -282,7 +282,8 @@ final class OperatorOrdersTest {
     pool.event(new SiteEvent.OperatorLift(LocalPool.S, P, "ann", "rebuilt"));
     pool.run(8000);
     assertTrue(server(pool, P).writable(), () -> String.join("\n", pool.story));
-    pool.event(new SiteEvent.OperatorRecover(LocalPool.S, Optional.of(P), false, "ann", "rebuilt"));
+    pool.event(
+        new SiteEvent.OperatorRecover(LocalPool.S, Optional.of(P), false, false, "ann", "rebuilt"));
     for (int i = 0; i < 30; i++) {
       pool.run(100);
       assertTrue(server(pool, P).writable(), () -> String.join("\n", pool.story));
@@ -324,8 +325,10 @@ final class OperatorOrdersTest {
   private static SiteEvent anyOrder(SplittableRandom random) {
     NodeAddress node = random.nextBoolean() ? P : SECOND;
     return switch (random.nextInt(9)) {
-      case 0 -> new SiteEvent.OperatorRecover(LocalPool.S, Optional.of(node), true, "ann", "");
-      case 1 -> new SiteEvent.OperatorRecover(LocalPool.S, Optional.empty(), false, "ann", "");
+      case 0 ->
+          new SiteEvent.OperatorRecover(LocalPool.S, Optional.of(node), true, false, "ann", "");
+      case 1 ->
+          new SiteEvent.OperatorRecover(LocalPool.S, Optional.empty(), false, false, "ann", "");
       case 2 -> new SiteEvent.OperatorActivate(LocalPool.S, Optional.empty(), "ann", "");
       case 3 -> new SiteEvent.OperatorTakeover(LocalPool.S, "ann", "");
       case 4 -> new SiteEvent.OperatorLift(LocalPool.S, node, "ann", "");

@@ -282,7 +282,7 @@ public final class RejoinCommand extends ServersCommand {
           var unset = Order.OfServer.newBuilder().setServer(d.address().toString());
           cli.order(Order.newBuilder().setUnsetServer(unset), "has a new copy of the data");
           cli.order(
-              Order.newBuilder().setRecover(recover.setForce(true)), "has a new copy of the data");
+              Order.newBuilder().setRecover(recover.setCopied(true)), "has a new copy of the data");
         }
         return status;
       }

@@ -296,11 +296,21 @@ final class GivenOrder {
     if (!what.getServer().isEmpty()) {
       Targets.Node node = targets.node(what.getServer(), what.getPool());
       return new SiteEvent.OperatorRecover(
-          node.service(), Optional.of(node.address()), what.getForce(), by, reason);
+          node.service(),
+          Optional.of(node.address()),
+          what.getForce(),
+          what.getCopied(),
+          by,
+          reason);
     }
     refuseIf(what.getPool().isEmpty(), "name a server (HOST:PORT), or a pool with --pool");
     return new SiteEvent.OperatorRecover(
-        targets.pool(what.getPool()).service(), Optional.empty(), what.getForce(), by, reason);
+        targets.pool(what.getPool()).service(),
+        Optional.empty(),
+        what.getForce(),
+        what.getCopied(),
+        by,
+        reason);
   }
 
   private SiteEvent override(Order.SetServer what) {

@@ -17,7 +17,7 @@ final class Draft {
       """
 
       # What tells a site that it is cut off, and not the others gone. More of them are better
-      # (docs/configuration.md).
+      # (docs/configuration.md). OUTSIDE is the address of a DNS server beyond your own networks.
       checkpoints:
       """;
 

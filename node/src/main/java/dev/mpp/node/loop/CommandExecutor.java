@@ -126,7 +126,8 @@ public final class CommandExecutor implements AutoCloseable {
       case SiteCommand.HoldDeadMan h -> at(h.node(), s -> s.holdDeadManUntil(h.until()));
       case SiteCommand.TakeDeadMan t -> at(t.node(), s -> s.takeDeadManUntil(t.until()));
       case SiteCommand.DropDeadMan d -> at(d.node(), MySqlServer::dropDeadMan);
-      case SiteCommand.Repaired r -> at(r.node(), MySqlServer::repaired);
+      case SiteCommand.Repaired r ->
+          at(r.node(), s -> s.perform(new ServerCommand.Repaired(), CHANGE));
       case SiteCommand.Tolerate t ->
           change(t.service(), t.node(), t.commandId(), s -> tolerate(s, t));
       case SiteCommand.PollWithin p ->

@@ -150,9 +150,6 @@ public interface MySqlServer extends AutoCloseable {
   /** Gives the dead-man lock up at once. Never blocks longer than the poll time-out. */
   default void dropDeadMan() {}
 
-  /** Polls forget what it skipped until now: a new copy looks like that, too. Never blocks. */
-  default void repaired() {}
-
   /**
    * Whether MPP acts on this server from here on. Otherwise it is let go as it is, and everything
    * but a poll is refused. Never blocks.

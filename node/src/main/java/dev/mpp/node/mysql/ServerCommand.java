@@ -117,6 +117,9 @@ public sealed interface ServerCommand {
     }
   }
 
+  /** Polls forget what it skipped until now: a new copy looks like that, too. Never blocks. */
+  record Repaired() implements ServerCommand {}
+
   /** Stop the receiver and the applier. */
   record StopReplication() implements ServerCommand {}
 

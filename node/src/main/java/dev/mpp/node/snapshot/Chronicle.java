@@ -131,7 +131,10 @@ public final class Chronicle {
       String loss = planned() ? "nothing lost" : lost.map(Gap::words).orElse(unknown);
       return lasted.isEmpty()
           ? loss
-          : Elapsed.text(lasted.getAsLong() / 1_000_000) + " without writes, " + loss;
+          : (planned() ? "at most " : "") // mpp switchover measures it; this is from poll to poll
+              + Elapsed.text(lasted.getAsLong() / 1_000_000)
+              + " without writes, "
+              + loss;
     }
 
     private Journal entry() {

@@ -174,6 +174,10 @@ public record ServiceVerdict(
       return f.text(lasts(f));
     }
 
+    private String remedy(Fault f) {
+      return f.remedy(snapshot.local().site());
+    }
+
     private OptionalLong lasts(Fault f) {
       return chronicle.lasts(service.name(), f, now);
     }
@@ -240,7 +244,7 @@ public record ServiceVerdict(
       return down(
           what,
           last.map(s -> who + s + " has all the data").orElse(""),
-          its.map(Fault::remedy).orElse("mpp why-not " + service.name()));
+          its.map(this::remedy).orElse("mpp why-not " + service.name()));
     }
 
     /** That of the server which took the last writes matters most while nobody takes any. */
@@ -294,7 +298,7 @@ public record ServiceVerdict(
       if (order.isPresent()) {
         return down(
             stopped() + broken + "; " + order.get().text(),
-            fault.map(Fault::remedy).filter(r -> !r.isEmpty()).map(r -> r + ", or ").orElse("")
+            fault.map(this::remedy).filter(r -> !r.isEmpty()).map(r -> r + ", or ").orElse("")
                 + order.get().remedy());
       }
       String next = ready(Optional.of(active));
@@ -329,7 +333,7 @@ public record ServiceVerdict(
                 ? ", and if " + active + " fails nobody takes over"
                 : (nobody.isPresent() ? " " : "; ") + standby;
         String what = text(worst) + "; " + serves + risk + more(faults, 1);
-        return verdict(Level.DEGRADED, what, lasts(worst), worst.remedy());
+        return verdict(Level.DEGRADED, what, lasts(worst), remedy(worst));
       }
       if (nobody.isEmpty()) {
         return verdict(Level.OK, serves + "; " + standby, OptionalLong.empty(), "");

@@ -156,7 +156,7 @@ final class CliTest {
     assertEquals(0, done.exit());
     assertEquals(
         new SiteEvent.OperatorRecover(
-            Snapshots.SERVICE, Optional.of(Snapshots.S1), false, "ann", "disk replaced"),
+            Snapshots.SERVICE, Optional.of(Snapshots.S1), false, false, "ann", "disk replaced"),
         control.orders.getFirst());
     control.answer =
         CompletableFuture.failedFuture(new IllegalArgumentException("it has not failed"));

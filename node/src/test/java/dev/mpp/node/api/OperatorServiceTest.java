@@ -109,7 +109,7 @@ final class OperatorServiceTest {
     assertTrue(stub().give(request).getAnswers(0).getText().startsWith("Cached level reset"));
     assertEquals(
         new SiteEvent.OperatorRecover(
-            Snapshots.SERVICE, Optional.of(Snapshots.S1), false, "ann", ""),
+            Snapshots.SERVICE, Optional.of(Snapshots.S1), false, false, "ann", ""),
         control.orders.getFirst());
     control.answer = CompletableFuture.failedFuture(new IllegalStateException("it has not failed"));
     var refused = assertThrows(StatusRuntimeException.class, () -> stub().give(request));

@@ -225,6 +225,7 @@ class LoopAtScaleTest {
                   new ServiceName("nobody.example.com"),
                   Optional.empty(),
                   false,
+                  false,
                   "test",
                   "latency"))
           .orTimeout(5, TimeUnit.SECONDS)

@@ -26,9 +26,15 @@ public final class ConfigReport {
     print(out, refusal.problems(), refusal.warnings());
   }
 
-  /** The report on a file that may be used: its warnings and what it configures. */
-  public static void print(PrintStream out, ConfigFile.Loaded loaded) {
-    print(out, List.of(), loaded.warnings());
+  /**
+   * The report on a file that may be used: its warnings and what it configures.
+   *
+   * @param others warnings about what it names, a line each
+   */
+  public static void print(PrintStream out, ConfigFile.Loaded loaded, List<String> others) {
+    loaded.warnings().forEach(w -> print(out, "warning", w));
+    others.forEach(line -> out.println(PlainText.line(line)));
+    out.println(summary(0, loaded.warnings().size() + others.size()));
     MppConfig config = loaded.config();
     out.printf(
         "deployment %s, %s mode, site %s%s of %d, %s, configuration %s%n",

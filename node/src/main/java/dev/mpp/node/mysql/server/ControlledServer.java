@@ -270,11 +270,6 @@ final class ControlledServer implements MySqlServer {
   }
 
   @Override
-  public void repaired() {
-    s.family.repaired();
-  }
-
-  @Override
   public Done perform(ServerCommand command, Duration budget) {
     long start = s.clock.getAsLong();
     long deadline = start + budget.toNanos();
@@ -338,6 +333,10 @@ final class ControlledServer implements MySqlServer {
       case ServerCommand.StopReplication _ -> {
         s.admin.run(deadline, c -> Deeds.replicate(c, "stop"));
         yield Done.of(true, "stopped");
+      }
+      case ServerCommand.Repaired _ -> {
+        s.family.repaired();
+        yield Done.of(true, "forgotten");
       }
       case ServerCommand.StopReceiver _ -> {
         opening.stopReceiver(deadline);

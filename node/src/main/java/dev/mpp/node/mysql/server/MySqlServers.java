@@ -155,11 +155,6 @@ public final class MySqlServers {
     }
 
     @Override
-    public void repaired() {
-      now.repaired();
-    }
-
-    @Override
     public synchronized void close() {
       closed = true;
       now.close();

@@ -236,7 +236,7 @@ class ConfigFileTest {
   void aUsableFileIsSummarised() throws Exception {
     var loaded = ConfigFixtures.load(dir, ConfigFixtures.resource("minimal.yml"));
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    ConfigReport.print(new PrintStream(out, true, StandardCharsets.UTF_8), loaded);
+    ConfigReport.print(new PrintStream(out, true, StandardCharsets.UTF_8), loaded, List.of());
     assertEquals(
         "The configuration is usable, 0 warnings."
             + System.lineSeparator()

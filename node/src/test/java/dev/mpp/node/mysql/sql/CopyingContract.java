@@ -10,6 +10,7 @@ import dev.mpp.core.model.ServerFacts.Copying;
 import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.ReplicationContract;
+import dev.mpp.node.mysql.ServerCommand;
 import dev.mpp.node.mysql.statements.ServerPoll;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -169,7 +170,7 @@ public abstract class CopyingContract {
     replica.run(replica.dialect("START SLAVE"));
     source.run("INSERT INTO a.t VALUES (6)");
     Eventually.within(BUDGET, "the next one is applied", () -> has("6") && appliedAll());
-    server.repaired();
+    assertTrue(server.perform(new ServerCommand.Repaired(), BUDGET).ok());
     assertEquals("", copying().by(Doubt.LEAVES_ROWS_OUT), "an operator vouches for it");
 
     source.run("SET sql_log_bin = 0; CREATE TABLE a.u (i INT PRIMARY KEY)");

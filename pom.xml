@@ -35,6 +35,7 @@
     <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
     <!-- Classes and methods with @Tag("nightly"); the profile "nightly" leaves out none. -->
     <left.out>nightly</left.out>
+    <node.forks>6</node.forks>
     <!-- A second Maven at the same time has another. -->
     <build.folder>target</build.folder>
     <!-- More options of Error Prone. -->
@@ -415,6 +416,8 @@
       <id>nightly</id>
       <properties>
         <left.out />
+        <!-- Most of what is added takes every processor. -->
+        <node.forks>2</node.forks>
       </properties>
     </profile>
     <profile>

@@ -163,12 +163,12 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Most of its tests wait for servers and elections: five at a time. By name, those with whole sites begin
+        <!-- Most of its tests wait for servers and elections: six at a time (nightly: two). By name, those with whole sites begin
              early and none of them is left alone in the end. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <forkCount>6</forkCount>
+          <forkCount>${node.forks}</forkCount>
           <runOrder>alphabetical</runOrder>
           <systemPropertyVariables>
             <surefire.forkNumber>${surefire.forkNumber}</surefire.forkNumber>

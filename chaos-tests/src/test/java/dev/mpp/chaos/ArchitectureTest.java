@@ -49,7 +49,7 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_045,
+          "core", 19_055,
           "checkpoints", 2_770,
           "dns-responder", 8_300,
           "node", 50_545,

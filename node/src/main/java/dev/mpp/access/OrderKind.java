@@ -77,7 +77,7 @@ public enum OrderKind {
         mpp recover 10.1.0.2:3306 --reason "disk replaced"
         mpp recover --pool db_site1 --reason "power is back"   # every FAILED server of it
 
-      It prints the level before and after, one line for each server:
+      It prints the level before and after for each server:
         OK: Cached level reset from OK/0 (FAILED_OFFLINE) to OK_WARN/0 (UNKNOWN) for 10.1.0.2:3306
       """,
       Argument.word("server", "HOST:PORT", false, "The MySQL server, as listed; or give --pool."),
@@ -87,7 +87,11 @@ public enum OrderKind {
           "Every FAILED server of this pool; with a server, which pool is meant when it is in"
               + " several."),
       Argument.flag(
-          "force", "--force", "Also an ACTIVE server: it is fenced first, and the role may move.")),
+          "force", "--force", "Also an ACTIVE server: it is fenced first, and the role may move."),
+      Argument.flag(
+          "copied",
+          "--copied",
+          "It has a new copy of the data: what it seems to have skipped until now does not count.")),
   ACTIVATE_PRIMARY(
       "activate-primary",
       Role.OPERATOR,

@@ -142,7 +142,6 @@ record Daemon(
       return WRONG_CONFIGURATION;
     }
     List<String> warnings = new ArrayList<>();
-    int status = 0;
     try {
       SiteTls tls = CertificateWatch.site(loaded.config()).orElse(null);
       if (tls != null) {
@@ -153,11 +152,13 @@ record Daemon(
           .ifPresent(w -> warnings.add("warning: " + w));
     } catch (IOException e) {
       complain(String.valueOf(e.getMessage()));
-      status = WRONG_CONFIGURATION;
+      return WRONG_CONFIGURATION;
     }
-    boolean readable = unproven(loaded.config(), warnings::add);
+    if (!unproven(loaded.config(), warnings::add)) {
+      return WRONG_CONFIGURATION;
+    }
     ConfigReport.print(System.out, loaded, warnings);
-    return readable ? status : WRONG_CONFIGURATION;
+    return 0;
   }
 
   ConfigFile.Loaded read() throws ConfigException {

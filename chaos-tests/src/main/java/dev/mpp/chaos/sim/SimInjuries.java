@@ -277,7 +277,7 @@ final class SimInjuries {
       if (copied || site.doubts(s.address)) {
         site.event(
             new SiteEvent.OperatorRecover(
-                service.name, Optional.of(s.address), true, false, "ann", "it has a new copy"));
+                service.name, Optional.of(s.address), true, true, "ann", "it has a new copy"));
       }
     }
   }

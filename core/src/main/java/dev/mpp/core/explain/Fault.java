@@ -101,9 +101,14 @@ public record Fault(
         + (detail.isEmpty() ? "" : " (" + detail + ")");
   }
 
-  /** The remedy for somebody at that site: orders about a server are given at its own. */
+  /** The remedy for somebody at that site. */
   public String remedy(SiteId asked) {
-    boolean there = !site.equals(asked) && remedy.matches(".*mpp (recover|rejoin|server) .*");
+    return site.equals(asked) ? remedy : remedyFromAfar();
+  }
+
+  /** For somebody anywhere else: orders about a server are given at its own site. */
+  public String remedyFromAfar() {
+    boolean there = remedy.matches(".*mpp (recover|rejoin|server) .*");
     return there ? "on the MPP host of " + site + ": " + remedy : remedy;
   }
 
@@ -168,7 +173,7 @@ public record Fault(
                 .anyMatch(ServerFacts::replicates)
             ? ofSite(site, What.CATCHING_UP, lag(pool), why)
             : ofSite(
-                site, What.NOT_READY, "it does not replicate, and may lack confirmed writes", why);
+                site, What.NOT_READY, "it receives nothing, and may lack confirmed writes", why);
       }
       case HOLD_DOWN -> ofSite(site, What.RETURNS, brief(g.what()), g.remedy());
       default -> ofSite(site, What.NOT_READY, brief(g.what()), g.remedy());

@@ -162,8 +162,9 @@ public final class ObservedService {
    * Looks at everything, if one of its own polls has ended or some time has passed.
    *
    * @param hasNoMajority nothing that this site proposed was committed for as long as a lease lasts
+   * @param joined it has had a majority since it started; before that it had no role to lose
    */
-  public void evaluate(PoolVerdict now, boolean hasNoMajority, StepContext turn) {
+  public void evaluate(PoolVerdict now, boolean hasNoMajority, boolean joined, StepContext turn) {
     if (!polled && turn.now() < dueAt()) {
       return;
     }
@@ -189,7 +190,9 @@ public final class ObservedService {
       }
     }
     strangers(watch);
-    outage(watch);
+    if (joined || !cut) {
+      outage(watch);
+    }
   }
 
   /** Those of every site, by its own polls or by what its site says. */

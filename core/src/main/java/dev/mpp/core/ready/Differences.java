@@ -140,9 +140,9 @@ public final class Differences {
 
   private boolean same(String setting) {
     String both = value(active, setting) + " " + value(other, setting);
-    // Both are durable, and MPP makes 3 of 1 on the MariaDB that takes writes.
+    // MPP makes 3 of 1 on a MariaDB when that takes the writes.
     return value(active, setting).equals(value(other, setting))
-        || (setting.equals("innodb_flush_log_at_trx_commit") && both.matches("[13] [13]"));
+        || (setting.equals("innodb_flush_log_at_trx_commit") && both.equals("3 1"));
   }
 
   private static String value(ServerTraits server, String name) {

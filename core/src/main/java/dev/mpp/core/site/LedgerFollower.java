@@ -162,7 +162,7 @@ final class LedgerFollower {
 
   /** Whether it has been with a majority since this process started. */
   boolean joined() {
-    return freshSince != LeaseClock.NEVER;
+    return ownSince != LeaseClock.NEVER;
   }
 
   void restored(LedgerState loaded, long now) {

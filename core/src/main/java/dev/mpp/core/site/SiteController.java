@@ -116,8 +116,8 @@ public final class SiteController {
     // Before its first majority a site would have had no role to lose.
     boolean lost = cut && (checkpoints.pair() || ledger.joined());
     for (ObservedService s : services.watched.values()) {
-      s.evaluate(
-          checkpoints.verdict(s.service(), s.pool(), lost), lost && !checkpoints.pair(), turn);
+      PoolVerdict seen = checkpoints.verdict(s.service(), s.pool(), lost);
+      s.evaluate(seen, cut && !checkpoints.pair(), ledger.joined(), turn);
     }
     services.proposeObserved(turn);
     ledger.succeed(turn);

@@ -82,7 +82,6 @@ final class UnableStandbyTest {
     throw new AssertionError(play.controller.sentence(HandPlay.S, play.now));
   }
 
-  /** To recover it is refused until then. */
   @Test
   void oneThatDoesNotReplicateIsNotSaidToCatchUp() {
     for (boolean runs : List.of(true, false)) {
@@ -109,6 +108,7 @@ final class UnableStandbyTest {
     }
   }
 
+  /** To recover it is refused until then. */
   @Test
   void oneThatAnOverrideHoldsInAFailedStateIsSaidToBeLiftedFirst() {
     Play play = new Play(HandPlay.NODE);

@@ -72,11 +72,12 @@ final class DifferencesTest {
   }
 
   @Test
-  void bothDurableWaysToFlushAreTheSame() {
+  void aFlushThatMppChangesAtATakeoverIsNoDifference() {
     String flush = "innodb_flush_log_at_trx_commit";
     String version = "11.4.5-MariaDB-log";
     assertEquals(List.of(), settings(version, Map.of(flush, "3"), Map.of(flush, "1")));
     assertEquals(1, settings(version, Map.of(flush, "3"), Map.of(flush, "2")).size());
+    assertEquals(1, settings(version, Map.of(flush, "1"), Map.of(flush, "3")).size());
   }
 
   @Test

@@ -315,7 +315,7 @@ record Reports(NodeControl control, NodeSnapshot snapshot, long now, long wallMi
     List<Guard> causes = new ArrayList<>();
     for (Fault f : failed) {
       String what = f.text(control.chronicle().lasts(service.name(), f, now));
-      causes.add(new Guard(Guard.Kind.NODE, what, f.remedy()));
+      causes.add(new Guard(Guard.Kind.NODE, what, f.remedy(snapshot.local().site())));
     }
     all.stream().filter(g -> failed.isEmpty() || !follows(g, failed)).forEach(causes::add);
     return causes;

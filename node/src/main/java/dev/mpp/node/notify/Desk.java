@@ -310,7 +310,13 @@ final class Desk {
             .filter(
                 f -> managed && n.state().failed() && f.server().equals(Optional.of(n.address())))
             .findFirst()
-            .map(f -> name + ": " + f.text(chronicle.lasts(name, f, now)) + " -> " + f.remedy()),
+            .map(
+                f ->
+                    name
+                        + ": "
+                        + f.text(chronicle.lasts(name, f, now))
+                        + " -> "
+                        + f.remedyFromAfar()),
         "%s at %s is well again (%s)".formatted(n.address(), site, name));
   }
 }

@@ -402,7 +402,8 @@ public abstract class DivergenceContract {
             .contains("discards " + lost),
         control.orders.toString());
     assertInstanceOf(SiteEvent.OperatorLift.class, control.orders.get(control.orders.size() - 2));
-    assertInstanceOf(SiteEvent.OperatorRecover.class, control.orders.getLast());
+    var recover = assertInstanceOf(SiteEvent.OperatorRecover.class, control.orders.getLast());
+    assertTrue(recover.copied() && !recover.force(), recover::toString);
     second.run("INSERT INTO app.t (id, v) VALUES (1001, 201)");
     follows(one, two);
     assertEquals("", errant());

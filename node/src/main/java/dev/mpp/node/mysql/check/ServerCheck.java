@@ -204,7 +204,7 @@ public final class ServerCheck {
               : "WARNING CLONE | the clone plugin is not loaded: mpp rejoin --discard-errant cannot give this server the data of another one, nor this one's to another | plugin-load-add=mysql_clone.so in the configuration");
     } else if (wanted.semiSync()) {
       server.say(
-          "UNSEEN INIT_RPL_ROLE | the server does not tell it | make sure that the configuration has init-rpl-role=SLAVE, and never without innodb_flush_log_at_trx_commit=3");
+          "UNSEEN INIT_RPL_ROLE | its file cannot be seen from here | make sure that the configuration has init-rpl-role=SLAVE, and never without innodb_flush_log_at_trx_commit=3");
     }
     String host = session.address().host();
     if (session.encrypted()) {

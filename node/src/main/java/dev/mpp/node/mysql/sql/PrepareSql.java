@@ -39,7 +39,7 @@ public final class PrepareSql {
   private static final Pattern OF_POOLS =
       Pattern.compile(
           "mpp\\.(?!(version|canary|sources|replicate|give_up_half|follow|acknowledge|look)\\b)\\w"
-              + "|^GRANT .*(mpp\\.canary|mysql\\.\\*|error_log|SHOW|SET USER|XA_RECOVER)");
+              + "|^GRANT .*(mpp\\.canary|mysql\\.\\*|error_log|SHOW|SUPER|SET USER|XA_RECOVER)");
 
   private final boolean mariaDb;
   private final String text;

@@ -2,7 +2,7 @@
 # Does MPP work with these servers? bench/matrix.sh [DIR...]
 # On each: a running pair is adopted; the ACTIVE server is killed, another site takes over, and the lost one comes back;
 # a planned switchover. Prints a table (Markdown); exit status 1 when something failed. Times are shown, not judged.
-# Needs Linux and root; logs of what failed are on standard error.
+# Needs Linux, root, and a machine with nothing else to do; logs of what failed are on standard error.
 # DIR has bin/mariadbd or bin/mysqld. Without one: the installed MariaDB, and 11.4 from Maven Central; with micromamba
 # on the PATH MySQL 8.0, 8.4 and 9; with debootstrap MariaDB of Debian's stable and unstable.
 # They are kept in ~/.cache/mpp.
@@ -88,7 +88,7 @@ for server in "${servers[@]}"; do
   echo "$row"
   if [[ $row != *"| pass | pass |"*"| pass |"* ]]; then
     failed=1
-    tail -n 30 "$work"/*.log >&2
+    tail -n 30 "$work"/*.log "$work/adopt" "$work/cases" >&2 # the last two say what was violated
   fi
 done
 exit $failed

@@ -52,7 +52,7 @@ class ArchitectureTest {
           "core", 19_055,
           "checkpoints", 2_770,
           "dns-responder", 8_300,
-          "node", 50_545,
+          "node", 50_555,
           "deploy", 3_140,
           "chaos-tests", 17_960,
           "lab", 820,

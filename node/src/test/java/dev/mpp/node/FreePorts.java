@@ -16,11 +16,11 @@ public final class FreePorts {
   private static final int FROM = 20_000;
   private static final int COUNT = 12_000;
 
-  /** The test processes of a build, six at most, begin a thousand ports apart or more. */
+  /** Surefire numbers its processes up to forks times threads, twelve: 900 ports for each. */
   private static final AtomicInteger NEXT =
       new AtomicInteger(
-          Integer.getInteger("surefire.forkNumber", 0) * (COUNT / 6)
-              + (int) (ProcessHandle.current().pid() * 97 % 1000));
+          Integer.getInteger("surefire.forkNumber", 0) * (COUNT / 12)
+              + (int) (ProcessHandle.current().pid() * 97 % 100));
 
   private FreePorts() {}
 

@@ -13,7 +13,7 @@ public final class KnownSeeds {
   /** Those that show every way from one role to another soonest. */
   static LongStream ofRoles(int sites) {
     return switch (sites) {
-      case 1 -> LongStream.of(12, 43);
+      case 1 -> LongStream.of(12, 43, 1185);
       case 2 -> LongStream.of(1, 4);
       case 3 -> LongStream.of(36, 44);
       default -> LongStream.empty();

@@ -436,7 +436,8 @@ public final class Openings {
     if (a == null && may && !pauses(turn.now())) {
       adoption =
           adoptable
-              .filter(t -> standsBy(t.address, turn))
+              // A poll may show the first one open before its promotion has heard of it.
+              .filter(t -> !promoting(t.address) && standsBy(t.address, turn))
               .map(t -> new Promotion(state, t, turn.now()))
               .orElse(null);
     }

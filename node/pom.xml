@@ -171,7 +171,8 @@
           <forkCount>${node.forks}</forkCount>
           <runOrder>alphabetical</runOrder>
           <systemPropertyVariables>
-            <surefire.forkNumber>${surefire.forkNumber}</surefire.forkNumber>
+            <!-- For FreePorts. Maven makes nothing of the placeholder when it stands alone. -->
+            <test.fork>#${surefire.forkNumber}</test.fork>
           </systemPropertyVariables>
         </configuration>
       </plugin>

@@ -16,11 +16,13 @@ public final class FreePorts {
   private static final int FROM = 20_000;
   private static final int COUNT = 12_000;
 
-  /** Surefire numbers its processes up to forks times threads, twelve: 900 ports for each. */
+  /**
+   * Surefire numbers its processes up to forks times threads, twelve: 500 ports or more for each.
+   */
   private static final AtomicInteger NEXT =
       new AtomicInteger(
-          Integer.getInteger("surefire.forkNumber", 0) * (COUNT / 12)
-              + (int) (ProcessHandle.current().pid() * 97 % 100));
+          Integer.parseInt(System.getProperty("test.fork", "#0").substring(1)) * (COUNT / 12)
+              + (int) (ProcessHandle.current().pid() * 97 % 500));
 
   private FreePorts() {}
 

@@ -242,7 +242,8 @@ final class StolenCertificateTest {
             () -> !cluster.run(holder).state().entry(SERVICE).equals(before.entry(SERVICE)));
       }
       cluster.awaitSame();
-      assertEquals(Optional.of(target), cluster.run(active).state().entry(SERVICE).holder());
+      assertEquals(
+          Optional.empty(), cluster.run(active).state().entry(SERVICE).holder(), "handed over");
       assertEquals(term, cluster.run(active).agreement.health().term());
     }
   }

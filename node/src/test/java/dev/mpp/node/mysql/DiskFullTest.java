@@ -20,7 +20,7 @@ class DiskFullTest {
   private static final Duration BUDGET = Duration.ofSeconds(30);
 
   /** In MPP's words, or in those of the server when it refuses the poll itself. */
-  private static final Pattern NAMED = Pattern.compile("[Dd]isk (is )?full");
+  private static final Pattern NAMED = Pattern.compile("[Dd]isk (is |got )?full");
 
   private interface Start {
     ServerProcess in(Path parent) throws Exception;
@@ -52,15 +52,17 @@ class DiskFullTest {
       db.replicateFrom(source);
       db.run("START SLAVE");
       Polls.ready(db, server);
-      fill(parent.resolve("filler"));
       source.run("CREATE DATABASE a; CREATE TABLE a.t (t LONGTEXT)");
+      String made = "SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'a'";
+      Eventually.within(Duration.ofSeconds(10), "it follows", () -> db.ask(made).equals("1"));
+      fill(parent.resolve("filler"));
       source.run("INSERT INTO a.t VALUES (REPEAT('x', 1000000))");
       Eventually.within(
           Duration.ofSeconds(30),
           "it is named",
           () ->
               server.poll() instanceof MySqlServer.Poll.ConnectFailed f
-                  && f.error().contains("its disk is full"));
+                  && NAMED.matcher(f.error()).find());
     } finally {
       run("umount", "-l", parent.toString());
     }

@@ -49,11 +49,11 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_055,
+          "core", 19_115,
           "checkpoints", 2_770,
           "dns-responder", 8_300,
-          "node", 50_555,
-          "deploy", 3_140,
+          "node", 50_625,
+          "deploy", 3_145,
           "chaos-tests", 17_960,
           "lab", 820,
           "testkit", 560);

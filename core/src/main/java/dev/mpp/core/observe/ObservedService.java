@@ -6,7 +6,6 @@ import dev.mpp.core.event.PeerTrack;
 import dev.mpp.core.event.PoolVerdict;
 import dev.mpp.core.event.Ranking;
 import dev.mpp.core.event.Ranking.Candidate;
-import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.event.StepContext;
@@ -14,6 +13,8 @@ import dev.mpp.core.event.Watch;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.lease.Management;
+import dev.mpp.core.model.Doubt;
+import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeOverride;
@@ -30,6 +31,9 @@ import dev.mpp.core.pool.PollResult;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.pool.PoolState.LastPoll;
 import dev.mpp.core.pool.RoleRule;
+import dev.mpp.core.service.ActivePosition;
+import dev.mpp.core.service.Candidates.Flaws;
+import dev.mpp.core.service.DataAtRisk;
 import dev.mpp.core.service.Evidence;
 import dev.mpp.core.service.FirstEpoch;
 import dev.mpp.core.service.FollowJudge;
@@ -39,14 +43,18 @@ import dev.mpp.core.service.NodeWarnings;
 import dev.mpp.core.service.PendingFence;
 import dev.mpp.core.service.Sighting;
 import dev.mpp.core.service.Writers;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,6 +95,9 @@ public final class ObservedService {
 
   /** Who took the writes last, and when that was seen last. */
   private @Nullable Sighting primary;
+
+  /** What it had, the oldest first. */
+  private final Deque<ActivePosition> had = new ArrayDeque<>();
 
   private long answeredAt = LeaseClock.NEVER;
   private boolean lost;
@@ -400,9 +411,22 @@ public final class ObservedService {
                   : "the writes were moved there from " + last;
       watch.journal(KIND, now.node().toString(), from, now.site().name(), what);
     }
+    if (last == null || !last.node().equals(now.node())) {
+      had.clear();
+    }
     lost = false;
     primary = now;
     answeredAt = watch.now();
+    GtidSet executed = now.known().executed();
+    if (!had.isEmpty() && had.getLast().executed().equals(executed)) {
+      had.removeLast();
+    } else if (had.size() == Evidence.KEPT) {
+      had.removeFirst();
+    }
+    long at = now.site().equals(config.self()) ? answeredAt : now.at();
+    had.addLast(
+        new ActivePosition(
+            now.site(), now.node(), executed, at, now.wallMillis(), false, LeaseClock.NEVER));
   }
 
   /** The pool as its site judges it; empty of one that is not heard. */
@@ -465,7 +489,7 @@ public final class ObservedService {
             ? "MPP would have ended the role of %s, and nobody could have taken over. Why it ended: %s. %s"
                 .formatted(last, why, String.join("; ", unable))
             : "MPP would have failed over to %s, and clients could have written again about %s after the last answer. Why: %s. At risk: %s"
-                .formatted(next, after, why, risk(last, next)));
+                .formatted(next, after, why, words(last, risk(next, watch).missing())));
   }
 
   /** Another server of the same site first, as long as that site may keep the role. */
@@ -474,13 +498,9 @@ public final class ObservedService {
     List<Candidate> candidates = new ArrayList<>();
     for (SiteId site : service.pools().keySet().stream().sorted().toList()) {
       for (Sighting next : at(site, last, watch, unable).stream().toList()) {
-        long much = missing(last, next).count();
-        OptionalLong most =
-            service.bound().map(RpoBound::transactions).orElse(OptionalLong.empty());
-        if (much > most.orElse(Long.MAX_VALUE)) {
-          unable.add(
-              "%s: %d transactions are missing there, and the bound is %s"
-                  .formatted(site, much, service.bound().get()));
+        Optional<String> barred = beyondBound(next, watch).or(() -> doubts(next));
+        if (barred.isPresent()) {
+          unable.add(next + ": " + barred.get());
           continue;
         }
         able.put(site, next);
@@ -501,24 +521,47 @@ public final class ObservedService {
       unable.add(site + why);
       return Optional.empty();
     }
+    List<Sighting> ready = new ArrayList<>();
     for (NodeView n : shown.nodes()) {
-      boolean other = !n.address().equals(last.node());
-      if (other && n.state() == State.STANDBY && n.req() == 0 && n.facts().isPresent()) {
-        return Optional.of(Sighting.active(site, n.address(), n.facts().get()));
+      if (n.address().equals(last.node()) || !n.promotable()) {
+        continue;
       }
-      if (other) {
+      if (n.state() == State.STANDBY && n.req() == 0 && n.facts().isPresent()) {
+        ready.add(new Sighting(site, n.address(), true, n.facts(), Optional.empty()));
+      } else {
         unable.add("%s is %s: %s".formatted(n.address(), n.state(), n.message()));
       }
     }
-    return Optional.empty();
+    Set<NodeAddress> behind = Evidence.behind(ready);
+    Function<Sighting, Flaws> flaws =
+        s ->
+            new Flaws(
+                false, // under MPP a replica would have acknowledged
+                beyondBound(s, watch).isPresent(),
+                !s.known().copying().doubts().isEmpty(),
+                behind.contains(s.node()),
+                !s.known().vitals().unable().isEmpty());
+    return ready.stream().min(Comparator.comparing(flaws, Flaws.ORDER));
   }
 
-  private static Transactions missing(Sighting last, Sighting next) {
-    return last.known().executed().beyond(Evidence.all(next.known()));
+  private Optional<String> beyondBound(Sighting next, Watch watch) {
+    long stale = Evidence.stale(config.timing());
+    return service.bound().flatMap(bound -> risk(next, watch).beyond(bound, stale));
   }
 
-  private String risk(Sighting last, Sighting next) {
-    Transactions missing = missing(last, next);
+  /** Where a policy protects writes, a server whose rows are in doubt is not opened. */
+  private Optional<String> doubts(Sighting next) {
+    return Optional.of(Doubt.text(next.known().copying().doubts()))
+        .filter(text -> !text.isEmpty() && (service.rpoZero() || service.bound().isPresent()));
+  }
+
+  private DataAtRisk risk(Sighting next, Watch watch) {
+    ServerFacts f = next.known();
+    Optional<GtidSet> received = f.replication().map(ServerFacts.Replication::received);
+    return Evidence.risk(had, had.getLast(), watch.now(), f.executed(), received);
+  }
+
+  private String words(Sighting last, Transactions missing) {
     return missing.isEmpty()
         ? "none known: what " + last.node() + " was seen to have is there"
         : missing

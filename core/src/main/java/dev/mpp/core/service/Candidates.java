@@ -9,11 +9,14 @@ import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.State;
 import dev.mpp.core.pool.PoolState;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,35 +78,45 @@ public final class Candidates {
   }
 
   /**
-   * All but the best, by what weighs most first: what all of them have in common decides nothing.
-   * Who may lack confirmed writes, or more than the bound; whose rows may not be what its position
-   * says; who lacks what another one has; who could not take writes.
+   * What speaks against opening a server, what weighs most first. The least one is the best: what
+   * all have in common decides nothing.
+   *
+   * @param unproven it may lack confirmed writes
+   * @param doubted its rows may not be what its position says
+   * @param behind it lacks what another one has
+   * @param unable it could not take writes
    */
-  private Set<NodeAddress> afterTheBest(long now) {
-    List<NodeTrack> best = all();
-    Set<NodeAddress> rest = new HashSet<>();
-    if (best.size() > 1) {
-      best.forEach(t -> rest.add(t.address));
-      boolean asks =
-          state.lease.holds(now) && state.evidence.wroteLast() && state.evidence.asks(now);
-      if (state.service.rpoZero() && !asks) {
-        best = without(best, t -> !proven(t));
-      }
-      best =
-          without(
-              best,
-              t -> t.facts().isPresent() && state.eligibility.beyondBound(t, now).isPresent());
-      best = without(best, t -> !state.evidence.doubts(t).isEmpty());
-      Set<NodeAddress> behind = state.managed() ? behind(now) : Set.of();
-      best = without(best, t -> behind.contains(t.address));
-      without(best, t -> !t.unable().isEmpty()).forEach(t -> rest.remove(t.address));
-    }
-    return rest;
+  public record Flaws(
+      boolean unproven, boolean beyondBound, boolean doubted, boolean behind, boolean unable) {
+    public static final Comparator<Flaws> ORDER =
+        Comparator.comparing(Flaws::unproven)
+            .thenComparing(Flaws::beyondBound)
+            .thenComparing(Flaws::doubted)
+            .thenComparing(Flaws::behind)
+            .thenComparing(Flaws::unable);
   }
 
-  private static List<NodeTrack> without(List<NodeTrack> all, Predicate<NodeTrack> worse) {
-    List<NodeTrack> better = all.stream().filter(worse.negate()).toList();
-    return better.isEmpty() ? all : better;
+  /** All but the best. */
+  private Set<NodeAddress> afterTheBest(long now) {
+    List<NodeTrack> all = all();
+    if (all.size() < 2) {
+      return Set.of();
+    }
+    boolean asks = state.lease.holds(now) && state.evidence.wroteLast() && state.evidence.asks(now);
+    Set<NodeAddress> behind = state.managed() ? behind(now) : Set.of();
+    Map<NodeAddress, Flaws> flaws = new HashMap<>();
+    for (NodeTrack t : all) {
+      flaws.put(
+          t.address,
+          new Flaws(
+              state.service.rpoZero() && !asks && !proven(t),
+              t.facts().isPresent() && state.eligibility.beyondBound(t, now).isPresent(),
+              !state.evidence.doubts(t).isEmpty(),
+              behind.contains(t.address),
+              !t.unable().isEmpty()));
+    }
+    flaws.values().removeIf(Collections.min(flaws.values(), Flaws.ORDER)::equals);
+    return flaws.keySet();
   }
 
   private boolean proven(NodeTrack t) {

@@ -296,7 +296,9 @@ public final class EligibilityRule {
   /** Why more than that may be lost by opening it; empty when not. */
   Optional<String> beyondBound(NodeTrack t, long now) {
     return bounded(t)
-        ? state.risk(t, now).beyond(state.service.bound().orElseThrow(), state.evidence.stale())
+        ? state
+            .risk(t, now)
+            .beyond(state.service.bound().orElseThrow(), Evidence.stale(state.config.timing()))
         : Optional.empty();
   }
 

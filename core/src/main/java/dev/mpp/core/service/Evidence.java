@@ -4,6 +4,7 @@ import dev.mpp.core.event.PeerTrack;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
+import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.Gap;
 import dev.mpp.core.model.GtidSet;
@@ -69,7 +70,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Evidence {
   /** Of as many different sets: ten minutes of a busy server that is polled every second. */
-  private static final int KEPT = 600;
+  public static final int KEPT = 600;
 
   /** After which a server that is careless with its log has written it to the disk, too. */
   private static final long ON_DISK = 35_000_000_000L;
@@ -362,8 +363,8 @@ public final class Evidence {
   // ---- what may be lost -----------------------------------------------------------------------
 
   /** An ACTIVE that was seen that long before its end was out of sight before it was lost. */
-  public long stale() {
-    return 2 * state.config.timing().claimAfter();
+  public static long stale(LeaseTiming timing) {
+    return 2 * timing.claimAfter();
   }
 
   /**
@@ -392,7 +393,22 @@ public final class Evidence {
     if (last == null || !last.site().equals(former)) {
       return DataAtRisk.without(DataAtRisk.Case.UNSEEN, former.name());
     }
-    long end = end(last, now);
+    return risk(seen, last, end(last, now), executed, received);
+  }
+
+  /**
+   * The same by what was seen of a former ACTIVE, whoever saw it.
+   *
+   * @param seen the oldest first
+   * @param last the one of them that counts
+   * @param end when it could write no more
+   */
+  public static DataAtRisk risk(
+      Deque<ActivePosition> seen,
+      ActivePosition last,
+      long end,
+      GtidSet executed,
+      Optional<GtidSet> received) {
     long window = DataAtRisk.UNKNOWN;
     for (ActivePosition s : seen.reversed()) {
       if (s.at() <= last.at() && has(s.executed(), executed, received)) {
@@ -599,7 +615,11 @@ public final class Evidence {
       String moved =
           " (if this is the same server with another address, mpp takeover --force loses nothing)";
       String gone = ", which took the last writes, is not in mpp.yml any more";
-      unknown = () -> writer + gone + (here.size() == 1 ? moved : "");
+      boolean elsewhere = state.service.pools().values().stream().anyMatch(p -> p.contains(writer));
+      unknown =
+          elsewhere
+              ? () -> writer + " of another site was being opened, and may have taken writes"
+              : () -> writer + gone + (here.size() == 1 ? moved : "");
       return;
     }
     long closed = closedAt(writer);
@@ -654,8 +674,12 @@ public final class Evidence {
    */
   public Set<NodeAddress> behind(List<Sighting> candidates, long since, long now) {
     long from = Math.max(since, now - 3 * state.service.pollInterval());
-    List<Sighting> polled =
-        candidates.stream().filter(s -> s.facts().isPresent() && s.at() >= from).toList();
+    return behind(
+        candidates.stream().filter(s -> s.facts().isPresent() && s.at() >= from).toList());
+  }
+
+  /** Those that lack what another one of them has. */
+  public static Set<NodeAddress> behind(List<Sighting> polled) {
     Set<NodeAddress> behind = new HashSet<>();
     for (Sighting s : polled) {
       GtidSet own = position(s);

@@ -45,7 +45,10 @@ public final class LossRecord {
     p.weighed(
         risk,
         bounded
-            ? state.service.bound().flatMap(b -> risk.beyond(b, state.evidence.stale()))
+            ? state
+                .service
+                .bound()
+                .flatMap(b -> risk.beyond(b, Evidence.stale(state.config.timing())))
             : Optional.empty());
     DataAtRisk exact = p.risk().orElse(risk);
     String leftOut = leftOut(p, exact);

@@ -1,5 +1,6 @@
 package dev.mpp.core.observe;
 
+import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteSettings;
@@ -9,6 +10,7 @@ import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.PollTrouble;
+import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -46,6 +48,7 @@ final class ObservedLab {
     boolean armed;
     boolean prepared;
     long sequence = 100;
+    String leavesOut = "";
     Optional<NodeAddress> source = Optional.empty();
     Optional<PollTrouble> trouble = Optional.empty();
 
@@ -56,15 +59,16 @@ final class ObservedLab {
     ServerFacts facts() {
       GtidSet gtids = GtidSet.parse("0-1-" + sequence);
       return new ServerFacts(
-          "11.4",
-          readOnly,
-          gtids,
-          source.map(
-              s ->
-                  new ServerFacts.Replication(
-                      s.toString(), true, true, true, "", OptionalLong.of(0), gtids)),
-          ServerFacts.SemiSync.OFF,
-          prepared);
+              "11.4",
+              readOnly,
+              gtids,
+              source.map(
+                  s ->
+                      new ServerFacts.Replication(
+                          s.toString(), true, true, true, "", OptionalLong.of(0), gtids)),
+              ServerFacts.SemiSync.OFF,
+              prepared)
+          .with(new ServerFacts.Copying(RelayLog.UNKNOWN, leavesOut, 0, "", ""));
     }
   }
 
@@ -111,6 +115,7 @@ final class ObservedLab {
                         draft.holdDown = 5000 * MS;
                         draft.pollInterval = 250 * MS;
                         draft.retryInterval = 100 * MS;
+                        draft.bound = bound;
                       })),
               List.of(),
               Optional.empty(),
@@ -207,7 +212,14 @@ final class ObservedLab {
   final Site b;
   private final Map<SiteId, Long> lastView = new LinkedHashMap<>();
 
+  private final Optional<RpoBound> bound;
+
   ObservedLab(boolean observe) {
+    this(observe, Optional.empty());
+  }
+
+  ObservedLab(boolean observe, Optional<RpoBound> bound) {
+    this.bound = bound;
     replica.readOnly = true;
     replica.source = Optional.of(PRIMARY);
     a = new Site(A, primary, observe);

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LedgerCommand;
@@ -14,8 +15,11 @@ import dev.mpp.core.model.State;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A service that MPP only watches, its way to a managed one, and back. */
 final class ObservedServiceTest {
@@ -116,6 +120,25 @@ final class ObservedServiceTest {
     assertTrue(said.contains("a->nobody"), said);
     assertTrue(said.contains(ObservedLab.REPLICA + " is FAILED_OFFLINE"), said);
     onlyWatched(lab);
+  }
+
+  /** A site that vanishes may have written for as long as its lease lasts. */
+  @ParameterizedTest
+  @CsvSource({
+    "60, '', a->b MPP would have failed over",
+    "2, '', beyond the bound of",
+    "60, replicate_ignore_db=shop, replicate_ignore_db=shop"
+  })
+  void itClaimsNoFailoverThatMppWouldRefuse(long seconds, String leavesOut, String expected) {
+    var bound = new RpoBound(OptionalLong.of(seconds * 1_000_000_000L), OptionalLong.empty());
+    ObservedLab lab = new ObservedLab(true, Optional.of(bound));
+    lab.replica.leavesOut = leavesOut;
+    lab.run(5_000);
+    lab.a.up = false;
+    lab.run(10_000);
+    String said = lab.b.wouldHave().getLast();
+    assertTrue(said.contains(expected), said);
+    assertEquals(!expected.contains("failed over"), said.contains("a->nobody"), said);
   }
 
   @Test

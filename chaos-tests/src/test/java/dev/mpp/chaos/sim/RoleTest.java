@@ -33,7 +33,7 @@ final class RoleTest {
   private static final Set<RoleWatch.Change> RARE =
       Set.of(
           new RoleWatch.Change(null, Role.SteppingDown.class),
-          new RoleWatch.Change(null, Role.Choosing.class),
+          new RoleWatch.Change(Role.Choosing.class, Role.Claiming.class),
           new RoleWatch.Change(Role.Standby.class, Role.Choosing.class),
           new RoleWatch.Change(Role.Promoting.class, Role.Choosing.class),
           new RoleWatch.Change(Role.Promoting.class, Role.SwitchingOver.class),

@@ -44,6 +44,7 @@ public sealed interface Role {
       fenced
       Choosing       Promoting      a poll younger than the grant shows a server that can
       Choosing       Active         a site that is alone has found the server that it left open
+      Choosing       Claiming       of a pair, the other site has had the role meanwhile
       Choosing       SteppingDown   no server can, or the lease is about to end
       Promoting      Active         the server takes writes, and was read back
       Promoting      SteppingDown   it failed, or the lease is about to end
@@ -66,12 +67,8 @@ public sealed interface Role {
           .map(Transition::of)
           .toList();
 
-  /**
-   * In which a process may begin: as ACTIVE when the one before it has left the role to it, and
-   * choosing when the ledger has given the site the role meanwhile.
-   */
-  Set<Class<? extends Role>> FIRST =
-      Set.of(Standby.class, SteppingDown.class, Active.class, Choosing.class);
+  /** In which a process may begin: as ACTIVE when the one before it has left the role to it. */
+  Set<Class<? extends Role>> FIRST = Set.of(Standby.class, SteppingDown.class, Active.class);
 
   /**
    * @param when what has happened, for docs/architecture.md

@@ -333,6 +333,8 @@ GRANT EXECUTE ON PROCEDURE mpp.close_server TO '${manager.user}'@'${manager.host
 
 -- Session numbers with commas between them. Whoever ended by himself counts as not ended here;
 -- MariaDB's replication is spared: to end its applier alone would show what it had not applied.
+-- There all who are in SLEEP() share a mutex. A KILL that finds it taken, by the one who was killed just
+-- before, may take 2 s, and so long no SLEEP() ends. A SLEEP() in between waits until it is free.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.end_sessions*/;;
 CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.end_sessions(
   IN ids LONGTEXT CHARACTER SET latin1)
@@ -343,11 +345,12 @@ BEGIN
   DECLARE victim BIGINT UNSIGNED;
   DECLARE here INT DEFAULT 1;
   DECLARE next INT;
-  /*M! DECLARE spared LONGTEXT CHARACTER SET latin1;
+  /*M! DECLARE spared, sleepers LONGTEXT CHARACTER SET latin1;
   BEGIN
     DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END;
-    SELECT GROUP_CONCAT(ID) INTO spared FROM information_schema.PROCESSLIST
-      WHERE USER = 'system user' OR COMMAND LIKE 'Binlog Dump%';
+    SELECT GROUP_CONCAT(IF(USER = 'system user' OR COMMAND LIKE 'Binlog Dump%', ID, NULL)),
+      GROUP_CONCAT(IF(STATE = 'User sleep', ID, NULL)) INTO spared, sleepers
+      FROM information_schema.PROCESSLIST;
   END; */
   WHILE here > 0 AND here <= COALESCE(LENGTH(ids), 0) DO
     SET next = LOCATE(',', ids, here);
@@ -358,7 +361,8 @@ BEGIN
       /*M! IF NOT COALESCE(FIND_IN_SET(victim, spared), 0) THEN */
       KILL victim;
       SET ended = ended + 1;
-      /*M! END IF; */
+      /*M! DO IF(FIND_IN_SET(victim, sleepers), SLEEP(0.002), 0);
+      END IF; */
     END;
   END WHILE;
   SELECT ended;
@@ -408,13 +412,15 @@ BEGIN
   FETCH clients INTO victim, idle;
   WHILE more = 1 AND @@GLOBAL.read_only = 1 DO
     SET busy = busy + 1;
-    IF idle THEN
+    -- A command may have taken its lock since the list was made; from here on it cannot.
+    IF IF(idle, GET_LOCK(CONCAT('mpp_command_', victim), 0), 0) THEN
       BEGIN
         DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN END;
         SET busy = busy - 1;
         KILL victim;
         SET ended = ended + 1;
       END;
+      DO RELEASE_LOCK(CONCAT('mpp_command_', victim));
     END IF;
     FETCH clients INTO victim, idle;
   END WHILE;
@@ -1238,8 +1244,9 @@ DO BEGIN
   DECLARE newest BIGINT UNSIGNED DEFAULT 0;
   DECLARE keeper BIGINT UNSIGNED DEFAULT 0;
   /*!80000 DECLARE prepared INT DEFAULT 0; */
+  DECLARE sleeps INT;
   DECLARE clients CURSOR FOR
-    SELECT ID FROM information_schema.PROCESSLIST
+    SELECT ID, STATE = 'User sleep' FROM information_schema.PROCESSLIST
     WHERE ID <> CONNECTION_ID()
       AND USER NOT IN ('system user', 'event_scheduler', 'mysql.session', 'mppfence')
       AND COMMAND NOT IN ('Binlog Dump', 'Binlog Dump GTID', 'Daemon', 'Killed')
@@ -1257,12 +1264,13 @@ DO BEGIN
     WHERE USER = '${manager.user}' AND INFO LIKE 'DO SLEEP(%mpp.dead_man%';
   DECLARE CONTINUE HANDLER FOR NOT FOUND SET more = 0;
   DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END;
-  -- MPP measures by its own clock how long ago this ran.
+  -- MPP measures by its own clock how long ago this ran. The pause: see mpp.end_sessions.
   SET more = 1;
   OPEN listeners;
   FETCH listeners INTO victim;
   WHILE more = 1 DO
     KILL QUERY victim;
+    /*M! DO SLEEP(0.002); */
     FETCH listeners INTO victim;
   END WHILE;
   CLOSE listeners;
@@ -1366,10 +1374,11 @@ DO BEGIN
         SET rounds = rounds + 1;
         SET more = 1;
         OPEN clients;
-        FETCH clients INTO victim;
+        FETCH clients INTO victim, sleeps;
         WHILE more = 1 DO
           KILL victim;
-          FETCH clients INTO victim;
+          /*M! DO IF(sleeps, SLEEP(0.002), 0); */
+          FETCH clients INTO victim, sleeps;
         END WHILE;
         CLOSE clients;
         /*M! SET SESSION lock_wait_timeout = 1; */
@@ -1381,7 +1390,7 @@ DO BEGIN
 END;;
 DELIMITER ;
 
-REPLACE INTO mpp.version (id, version) VALUES (1, 4);
+REPLACE INTO mpp.version (id, version) VALUES (1, 5);
 
 /*!80000 SET GLOBAL super_read_only =
   IF(IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(), @mpp_before, @@GLOBAL.super_read_only)*/;

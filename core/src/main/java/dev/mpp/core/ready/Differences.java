@@ -142,7 +142,9 @@ public final class Differences {
     String both = value(active, setting) + " " + value(other, setting);
     // MPP makes 3 of 1 on a MariaDB when that takes the writes.
     return value(active, setting).equals(value(other, setting))
-        || (setting.equals("innodb_flush_log_at_trx_commit") && both.equals("3 1"));
+        || (setting.equals("innodb_flush_log_at_trx_commit")
+            && both.equals("3 1")
+            && other.version().contains("MariaDB"));
   }
 
   private static String value(ServerTraits server, String name) {

@@ -76,6 +76,7 @@ final class DifferencesTest {
     String flush = "innodb_flush_log_at_trx_commit";
     String version = "11.4.5-MariaDB-log";
     assertEquals(List.of(), settings(version, Map.of(flush, "3"), Map.of(flush, "1")));
+    assertEquals(1, of(Kind.SETTING, Map.of(flush, "3"), Map.of(flush, "1")).size());
     assertEquals(1, settings(version, Map.of(flush, "3"), Map.of(flush, "2")).size());
     assertEquals(1, settings(version, Map.of(flush, "1"), Map.of(flush, "3")).size());
   }

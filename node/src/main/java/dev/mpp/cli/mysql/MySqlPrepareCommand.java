@@ -51,6 +51,11 @@ import picocli.CommandLine.Option;
 public final class MySqlPrepareCommand extends ServersCommand {
   private static final int ROUNDS = 3;
 
+  /** Of more statements, those about MPP's own schema are only counted; --dry-run shows all. */
+  private static final int MANY = 30;
+
+  private static final String SCHEMA = ".* mpp(\\.| ).*";
+
   @Option(
       names = "--dry-run",
       description = "Print the SQL, with passwords left out, and change nothing.")
@@ -174,10 +179,14 @@ public final class MySqlPrepareCommand extends ServersCommand {
 
   /** Whether there was anything to do. */
   private boolean applied(Preparation plan) throws IOException {
-
-    plan.steps().forEach(s -> out.println("  " + firstLine(s.shown())));
-    int steps = plan.steps().size();
+    List<String> all = plan.steps().stream().map(s -> firstLine(s.shown())).toList();
+    List<String> told = all.stream().filter(s -> all.size() < MANY || !s.matches(SCHEMA)).toList();
+    told.forEach(s -> out.println("  " + s));
+    if (told.size() < all.size()) {
+      out.printf("  and %d statements for the schema mpp%n", all.size() - told.size());
+    }
     String binaryLog = plan.apply();
+    int steps = plan.steps().size();
     out.printf("  %s; %s%n", steps == 0 ? "nothing to do" : steps + " steps done", binaryLog);
     return steps > 0;
   }

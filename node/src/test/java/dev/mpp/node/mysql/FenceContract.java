@@ -18,11 +18,14 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -140,7 +143,7 @@ public abstract class FenceContract {
     }
     ServerSession command =
         ServerSession.open(db.address(), new Credentials("root", () -> ""), Duration.ofSeconds(5));
-    open.add(command.staying().connection());
+    open.add(command.connection());
     MySqlServer.SentAway first = server.sendAway(0, Duration.ofSeconds(5));
 
     Connection later = client("app");
@@ -167,6 +170,26 @@ public abstract class FenceContract {
     promote();
     assertFalse(server.sendAway(0, Duration.ofSeconds(5)).ok());
     assertTrue(alive(later), "the server takes writes");
+  }
+
+  /** Between its login and its lock it looks like any other client. */
+  @Test
+  void aCommandThatComesWhileClientsAreSentAwayKeepsItsSession() throws Exception {
+    Credentials root = new Credentials("root", () -> "");
+    Polls.answered(server);
+    for (int i = 0; i < 40; i++) {
+      long delay = i * 250_000L;
+      var sent =
+          CompletableFuture.supplyAsync(
+              () -> {
+                LockSupport.parkNanos(delay); // another instant of the login each time
+                return server.sendAway(0, Duration.ofSeconds(5));
+              });
+      try (ServerSession command = ServerSession.open(db.address(), root, Duration.ofSeconds(5))) {
+        assertTrue(sent.join().ok(), sent.join().detail());
+        assertTrue(alive(command.connection()), "login " + i);
+      }
+    }
   }
 
   /** Everything at once that lets others write. */
@@ -256,6 +279,16 @@ public abstract class FenceContract {
     assertEquals(
         Done.Outcome.FENCED,
         server.perform(new ServerCommand.Fence("again", false), Duration.ofMillis(1500)).outcome());
+  }
+
+  /** MariaDB's KILL of one that sleeps, right after that of another one, may take 2 s. */
+  @RepeatedTest(10)
+  @Tag("nightly")
+  void fencesPastManyThatSleep() throws Exception {
+    promote();
+    blockers(Kind.LONG_DML).sleep(20);
+    Done fence = server.perform(new ServerCommand.Fence("test", false), Duration.ofMillis(1500));
+    assertEquals(Done.Outcome.FENCED, fence.outcome(), fence.detail());
   }
 
   @Test

@@ -23,6 +23,7 @@ import java.security.cert.X509Certificate;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -82,7 +83,7 @@ public record Rebuild(
 
   /** The administrator's session at one of the two. */
   public ServerSession open(NodeAddress at) throws IOException {
-    return ServerSession.open(at, account, timeout).staying();
+    return ServerSession.open(at, account, timeout);
   }
 
   /**
@@ -155,12 +156,16 @@ public record Rebuild(
   // MySQL
 
   private static void planClone(ServerSession here, ServerSession there) throws IOException {
+    List<String> without = new ArrayList<>();
     for (ServerSession s : List.of(here, there)) {
       if (!s.ask(Dialect::clones)) {
-        throw new IOException(
-            s.address()
-                + ": the clone plugin is not loaded: plugin-load-add=mysql_clone.so in its configuration and a restart; or copy the data yourself (docs/repair.md)");
+        without.add(s.address().toString());
       }
+    }
+    if (!without.isEmpty()) {
+      throw new IOException(
+          "%s: the clone plugin is not loaded; mpp mysql prepare --all loads it without a restart. Or copy the data yourself (docs/repair.md)"
+              .formatted(String.join(", ", without)));
     }
     privilege(here, "CLONE ADMIN");
     privilege(here, "SYSTEM VARIABLES ADMIN");

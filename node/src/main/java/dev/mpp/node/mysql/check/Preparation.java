@@ -32,6 +32,9 @@ public final class Preparation {
 
   private static final int ATTEMPTS = 10;
 
+  /** For {@code mpp rejoin}. It comes last: a server without that library is fit all the same. */
+  private static final String CLONE = "INSTALL PLUGIN clone SONAME 'mysql_clone.so'";
+
   private static final String LEFT_OPEN =
       "administrators may be able to write there until MPP polls it next: SET GLOBAL super_read_only = 1, then run it again";
 
@@ -262,9 +265,8 @@ public final class Preparation {
   }
 
   private void settings(ServerCheck.Wanted wanted, boolean startEvents) throws SQLException {
-    // MariaDB has the plugins built in. MySQL notes those that it loads, by a SONAME of its own,
-    // and
-    // loads them at every start from then on.
+    // MariaDB has the plugins built in. MySQL notes those that it loads, and loads them at every
+    // start from then on.
     if (!server.mariaDb() && wanted.semiSync()) {
       SemiSyncNames loaded = SemiSyncNames.read(c);
       for (String plugin : List.of(loaded.orMatching().replica(), loaded.orMatching().source())) {
@@ -273,6 +275,9 @@ public final class Preparation {
           make("INSTALL PLUGIN %s SONAME '%s.so'".formatted(plugin, library));
         }
       }
+    }
+    if (!server.mariaDb() && !Dialect.clones(c)) {
+      make(CLONE);
     }
     SettingCheck settings = new SettingCheck(checking, wanted);
     for (SettingCheck.Setting s : settings.missing()) {
@@ -376,6 +381,14 @@ public final class Preparation {
         return;
       } catch (SQLException e) {
         at = done < made.size() ? made.get(done).shown() : "";
+        if (at.equals(CLONE) && !ServerError.READ_ONLY.is(e)) {
+          advice +=
+              (advice.isEmpty() ? "" : "; ")
+                  + "no clone plugin, so mpp rejoin cannot copy data: "
+                  + e.getMessage();
+          made.removeLast();
+          break;
+        }
         // A node of MPP that polls while the flag is down closes the server again.
         if (!ServerError.READ_ONLY.is(e) || opening.isEmpty() || attempt >= ATTEMPTS) {
           closeAfter(e);

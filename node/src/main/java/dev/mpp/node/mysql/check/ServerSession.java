@@ -1,6 +1,7 @@
 package dev.mpp.node.mysql.check;
 
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.PollTrouble;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.connection.Connector;
@@ -17,6 +18,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * A session for one command of the command line. Not for the daemon, whose sessions have deadlines
@@ -26,41 +28,67 @@ public record ServerSession(NodeAddress address, Session session, Dialect dialec
     implements AutoCloseable {
   private static final int READ_MILLIS = 60_000;
 
+  /** Clients are sent away in three rounds. */
+  private static final int LOGINS = 3;
+
+  private static final Set<PollTrouble> ENDED = Set.of(PollTrouble.RESET, PollTrouble.KILLED);
   private static final String CIPHER = "SHOW SESSION STATUS LIKE 'Ssl_cipher'";
 
   /** Of the heap, for pages of a binary log. */
   private static final int SHARE = 4;
 
   /**
+   * A session that means this server, ACTIVE or not: it holds a lock by which {@code mpp.send_away}
+   * spares it. Until it has that lock it may be sent away, and then comes again.
+   *
    * @param timeout of each step of connecting
    * @throws IOException if the server cannot be reached, refuses the account, or is of a version
    *     that is not supported; the message names the server
    */
   public static ServerSession open(NodeAddress address, Credentials account, Duration timeout)
       throws IOException {
+    for (int left = LOGINS - 1; ; left--) {
+      try {
+        return asClient(address, account, timeout).staying();
+      } catch (IOException e) {
+        if (left == 0
+            || !(e.getCause() instanceof LinkException l && ENDED.contains(l.trouble()))) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  /** As {@link #open}, but sent away like an application when another server becomes ACTIVE. */
+  public static ServerSession asClient(NodeAddress address, Credentials account, Duration timeout)
+      throws IOException {
     Family family = new Family();
     try {
       Session session =
           new Connector(ServerOptions.of(address, "mpp", account, timeout), family, SHARE)
               .connect(READ_MILLIS, dialect -> "");
-
       return new ServerSession(address, session, family.get());
     } catch (LinkException e) {
       throw new IOException(address + ": " + e.getMessage(), e);
     }
   }
 
-  /**
-   * Says that an administrator means this server, ACTIVE or not: {@code mpp.send_away} spares who
-   * holds that lock.
-   */
-  public ServerSession staying() {
+  private ServerSession staying() throws IOException {
+    LinkException ended = new LinkException(LinkException.Kind.LOST, "it ends this session");
     try {
-      Rows.query(connection(), "DO GET_LOCK('mpp_command_" + session.id() + "', 0)");
+      // Whoever else has that lock is about to end the session.
+      if (Rows.value(connection(), "SELECT GET_LOCK('mpp_command_" + session.id() + "', 0)")
+          .equals("1")) {
+        return this;
+      }
     } catch (SQLException e) {
-      // Galera has no named locks. A lost connection shows at the next statement.
+      ended = LinkException.of(e);
+      if (ended.kind() == LinkException.Kind.SQL) {
+        return this; // Galera has no named locks
+      }
     }
-    return this;
+    close();
+    throw new IOException(address + ": " + ended.getMessage(), ended);
   }
 
   /** Whether it was a server that refused, and not silence or a closed port. */

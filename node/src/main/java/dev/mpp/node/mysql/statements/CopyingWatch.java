@@ -207,14 +207,19 @@ public final class CopyingWatch {
         : "";
   }
 
-  private static String volatileBy(Map<String, String> variables) {
+  /**
+   * With 1 MariaDB has its last commits on disk in the binary log only. Of a source that waited for
+   * acknowledgements a start as a replica cuts them off there; no poll sees the server's file.
+   */
+  private String volatileBy(Map<String, String> variables) {
     long flush = Rows.number(variables, FLUSH);
+    boolean cut = flush == 1 && dialect.mariaDb() && Rows.on(variables, "source_enabled");
     return Stream.of(
             Rows.number(variables, "sync_binlog") == 1 ? "" : "sync_binlog",
-            flush == 1 || flush == 3 ? "" : FLUSH)
+            flush == 3 || (flush == 1 && !cut) ? "" : FLUSH)
         .filter(name -> !name.isEmpty())
         .map(name -> setting(name, Rows.text(variables, name)))
-        .collect(Collectors.joining(", "));
+        .collect(Collectors.joining(", ", "", cut ? " with init-rpl-role=SLAVE: set 3" : ""));
   }
 
   /**

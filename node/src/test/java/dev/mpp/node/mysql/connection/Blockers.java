@@ -71,6 +71,13 @@ public final class Blockers implements AutoCloseable {
     }
   }
 
+  /** Sessions in {@code SLEEP()} that hold nothing. */
+  public void sleep(int sessions) throws Exception {
+    for (int i = 0; i < sessions; i++) {
+      block("SELECT SLEEP(30), " + i);
+    }
+  }
+
   private void idleTransaction() throws SQLException {
     if (idle) {
       return;

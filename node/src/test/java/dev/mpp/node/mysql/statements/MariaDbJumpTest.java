@@ -133,6 +133,12 @@ class MariaDbJumpTest {
     second.run("SET GLOBAL innodb_flush_log_at_trx_commit = 1");
     ok(two.perform(new ServerCommand.Acknowledged(true), BUDGET));
     assertEquals("3", second.ask("SELECT @@global.innodb_flush_log_at_trx_commit"));
+    assertEquals("", facts(two).copying().volatileBy());
+
+    second.run("SET GLOBAL innodb_flush_log_at_trx_commit = 1");
+    assertEquals(
+        "innodb_flush_log_at_trx_commit=1 with init-rpl-role=SLAVE: set 3",
+        facts(two).copying().volatileBy());
   }
 
   /** The highest number in a list of GTIDs. */

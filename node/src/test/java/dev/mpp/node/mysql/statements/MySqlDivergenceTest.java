@@ -65,7 +65,13 @@ class MySqlDivergenceTest extends DivergenceContract {
             "--out",
             mpp.file("discarded.sql").toString());
     assertEquals(1, refused.exit(), refused.out());
-    assertTrue(refused.err().contains("plugin-load-add=mysql_clone.so"), refused.err());
+    assertTrue(refused.err().contains("mpp mysql prepare --all loads it"), refused.err());
+    Mpp.Result prepared = mpp.asRoot("mysql", "prepare", first.address().toString());
+    assertEquals(
+        "ACTIVE",
+        first.ask(
+            "SELECT PLUGIN_STATUS FROM information_schema.PLUGINS WHERE PLUGIN_NAME = 'clone'"),
+        prepared::toString);
     assertEquals(lost, errant(), "nothing was done");
   }
 

@@ -79,6 +79,7 @@ public enum OrderKind {
 
       It prints the level before and after for each server:
         OK: Cached level reset from OK/0 (FAILED_OFFLINE) to OK_WARN/0 (UNKNOWN) for 10.1.0.2:3306
+      MPP then polls it anew, and takes it back if it is well; mpp status shows that.
       """,
       Argument.word("server", "HOST:PORT", false, "The MySQL server, as listed; or give --pool."),
       Argument.option(
@@ -91,7 +92,8 @@ public enum OrderKind {
       Argument.flag(
           "copied",
           "--copied",
-          "It has a new copy of the data: what it seems to have skipped until now does not count.")),
+          "Your word that this server has a new copy of the data; MPP cannot check it. What it"
+              + " seems to have skipped until now does not count.")),
   ACTIVATE_PRIMARY(
       "activate-primary",
       Role.OPERATOR,

@@ -141,6 +141,7 @@ record Daemon(
     if (loaded == null) {
       return WRONG_CONFIGURATION;
     }
+    ConfigReport.warn(System.out, loaded);
     List<String> warnings = new ArrayList<>();
     try {
       SiteTls tls = CertificateWatch.site(loaded.config()).orElse(null);

@@ -54,6 +54,15 @@ public final class Answers {
     unlessRefused(reply(nodes, order, false));
   }
 
+  /**
+   * Gives no order, and prints nothing.
+   *
+   * @throws CliFailure when it would be refused now
+   */
+  public static void unlessRefused(Nodes nodes, Order order) {
+    unlessRefused(reply(nodes, order, true));
+  }
+
   private static OrderReply reply(Nodes nodes, Order order, boolean dryRun) {
     if (dryRun) {
       // A question may be asked twice; whether an order was carried out may be unknown.

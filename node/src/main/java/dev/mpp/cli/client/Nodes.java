@@ -269,6 +269,9 @@ public final class Nodes {
     // Set by the launcher of the sources: an installation has no demo.
     String demo = System.getenv("MPP_DEMO");
     String orDemo = demo == null ? "" : "; for the demo: " + demo;
+    if (demo == null && addresses.equals(List.of(new Address("127.0.0.1", DEFAULT_PORT)))) {
+      orDemo = "; a node with tls listens at its site's address, and wants --tls or MPP_TLS";
+    }
     throw CliFailure.unreachable(unreached + " (set --node or MPP_NODE" + orDemo + ")");
   }
 

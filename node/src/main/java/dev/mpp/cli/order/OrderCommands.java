@@ -232,6 +232,7 @@ public final class OrderCommands {
       Order.Builder order = Order.newBuilder().setReason(reason).setUser(who.user());
       order.getTakeoverBuilder().setService(service).setSite(status.getLocal().getSite());
       if (!dryRun) {
+        Answers.unlessRefused(shown, order.build()); // before anybody types for nothing
         if (!terminal().confirms("Type the service's name to go on: ", service)) {
           throw CliFailure.refused("not confirmed; nothing was done");
         }

@@ -304,6 +304,7 @@ final class GivenOrder {
           reason);
     }
     refuseIf(what.getPool().isEmpty(), "name a server (HOST:PORT), or a pool with --pool");
+    refuseIf(what.getCopied(), "--copied is said of one server: name it (HOST:PORT)");
     return new SiteEvent.OperatorRecover(
         targets.pool(what.getPool()).service(),
         Optional.empty(),

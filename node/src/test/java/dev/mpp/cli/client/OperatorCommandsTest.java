@@ -150,6 +150,7 @@ final class OperatorCommandsTest {
     assertTrue(
         mpp("recover", "--pool", "nowhere").err().contains("nowhere is not a pool or service of"));
     assertEquals(2, mpp("recover").exit());
+    assertTrue(mpp("recover", "--pool", "x", "--copied").err().contains("said of one server"));
     assertEquals(List.of(), control.orders);
   }
 

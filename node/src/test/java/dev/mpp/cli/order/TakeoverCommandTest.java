@@ -43,7 +43,7 @@ final class TakeoverCommandTest {
     assertTrue(r.out().contains("site2 was heard"), r.out());
     assertTrue(r.out().contains("acknowledged write"), r.out());
     assertTrue(r.out().contains("Type the service's name to go on:"), r.out());
-    SiteEvent.OperatorTakeover order = (SiteEvent.OperatorTakeover) bench.control.orders.getFirst();
+    SiteEvent.OperatorTakeover order = (SiteEvent.OperatorTakeover) bench.control.orders.getLast();
     assertEquals(
         new SiteEvent.OperatorTakeover(Snapshots.SERVICE, "alice", "site2 burnt down"), order);
   }
@@ -55,7 +55,7 @@ final class TakeoverCommandTest {
       assertEquals(1, r.exit(), typed);
       assertTrue(r.err().contains("not confirmed; nothing was done"), r.err());
     }
-    assertEquals(List.of(), bench.control.orders);
+    assertTrue(bench.control.orders.stream().allMatch(SiteEvent.DryRun.class::isInstance));
   }
 
   @Test
@@ -85,6 +85,7 @@ final class TakeoverCommandTest {
     OperatorBench.Result r = takeover(SERVICE + "\n");
     assertEquals(1, r.exit());
     assertTrue((r.out() + r.err()).contains("the other site is heard"), r.out() + r.err());
+    assertTrue(!r.out().contains("Type the"), r.out());
   }
 
   /** Most of the others burnt down: nobody can agree to anything. */

@@ -20,7 +20,7 @@ class DiskFullTest {
   private static final Duration BUDGET = Duration.ofSeconds(30);
 
   /** In MPP's words, or in those of the server when it refuses the poll itself. */
-  private static final Pattern NAMED = Pattern.compile("[Dd]isk (is |got )?full");
+  private static final Pattern NAMED = Pattern.compile("[Dd]isk (is )?full");
 
   private interface Start {
     ServerProcess in(Path parent) throws Exception;
@@ -62,7 +62,7 @@ class DiskFullTest {
           "it is named",
           () ->
               server.poll() instanceof MySqlServer.Poll.ConnectFailed f
-                  && NAMED.matcher(f.error()).find());
+                  && f.error().contains("its disk is full"));
     } finally {
       run("umount", "-l", parent.toString());
     }

@@ -26,13 +26,17 @@ public final class ConfigReport {
     print(out, refusal.problems(), refusal.warnings());
   }
 
+  /** The warnings of a file that may be used; what it names may yet be wrong. */
+  public static void warn(PrintStream out, ConfigFile.Loaded loaded) {
+    loaded.warnings().forEach(w -> print(out, "warning", w));
+  }
+
   /**
-   * The report on a file that may be used: its warnings and what it configures.
+   * The end of the report on that file, after {@link #warn}: what it configures.
    *
    * @param others warnings about what it names, a line each
    */
   public static void print(PrintStream out, ConfigFile.Loaded loaded, List<String> others) {
-    loaded.warnings().forEach(w -> print(out, "warning", w));
     others.forEach(line -> out.println(PlainText.line(line)));
     out.println(summary(0, loaded.warnings().size() + others.size()));
     MppConfig config = loaded.config();

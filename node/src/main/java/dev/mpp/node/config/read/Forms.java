@@ -257,7 +257,13 @@ final class Forms {
   /** One that can be read where this process needs it. */
   private static KeyFile file(String text, Block at) {
     KeyFile file = at.path(text);
-    if (at.used && (!Files.isRegularFile(file.path()) || !Files.isReadable(file.path()))) {
+    if (at.used && Files.isRegularFile(file.path()) && !Files.isReadable(file.path())) {
+      String user = System.getProperty("user.name");
+      throw new Refused(
+          "names " + file.path() + ", which the user " + user + " may not read",
+          "chown " + user + " " + file.path());
+    }
+    if (at.used && !Files.isRegularFile(file.path())) {
       throw new Refused("names " + file.path() + ", which is no file that can be read", "");
     }
     return file;

@@ -24,7 +24,7 @@ public enum Question {
           + " and give \"tls\""),
   OUTSIDE(
       "write the IP address of a DNS server outside of your own networks: by it MPP sees whether"
-          + " this site is cut off");
+          + " this site is cut off. With a witness you may leave checkpoints out");
 
   private static final Pattern TOKEN = Pattern.compile("<([A-Z]+(?:-[A-Z]+)*)(?:-[0-9]+)?>");
 

@@ -158,7 +158,7 @@ final class ControlledServer implements MySqlServer {
    */
   private String hint(LinkException e, long session) {
     if (e.trouble() != PollTrouble.NO_ANSWER) {
-      return "";
+      return CommitStates.full(e) ? "; its disk is full" : "";
     }
     Commits c = heartbeats.last();
     if (c.outcome() == Commits.Outcome.STALLED) {

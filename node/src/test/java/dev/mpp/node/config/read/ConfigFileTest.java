@@ -236,9 +236,14 @@ class ConfigFileTest {
   void aUsableFileIsSummarised() throws Exception {
     var loaded = ConfigFixtures.load(dir, ConfigFixtures.resource("minimal.yml"));
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    ConfigReport.print(new PrintStream(out, true, StandardCharsets.UTF_8), loaded, List.of());
+    ConfigReport.print(
+        new PrintStream(out, true, StandardCharsets.UTF_8),
+        loaded,
+        List.of("warning: of a certificate"));
     assertEquals(
-        "The configuration is usable, 0 warnings."
+        "warning: of a certificate"
+            + System.lineSeparator()
+            + "The configuration is usable, 1 warning."
             + System.lineSeparator()
             + "deployment demo, quorum mode, site a of 3, 1 service, configuration "
             + loaded.config().configHash()

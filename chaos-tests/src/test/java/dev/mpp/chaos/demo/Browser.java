@@ -67,7 +67,7 @@ final class Browser implements AutoCloseable {
     assumeTrue(program.isPresent(), "the dashboard is not tested: no chromium on the PATH");
     assumeTrue(
         Browser.class.getResource("/driver/linux/node") != null,
-        "the dashboard is not tested: build with -Pbrowser, which gets Playwright's driver");
+        "the dashboard is not tested: build with -Pnightly, which gets Playwright's driver");
     return new Browser(
         Playwright.create(
             new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1"))),

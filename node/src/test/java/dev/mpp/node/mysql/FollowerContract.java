@@ -140,6 +140,7 @@ public abstract class FollowerContract {
         w.ask(
             "SELECT GROUP_CONCAT(ROUTINE_NAME ORDER BY ROUTINE_NAME) FROM"
                 + " information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'mpp'"));
+    assertEquals("N", w.ask("SELECT Super_priv FROM mysql.user WHERE User = 'mppfence'"));
     assertTrue(mpp.asRoot("mysql", "prepare", at).out().contains("nothing to do"));
     for (Mpp.Result checked :
         List.of(mpp.run("mysql", "check", at), mpp.asRoot("mysql", "check", at))) {

@@ -27,7 +27,7 @@ class MySqlServerTest extends ServerContract {
   public List<String> strangeSettings() {
     return List.of(
         "default_collation_for_utf8mb4 = utf8mb4_general_ci",
-        "max_execution_time = 1",
+        "max_execution_time = 500",
         "max_user_connections = 3",
         "transaction_isolation = 'READ-UNCOMMITTED'");
   }

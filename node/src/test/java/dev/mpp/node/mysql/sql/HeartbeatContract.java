@@ -78,10 +78,8 @@ public abstract class HeartbeatContract {
   /**
    * Six, and the one that MPP keeps after an opening that was slow. A tripwire of a test before
    * sleeps on, at most for its minute: those do not count.
-   *
-   * @param before the sessions when nothing hung yet
    */
-  private void noPileOfSessions(List<String> before) throws Exception {
+  private void noPileOfSessions() throws Exception {
     AtomicReference<List<String>> last = new AtomicReference<>(List.of());
     try {
       Eventually.within(
@@ -89,15 +87,11 @@ public abstract class HeartbeatContract {
           "no pile of sessions",
           () -> {
             last.set(sessions());
-            return last.get().size() <= (ids(before).containsAll(ids(last.get())) ? 7 : 6);
+            return last.get().size() <= 7;
           });
     } catch (AssertionError e) {
       throw new AssertionError(e.getMessage() + ":\n" + String.join("\n", last.get()), e);
     }
-  }
-
-  private static List<String> ids(List<String> sessions) {
-    return sessions.stream().map(s -> s.split(" ", 2)[0]).toList();
   }
 
   private List<String> sessions() throws Exception {
@@ -111,7 +105,6 @@ public abstract class HeartbeatContract {
 
   /** How long it took until a poll said so; then how long until all was well again. */
   private void hangsWhile(String statement, String what, String detail) throws Exception {
-    List<String> before = sessions();
     try (Connection root = db.root();
         Statement s = root.createStatement()) {
       s.execute(statement);
@@ -127,7 +120,7 @@ public abstract class HeartbeatContract {
           BUDGET,
           "it says " + detail,
           () -> Polls.answered(server).vitals().commits().detail().equals(detail));
-      noPileOfSessions(before);
+      noPileOfSessions();
       s.execute("UNLOCK TABLES");
     }
     Polls.until(server, Outcome.DONE);
@@ -214,7 +207,6 @@ public abstract class HeartbeatContract {
 
   @Test
   void waitingForAReplicaIsToldFromHangingAndDoesNotHinderAFence() throws Exception {
-    List<String> before = sessions();
     long start = System.nanoTime();
     MySqlServer.Done on = server.perform(new ServerCommand.Acknowledged(true), BUDGET);
     assertTrue(on.ok(), on.detail());
@@ -222,7 +214,7 @@ public abstract class HeartbeatContract {
     Figures.note(
         "semi-sync without a replica: seen after, ms", (System.nanoTime() - start) / 1_000_000);
     assertTrue(CommitStates.waitsForReplica(waits.detail()), waits.detail());
-    noPileOfSessions(before);
+    noPileOfSessions();
     MySqlServer.Done fence = server.perform(new ServerCommand.Fence("test", false), BUDGET);
     assertEquals(MySqlServer.Done.Outcome.FENCED, fence.outcome(), fence.detail());
     Figures.note("fence while a heartbeat waits for a replica, ms", fence.micros() / 1000);

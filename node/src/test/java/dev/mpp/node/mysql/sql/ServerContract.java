@@ -13,6 +13,7 @@ import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.Polls;
 import dev.mpp.node.mysql.Renewals;
 import dev.mpp.node.mysql.ServerCommand;
+import dev.mpp.node.mysql.check.ServerSession;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Duration;
@@ -205,6 +206,11 @@ public abstract class ServerContract {
     }
     try (MySqlServer anew = db.manage(POLL, BEAT);
         Renewals renewals = new Renewals(anew)) {
+      // Not a limit that would show by itself: the driver's own statements at a login come first.
+      try (var session = ServerSession.open(db.address(), ServerProcess.MANAGER, POLL)) {
+        String limit = session.dialect().either("max_statement_time", "max_execution_time");
+        assertEquals("1", Rows.value(session.connection(), "SELECT @@session." + limit + " = 0"));
+      }
       Polls.answered(anew);
       MySqlServer.Done opened =
           anew.perform(new ServerCommand.Open("orders", 1, "site1", true), Duration.ofSeconds(10));

@@ -29,7 +29,7 @@ class MariaDbServerTest extends ServerContract {
     return List.of(
         "binlog_format = 'STATEMENT'",
         "innodb_force_primary_key = 1",
-        "max_statement_time = 0.001",
+        "max_statement_time = 0.5",
         "tx_isolation = 'READ-COMMITTED'");
   }
 

@@ -56,8 +56,6 @@ public final class Preparation {
   private String advice = "";
 
   /** How far {@link #apply} has come, for its message. */
-  private int done;
-
   private String at = "";
 
   /**
@@ -362,65 +360,44 @@ public final class Preparation {
       for (Step step : set) {
         at = step.shown();
         Rows.verbatim(c, List.of(step.sql()));
-        done++;
       }
       return binaryLog(before, Rows.query(c, position));
     } catch (SQLException e) {
       String line = at.lines().findFirst().orElse("");
-      String where = " (after %d of %d steps; at: %s)".formatted(done, steps().size(), line);
+      String where = " (at: " + line + ")";
       String again = "; MPP closes or opens this server just now: run it again";
       throw server.failed(e, where + (ServerError.READ_ONLY.is(e) ? again : ""));
     }
   }
 
-  /** Whatever happens, the server is as closed afterwards as it was before. */
+  /**
+   * All steps with what opens the server for them and closes it again, in one text: the server goes
+   * on to its end when this process dies. Whatever happens, it is as closed afterwards as before.
+   * Which statement failed the driver does not say.
+   */
   private void makeAll() throws SQLException {
-    for (int attempt = 1; done < made.size(); attempt++) {
+    at = "MPP's accounts and schema";
+    List<String> all = new ArrayList<>(opening);
+    made.forEach(step -> all.add(step.sql()));
+    all.addAll(closing);
+    for (int attempt = 1; ; attempt++) {
       try {
-        send(made.subList(done, made.size()));
+        Rows.verbatim(c, List.of(String.join(";\n", all)));
         return;
       } catch (SQLException e) {
-        at = done < made.size() ? made.get(done).shown() : "";
-        if (at.equals(CLONE) && !ServerError.READ_ONLY.is(e)) {
-          advice +=
-              (advice.isEmpty() ? "" : "; ")
-                  + "no clone plugin, so mpp rejoin cannot copy data: "
-                  + e.getMessage();
-          made.removeLast();
-          break;
-        }
         // A node of MPP that polls while the flag is down closes the server again.
         if (!ServerError.READ_ONLY.is(e) || opening.isEmpty() || attempt >= ATTEMPTS) {
           closeAfter(e);
-          throw e;
+          if (!String.valueOf(e.getMessage()).contains("mysql_clone.so")) {
+            throw e;
+          }
+          made.removeLast();
+          advice +=
+              (advice.isEmpty() ? "" : "; ") + "mpp rejoin cannot copy data: " + e.getMessage();
+          return;
         }
       }
     }
-    // MariaDB lets administrators write at any time: there is nothing to close.
-    Rows.verbatim(c, closing);
-  }
-
-  /**
-   * All steps with what opens the server for them and closes it again, in one text: the server goes
-   * on to its end when this process dies.
-   */
-  private void send(List<Step> steps) throws SQLException {
-    List<String> all = new ArrayList<>(opening);
-    steps.forEach(step -> all.add(step.sql()));
-    all.addAll(closing);
-    int answered = 0;
-    try (var s = c.createStatement()) {
-      s.setEscapeProcessing(false);
-      boolean rows = s.execute(String.join(";\n", all));
-      while (rows || s.getUpdateCount() != -1) {
-        answered++;
-        rows = s.getMoreResults();
-      }
-    } catch (SQLException e) {
-      done += Math.clamp(answered - opening.size(), 0, steps.size());
-      throw e;
-    }
-    done += steps.size();
   }
 
   private void closeAfter(SQLException e) throws SQLException {

@@ -334,7 +334,8 @@ GRANT EXECUTE ON PROCEDURE mpp.close_server TO '${manager.user}'@'${manager.host
 -- Session numbers with commas between them. Whoever ended by himself counts as not ended here;
 -- MariaDB's replication is spared: to end its applier alone would show what it had not applied.
 -- There all who are in SLEEP() share a mutex. A KILL that finds it taken, by the one who was killed just
--- before, may take 2 s, and so long no SLEEP() ends. A SLEEP() in between waits until it is free.
+-- before, may take 2 s, and so long no SLEEP() ends. A SLEEP() in between waits until it is free;
+-- 50 times at most, or thousands who sleep would hold the fence up for certain.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.end_sessions*/;;
 CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.end_sessions(
   IN ids LONGTEXT CHARACTER SET latin1)
@@ -349,7 +350,7 @@ BEGIN
   BEGIN
     DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END;
     SELECT GROUP_CONCAT(IF(USER = 'system user' OR COMMAND LIKE 'Binlog Dump%', ID, NULL)),
-      GROUP_CONCAT(IF(STATE = 'User sleep', ID, NULL)) INTO spared, sleepers
+      SUBSTRING_INDEX(GROUP_CONCAT(IF(STATE = 'User sleep', ID, NULL)), ',', 50) INTO spared, sleepers
       FROM information_schema.PROCESSLIST;
   END; */
   WHILE here > 0 AND here <= COALESCE(LENGTH(ids), 0) DO
@@ -413,7 +414,8 @@ BEGIN
   WHILE more = 1 AND @@GLOBAL.read_only = 1 DO
     SET busy = busy + 1;
     -- A command may have taken its lock since the list was made; from here on it cannot.
-    IF IF(idle, GET_LOCK(CONCAT('mpp_command_', victim), 0), 0) THEN
+    DO IF(idle, GET_LOCK(CONCAT('mpp_command_', victim), 0), 0);
+    IF idle AND NOT IS_USED_LOCK(CONCAT('mpp_command_', victim)) <=> victim THEN
       BEGIN
         DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN END;
         SET busy = busy - 1;
@@ -1244,7 +1246,7 @@ DO BEGIN
   DECLARE newest BIGINT UNSIGNED DEFAULT 0;
   DECLARE keeper BIGINT UNSIGNED DEFAULT 0;
   /*!80000 DECLARE prepared INT DEFAULT 0; */
-  DECLARE sleeps INT;
+  DECLARE sleeps, pauses INT DEFAULT 0;
   DECLARE clients CURSOR FOR
     SELECT ID, STATE = 'User sleep' FROM information_schema.PROCESSLIST
     WHERE ID <> CONNECTION_ID()
@@ -1377,7 +1379,9 @@ DO BEGIN
         FETCH clients INTO victim, sleeps;
         WHILE more = 1 DO
           KILL victim;
-          /*M! DO IF(sleeps, SLEEP(0.002), 0); */
+          /*M! IF sleeps AND pauses < 50 THEN
+            SET pauses = pauses + 1 + SLEEP(0.002);
+          END IF; */
           FETCH clients INTO victim, sleeps;
         END WHILE;
         CLOSE clients;

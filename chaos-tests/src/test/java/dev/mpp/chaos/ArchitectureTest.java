@@ -49,11 +49,11 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_115,
+          "core", 19_125,
           "checkpoints", 2_770,
           "dns-responder", 8_300,
-          "node", 50_625,
-          "deploy", 3_145,
+          "node", 50_615,
+          "deploy", 3_150,
           "chaos-tests", 17_960,
           "lab", 820,
           "testkit", 560);

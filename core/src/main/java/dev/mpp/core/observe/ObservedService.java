@@ -546,7 +546,15 @@ public final class ObservedService {
 
   private Optional<String> beyondBound(Sighting next, Watch watch) {
     long stale = Evidence.stale(config.timing());
-    return service.bound().flatMap(bound -> risk(next, watch).beyond(bound, stale));
+    // Under MPP it would have acknowledged every write, and be known for that.
+    boolean inSync =
+        service.acknowledged()
+            && Evidence.listedHasAll(
+                service,
+                config.members().size() == 2,
+                service.pools().getOrDefault(next.site(), List.of()).size())
+            && next.known().copying().doubts().isEmpty();
+    return service.bound().filter(_ -> !inSync).flatMap(b -> risk(next, watch).beyond(b, stale));
   }
 
   /** Where a policy protects writes, a server whose rows are in doubt is not opened. */

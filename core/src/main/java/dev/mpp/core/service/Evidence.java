@@ -1,6 +1,7 @@
 package dev.mpp.core.service;
 
 import dev.mpp.core.event.PeerTrack;
+import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
@@ -489,14 +490,17 @@ public final class Evidence {
   }
 
   /**
-   * Whether nothing that was confirmed to a client is missing in what it has. In pair mode a holder
-   * that is alone may have gone on without saying so, unless {@code rpo: zero} forbids it.
+   * Whether a site with so many servers has every confirmed write when the ledger lists it. In pair
+   * mode a holder that is alone may have gone on without saying so, unless {@code rpo: zero}
+   * forbids it.
    */
+  public static boolean listedHasAll(SiteSettings.Service service, boolean pair, int servers) {
+    return service.rpoZero() || (service.semiSync() && !pair && servers == 1);
+  }
+
+  /** Whether nothing that was confirmed to a client is missing in what it has. */
   boolean everything(NodeTrack t) {
-    boolean said =
-        state.service.rpoZero()
-            || (state.service.semiSync() && state.pair.isEmpty() && state.tracks().size() == 1);
-    return said
+    return listedHasAll(state.service, state.pair.isPresent(), state.tracks().size())
         && lease.entry().inSync().contains(state.self())
         && doubts(t).isEmpty()
         && lacks(t) instanceof Gap.Nothing

@@ -116,6 +116,7 @@ final class ObservedLab {
                         draft.pollInterval = 250 * MS;
                         draft.retryInterval = 100 * MS;
                         draft.bound = bound;
+                        draft.semiSync = semiSync;
                       })),
               List.of(),
               Optional.empty(),
@@ -213,12 +214,14 @@ final class ObservedLab {
   private final Map<SiteId, Long> lastView = new LinkedHashMap<>();
 
   private final Optional<RpoBound> bound;
+  private final boolean semiSync;
 
   ObservedLab(boolean observe) {
-    this(observe, Optional.empty());
+    this(observe, Optional.empty(), false);
   }
 
-  ObservedLab(boolean observe, Optional<RpoBound> bound) {
+  ObservedLab(boolean observe, Optional<RpoBound> bound, boolean semiSync) {
+    this.semiSync = semiSync;
     this.bound = bound;
     replica.readOnly = true;
     replica.source = Optional.of(PRIMARY);

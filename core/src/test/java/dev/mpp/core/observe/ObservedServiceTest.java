@@ -125,13 +125,15 @@ final class ObservedServiceTest {
   /** A site that vanishes may have written for as long as its lease lasts. */
   @ParameterizedTest
   @CsvSource({
-    "60, '', a->b MPP would have failed over",
-    "2, '', beyond the bound of",
-    "60, replicate_ignore_db=shop, replicate_ignore_db=shop"
+    "60, false, '', a->b MPP would have failed over",
+    "2, false, '', beyond the bound of",
+    "2, true, '', a->b MPP would have failed over",
+    "60, true, replicate_ignore_db=shop, replicate_ignore_db=shop"
   })
-  void itClaimsNoFailoverThatMppWouldRefuse(long seconds, String leavesOut, String expected) {
+  void itClaimsNoFailoverThatMppWouldRefuse(
+      long seconds, boolean semiSync, String leavesOut, String expected) {
     var bound = new RpoBound(OptionalLong.of(seconds * 1_000_000_000L), OptionalLong.empty());
-    ObservedLab lab = new ObservedLab(true, Optional.of(bound));
+    ObservedLab lab = new ObservedLab(true, Optional.of(bound), semiSync);
     lab.replica.leavesOut = leavesOut;
     lab.run(5_000);
     lab.a.up = false;

@@ -139,7 +139,7 @@ final class DrillWriter implements AutoCloseable {
       ServerSession open = session;
       if (open == null) {
         if (keeps && known.isPresent() && System.nanoTime() - last < REMEMBERED) {
-          open = ServerSession.asClient(known.get(), account, timeout);
+          open = ServerSession.open(known.get(), account, timeout);
         } else {
           open = writable();
           known = Optional.of(open.address());
@@ -172,7 +172,7 @@ final class DrillWriter implements AutoCloseable {
     for (NodeAddress server : servers) {
       ServerSession found = null;
       try {
-        found = ServerSession.asClient(server, account, timeout);
+        found = ServerSession.open(server, account, timeout);
         if (found.writable()) {
           return found;
         }

@@ -88,6 +88,6 @@ abstract class ServersCommand implements Callable<Integer> {
   }
 
   final ServerSession open(NodeAddress server, Credentials account) throws IOException {
-    return ServerSession.open(server, account, servers.timeout());
+    return ServerSession.staying(server, account, servers.timeout());
   }
 }

@@ -11,6 +11,7 @@ import dev.mpp.node.mysql.account.DeadManTimings;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.connection.Blockers;
 import dev.mpp.node.mysql.connection.Blockers.Kind;
+import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -142,7 +143,8 @@ public abstract class FenceContract {
       s.execute("SELECT * FROM app.t");
     }
     ServerSession command =
-        ServerSession.open(db.address(), new Credentials("root", () -> ""), Duration.ofSeconds(5));
+        ServerSession.staying(
+            db.address(), new Credentials("root", () -> ""), Duration.ofSeconds(5));
     open.add(command.connection());
     MySqlServer.SentAway first = server.sendAway(0, Duration.ofSeconds(5));
 
@@ -185,11 +187,28 @@ public abstract class FenceContract {
                 LockSupport.parkNanos(delay); // another instant of the login each time
                 return server.sendAway(0, Duration.ofSeconds(5));
               });
-      try (ServerSession command = ServerSession.open(db.address(), root, Duration.ofSeconds(5))) {
+      try (ServerSession command =
+          ServerSession.staying(db.address(), root, Duration.ofSeconds(5))) {
         assertTrue(sent.join().ok(), sent.join().detail());
         assertTrue(alive(command.connection()), "login " + i);
       }
     }
+  }
+
+  @Test
+  void whoTakesTheLocksOfOthersKeepsNoCommandOutAndNoClientHere() throws Exception {
+    Connection idle = client("app");
+    Connection thief = client("app");
+    long own = Long.parseLong(Rows.value(thief, "SELECT CONNECTION_ID()"));
+    for (long id = own - 20; id < own + 40; id++) {
+      Rows.query(thief, "DO GET_LOCK('mpp_command_" + id + "', 0)");
+    }
+    Credentials root = new Credentials("root", () -> "");
+    try (ServerSession command = ServerSession.staying(db.address(), root, Duration.ofSeconds(5))) {
+      assertTrue(alive(command.connection()));
+    }
+    assertTrue(server.sendAway(0, Duration.ofSeconds(5)).ok());
+    assertFalse(alive(idle));
   }
 
   /** Everything at once that lets others write. */

@@ -83,7 +83,7 @@ public record Rebuild(
 
   /** The administrator's session at one of the two. */
   public ServerSession open(NodeAddress at) throws IOException {
-    return ServerSession.open(at, account, timeout);
+    return ServerSession.staying(at, account, timeout);
   }
 
   /**

@@ -32,7 +32,7 @@ public final class Preparation {
 
   private static final int ATTEMPTS = 10;
 
-  /** For {@code mpp rejoin}. It comes last: a server without that library is fit all the same. */
+  /** For {@code mpp rejoin}; a server that refuses it is fit all the same. */
   private static final String CLONE = "INSTALL PLUGIN clone SONAME 'mysql_clone.so'";
 
   private static final String LEFT_OPEN =
@@ -334,8 +334,8 @@ public final class Preparation {
    * Runs the steps, once. Whatever is interrupted may be planned and run again.
    *
    * @return what the binary log says of it
-   * @throws IOException at the first one that fails, with its text and how many were done; or if
-   *     the binary log shows that something of it was logged
+   * @throws IOException at the first one that fails; or if the binary log shows that something of
+   *     it was logged
    */
   public String apply() throws IOException {
     // "own" changes when this session writes to the binary log; MySQL's cannot with sql_log_bin=0,
@@ -354,8 +354,13 @@ public final class Preparation {
         at = sql;
         Rows.verbatim(c, List.of(sql));
       }
+      boolean clone = made.removeIf(step -> step.sql().equals(CLONE));
+      at = "MPP's accounts and schema";
       if (!made.isEmpty()) {
-        makeAll();
+        makeAll(made.stream().map(Step::sql).toList());
+      }
+      if (clone) {
+        loadClone();
       }
       for (Step step : set) {
         at = step.shown();
@@ -375,10 +380,9 @@ public final class Preparation {
    * on to its end when this process dies. Whatever happens, it is as closed afterwards as before.
    * Which statement failed the driver does not say.
    */
-  private void makeAll() throws SQLException {
-    at = "MPP's accounts and schema";
+  private void makeAll(List<String> statements) throws SQLException {
     List<String> all = new ArrayList<>(opening);
-    made.forEach(step -> all.add(step.sql()));
+    all.addAll(statements);
     all.addAll(closing);
     for (int attempt = 1; ; attempt++) {
       try {
@@ -388,15 +392,21 @@ public final class Preparation {
         // A node of MPP that polls while the flag is down closes the server again.
         if (!ServerError.READ_ONLY.is(e) || opening.isEmpty() || attempt >= ATTEMPTS) {
           closeAfter(e);
-          if (!String.valueOf(e.getMessage()).contains("mysql_clone.so")) {
-            throw e;
-          }
-          made.removeLast();
-          advice +=
-              (advice.isEmpty() ? "" : "; ") + "mpp rejoin cannot copy data: " + e.getMessage();
-          return;
+          throw e;
         }
       }
+    }
+  }
+
+  private void loadClone() throws SQLException {
+    try {
+      makeAll(List.of(CLONE));
+      make(CLONE);
+    } catch (SQLException e) {
+      if (e.getSuppressed().length > 0) {
+        throw e; // it may be left open
+      }
+      advice += (advice.isEmpty() ? "" : "; ") + "mpp rejoin cannot copy data: " + e.getMessage();
     }
   }
 

@@ -38,18 +38,20 @@ public record ServerSession(NodeAddress address, Session session, Dialect dialec
   private static final int SHARE = 4;
 
   /**
-   * A session that means this server, ACTIVE or not: it holds a lock by which {@code mpp.send_away}
-   * spares it. Until it has that lock it may be sent away, and then comes again.
-   *
-   * @param timeout of each step of connecting
-   * @throws IOException if the server cannot be reached, refuses the account, or is of a version
-   *     that is not supported; the message names the server
+   * As {@link #open}, for an administrator who means this server, ACTIVE or not: the session holds
+   * a lock by which {@code mpp.send_away} spares it. Until then it may be sent away, and comes
+   * again.
    */
-  public static ServerSession open(NodeAddress address, Credentials account, Duration timeout)
+  public static ServerSession staying(NodeAddress address, Credentials account, Duration timeout)
       throws IOException {
     for (int left = LOGINS - 1; ; left--) {
       try {
-        return asClient(address, account, timeout).staying();
+        ServerSession session = open(address, account, timeout);
+        // Any account can take that lock: it must not keep MPP out.
+        if (session.stays() || left == 0) {
+          return session;
+        }
+        session.close();
       } catch (IOException e) {
         if (left == 0
             || !(e.getCause() instanceof LinkException l && ENDED.contains(l.trouble()))) {
@@ -59,8 +61,12 @@ public record ServerSession(NodeAddress address, Session session, Dialect dialec
     }
   }
 
-  /** As {@link #open}, but sent away like an application when another server becomes ACTIVE. */
-  public static ServerSession asClient(NodeAddress address, Credentials account, Duration timeout)
+  /**
+   * @param timeout of each step of connecting
+   * @throws IOException if the server cannot be reached, refuses the account, or is of a version
+   *     that is not supported; the message names the server
+   */
+  public static ServerSession open(NodeAddress address, Credentials account, Duration timeout)
       throws IOException {
     Family family = new Family();
     try {
@@ -73,22 +79,19 @@ public record ServerSession(NodeAddress address, Session session, Dialect dialec
     }
   }
 
-  private ServerSession staying() throws IOException {
-    LinkException ended = new LinkException(LinkException.Kind.LOST, "it ends this session");
+  /** False when somebody else has its lock, as a rule in order to end it. */
+  private boolean stays() throws IOException {
+    String take = "SELECT GET_LOCK('mpp_command_" + session.id() + "', 0)";
     try {
-      // Whoever else has that lock is about to end the session.
-      if (Rows.value(connection(), "SELECT GET_LOCK('mpp_command_" + session.id() + "', 0)")
-          .equals("1")) {
-        return this;
-      }
+      return Rows.value(connection(), take).equals("1");
     } catch (SQLException e) {
-      ended = LinkException.of(e);
+      LinkException ended = LinkException.of(e);
       if (ended.kind() == LinkException.Kind.SQL) {
-        return this; // Galera has no named locks
+        return true; // Galera has no named locks
       }
+      close();
+      throw new IOException(address + ": " + ended.getMessage(), ended);
     }
-    close();
-    throw new IOException(address + ": " + ended.getMessage(), ended);
   }
 
   /** Whether it was a server that refused, and not silence or a closed port. */

@@ -43,7 +43,13 @@ class RatisStorageTest {
       RatisCluster.await(
           java.time.Duration.ofSeconds(5),
           "both commands",
-          () -> cluster.run(SITE).applied().size() == 2);
+          // One whose answer was late is proposed again.
+          () ->
+              cluster.run(SITE).applied().stream()
+                      .map(a -> a.split(" -> ", 2)[0])
+                      .distinct()
+                      .count()
+                  == 2);
     }
   }
 

@@ -49,12 +49,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_125,
+          "core", 19_145,
           "checkpoints", 2_770,
           "dns-responder", 8_300,
           "node", 50_615,
           "deploy", 3_150,
-          "chaos-tests", 17_960,
+          "chaos-tests", 17_965,
           "lab", 820,
           "testkit", 560);
 

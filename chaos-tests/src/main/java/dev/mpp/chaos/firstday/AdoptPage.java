@@ -68,6 +68,8 @@ record AdoptPage(Day day) {
     }
     if (moves(block.heading())) {
       day.clientsUseTheName();
+      Deadline.await(
+          Duration.ofSeconds(30), () -> day.member(Host.SITE1).order("status").status() == 0);
     }
     day.say("$ " + text.replace("\n", "\n           "));
     for (Host host : block.hosts()) {

@@ -58,11 +58,21 @@ public final class SwitchoverController {
   /** Transactions that the target may be behind when the fence begins. */
   private static final long CLOSE = 5_000;
 
+  /**
+   * In that time the target has to apply what it had received; in the end twice as much will do.
+   */
+  private static final long APPLIES = 1_000_000_000L;
+
   private final ServiceController state;
   private String id = "";
   private long since = LeaseClock.NEVER;
   private long fencedSince = LeaseClock.NEVER;
   private long quietAt = LeaseClock.NEVER;
+
+  /** How far the target had received, and when that was seen. */
+  private long mark;
+
+  private long markedAt = LeaseClock.NEVER;
   private @Nullable NodeAddress source;
   private @Nullable GtidSet position;
   private long proposed;
@@ -194,6 +204,7 @@ public final class SwitchoverController {
   private void begin(SwitchoverEntry m, StepContext turn) {
     id = m.id();
     since = turn.now();
+    markedAt = LeaseClock.NEVER;
     nextProposal = LeaseClock.NEVER;
     ended = "";
     if (!m.by().equals(POLICY)) {
@@ -269,9 +280,23 @@ public final class SwitchoverController {
     long mine =
         active == null || active.facts().isEmpty() ? 0 : active.known().executed().advance();
     long behind = mine - pool.get().advance();
-    return behind > CLOSE
-        ? Optional.of("%s is %d transactions behind".formatted(m.target(), behind))
-        : Optional.empty();
+    if (behind > CLOSE) {
+      return Optional.of("%s is %d transactions behind".formatted(m.target(), behind));
+    }
+    // That counts what was only received, and writes pause for as long as it takes to apply it.
+    long received = pool.get().advance();
+    long executed = pool.get().best().map(GtidSet::advance).orElse(received);
+    long within = turn.now() - since < m.budget() / 2 ? APPLIES : 2 * APPLIES;
+    boolean marked = markedAt != LeaseClock.NEVER;
+    if (executed >= received || (marked && executed >= mark && turn.now() - markedAt <= within)) {
+      return Optional.empty();
+    }
+    if (!marked || executed >= mark) {
+      mark = received;
+      markedAt = turn.now();
+    }
+    return Optional.of(
+        "%s has not applied %d transactions".formatted(m.target(), received - executed));
   }
 
   private void fence(SwitchoverEntry m, StepContext turn) {

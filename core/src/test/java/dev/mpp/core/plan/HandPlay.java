@@ -192,7 +192,7 @@ public abstract class HandPlay {
   }
 
   /** A replica that acknowledges what it receives. */
-  private static ServerFacts acknowledging(ServerFacts f) {
+  public static ServerFacts acknowledging(ServerFacts f) {
     return new ServerFacts(
         f.version(),
         f.readOnly(),
@@ -340,7 +340,7 @@ public abstract class HandPlay {
                         eligible,
                         eligible ? "ready to take over" : "its disk is full",
                         Optional.of(f.executed()),
-                        eligible ? f.executed().advance() : -1,
+                        eligible ? f.advance() : -1,
                         List.of(node),
                         "",
                         List.of(),

@@ -91,6 +91,28 @@ final class SwitchoverTest extends HandPlay {
     assertFalse(controller.lease(S).holds(now));
   }
 
+  /** Under rpo: zero it has received everything, however late its applier is. */
+  @Test
+  void writesGoOnWhileTheTargetAppliesLate() {
+    steady();
+    viewOfB(views++, true, applying(5, 10));
+    order();
+    commit();
+    assertEquals("CATCH_UP", phase());
+    at(now / MS + 1_100);
+    viewOfB(views++, true, applying(10, 20));
+    assertEquals("CATCH_UP", phase(), "that took too long");
+    at(now / MS + 200);
+    viewOfB(views++, true, applying(20, 22));
+    assertEquals("FENCE", phase());
+  }
+
+  private ServerFacts applying(long executed, long received) {
+    ServerFacts f = acknowledging(facts("0-1-" + received, true, true, true));
+    GtidSet applied = GtidSet.parse("0-1-" + executed);
+    return new ServerFacts(f.version(), true, applied, f.replication(), f.semiSync(), true);
+  }
+
   @Test
   void aPollThatBeganBeforeTheFenceMayNotKnowTheLastWrite() {
     steady();

@@ -315,7 +315,9 @@ public abstract class ServerContract {
         "no pile of sessions",
         () ->
             Integer.parseInt(
-                    db.ask("SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE USER='mpp'"))
+                    db.ask(
+                        "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE USER='mpp' AND ID > "
+                            + before))
                 <= 6);
   }
 

@@ -54,7 +54,7 @@ class ArchitectureTest {
           "dns-responder", 8_300,
           "node", 50_615,
           "deploy", 3_150,
-          "chaos-tests", 17_965,
+          "chaos-tests", 17_980,
           "lab", 820,
           "testkit", 560);
 

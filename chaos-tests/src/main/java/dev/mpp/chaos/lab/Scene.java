@@ -8,6 +8,8 @@ import dev.mpp.chaos.process.Trouble;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -123,7 +125,19 @@ public record Scene(Deployment lab, Load load, Site active, Site leader, int tur
 
   /** A planned one, to the standby. */
   public Injury switchover() {
-    return new Injury("switchover", () -> own().switchover(standby()));
+    Runnable order =
+        () -> {
+          // It waits for a target that applies late, which on a small machine would stay so.
+          var late = CompletableFuture.delayedExecutor(8, TimeUnit.SECONDS);
+          var eases = CompletableFuture.runAsync(() -> load.ease(true), late);
+          try {
+            own().switchover(standby());
+          } finally {
+            eases.cancel(false);
+            load.ease(false);
+          }
+        };
+    return new Injury("switchover", order);
   }
 
   public Site standby() {

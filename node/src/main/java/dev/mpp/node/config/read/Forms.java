@@ -261,7 +261,7 @@ final class Forms {
       String user = System.getProperty("user.name");
       throw new Refused(
           "names " + file.path() + ", which the user " + user + " may not read",
-          "chown " + user + " " + file.path());
+          "make it readable for the user MPP runs as, and check as that user");
     }
     if (at.used && !Files.isRegularFile(file.path())) {
       throw new Refused("names " + file.path() + ", which is no file that can be read", "");

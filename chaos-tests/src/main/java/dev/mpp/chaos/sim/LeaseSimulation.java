@@ -8,6 +8,8 @@ import dev.mpp.chaos.sim.base.Shape;
 import dev.mpp.core.event.SiteEvent;
 import java.io.PrintStream;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -118,6 +120,11 @@ public final class LeaseSimulation {
       } else if (world.injuries != null) {
         relied(world, world.injuries);
       }
+    } else if (unhealed.isEmpty() && safe(world) && shape.rpoZero() && shape.pair()) {
+      SimInjuries injuries = world.injuries;
+      if (injuries != null) {
+        injuries.active(world.services.getFirst()).ifPresent(injuries::strangerInPartition);
+      }
     }
     return new Result(
         seed,
@@ -201,8 +208,10 @@ public final class LeaseSimulation {
           world.services.forEach(injuries::decide);
         }
         orders.recoverAll(); // errant transactions are an operator's to judge
-        if (world.shape.bound().isPresent()) {
-          // And so is a loss beyond the bound, once the servers were looked at again.
+        if (world.shape.bound().isPresent()
+            || unserved(world).stream().anyMatch(s -> lastIsDoubted(world, s))) {
+          // And so is a loss beyond the bound, once the servers were looked at again; and whether
+          // to go on with doubtful data that were opened by force.
           world.time.after(3_000 * MS, () -> giveUp(world, null));
         }
         // And so is which of several servers the application uses.
@@ -364,6 +373,11 @@ public final class LeaseSimulation {
       }
     }
     return false;
+  }
+
+  private static boolean lastIsDoubted(SimWorld world, SimService service) {
+    SimServer last = Collections.max(service.servers, Comparator.comparing(SimServer::openedAt));
+    return last.lacksRows() && world.sites[last.site].doubts(last.address);
   }
 
   private static List<SimService> unserved(SimWorld world) {

@@ -60,7 +60,7 @@ final class SimInjuries {
   }
 
   /** Before MPP had the service nothing could tell what happened to it. */
-  private Optional<SimServer> active(SimService service) {
+  Optional<SimServer> active(SimService service) {
     return service.servers.stream()
         .filter(a -> a.writable() && world.sites[a.site].holdsRole(service.name))
         .findFirst();
@@ -219,6 +219,19 @@ final class SimInjuries {
     }
     pass(15_000);
     return true;
+  }
+
+  /** A pair cannot shorten its list while it is cut apart; the server dies before they meet. */
+  void strangerInPartition(SimServer active) {
+    told("a replica that MPP does not know acknowledges for good to", active);
+    active.stranger(true);
+    pass(8_000);
+    world.faults.links(() -> world.net.isolate(1 - active.site, true));
+    pass(19_000);
+    world.faults.crash(active);
+    pass(2_000);
+    world.faults.links(() -> world.net.isolate(1 - active.site, false));
+    pass(10_000);
   }
 
   private void pass(long millis) {

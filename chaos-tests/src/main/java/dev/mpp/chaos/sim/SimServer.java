@@ -157,6 +157,9 @@ final class SimServer {
   /** Since when a replica acknowledges that MPP does not know; MAX_VALUE: there is none. */
   private long strangerSince = Long.MAX_VALUE;
 
+  /** Servers of MPP that acknowledged to it when it was asked last. */
+  private int counted;
+
   private long openedAt;
 
   /** The next transaction that it applies is passed over by hand. */
@@ -970,6 +973,14 @@ final class SimServer {
         "sim", true, GtidSet.parse(""), Optional.empty(), ServerFacts.SemiSync.OFF, true);
   }
 
+  /** Assumption A13: a stranger shows as one too many, also when another one left as it came. */
+  private int clients() {
+    boolean shows = hasStranger() && !world.broken.is(Break.STRANGER_UNSEEN);
+    boolean justCame = shows && world.time.now() - strangerSince < 2_000 * MS;
+    counted = Math.max(service.acknowledgersOf(this), justCame ? counted : 0);
+    return counted + (shows ? 1 : 0);
+  }
+
   ServerFacts facts() {
     service.settle();
     long waiting = writable() && semiSync ? log.total() - acked : 0;
@@ -988,8 +999,7 @@ final class SimServer {
                     log.gtids(log.total()))),
             new ServerFacts.SemiSync(
                 semiSync,
-                service.acknowledgersOf(this)
-                    + (hasStranger() && !world.broken.is(Break.STRANGER_UNSEEN) ? 1 : 0),
+                clients(),
                 waiting > 0 ? 1 : 0,
                 semiSync,
                 acknowledges && !hides(),

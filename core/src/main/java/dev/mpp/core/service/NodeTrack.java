@@ -166,10 +166,15 @@ public final class NodeTrack {
    * Counts who acknowledges its writes by its last answer.
    *
    * @param known servers beside this one that may
+   * @param vouched one of those is seen to be connected. A count says how many have left, not who:
+   *     without that the one who stayed may be the stranger
    */
-  public void acknowledgers(int known, long now) {
+  public void acknowledgers(int known, boolean vouched, long now) {
     ServerFacts.SemiSync s = facts == null ? ServerFacts.SemiSync.OFF : facts.semiSync();
     int seen = s.sourceEnabled() ? Math.max(0, s.clients() - known) : 0;
+    if (seen == 0 && !vouched && s.sourceEnabled() && s.clients() == known) {
+      seen = strangers;
+    }
     strangersAway = seen == 0;
     if (seen > 0) {
       strangersSince = LeaseClock.since(true, strangersSince, now);

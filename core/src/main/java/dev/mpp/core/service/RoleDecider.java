@@ -279,6 +279,7 @@ public final class RoleDecider {
     boolean due =
         now >= nextRelease
             && state.fences.noWriterPossible(now)
+            && !state.sync.listIsUntrue()
             && (releases() || cannotServe(now));
     return due ? Optional.of(new Ask.Release(whyReleased(now))) : Optional.empty();
   }

@@ -77,7 +77,18 @@ final class ServerPolls {
       t.closedAt = turn.now(); // whoever closed it
     }
     boolean counted = active && state.service.acknowledged();
-    t.acknowledgers(counted ? 1 : Integer.MAX_VALUE, turn.now());
+    boolean vouched =
+        !t.mayHaveStrangers()
+            || state
+                .first(
+                    s ->
+                        s.answers()
+                            && s.known().connected()
+                            && s.known().semiSync().acknowledging()
+                            && state.sendsTo(t.address, s),
+                    turn)
+                .isPresent();
+    t.acknowledgers(counted ? 1 : Integer.MAX_VALUE, vouched, turn.now());
     if (!mayWrite) {
       t.caughtUp = state.candidates.hasWhatActiveHad(t);
     }

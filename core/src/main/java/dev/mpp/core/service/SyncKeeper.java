@@ -61,6 +61,8 @@ public final class SyncKeeper {
   static final long CLOSE_ENOUGH = 5_000;
 
   private static final String STALLS = " commits wait for an acknowledgement that does not come";
+  private static final String APART =
+      "the replica has no connection, and commits are acknowledged all the same";
   private static final String ANOTHER = "another server acknowledges from now on";
 
   private final ServiceController state;
@@ -115,6 +117,12 @@ public final class SyncKeeper {
 
   /** Sequence of a proposal to list a server that may still be committed, 0 when none may. */
   private long listing;
+
+  /**
+   * The epoch in which commits were confirmed that the listed server may lack, until the ledger
+   * lists nobody; or -1. It outlives the ACTIVE server: a pair that is cut apart agrees late.
+   */
+  private long untrueIn = -1;
 
   /** How often the server had given up waiting by the last poll that showed it waiting; or -1. */
   private int givenUp = -1;
@@ -188,6 +196,7 @@ public final class SyncKeeper {
   void pursue(StepContext turn) {
     NodeTrack active = state.active();
     boolean acts = state.lease.mayAct(turn.now());
+    untrueIn = listIsUntrue() ? untrueIn : -1;
     if (acts && active != null && !active.fence.isPending()) {
       if (active.pollsSincePromoted >= 1 && active.facts().isPresent()) {
         polls = active.pollsSincePromoted;
@@ -205,6 +214,14 @@ public final class SyncKeeper {
     } else {
       calls.withdraw();
     }
+    if (acts && listIsUntrue()) {
+      delist(said, turn);
+    }
+  }
+
+  /** So long the role is not given up: the listed site would take it without those commits. */
+  boolean listIsUntrue() {
+    return untrueIn == entry().epoch() && maybeListed();
   }
 
   private LeaseEntry entry() {
@@ -297,7 +314,8 @@ public final class SyncKeeper {
       held = waiting;
     }
     if (now < clearedAt + COUNTED && facts.semiSync().clients() < 2) {
-      active.acknowledgers(Integer.MAX_VALUE, now); // who was too many was a session that ended
+      active.acknowledgers(
+          Integer.MAX_VALUE, true, now); // who was too many was a session that ended
     }
     boolean anew = startedAnew(replica);
     if (!waiting) {
@@ -359,6 +377,8 @@ public final class SyncKeeper {
     vacantSince = LeaseClock.since(vacant || held, vacantSince, now);
     busy = !settled || waitingFor != null || listing != 0 || facts.semiSync().waitingSessions() > 0;
     if (maybeListed && (!waiting || !trouble.isEmpty())) {
+      boolean untrue = !waiting || !look.own().isEmpty() || trouble.equals(APART);
+      untrueIn = untrue ? entry().epoch() : untrueIn;
       delist(waiting ? trouble : "semi-sync was switched off", turn);
     } else if (vacant) {
       replace(node, facts, look.own(), turn);
@@ -371,6 +391,7 @@ public final class SyncKeeper {
       // A write may be at a replica that never takes over, and nowhere else.
       waitingFor = null;
       if (maybeListed && (several || active.strangers(now) > 0)) {
+        untrueIn = entry().epoch();
         delist("a replica too many acknowledges writes", turn);
       }
     } else if (settled && !waiting) {
@@ -533,7 +554,7 @@ public final class SyncKeeper {
     boolean apart = its != null && !its.connected() && !has(its, facts.executed());
     apartSince = LeaseClock.since(apart, apartSince, now);
     if (apart && now - apartSince >= NodeTrack.SESSION_ENDS) {
-      return "the replica has no connection, and commits are acknowledged all the same";
+      return APART;
     }
     long advance = facts.executed().advance();
     if (s.waitingSessions() == 0 || advance != stalledAdvance) {

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** A planned switchover at the holder's site and at the target, step by step. */
@@ -521,7 +522,12 @@ final class SwitchoverTest extends HandPlay {
       everybody();
       poll(waiting(facts("0-1-20", false, true, false), 1));
     }
-    assertTrue(proposed(LedgerCommand.SetInSyncSites.class).isEmpty(), "B has 10 of 20");
+    assertEquals(
+        Set.of(Set.of(A)),
+        proposed(LedgerCommand.SetInSyncSites.class).stream()
+            .map(c -> ((LedgerCommand.SetInSyncSites) c).sites())
+            .collect(Collectors.toSet()),
+        "B has 10 of 20, and the lost listing may still come");
   }
 
   private void pollWaiting(long millis) {

@@ -24,12 +24,23 @@ final class NodeTrackTest {
         SiteView.Name.NONE,
         0,
         0);
-    t.acknowledgers(1, 0);
+    t.acknowledgers(1, true, 0);
     assertEquals(0, t.strangers(9 * SECOND), "a session that ended may be counted yet");
     assertEquals(1, t.strangers(10 * SECOND));
-    t.acknowledgers(Integer.MAX_VALUE, 11 * SECOND);
-    t.acknowledgers(1, 20 * SECOND);
+    t.acknowledgers(Integer.MAX_VALUE, true, 11 * SECOND);
+    t.acknowledgers(1, true, 20 * SECOND);
     assertEquals(0, t.strangers(21 * SECOND));
+  }
+
+  @Test
+  void whoStaysOfTwoMayBeTheStrangerUntilTheKnownReplicaIsSeen() {
+    NodeTrack t = track();
+    for (int second = 0; second <= 20; second++) {
+      t.answered(source(second < 2 ? 2 : 1), 0, SiteView.Name.NONE, second * SECOND, 0);
+      boolean heard = second < 4 || second > 12; // its last view is believed for a moment yet
+      t.acknowledgers(1, heard, second * SECOND);
+      assertEquals(second >= 10 && second < 17 ? 1 : 0, t.strangers(second * SECOND), "" + second);
+    }
   }
 
   /** It never stayed for ten seconds, and acknowledged writes that were nowhere else. */
@@ -39,12 +50,12 @@ final class NodeTrackTest {
     for (int second = 0; second < 30; second++) {
       t.answered(
           source(second % 7 == 6 ? 1 : 2), second * SECOND, SiteView.Name.NONE, second * SECOND, 0);
-      t.acknowledgers(1, second * SECOND);
+      t.acknowledgers(1, true, second * SECOND);
     }
     assertEquals(1, t.strangers(30 * SECOND));
     for (int second = 30; second < 36; second++) {
       t.answered(source(1), second * SECOND, SiteView.Name.NONE, second * SECOND, 0);
-      t.acknowledgers(1, second * SECOND);
+      t.acknowledgers(1, true, second * SECOND);
     }
     assertEquals(0, t.strangers(36 * SECOND), "it is gone");
   }

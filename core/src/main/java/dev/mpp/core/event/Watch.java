@@ -45,4 +45,10 @@ public final class Watch {
   public void journal(String kind, String subject, String from, String to, String reason) {
     turn.add(new SiteCommand.Journal(service.name(), kind, subject, from, to, epoch, reason));
   }
+
+  /** An operator's order was carried out. */
+  public void ordered(String what, String subject, String reason, String by) {
+    turn.add(
+        new SiteCommand.Journal(service.name(), "operator", subject, "", what, epoch, reason, by));
+  }
 }

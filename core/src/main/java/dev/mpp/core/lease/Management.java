@@ -26,6 +26,9 @@ public record Management(Mode mode, Optional<SiteId> primary, String by, String 
     MANAGED
   }
 
+  /** The reason of a service that is observed though nobody has released it. */
+  public static final String CONFIGURED = "its configuration";
+
   public Management(Mode mode, String by, String reason) {
     this(mode, Optional.empty(), by, reason);
   }

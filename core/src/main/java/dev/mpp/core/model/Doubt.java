@@ -84,6 +84,12 @@ public enum Doubt {
     return remedy;
   }
 
+  /** What it means that {@code mpp recover} ends the doubts about a server. */
+  public static String onTrust(Object server) {
+    return "MPP takes your word that %s has every row of the ACTIVE server, and cannot check it: rows that it lacks are lost when it takes over, confirmed ones too"
+        .formatted(server);
+  }
+
   /** All of them, as the end of a sentence; empty for none. */
   public static String text(Map<Doubt, String> doubts) {
     return doubts.entrySet().stream()

@@ -13,6 +13,7 @@ import dev.mpp.core.event.Watch;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.lease.Management;
+import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Guard;
@@ -38,6 +39,7 @@ import dev.mpp.core.service.Evidence;
 import dev.mpp.core.service.FirstEpoch;
 import dev.mpp.core.service.FollowJudge;
 import dev.mpp.core.service.GuardList;
+import dev.mpp.core.service.Memory;
 import dev.mpp.core.service.NodeTrack;
 import dev.mpp.core.service.NodeWarnings;
 import dev.mpp.core.service.PendingFence;
@@ -60,7 +62,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * One service at one site while MPP only watches it. It finds out who takes the writes, judges the
  * servers as a managed service's are, and writes into the journal what MPP would have done. Through
- * {@link Watch} it can do nothing else.
+ * {@link Watch} it can do nothing else. Doubts about a server's rows go into the same {@link
+ * Memory} as under management, and stay when that begins.
  *
  * <p>Deterministic and confined to the loop.
  */
@@ -78,6 +81,7 @@ public final class ObservedService {
   private SiteSettings config;
   private SiteSettings.Service service;
   private final LeaseClock lease;
+  private final Memory memory;
   private final Map<NodeAddress, NodeTrack> tracks = new LinkedHashMap<>();
   private PoolState pool;
   private final FirstEpoch firstEpoch;
@@ -86,6 +90,9 @@ public final class ObservedService {
 
   /** This site has no majority. */
   private boolean cut;
+
+  /** The deployment is in pair mode. */
+  private boolean pair;
 
   private Writers writers = new Writers(List.of(), Optional.empty());
   private List<Guard> missing = List.of();
@@ -104,10 +111,15 @@ public final class ObservedService {
   private String estimate = "";
 
   public ObservedService(
-      SiteSettings config, SiteSettings.Service service, PoolState restored, LeaseClock lease) {
+      SiteSettings config,
+      SiteSettings.Service service,
+      PoolState restored,
+      LeaseClock lease,
+      Memory memory) {
     this.config = config;
     this.service = service;
     this.lease = lease;
+    this.memory = memory;
     this.pool = PoolState.restarted(service.pool(), restored.nodes());
     this.cluster = service.pool().roles() instanceof RoleRule.Cluster;
     this.firstEpoch = new FirstEpoch(service.name().name(), cluster, true, this::settle);
@@ -175,7 +187,8 @@ public final class ObservedService {
    * @param hasNoMajority nothing that this site proposed was committed for as long as a lease lasts
    * @param joined it has had a majority since it started; before that it had no role to lose
    */
-  public void evaluate(PoolVerdict now, boolean hasNoMajority, boolean joined, StepContext turn) {
+  public void evaluate(
+      PoolVerdict now, boolean hasNoMajority, boolean joined, boolean pairMode, StepContext turn) {
     if (!polled && turn.now() < dueAt()) {
       return;
     }
@@ -183,7 +196,8 @@ public final class ObservedService {
     thoughtAt = turn.now();
     Watch watch = watch(turn);
     verdict = now;
-    cut = hasNoMajority;
+    pair = pairMode;
+    cut = hasNoMajority && !pair;
     List<Sighting> servers = servers(watch);
     writers = Writers.of(servers, cluster);
     FirstEpoch.Verdict first = firstEpoch.judge(servers, false, watch.now());
@@ -209,10 +223,7 @@ public final class ObservedService {
   /** Those of every site, by its own polls or by what its site says. */
   private List<Sighting> servers(Watch watch) {
     List<Sighting> all = new ArrayList<>();
-    for (NodeTrack t : tracks.values()) {
-      all.add(
-          new Sighting(config.self(), t.address, true, t.facts(), Optional.ofNullable(t.trouble)));
-    }
+    pool.nodes().forEach(n -> all.add(track(n).sighting(config.self(), n)));
     for (Map.Entry<SiteId, List<NodeAddress>> at : service.pools().entrySet()) {
       SiteId site = at.getKey();
       if (!site.equals(config.self())) {
@@ -272,9 +283,14 @@ public final class ObservedService {
     polled = true;
     Watch watch = watch(turn);
     if (poll instanceof SiteEvent.NodeAnswered e && tracks.get(e.node()) instanceof NodeTrack t) {
-      t.answered(e.facts(), e.askedAt(), SiteView.Name.NONE, watch.now(), e.wallMillis());
+      ServerFacts facts = memory.complete(t.address, e.facts());
+      t.answered(facts, e.askedAt(), SiteView.Name.NONE, watch.now(), e.wallMillis());
+      if (isPrimary(t) && !facts.readOnly()) {
+        memory.trust(t.address); // the others have to have what it has
+      }
+      boolean unused = memory.write(t.address, turn);
       trouble(t, Optional.empty(), "", watch);
-      judge(t, answered(t, e.facts(), watch.now()), watch);
+      judge(t, answered(t, facts, watch.now()), watch);
     } else if (poll instanceof SiteEvent.NodeUnreachable e
         && tracks.get(e.node()) instanceof NodeTrack t) {
       t.unreachable(e.trouble(), watch.now(), e.wallMillis());
@@ -286,8 +302,26 @@ public final class ObservedService {
     }
   }
 
+  /**
+   * The one order that is taken while MPP observes: {@code mpp recover} ends the doubts about a
+   * server. Empty when it has none.
+   */
+  public Optional<Answer> recover(SiteEvent.OperatorRecover e, boolean trial, StepContext turn) {
+    Optional<NodeAddress> doubted = e.node().filter(memory::doubted);
+    if (doubted.isPresent() && !trial) {
+      memory.trust(doubted.get());
+      boolean unused = memory.write(doubted.get(), turn);
+      watch(turn).ordered("recover", doubted.get().toString(), e.reason(), e.by());
+    }
+    return doubted.map(n -> Answer.begun(Doubt.onTrust(n)));
+  }
+
+  private boolean isPrimary(NodeTrack t) {
+    return writers.primary().filter(w -> w.node().equals(t.address)).isPresent();
+  }
+
   private PollResult answered(NodeTrack t, ServerFacts facts, long now) {
-    if (writers.primary().filter(w -> w.node().equals(t.address)).isPresent()) {
+    if (isPrimary(t)) {
       return new NodeWarnings(service.stallFails()).active(facts);
     }
     PollResult follows =
@@ -411,22 +445,10 @@ public final class ObservedService {
                   : "the writes were moved there from " + last;
       watch.journal(KIND, now.node().toString(), from, now.site().name(), what);
     }
-    if (last == null || !last.node().equals(now.node())) {
-      had.clear();
-    }
     lost = false;
     primary = now;
     answeredAt = watch.now();
-    GtidSet executed = now.known().executed();
-    if (!had.isEmpty() && had.getLast().executed().equals(executed)) {
-      had.removeLast();
-    } else if (had.size() == Evidence.KEPT) {
-      had.removeFirst();
-    }
-    long at = now.site().equals(config.self()) ? answeredAt : now.at();
-    had.addLast(
-        new ActivePosition(
-            now.site(), now.node(), executed, at, now.wallMillis(), false, LeaseClock.NEVER));
+    Evidence.add(had, now, false);
   }
 
   /** The pool as its site judges it; empty of one that is not heard. */
@@ -550,9 +572,7 @@ public final class ObservedService {
     boolean inSync =
         service.acknowledged()
             && Evidence.listedHasAll(
-                service,
-                config.members().size() == 2,
-                service.pools().getOrDefault(next.site(), List.of()).size())
+                service, pair, service.pools().getOrDefault(next.site(), List.of()).size())
             && next.known().copying().doubts().isEmpty();
     return service.bound().filter(_ -> !inSync).flatMap(b -> risk(next, watch).beyond(b, stale));
   }

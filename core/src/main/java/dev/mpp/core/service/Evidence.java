@@ -71,7 +71,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Evidence {
   /** Of as many different sets: ten minutes of a busy server that is polled every second. */
-  public static final int KEPT = 600;
+  private static final int KEPT = 600;
 
   /** After which a server that is careless with its log has written it to the disk, too. */
   private static final long ON_DISK = 35_000_000_000L;
@@ -195,7 +195,7 @@ public final class Evidence {
     ActivePosition last = seen.peekLast();
     // While the ledger is replayed it names writers of long ago.
     if (older == null && lease.learnt() && (last == null || !last.site().equals(site))) {
-      fenced(looks).ifPresent(s -> add(s, true));
+      fenced(looks).ifPresent(s -> add(seen, s, true));
     }
     heard = last != null && looks.removeIf(s -> s.node().equals(last.node()));
   }
@@ -213,7 +213,7 @@ public final class Evidence {
         return false; // a late view of a former process: its numbers would seem to have gone back
       }
       watchNumbers(s, turn);
-      add(s, false);
+      add(seen, s, false);
       stopped = LeaseClock.NEVER;
       if (own) {
         if (memory.of(s.node()).doubts().containsKey(Doubt.OLDER_COPY)) {
@@ -238,7 +238,7 @@ public final class Evidence {
     if (copy != null) {
       older = copy;
     } else if (same && readOnly && !(last.fenced() && s.follows())) {
-      add(s, true);
+      add(seen, s, true);
     }
     return false;
   }
@@ -287,7 +287,12 @@ public final class Evidence {
         .orElse(null);
   }
 
-  private void add(Sighting s, boolean fenced) {
+  /**
+   * Notes what the server has that takes the writes, or took them last.
+   *
+   * @param seen what it had before, the oldest first
+   */
+  public static void add(Deque<ActivePosition> seen, Sighting s, boolean fenced) {
     GtidSet executed = s.known().executed();
     ActivePosition last = seen.peekLast();
     long quiet = s.known().semiSync().waitingSessions() > 0 ? LeaseClock.NEVER : s.at();

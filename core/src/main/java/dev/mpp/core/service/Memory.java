@@ -121,11 +121,16 @@ public final class Memory {
     change(node, doubts -> doubts.putIfAbsent(doubt, by));
   }
 
+  /** Whether it has a doubt that {@link #trust} ends. */
+  public boolean doubted(NodeAddress node) {
+    return of(node).doubts().keySet().stream().anyMatch(d -> d != Doubt.OLDER_COPY);
+  }
+
   /**
    * An operator has repaired its data; or it is ACTIVE, and the others have to have what it has.
    */
-  void trust(NodeAddress node) {
-    if (!of(node).doubts().isEmpty()) {
+  public void trust(NodeAddress node) {
+    if (doubted(node)) {
       // Its position shows when that is over.
       change(node, doubts -> doubts.keySet().retainAll(Set.of(Doubt.OLDER_COPY)));
     }

@@ -117,7 +117,7 @@ public final class SiteController {
     boolean lost = cut && (checkpoints.pair() || ledger.joined());
     for (ObservedService s : services.watched.values()) {
       PoolVerdict seen = checkpoints.verdict(s.service(), s.pool(), lost);
-      s.evaluate(seen, cut && !checkpoints.pair(), ledger.joined(), turn);
+      s.evaluate(seen, cut, ledger.joined(), checkpoints.pair(), turn);
     }
     services.proposeObserved(turn);
     ledger.succeed(turn);

@@ -221,8 +221,15 @@ final class SiteServices {
     if (s != null && !trial) {
       touched.add(s);
     }
+    Optional<Answer> observed =
+        order instanceof SiteEvent.OperatorRecover e
+                && watched.get(e.service()) instanceof ObservedService o
+            ? o.recover(e, trial, turn)
+            : Optional.empty();
     List<Answer> answers =
-        s == null ? List.of(nobodyDecides(order.service())) : s.orders.order(order, trial, turn);
+        s == null
+            ? List.of(observed.orElseGet(() -> nobodyDecides(order.service())))
+            : s.orders.order(order, trial, turn);
     turn.add(new SiteCommand.Answered(answers));
   }
 
@@ -366,7 +373,8 @@ final class SiteServices {
 
   private void decide(SiteSettings.Service s, PoolState pool) {
     if (observes(s.name())) {
-      watched.put(s.name(), new ObservedService(config, s, pool, lease(s.name())));
+      Memory memory = passive(s.name()).memory();
+      watched.put(s.name(), new ObservedService(config, s, pool, lease(s.name()), memory));
     } else {
       services.put(s.name(), controller(s, pool));
     }
@@ -426,7 +434,7 @@ final class SiteServices {
         nextProposal.put(name, turn.now() + OBSERVE_RETRY);
         Management next =
             now == null
-                ? new Management(Mode.OBSERVED, own, config.self().name(), "its configuration")
+                ? new Management(Mode.OBSERVED, own, config.self().name(), Management.CONFIGURED)
                 : now.at(own);
         turn.propose(origin -> new LedgerCommand.Manage(origin, name, next));
       }

@@ -21,7 +21,6 @@ import dev.mpp.core.site.SiteController;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,7 +30,7 @@ import java.util.Set;
 /**
  * Two sites with a server each, a production primary and its replica, and the production
  * controllers over one ledger. Time goes in steps of 50 ms; polls, commits and views arrive within
- * the step.
+ * the step. They are in quorum mode, which their number does not show.
  */
 final class ObservedLab {
   static final long MS = 1_000_000L;
@@ -99,12 +98,7 @@ final class ObservedLab {
               "",
               HandPlay.TIMING,
               Map.of(
-                  A,
-                  new SiteSettings.Member(false, 100),
-                  B,
-                  new SiteSettings.Member(false, 200),
-                  HandPlay.W,
-                  new SiteSettings.Member(true, 0)),
+                  A, new SiteSettings.Member(false, 100), B, new SiteSettings.Member(false, 200)),
               List.of(
                   SiteSettings.Service.of(
                       S,
@@ -211,7 +205,6 @@ final class ObservedLab {
   final Server replica = new Server(REPLICA);
   final Site a;
   final Site b;
-  private final Map<SiteId, Long> lastView = new LinkedHashMap<>();
 
   private final Optional<RpoBound> bound;
   private final boolean semiSync;
@@ -283,7 +276,6 @@ final class ObservedLab {
   }
 
   private void tell(Site from, Site to) {
-    lastView.put(from.id, now);
     to.event(new SiteEvent.PeerLink(from.id, true, 1000));
     to.event(new SiteEvent.PeerHeard(from.controller.view(now, Map.of())));
   }

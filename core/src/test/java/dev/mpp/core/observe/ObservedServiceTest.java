@@ -1,5 +1,9 @@
 package dev.mpp.core.observe;
 
+import static dev.mpp.core.observe.ObservedLab.A;
+import static dev.mpp.core.observe.ObservedLab.PRIMARY;
+import static dev.mpp.core.observe.ObservedLab.REPLICA;
+import static dev.mpp.core.observe.ObservedLab.S;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -28,6 +32,7 @@ final class ObservedServiceTest {
     return switch (c) {
       case SiteCommand.PollWithin p -> true;
       case SiteCommand.Show s -> true;
+      case SiteCommand.Remember r -> true;
       case SiteCommand.Journal j -> true;
       case SiteCommand.Answered a -> true;
       case SiteCommand.PreferLeadership p -> true;
@@ -45,7 +50,11 @@ final class ObservedServiceTest {
   }
 
   private static String order(ObservedLab.Site site, boolean act) {
-    site.event(new SiteEvent.OperatorManage(ObservedLab.S, act, false, false, "ann", "why"));
+    return order(site, new SiteEvent.OperatorManage(S, act, false, false, "ann", "why"));
+  }
+
+  private static String order(ObservedLab.Site site, SiteEvent order) {
+    site.event(order);
     SiteCommand last =
         site.commands.stream()
             .filter(SiteCommand.Answered.class::isInstance)
@@ -58,9 +67,9 @@ final class ObservedServiceTest {
   void aLostServerIsWrittenDownOnceWithWhoWouldHaveTakenOver() {
     ObservedLab lab = new ObservedLab(true);
     lab.run(5_000);
-    assertEquals(State.ACTIVE, lab.a.controller.pool(ObservedLab.S).nodes().getFirst().state());
-    assertEquals(State.STANDBY, lab.b.controller.pool(ObservedLab.S).nodes().getFirst().state());
-    assertEquals(Optional.of(ObservedLab.A), lab.ledger.entry(ObservedLab.S).named());
+    assertEquals(State.ACTIVE, lab.a.controller.pool(S).nodes().getFirst().state());
+    assertEquals(State.STANDBY, lab.b.controller.pool(S).nodes().getFirst().state());
+    assertEquals(Optional.of(A), lab.ledger.entry(S).named());
     int before = lab.a.wouldHave().size();
     lab.primary.trouble = Optional.of(PollTrouble.REFUSED);
     lab.run(30_000);
@@ -68,7 +77,7 @@ final class ObservedServiceTest {
       List<String> said = s.wouldHave();
       assertEquals(before + 1, said.size(), said::toString);
       assertTrue(said.getLast().contains("a->b MPP would have failed over"), said.getLast());
-      assertTrue(said.getLast().contains(ObservedLab.REPLICA.toString()), said.getLast());
+      assertTrue(said.getLast().contains(REPLICA.toString()), said.getLast());
       assertTrue(said.getLast().contains("At risk: none known"), said.getLast());
     }
     lab.primary.trouble = Optional.empty();
@@ -118,7 +127,7 @@ final class ObservedServiceTest {
     lab.run(5_000);
     String said = lab.a.wouldHave().getLast();
     assertTrue(said.contains("a->nobody"), said);
-    assertTrue(said.contains(ObservedLab.REPLICA + " is FAILED_OFFLINE"), said);
+    assertTrue(said.contains(REPLICA + " is FAILED_OFFLINE"), said);
     onlyWatched(lab);
   }
 
@@ -141,6 +150,31 @@ final class ObservedServiceTest {
     String said = lab.b.wouldHave().getLast();
     assertTrue(said.contains(expected), said);
     assertEquals(!expected.contains("failed over"), said.contains("a->nobody"), said);
+  }
+
+  /** Polls tell it a few times, and no position shows it. */
+  @ParameterizedTest
+  @CsvSource({"false, a->nobody", "true, a->b"})
+  void aSkippedTransactionCountsUntilAnOperatorRecoversTheServer(
+      boolean recovers, String expected) {
+    var bound = new RpoBound(OptionalLong.of(60_000_000_000L), OptionalLong.empty());
+    ObservedLab lab = new ObservedLab(true, Optional.of(bound), true);
+    var recover = new SiteEvent.OperatorRecover(S, Optional.of(REPLICA), false, false, "ann", "");
+    assertTrue(order(lab.b, recover).startsWith("ERROR: MPP only observes"));
+    lab.replica.leavesOut = "1 transaction was skipped";
+    lab.run(1_000);
+    lab.replica.leavesOut = "";
+    lab.run(30_000);
+    assertTrue(lab.b.commands.stream().anyMatch(SiteCommand.Remember.class::isInstance), "on disk");
+    if (recovers) {
+      assertTrue(order(lab.b, recover).startsWith("OK: MPP takes your word"));
+    }
+    lab.primary.trouble = Optional.of(PollTrouble.REFUSED);
+    lab.run(10_000);
+    for (ObservedLab.Site s : List.of(lab.a, lab.b)) {
+      assertTrue(s.wouldHave().getLast().contains(expected), s.wouldHave()::toString);
+    }
+    onlyWatched(lab);
   }
 
   @Test
@@ -171,18 +205,14 @@ final class ObservedServiceTest {
             server.source =
                 random.nextBoolean()
                     ? Optional.empty()
-                    : Optional.of(
-                        server == lab.primary ? ObservedLab.REPLICA : ObservedLab.PRIMARY);
+                    : Optional.of(server == lab.primary ? REPLICA : PRIMARY);
         case 5 -> site.up = !site.up;
         case 6 -> site.restart();
         case 7 -> server.prepared = random.nextBoolean();
-        case 8 ->
-            site.event(new SiteEvent.OperatorActivate(ObservedLab.S, Optional.empty(), "ann", ""));
+        case 8 -> site.event(new SiteEvent.OperatorActivate(S, Optional.empty(), "ann", ""));
         case 9 ->
-            site.event(
-                new SiteEvent.OperatorRecover(
-                    ObservedLab.S, Optional.empty(), false, false, "ann", ""));
-        case 10 -> site.event(new SiteEvent.OperatorTakeover(ObservedLab.S, "ann", "x"));
+            site.event(new SiteEvent.OperatorRecover(S, Optional.empty(), false, false, "ann", ""));
+        case 10 -> site.event(new SiteEvent.OperatorTakeover(S, "ann", "x"));
         default -> server.sequence += random.nextInt(5);
       }
       lab.run(50L * (1 + random.nextInt(40)));
@@ -197,15 +227,15 @@ final class ObservedServiceTest {
     lab.run(5_000);
     String refused = order(lab.b, true);
     assertTrue(refused.startsWith("ERROR: "), refused);
-    assertTrue(refused.contains(ObservedLab.PRIMARY.toString()), refused);
-    assertTrue(refused.contains(ObservedLab.REPLICA.toString()), refused);
+    assertTrue(refused.contains(PRIMARY.toString()), refused);
+    assertTrue(refused.contains(REPLICA.toString()), refused);
     lab.primary.prepared = true;
     lab.replica.prepared = true;
     lab.run(15_000);
-    assertEquals("OK: managing " + ObservedLab.S, order(lab.b, true));
+    assertEquals("OK: managing " + S, order(lab.b, true));
     lab.run(30_000);
-    assertTrue(lab.ledger.entry(ObservedLab.S).serving(), lab.ledger::toString);
-    assertEquals(Optional.of(ObservedLab.A), lab.ledger.entry(ObservedLab.S).holder());
+    assertTrue(lab.ledger.entry(S).serving(), lab.ledger::toString);
+    assertEquals(Optional.of(A), lab.ledger.entry(S).holder());
     assertTrue(lab.primary.armed);
     assertFalse(lab.primary.readOnly, lab.fences::toString);
   }
@@ -215,7 +245,7 @@ final class ObservedServiceTest {
     lab.primary.prepared = true;
     lab.replica.prepared = true;
     lab.run(40_000);
-    assertTrue(lab.ledger.entry(ObservedLab.S).serving(), lab.ledger::toString);
+    assertTrue(lab.ledger.entry(S).serving(), lab.ledger::toString);
     assertFalse(lab.primary.readOnly, lab.fences::toString);
     return lab;
   }
@@ -223,11 +253,9 @@ final class ObservedServiceTest {
   @Test
   void aReleasedServerIsNobodysToFenceAlsoAfterARestartOfAll() {
     ObservedLab lab = managed();
-    assertEquals("OK: releasing " + ObservedLab.S, order(lab.b, false));
+    assertEquals("OK: releasing " + S, order(lab.b, false));
     lab.run(5_000);
-    assertTrue(
-        lab.ledger.entry(ObservedLab.S).settings().is(Management.Mode.OBSERVED),
-        lab.ledger::toString);
+    assertTrue(lab.ledger.entry(S).settings().is(Management.Mode.OBSERVED), lab.ledger::toString);
     assertFalse(lab.primary.armed);
     assertFalse(lab.primary.readOnly);
     lab.fences.clear();
@@ -239,10 +267,10 @@ final class ObservedServiceTest {
     lab.run(60_000);
     assertEquals(List.of(), lab.fences);
     assertFalse(lab.primary.readOnly);
-    assertTrue(lab.a.controller.sentence(ObservedLab.S, lab.now).startsWith("OBSERVING"));
-    assertEquals("OK: managing " + ObservedLab.S, order(lab.a, true));
+    assertTrue(lab.a.controller.sentence(S, lab.now).startsWith("OBSERVING"));
+    assertEquals("OK: managing " + S, order(lab.a, true));
     lab.run(30_000);
-    assertTrue(lab.ledger.entry(ObservedLab.S).serving(), lab.ledger::toString);
+    assertTrue(lab.ledger.entry(S).serving(), lab.ledger::toString);
     assertFalse(lab.primary.readOnly, lab.fences::toString);
   }
 
@@ -258,12 +286,12 @@ final class ObservedServiceTest {
       lab.a.restart();
       lab.run(60_000);
       assertTrue(
-          lab.ledger.entry(ObservedLab.S).settings().is(Management.Mode.OBSERVED),
+          lab.ledger.entry(S).settings().is(Management.Mode.OBSERVED),
           "after " + after + ": " + lab.ledger);
       assertFalse(lab.primary.readOnly, "after " + after + ": " + lab.fences);
       assertFalse(lab.primary.armed);
       assertTrue(lab.replica.readOnly);
-      assertTrue(lab.a.controller.view(lab.now, Map.of()).pool(ObservedLab.S).isPresent());
+      assertTrue(lab.a.controller.view(lab.now, Map.of()).pool(S).isPresent());
     }
   }
 }

@@ -47,9 +47,6 @@ public record NodeSnapshot(
   /** Silence longer than that makes what was heard old, even while its link counts as up. */
   public static final long SILENT_NANOS = 3_000_000_000L;
 
-  /** The reason of a service that is observed from its beginning ({@code SiteServices}). */
-  private static final String CONFIGURED = "its configuration";
-
   public NodeSnapshot {
     peers = List.copyOf(peers);
     services = List.copyOf(services);
@@ -95,7 +92,8 @@ public record NodeSnapshot(
     Stream<NodeView> all = sites().stream().flatMap(site -> lastServers(site, service.name()));
     Optional<Management> management = service.entry().settings().management();
     return management
-        .filter(m -> m.mode() == Management.Mode.OBSERVED && !m.reason().equals(CONFIGURED))
+        .filter(
+            m -> m.mode() == Management.Mode.OBSERVED && !m.reason().equals(Management.CONFIGURED))
         .filter(m -> all.noneMatch(n -> n.facts().isPresent() && n.req() == 0));
   }
 

@@ -69,17 +69,19 @@ public enum OrderKind {
       Role.OPERATOR,
       false,
       """
-      Resets a failed MySQL server to UNKNOWN; MPP judges it anew from there.
-      Ask a node of the site that the server belongs to. A standby that has not failed is accepted \
-      too and is judged anew. An ACTIVE server goes on, unless --force is given.
+      Tells MPP that you have repaired a MySQL server: it polls it anew, and takes it back if it is \
+      well, without the hold-down.
+      Run it on the MPP host of that server's site. It repairs nothing (mpp rejoin does); MPP only \
+      tries again to start a replication that it had given up on. An ACTIVE server goes on, unless \
+      --force is given.
+      For a server that you name it is also your word that its data are whole: MPP forgets the rows \
+      that it left out or skipped, and cannot check that you have added them.
 
       Examples:
         mpp recover 10.1.0.2:3306 --reason "disk replaced"
         mpp recover --pool db_site1 --reason "power is back"   # every FAILED server of it
 
-      It prints the level before and after for each server:
-        OK: Cached level reset from OK/0 (FAILED_OFFLINE) to OK_WARN/0 (UNKNOWN) for 10.1.0.2:3306
-      MPP then polls it anew, and takes it back if it is well; mpp status shows that.
+      mpp status then shows whether the server is STANDBY again, or why not.
       """,
       Argument.word("server", "HOST:PORT", false, "The MySQL server, as listed; or give --pool."),
       Argument.option(
@@ -93,7 +95,8 @@ public enum OrderKind {
           "copied",
           "--copied",
           "Your word that this server has a new copy of the data; MPP cannot check it. What it"
-              + " seems to have skipped until now does not count.")),
+              + " seems to have skipped until now does not count: if the copy lacks rows, they are"
+              + " lost when it takes over. At a terminal you are asked to confirm.")),
   ACTIVATE_PRIMARY(
       "activate-primary",
       Role.OPERATOR,

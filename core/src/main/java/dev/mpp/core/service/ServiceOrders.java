@@ -127,7 +127,14 @@ public final class ServiceOrders {
                             .formatted(n)));
     PoolEvent event =
         node.<PoolEvent>map(PoolEvent.Recover::new).orElseGet(PoolEvent.RecoverPool::new);
-    List<Answer> nodes = pool(event, vain, trial, turn);
+    boolean failed = state.pool().nodes().stream().anyMatch(n -> n.state().failed());
+    List<Answer> nodes = new ArrayList<>(pool(event, vain, trial, turn));
+    if (!trial && (node.isPresent() ? vain.isEmpty() : failed) && !Answer.noneAccepted(nodes)) {
+      String polls = "MPP polls " + (node.isPresent() ? "it" : "each such server");
+      nodes.add(Answer.begun(polls + " anew, and takes it back if it is well (mpp status)"));
+    }
+    node.filter(n -> state.memory.doubted(n) || (e.copied() && !Answer.noneAccepted(nodes)))
+        .ifPresent(n -> nodes.add(Answer.begun(Doubt.onTrust(n))));
     Object subject = node.isPresent() ? node.get() : "pool";
     List<Answer> unused = said("recover", subject, e.by(), e.reason(), nodes, trial, turn);
     for (NodeTrack t : state.tracks()) {
@@ -144,11 +151,7 @@ public final class ServiceOrders {
         state.polls.remember(t.address, turn);
       }
     }
-    boolean anew = !trial && node.isPresent() && vain.isEmpty() && !Answer.noneAccepted(nodes);
-    Answer next = Answer.begun("MPP polls it anew, and takes it back if it is well (mpp status)");
-    return Stream.of(returning.stream(), nodes.stream(), Stream.of(next).filter(_ -> anew))
-        .flatMap(a -> a)
-        .toList();
+    return Stream.concat(returning.stream(), nodes.stream()).toList();
   }
 
   private Optional<Answer> notReady(SiteEvent.OperatorActivate e) {

@@ -299,8 +299,10 @@ final class AcknowledgedButLostTest extends HandPlay {
     standby(replica(LISTED));
     event(new SiteEvent.OperatorRecover(S, Optional.of(NODE), false, false, "ann", "it is back"));
     assertFalse(commands.contains(forget));
+    assertFalse(commands.toString().contains("takes your word"));
     event(new SiteEvent.OperatorRecover(S, Optional.of(NODE), false, true, "ann", "a new copy"));
     assertTrue(commands.contains(forget));
+    assertTrue(commands.toString().contains("cannot check it: rows that it lacks are lost"));
   }
 
   private boolean kept(Kept what) {

@@ -105,7 +105,14 @@ public final class OrderCommand implements Runnable {
     boolean itself = kind.field().getMessageType().equals(Order.OfNode.getDescriptor());
     Nodes nodes = itself ? cli.nodes().only(name) : cli.nodes();
     boolean dry = Boolean.TRUE.equals(dryRun.getValue());
-    Answers.give(cli.terminal(), nodes, who.sign(order, name, dry, cli.terminal()), dry);
+    Order signed = who.sign(order, name, dry, cli.terminal());
+    if (signed.getRecover().getCopied() && !dry && cli.terminal().live()) {
+      Answers.give(cli.terminal(), nodes, signed, true); // says what is lost if that is not true
+      if (!cli.terminal().confirms("Has it a whole, new copy? Type yes to go on: ", "yes")) {
+        throw CliFailure.refused("not confirmed; nothing was done");
+      }
+    }
+    Answers.give(cli.terminal(), nodes, signed, dry);
   }
 
   /** What the parser cannot see. */

@@ -134,4 +134,4 @@ export const ofSites = sites => sites.map(({site, aside, active, possible}) => a
 // Inside its site.
 export const toServer = ({service, server}) => button(`Switch over to ${server}`, {name: "switchover", title: `Make ${server} ACTIVE`, verb: `Switch over to ${server}`, args: {service, site: server}, pause: MOVES});
 
-export const ofServer = server => button(`Recover ${server}`, {name: "recover", title: `Have ${server} judged anew`, verb: `Recover ${server}`, args: {server}});
+export const ofServer = server => button(`Recover ${server}`, {name: "recover", title: `Take ${server} back: it is repaired`, verb: `Recover ${server}`, args: {server}});

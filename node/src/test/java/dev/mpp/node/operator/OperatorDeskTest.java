@@ -255,7 +255,7 @@ class OperatorDeskTest {
                 "OK: Cached level reset from FAIL/\\d+ \\(FAILED_OFFLINE\\) to OK_WARN/0"
                     + " \\(UNKNOWN\\) for "
                     + P
-                    + "\n"),
+                    + "\nOK: MPP polls each such server anew, and takes it back if it is well .*\n"),
         recovered.out());
     site.servers.get(P).alive = true;
     site.await(State.STANDBY, P);

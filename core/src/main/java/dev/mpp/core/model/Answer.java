@@ -20,12 +20,7 @@ public sealed interface Answer {
    *
    * @param remedy what to do about it; may be empty
    */
-  record Refused(String why, String remedy) implements Answer {
-    /** With the remedy behind it. */
-    public String sentence() {
-      return remedy.isEmpty() ? why : why + "; " + remedy;
-    }
-  }
+  record Refused(String why, String remedy) implements Answer {}
 
   static Answer done(String what) {
     return new Done(what);
@@ -55,10 +50,15 @@ public sealed interface Answer {
 
   /** For the journal, and for clients of version 0.1: {@code OK: …} or {@code ERROR: …}. */
   default String line() {
+    return (accepted() ? "OK: " : "ERROR: ") + sentence();
+  }
+
+  /** Of a refusal with the remedy behind it. */
+  default String sentence() {
     return switch (this) {
-      case Done d -> "OK: " + d.what();
-      case Begun b -> "OK: " + b.what();
-      case Refused r -> "ERROR: " + r.sentence();
+      case Done d -> d.what();
+      case Begun b -> b.what();
+      case Refused r -> r.remedy().isEmpty() ? r.why() : r.why() + "; " + r.remedy();
     };
   }
 

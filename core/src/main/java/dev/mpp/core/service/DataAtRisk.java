@@ -66,7 +66,7 @@ public record DataAtRisk(
   public Gap gap() {
     return !missing.isEmpty()
         ? new Gap.Exactly(missing)
-        : nothing() ? Gap.NOTHING : new Gap.Unknown(text().replaceFirst("^(not|none) known: ", ""));
+        : nothing() ? Gap.NOTHING : new Gap.Unknown(why());
   }
 
   /** In a few words. */
@@ -78,15 +78,20 @@ public record DataAtRisk(
 
   /** For operators, with the exact set. */
   public String text() {
+    String lost =
+        former
+            .map(s -> missing.isEmpty() && !s.fenced() ? "none known" : missing.toString())
+            .orElseGet(this::summary);
+    return lost + ": " + why();
+  }
+
+  private String why() {
     return switch (kind) {
-      case FIRST ->
-          nothing()
-              ? "none: no server was ACTIVE before"
-              : "not known: no server was ACTIVE before, and " + detail;
-      case SAME -> "none: it was ACTIVE last itself";
-      case HANDED_OVER -> "none: it has everything up to " + detail + ", where ACTIVE was fenced";
+      case FIRST -> "no server was ACTIVE before" + (nothing() ? "" : ", and " + detail);
+      case SAME -> "it was ACTIVE last itself";
+      case HANDED_OVER -> "it has everything up to " + detail + ", where ACTIVE was fenced";
       case UNSEEN ->
-          "not known: no view has shown what the ACTIVE server of "
+          "no view has shown what the ACTIVE server of "
               + detail
               + " had executed since this process started";
       case SEEN -> seen(former.orElseThrow());
@@ -97,16 +102,16 @@ public record DataAtRisk(
     String who = "ACTIVE " + s.node() + " of " + s.site();
     if (s.fenced()) {
       return missing.isEmpty()
-          ? "none: " + who + " was seen fenced, and everything that it had is here"
-          : missing + ": " + who + " was seen fenced with them" + since();
+          ? who + " was seen fenced, and everything that it had is here"
+          : who + " was seen fenced with them" + since();
     }
     String before = age == UNKNOWN ? "" : ", " + seconds(age) + " before it could write no more";
     String last =
         "(seen last at %s by its site's clock%s); what it committed after that is not known"
             .formatted(Instant.ofEpochMilli(s.wallMillis()), before);
     return missing.isEmpty()
-        ? "none known: everything that " + who + " had executed is here " + last
-        : missing + ": " + who + " had them " + last + since();
+        ? "everything that " + who + " had executed is here " + last
+        : who + " had them " + last + since();
   }
 
   private String since() {

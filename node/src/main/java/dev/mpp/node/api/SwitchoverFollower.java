@@ -185,7 +185,7 @@ final class SwitchoverFollower implements NodeControl.Watcher {
     if (refused.isPresent()) {
       return refused;
     }
-    String steps = Answer.lines(outlook).replace("OK: ", "").replace("\n", "; ");
+    String steps = String.join("; ", outlook.stream().map(Answer::sentence).toList());
     if (outlook.stream().allMatch(Answer.Done.class::isInstance)) {
       return end(Result.NOTHING_TO_DO, steps);
     }

@@ -1,8 +1,10 @@
 package dev.mpp.node.init;
 
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.PollTrouble;
 import dev.mpp.node.mysql.check.Portrait;
 import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.sql.LinkException;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -26,6 +28,9 @@ final class Member {
   /** Why it could not be looked at; empty when it was. */
   final String problem;
 
+  /** That is its version. */
+  boolean unsupported;
+
   /** Whether it committed something of its own while it was looked at. */
   boolean wrote;
 
@@ -43,6 +48,8 @@ final class Member {
     this.session = Optional.empty();
     this.portrait = Optional.empty();
     this.problem = String.valueOf(why.getMessage());
+    this.unsupported =
+        why.getCause() instanceof LinkException e && e.trouble() == PollTrouble.UNSUPPORTED;
   }
 
   boolean writable() {

@@ -36,7 +36,7 @@ record TreeCheck(Discovery found, Tree tree, Sites sites, Changes changes) {
             m,
             "ERROR UNREACHABLE | it could not be looked at: %s; what the file says of it comes from the others | %s",
             m.problem,
-            m.problem.contains("not supported")
+            m.unsupported
                 ? "upgrade it, or leave it out: MPP cannot talk to it"
                 : "make it reachable for this account with the privileges that mpp init --help names, then run this again with --force");
       }

@@ -351,9 +351,9 @@ final class ConfigReader {
             List.of(),
             List.copyOf(specs.names()));
     for (int i = 0; i < Math.min(parts.size(), words.size()); i++) {
-      String near = Suggestion.among(parts.get(i), words.get(i), "");
-      if (!words.get(i).contains(parts.get(i)) && near.startsWith("did you mean")) {
-        return near;
+      Optional<String> near = Suggestion.nearest(parts.get(i), words.get(i));
+      if (!words.get(i).contains(parts.get(i)) && near.isPresent()) {
+        return near.get();
       }
     }
     return "write class:method:target:profile, for example external:http:192.0.2.1:80";

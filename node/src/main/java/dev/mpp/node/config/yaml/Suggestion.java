@@ -3,6 +3,7 @@ package dev.mpp.node.config.yaml;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Locale;
+import java.util.Optional;
 
 /** "Did you mean". */
 public final class Suggestion {
@@ -10,12 +11,16 @@ public final class Suggestion {
 
   /** A remedy: the nearest word, or {@code otherwise} and all the words. */
   public static String among(String written, Collection<String> words, String otherwise) {
+    return nearest(written, words).orElseGet(() -> otherwise + String.join(", ", words));
+  }
+
+  /** The question alone; empty when no word is near. */
+  public static Optional<String> nearest(String written, Collection<String> words) {
     String plain = plain(written);
     return words.stream()
         .filter(w -> distance(plain, plain(w)) <= Math.max(1, Math.min(3, w.length() / 3)))
         .min(Comparator.comparingInt(w -> distance(plain, plain(w))))
-        .map(w -> "did you mean \"" + w + "\"?")
-        .orElseGet(() -> otherwise + String.join(", ", words));
+        .map(w -> "did you mean \"" + w + "\"?");
   }
 
   private static String plain(String word) {

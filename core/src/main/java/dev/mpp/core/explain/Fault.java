@@ -14,6 +14,7 @@ import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.core.text.Elapsed;
+import dev.mpp.core.text.NoConnection;
 import dev.mpp.core.text.PlainText;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -30,6 +31,7 @@ import java.util.Set;
  * @param who the subject of the sentence
  * @param detail what the server or the system says of it, in a few words; may be empty
  * @param remedy what to do; empty when it passes by itself
+ * @param orders the remedy has an order about a server, which only MPP of its site takes
  */
 public record Fault(
     SiteId site,
@@ -37,7 +39,8 @@ public record Fault(
     What what,
     String who,
     String detail,
-    String remedy) {
+    String remedy,
+    boolean orders) {
 
   /** What is the matter, the worst first, as it is now and as it has been for a while. */
   public enum What {
@@ -108,8 +111,12 @@ public record Fault(
 
   /** For somebody anywhere else: orders about a server are given at its own site. */
   public String remedyFromAfar() {
-    boolean there = remedy.matches(".*mpp (recover|rejoin|server) .*");
-    return there ? "on the MPP host of " + site + ": " + remedy : remedy;
+    return orders ? "on the MPP host of " + site + ": " + remedy : remedy;
+  }
+
+  /** Whether it is a fault also where MPP only observes, and has prepared nothing. */
+  public boolean withoutMpp() {
+    return what.compareTo(What.UNGUARDED) < 0 || (what == What.CATCHING_UP && server.isPresent());
   }
 
   /** Stays the same while the fault takes other forms. */
@@ -122,7 +129,7 @@ public record Fault(
     String who =
         !witness ? site.name() : site.name().equals("witness") ? "the witness" : "witness " + site;
     String remedy = "start MPP at " + site + ", or repair the way to it";
-    return new Fault(site, Optional.empty(), What.SITE_SILENT, who, "", remedy);
+    return new Fault(site, Optional.empty(), What.SITE_SILENT, who, "", remedy, false);
   }
 
   /** An operator keeps the site from every role. */
@@ -133,7 +140,7 @@ public record Fault(
   }
 
   private static Fault ofSite(SiteId site, What what, String detail, String remedy) {
-    return new Fault(site, Optional.empty(), what, site.name(), detail, remedy);
+    return new Fault(site, Optional.empty(), what, site.name(), detail, remedy, false);
   }
 
   /**
@@ -176,7 +183,12 @@ public record Fault(
                 site, What.NOT_READY, "it receives nothing, and may lack confirmed writes", why);
       }
       case HOLD_DOWN -> ofSite(site, What.RETURNS, brief(g.what()), g.remedy());
-      default -> ofSite(site, What.NOT_READY, brief(g.what()), g.remedy());
+      default -> {
+        boolean doubt = g.kind() == Kind.INCOMPLETE; // other guards name the site themselves
+        String why = brief(g.what());
+        yield new Fault(
+            site, Optional.empty(), What.NOT_READY, site.name(), why, g.remedy(), doubt);
+      }
     };
   }
 
@@ -193,7 +205,8 @@ public record Fault(
 
   /** What a server or a rule says, for a line that has more to say. */
   static String brief(String text) {
-    return PlainText.cut(text.replaceAll("Could not connect to mysql host \\S+: ", ""), DETAIL);
+    String all = NoConnection.withoutHost(text);
+    return all.length() <= DETAIL ? all : PlainText.cut(all, DETAIL) + " see mpp status --all";
   }
 
   /** Its wording, without the explanation. */
@@ -206,7 +219,7 @@ public record Fault(
     Optional<Fault> fault() {
       Optional<State> ordered = n.override().flatMap(o -> o.what().state());
       if (ordered.filter(State::failed).isPresent()) {
-        return found(What.TAKEN_OUT, n.override().get().reason(), "mpp server unset {}");
+        return needsOrder(What.TAKEN_OUT, n.override().get().reason(), "mpp server unset {}");
       }
       if (n.vouched()) {
         return found(What.UNPOLLED, n.trouble().map(Fault::words).orElse(""), "mpp mysql check {}");
@@ -216,7 +229,7 @@ public record Fault(
         return unpolled(n.trouble().get());
       }
       if (n.state().failed() && n.req() == 0) {
-        return found(
+        return needsOrder(
             What.RETURNS, "it answers, and is watched for a while", "at once: mpp recover {}");
       }
       if (n.state() == State.FAILED_OFFLINE) {
@@ -239,12 +252,22 @@ public record Fault(
       return n.facts().flatMap(n.state() == State.ACTIVE ? this::active : this::standby);
     }
 
+    private Optional<Fault> found(What what, String detail, String remedy) {
+      return fault(what, detail, remedy, false);
+    }
+
+    /** With a remedy that {@linkplain Fault#orders orders} something. */
+    private Optional<Fault> needsOrder(What what, String detail, String remedy) {
+      return fault(what, detail, remedy, true);
+    }
+
     /**
      * @param remedy with {@code {}} for the server's address
      */
-    private Optional<Fault> found(What what, String detail, String remedy) {
+    private Optional<Fault> fault(What what, String detail, String remedy, boolean orders) {
       String filled = remedy.replace("{}", n.address().toString());
-      return Optional.of(new Fault(site, Optional.of(n.address()), what, who, detail, filled));
+      return Optional.of(
+          new Fault(site, Optional.of(n.address()), what, who, detail, filled, orders));
     }
 
     private String start() {
@@ -288,7 +311,7 @@ public record Fault(
       String detail = brief(cause.detail().isEmpty() ? n.message() : cause.detail());
       return switch (cause.kind()) {
         case OWN_WRITES ->
-            found(
+            needsOrder(
                 What.OWN_WRITES,
                 detail,
                 "look at them: mpp errant {}; keep what is needed, then give them up: mpp rejoin {} --discard-errant --out discarded.sql --admin root");
@@ -297,9 +320,9 @@ public record Fault(
                 What.CATCHING_UP,
                 detail,
                 "wait; if it falls further behind, look at the load and the disk of {}");
-        case REJOIN -> found(What.NOT_REPLICATING, detail, "mpp rejoin {} --admin root");
+        case REJOIN -> needsOrder(What.NOT_REPLICATING, detail, "mpp rejoin {} --admin root");
         case OTHER, SERVES ->
-            found(
+            needsOrder(
                 What.NOT_REPLICATING,
                 detail,
                 "repair what it names, then mpp recover {}; or copy it anew: mpp rejoin {} --copy --admin root");
@@ -331,7 +354,7 @@ public record Fault(
             "make room, or take away what keeps {} from writing");
       }
       if (!f.copying().lacksRows().isEmpty()) {
-        return found(
+        return needsOrder(
             What.LACKS_ROWS,
             brief(f.copying().lacksRows()),
             "undo a setting, if it names one; then mpp rejoin {} --copy --admin root");

@@ -9,6 +9,7 @@ import dev.mpp.core.model.Status;
 import dev.mpp.core.pool.PoolState.LastPoll;
 import dev.mpp.core.pool.PoolState.Node;
 import dev.mpp.core.pool.PoolState.Pending;
+import dev.mpp.core.text.NoConnection;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -203,8 +204,13 @@ final class PoolRules {
         case null -> {}
         case PollResult.Healthy h -> healthy(node, h.warning());
         case PollResult.ConnectFailure f ->
-            failing(node, LastPoll.CONNECT_FAILURE, couldNotConnect(node, f.error()), f.vouched());
-        case PollResult.Unanswered f -> unanswered(node, couldNotConnect(node, f.error()));
+            failing(
+                node,
+                LastPoll.CONNECT_FAILURE,
+                NoConnection.text(node.address, f.error()),
+                f.vouched());
+        case PollResult.Unanswered f ->
+            unanswered(node, NoConnection.text(node.address, f.error()));
         case PollResult.ReplicationFailure f ->
             failing(node, LastPoll.REPLICATION_FAILURE, f.error(), "");
       }
@@ -213,11 +219,6 @@ final class PoolRules {
       }
     }
     pin();
-  }
-
-  /** M10. */
-  private static String couldNotConnect(Row node, String error) {
-    return "Could not connect to mysql host " + node.address + ": " + error;
   }
 
   private static void countFailure(Row node, LastPoll kind, String error) {

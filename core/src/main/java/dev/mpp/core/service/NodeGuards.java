@@ -55,12 +55,16 @@ public final class NodeGuards {
           n.address() + " has not answered since this process began" + said,
           "start the server, or repair the way to it; it is used as soon as it answers");
     }
-    return busy(n, s, onlyPinned, is, said);
+    return busy("at " + site + ": ", n, s, onlyPinned, is, said);
   }
 
-  /** Of one that has not failed. */
+  /**
+   * Of one that has not failed.
+   *
+   * @param at where an order about it is given
+   */
   private static Guard busy(
-      PoolState.Node n, NodeTrack s, boolean onlyPinned, String is, String said) {
+      String at, PoolState.Node n, NodeTrack s, boolean onlyPinned, String is, String said) {
     if (n.pending() != PoolState.Pending.NONE) {
       String what = n.pending() == PoolState.Pending.FENCING ? "fenced" : "promoted";
       return guard(n.address() + " is being " + what, "wait: it is under way");
@@ -71,12 +75,12 @@ public final class NodeGuards {
     if (!n.override().allowsPromotion()) {
       return guard(
           "an override keeps " + n.address() + " from being promoted: " + n.override(),
-          "mpp server unset " + n.address());
+          at + "mpp server unset " + n.address());
     }
     if (onlyPinned && !n.override().pins()) {
       return guard(
           "the role is pinned to another server than " + n.address(),
-          "mpp server unset the pinned one");
+          at + "mpp server unset the pinned one");
     }
     if (s.changing()) {
       return guard(
@@ -90,7 +94,7 @@ public final class NodeGuards {
                 : ", but its last poll failed";
     return guard(
         is + poll + said,
-        "wait for its next polls; mpp recover " + n.address() + " judges it anew");
+        "wait for its next polls; " + at + "mpp recover " + n.address() + " judges it anew");
   }
 
   private static Guard guard(String what, String remedy) {

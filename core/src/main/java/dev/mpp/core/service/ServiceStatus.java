@@ -163,12 +163,12 @@ final class ServiceStatus {
       case Role.Promoting _, Role.Choosing _ -> found.add(Guard.Kind.PROMOTING, does, wait);
       case Role.SteppingDown _ -> {
         String off =
-            "make sure that it is off, then: mpp server set %s --state FAILED_OFFLINE --reason off";
+            "make sure that it is off, then, at %s: mpp server set %s --state FAILED_OFFLINE --reason off";
         String remedy =
             state.tracks().stream()
                 .filter(t -> t.unsure(now))
                 .findFirst()
-                .map(t -> off.formatted(t.address))
+                .map(t -> off.formatted(state.self(), t.address))
                 .orElse("another site takes over, or this one again when it can");
         found.add(Guard.Kind.RELEASING, does, remedy);
       }

@@ -118,7 +118,8 @@ final class FollowJudgeTest {
   @Test
   void anOrderAboutAServerNamesItsSiteToOthers() {
     SiteId site = new SiteId("site2");
-    Fault f = new Fault(site, Optional.of(NODE), Fault.What.RETURNS, "it", "", "mpp recover H");
+    Fault f =
+        new Fault(site, Optional.of(NODE), Fault.What.RETURNS, "it", "", "mpp recover H", true);
     assertEquals("mpp recover H", f.remedy(site));
     assertEquals("on the MPP host of site2: mpp recover H", f.remedy(new SiteId("site1")));
   }

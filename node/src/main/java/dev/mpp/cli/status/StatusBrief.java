@@ -6,6 +6,7 @@ import dev.mpp.cli.terminal.Paint;
 import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.core.text.Elapsed;
+import dev.mpp.core.text.NoConnection;
 import dev.mpp.proto.v1.CheckpointView;
 import dev.mpp.proto.v1.Health;
 import dev.mpp.proto.v1.NodeType;
@@ -46,7 +47,7 @@ public record StatusBrief(StatusReply reply, Terminal terminal, Paint paint) {
     List<String> all = verdicts();
     List<String> end = new ArrayList<>(List.of("", well()));
     Verdicts.closing(reply, COLUMNS).forEach(v -> end.add(Verdicts.paint(v, paint)));
-    int room = LINES - all.size() - end.size();
+    int room = LINES - all.size() - end.size() - 1; // and a line that says where the rest is
     List<String> servers = servers(room - 3);
     List<String> troubles = troubles(room - servers.size() - 1);
 
@@ -55,6 +56,9 @@ public record StatusBrief(StatusReply reply, Terminal terminal, Paint paint) {
       all.addAll(troubles);
     }
     all.addAll(servers);
+    if (all.stream().anyMatch(line -> line.contains("…"))) {
+      end.add(1, "what is cut (…) is whole in: mpp status --all");
+    }
     all.addAll(end);
     return all;
   }
@@ -192,8 +196,7 @@ public record StatusBrief(StatusReply reply, Terminal terminal, Paint paint) {
     if (!node.getFacts().getLoginsClosed().isEmpty()) {
       notes.add("logins closed: " + node.getFacts().getLoginsClosed());
     }
-    String message =
-        site.message(node.getMessage()).replaceAll("Could not connect to mysql host \\S+: ", "");
+    String message = NoConnection.withoutHost(site.message(node.getMessage()));
     if (!message.isEmpty()) {
       notes.add(message);
     }

@@ -372,7 +372,7 @@ public final class Chronicle {
       NodeSnapshot s, SiteId site, ServiceName service, long now, Map<String, Since> next) {
     for (NodeView n : s.lastServers(site, service).filter(n -> n.req() > 0).toList()) {
       String who = n.address().toString();
-      Fault f = new Fault(site, Optional.of(n.address()), Fault.What.RETURNS, who, "", "");
+      Fault f = new Fault(site, Optional.of(n.address()), Fault.What.RETURNS, who, "", "", false);
       String key = key(service, f);
       next.putIfAbsent(key, faults.getOrDefault(key, new Since(now, looked, f, false)));
     }

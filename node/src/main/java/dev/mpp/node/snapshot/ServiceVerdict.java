@@ -27,8 +27,9 @@ import java.util.stream.Stream;
  * <pre>
  *   the first that applies                                       level
  *   the asked node decides nothing any more                      DOWN
- *   MPP only observes it: has it a primary?                      OK or DOWN
- *   it was released, and MPP may not look at its servers         OK
+ *   MPP only observes it, may look, and finds no primary         DOWN
+ *   it only observes, and a server or a site has failed          DEGRADED
+ *   it only observes                                             OK
  *   nobody is ACTIVE, or its server is not writable yet          DOWN
  *   its site opens another server                                DOWN
  *   the ACTIVE server fails its polls, or takes no commits       DOWN
@@ -119,16 +120,33 @@ public record ServiceVerdict(
 
     private ServiceVerdict observed() {
       String only = "; MPP only observes and changes nothing";
-      Optional<String> well =
-          snapshot
-              .activeServer(service.name(), now)
-              .filter(a -> snapshot.view(a.site(), now).isPresent())
-              .map(a -> "primary" + at(a.site(), Optional.of(a.server())) + only)
-              // MPP's account went with a release: that it finds no primary says nothing.
-              .or(() -> snapshot.released(service).map(this::released));
-      return well.isPresent()
-          ? new ServiceVerdict(service.name(), Level.OK, well.get(), OptionalLong.empty(), "", "")
-          : down("no primary found" + only, "mpp status --all shows each server");
+      String look = "mpp status --all shows each server";
+      List<Fault> faults = new ArrayList<>();
+      for (var at : service.addresses()) {
+        faults.addAll(Chronicle.faults(snapshot, service, at.site(), now));
+      }
+      faults.removeIf(f -> !f.withoutMpp());
+      // MPP's account went with a release: that it finds no primary says nothing.
+      Optional<String> who = snapshot.released(service).map(this::released);
+      if (who.isEmpty()) {
+        who =
+            snapshot
+                .activeServer(service.name(), now)
+                .filter(a -> snapshot.view(a.site(), now).isPresent())
+                .map(a -> "primary" + at(a.site(), Optional.of(a.server())) + only);
+      } else if (faults.removeIf(f -> f.what() == Fault.What.REFUSES_MPP)) {
+        who = who.map(r -> r + "; servers are FAILED here because they refuse its login");
+      }
+      if (who.isEmpty()) {
+        return down("no primary found" + only, look);
+      }
+      if (faults.isEmpty()) {
+        return new ServiceVerdict(
+            service.name(), Level.OK, who.get(), OptionalLong.empty(), "", "");
+      }
+      String what = text(faults.getFirst()) + "; " + who.get() + more(faults, 1);
+      return new ServiceVerdict(
+          service.name(), Level.DEGRADED, what, OptionalLong.empty(), "", look);
     }
 
     /** The one server that takes writes while none was ever opened or adopted. */
@@ -212,7 +230,7 @@ public record ServiceVerdict(
       String none =
           last().map(s -> "no site is ACTIVE (last: " + s + ")").orElse("no site was ever ACTIVE");
       String broken = faults.isEmpty() ? none : String.join(", ", worst.values());
-      String next = ready(Optional.empty());
+      List<String> next = ready(Optional.empty());
       return next.isEmpty()
           ? waits(stopped() + broken, faults)
           : down(stopped() + broken + takesOver(next), "");
@@ -260,7 +278,7 @@ public record ServiceVerdict(
       Fault fault = Fault.silent(active, false);
       long heardAt = snapshot.peer(active).map(NodeSnapshot.Peer::heardAt).orElse(Long.MIN_VALUE);
       boolean renews = chronicle.renewedSince(service.name(), heardAt + 1_000_000_000L);
-      String next = ready(Optional.of(active));
+      List<String> next = ready(Optional.of(active));
       long left = Math.max(0, (service.leaseEnd() - now + 999_999_999L) / 1_000_000_000L);
       String goesOn =
           renews
@@ -301,7 +319,7 @@ public record ServiceVerdict(
             fault.map(this::remedy).filter(r -> !r.isEmpty()).map(r -> r + ", or ").orElse("")
                 + order.get().remedy());
       }
-      String next = ready(Optional.of(active));
+      List<String> next = ready(Optional.of(active));
       return next.isEmpty()
           ? waits(stopped() + broken + "; nobody can take over", faults())
           : down(stopped() + broken + takesOver(next), "");
@@ -311,7 +329,7 @@ public record ServiceVerdict(
 
     private ServiceVerdict writable(SiteId active) {
       String serves = "writable" + at(active);
-      String ready = ready(Optional.of(active));
+      String ready = String.join(", ", ready(Optional.of(active)));
       Optional<Order> order = order();
       List<Fault> faults =
           faults().stream().filter(f -> f.what() != Fault.What.RETURNS || ready.isEmpty()).toList();
@@ -351,9 +369,8 @@ public record ServiceVerdict(
     /** One more is told, of others how many there are. */
     private String more(List<Fault> faults, int told) {
       int more = faults.size() - told;
-      return more == 0
-          ? ""
-          : more == 1 ? "; " + text(faults.get(told)) : "; " + more + " more are broken";
+      String others = more + " more are broken (mpp status --all)";
+      return more == 0 ? "" : "; " + (more == 1 ? text(faults.get(told)) : others);
     }
 
     private ServiceVerdict verdict(Level level, String what, OptionalLong lasts, String remedy) {
@@ -420,8 +437,8 @@ public record ServiceVerdict(
     }
 
     /** The first one of those that are ready. */
-    private static String takesOver(String ready) {
-      return "; " + ready.replaceFirst(",.*", "") + " takes over";
+    private static String takesOver(List<String> ready) {
+      return "; " + ready.getFirst() + " takes over";
     }
 
     private boolean oneSite() {
@@ -429,12 +446,10 @@ public record ServiceVerdict(
     }
 
     /** Sites that would take over; with one site, its servers that would. */
-    private String ready(Optional<SiteId> active) {
-      Stream<String> all =
-          oneSite() && active.isPresent()
-              ? standbys(active.get()).map(n -> n.address().host())
-              : snapshot.eligible(service, active, now).stream().map(SiteId::name);
-      return all.collect(Collectors.joining(", "));
+    private List<String> ready(Optional<SiteId> active) {
+      return oneSite() && active.isPresent()
+          ? standbys(active.get()).map(n -> n.address().host()).toList()
+          : snapshot.eligible(service, active, now).stream().map(SiteId::name).toList();
     }
 
     /** With the server, where the site has one only. */

@@ -1,5 +1,6 @@
 package dev.mpp.cli.status;
 
+import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,7 +10,6 @@ import dev.mpp.cli.OperatorBench;
 import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.cli.Recorded;
 import dev.mpp.core.model.NodeType;
-import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -57,54 +57,27 @@ final class StatusScreensTest {
             true,
             "ready to take over with 10.2.0.1:3306");
     SiteView witness =
-        new SiteView(
+        with(
+            second,
+            "site",
             new SiteId("site3"),
-            "run",
-            1,
+            "witness",
             true,
-            "0.1.0",
-            "c0ffee",
-            Reach.GLOBAL,
+            "checkpoints",
             List.of(),
-            List.of(),
-            List.of(),
-            List.of(),
-            Optional.empty(),
-            Optional.empty(),
-            "",
-            false);
-    long heard = Snapshots.NOW - 200_000_000L;
-    return new NodeSnapshot(
-        s.takenAt(),
-        withoutRouter(s.local()),
-        List.of(
-            new Peer(second.site(), false, true, heard, 210, Optional.of(withoutRouter(second))),
-            new Peer(witness.site(), true, true, heard, 340, Optional.of(witness))),
-        s.services(),
-        s.ledger(),
-        s.ledgerFreshAt(),
-        false,
-        12);
+            "pools",
+            List.of());
+    List<Peer> peers = List.of(heard(withoutRouter(second)), heard(witness));
+    return with(s, "local", withoutRouter(s.local()), "peers", peers, "insecure", false);
+  }
+
+  private static Peer heard(SiteView v) {
+    return new Peer(v.site(), v.witness(), true, Snapshots.NOW - 200_000_000L, 210, Optional.of(v));
   }
 
   /** Without the checkpoint that fails. */
   private static SiteView withoutRouter(SiteView v) {
-    return new SiteView(
-        v.site(),
-        v.incarnation(),
-        v.sequence(),
-        v.witness(),
-        v.version(),
-        v.configHash(),
-        v.reach(),
-        v.checkpoints().subList(0, 1),
-        v.pools(),
-        List.of(),
-        List.of(),
-        Optional.empty(),
-        Optional.empty(),
-        "",
-        false);
+    return with(v, "checkpoints", v.checkpoints().subList(0, 1), "links", List.of());
   }
 
   private Result status(NodeSnapshot snapshot, String... options) {
@@ -161,24 +134,15 @@ final class StatusScreensTest {
     Service first = s.services().getFirst();
     List<Service> ten = new ArrayList<>(s.services());
     for (int i = 2; i <= 10; i++) {
-      ten.add(
-          new Service(
-              new ServiceName("s" + i + ".eraser.com"),
-              first.entry(),
-              i == 7 ? Snapshots.NOW - 1 : first.leaseEnd(),
-              i != 7,
-              i == 7 ? Long.MIN_VALUE : first.validUntil(),
-              "",
-              first.addresses()));
+      Service like = i == 7 ? Snapshots.lease(s, Snapshots.NOW - 1).services().getFirst() : first;
+      ten.add(with(like, "name", new ServiceName("s" + i + ".eraser.com"), "sentence", ""));
     }
-    Result result =
-        status(
-            new NodeSnapshot(
-                s.takenAt(), s.local(), s.peers(), ten, s.ledger(), s.ledgerFreshAt(), false, 12));
+    Result result = status(with(s, "services", ten));
     Recorded.assertFits(result.out(), 80, 24);
     assertEquals(2, result.exit(), result.out());
     assertTrue(result.out().startsWith("DOWN s7.eraser.com "), result.out());
     assertTrue(result.out().stripTrailing().endsWith(" of 10 services"), result.out());
+    assertTrue(result.out().contains("is whole in: mpp status --all"), result.out());
   }
 
   @Test

@@ -1,14 +1,15 @@
 package dev.mpp.node.snapshot;
 
+import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.Management;
 import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.model.Cause;
+import dev.mpp.core.model.Guard;
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
-import dev.mpp.core.model.Reach;
-import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.ServerFacts.Commits;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -17,16 +18,17 @@ import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.snapshot.NodeSnapshot.Peer;
-import dev.mpp.node.snapshot.NodeSnapshot.Service;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ServiceVerdictTest {
   private static final long S = 1_000_000_000L;
+  private static final String LOOK = " -> mpp status --all shows each server";
+  private static final String NO_PRIMARY =
+      "DOWN mysql.eraser.com no primary found; MPP only observes and changes nothing" + LOOK;
   private static final SiteId SITE2 = new SiteId("site2");
+  private static final SiteId SITE3 = new SiteId("site3");
   private static final NodeView ACTIVE =
       Snapshots.node(Snapshots.P1, NodeType.PRIMARY, 0, Status.OK, State.ACTIVE, "");
   private static final NodeView STANDBY =
@@ -36,63 +38,42 @@ class ServiceVerdictTest {
   private static NodeSnapshot well(NodeView... local) {
     NodeSnapshot s =
         Snapshots.snapshot(local.length == 0 ? List.of(ACTIVE, STANDBY) : List.of(local), true);
-    SiteView witness =
-        new SiteView(
-            new SiteId("site3"),
-            "run",
-            1,
-            true,
-            "",
-            "",
-            Reach.GLOBAL,
-            List.of(),
-            List.of(),
-            List.of(),
-            List.of(),
-            Optional.empty(),
-            Optional.empty(),
-            "",
-            false);
-    Peer third =
-        new Peer(witness.site(), true, true, Snapshots.NOW - S / 5, 9, Optional.of(witness));
-    return peers(s, List.of(s.peers().getFirst(), third));
+    SiteView witness = with(s.local(), "site", SITE3, "witness", true, "pools", List.of());
+    Peer third = new Peer(SITE3, true, true, Snapshots.NOW - S / 5, 9, Optional.of(witness));
+    return third(s, third);
   }
 
-  private static NodeSnapshot peers(NodeSnapshot s, List<Peer> peers) {
-    return with(s, s.takenAt(), peers, s.services(), s.ledgerFreshAt());
+  private static NodeSnapshot third(NodeSnapshot s, Peer witness) {
+    return with(s, "peers", List.of(s.peers().getFirst(), witness));
   }
 
-  private static NodeSnapshot service(NodeSnapshot s, UnaryOperator<Service> change) {
-    List<Service> services = s.services().stream().map(change).toList();
-    return with(s, s.takenAt(), s.peers(), services, s.ledgerFreshAt());
+  private static NodeSnapshot service(NodeSnapshot s, Object... changes) {
+    return with(s, "services", List.of(with(s.services().getFirst(), changes)));
   }
 
-  private static NodeSnapshot with(
-      NodeSnapshot s, long takenAt, List<Peer> peers, List<Service> services, long freshAt) {
-    return new NodeSnapshot(takenAt, s.local(), peers, services, s.ledger(), freshAt, false, 1);
+  private static NodeSnapshot ledger(NodeSnapshot s, Object... changes) {
+    return service(s, "entry", with(s.services().getFirst().entry(), changes));
   }
 
-  private static NodeSnapshot ledger(NodeSnapshot s, boolean serving, OperatorSettings orders) {
-    return service(
-        s,
-        v -> {
-          LeaseEntry g = v.entry();
-          LeaseEntry entry = g.change().serving(serving).settings(orders).build();
-          return new Service(
-              v.name(), entry, v.leaseEnd(), v.holding(), v.validUntil(), "", v.addresses());
-        });
+  private static OperatorSettings managed(Management.Mode mode, String reason) {
+    Management m = new Management(mode, Optional.of(new SiteId("site1")), "ann", reason);
+    return with(OperatorSettings.NONE, "management", Optional.of(m));
   }
 
-  private static NodeSnapshot site2(NodeSnapshot s, boolean eligible, String reason) {
+  private static NodeView failed(NodeAddress server, String message) {
+    return Snapshots.node(
+        server, NodeType.SECONDARY, 9, Status.FAIL, State.FAILED_OFFLINE, message);
+  }
+
+  private static NodeView failed(NodeAddress server, PollTrouble trouble) {
+    return with(failed(server, ""), "trouble", Optional.of(trouble));
+  }
+
+  private static NodeSnapshot site2(NodeSnapshot s, Object... inItsPool) {
     Peer p = s.peers().getFirst();
     SiteView v = p.view().orElseThrow();
-    SiteView view =
-        Snapshots.site("site2", v.pools().getFirst().nodes(), Status.OK, eligible, reason);
-    return peers(
-        s,
-        List.of(
-            new Peer(p.site(), false, true, p.heardAt(), 9, Optional.of(view)),
-            s.peers().getLast()));
+    SiteView view = with(v, "pools", List.of(with(v.pools().getFirst(), inItsPool)));
+    return with(s, "peers", List.of(with(p, "view", Optional.of(view)), s.peers().getLast()));
   }
 
   private static void verdict(String line, NodeSnapshot s) {
@@ -108,32 +89,11 @@ class ServiceVerdictTest {
 
   @Test
   void aPrimaryThatIsNotAdoptedYetIsNotDown() {
-    NodeView primary =
-        new NodeView(
-            Snapshots.P1,
-            NodeType.PRIMARY,
-            0,
-            Status.OK,
-            Status.OK,
-            State.STANDBY,
-            "",
-            0,
-            0,
-            ACTIVE.facts(),
-            Optional.empty(),
-            Optional.empty(),
-            Cause.NONE,
-            SiteView.Name.NONE);
+    NodeView primary = with(ACTIVE, "state", State.STANDBY);
     verdict(
         "DEGRADED mysql.eraser.com 10.1.0.1:3306 takes the writes; nobody would take over until MPP"
             + " has adopted it -> if this stays: mpp why-not mysql.eraser.com",
-        service(
-            well(primary, STANDBY),
-            v -> {
-              LeaseEntry e = v.entry().change().serving(false).servedBy(Optional.empty()).build();
-              return new Service(
-                  v.name(), e, v.leaseEnd(), true, v.validUntil(), "", v.addresses());
-            }));
+        ledger(well(primary, STANDBY), "serving", false, "servedBy", Optional.empty()));
   }
 
   @Test
@@ -149,41 +109,24 @@ class ServiceVerdictTest {
     verdict(
         "DEGRADED mysql.eraser.com writable at site1 (10.1.0.1); no site to fail over to: site2:"
             + " its pool is FAIL",
-        site2(well(), false, "its pool is FAIL"));
+        site2(well(), "eligible", false, "reason", "its pool is FAIL"));
     verdict(
         "DEGRADED mysql.eraser.com writable at site1 (10.1.0.1) without a standby; only site1 has"
             + " every confirmed write, and losing that site may lose some",
         Snapshots.alone(well()));
     NodeSnapshot s = well();
-    Peer gone = new Peer(new SiteId("site3"), true, false, Long.MIN_VALUE, -1, Optional.empty());
+    Peer gone = new Peer(SITE3, true, false, Long.MIN_VALUE, -1, Optional.empty());
     verdict(
         "DEGRADED mysql.eraser.com witness site3 does not answer; writable at site1 (10.1.0.1), and"
             + " if site1 fails nobody takes over -> start MPP at site3, or repair the way to it",
-        peers(s, List.of(s.peers().getFirst(), gone)));
+        third(s, gone));
     Peer third = s.peers().getLast();
-    SiteView lost = third.view().orElseThrow();
-    SiteView without =
-        new SiteView(
-            lost.site(),
-            lost.incarnation(),
-            lost.sequence(),
-            lost.witness(),
-            lost.version(),
-            lost.configHash(),
-            lost.reach(),
-            lost.checkpoints(),
-            lost.pools(),
-            lost.links(),
-            lost.roles(),
-            Optional.of(new SiteView.Replica("", -1, -1)),
-            Optional.empty(),
-            "",
-            false);
-    Peer returned = new Peer(third.site(), true, true, third.heardAt(), 9, Optional.of(without));
+    var empty = Optional.of(new SiteView.Replica("", -1, -1));
+    SiteView without = with(third.view().orElseThrow(), "replica", empty);
     verdict(
         "DEGRADED mysql.eraser.com writable at site1 (10.1.0.1); no site to fail over to: without"
             + " site1 only 1 of 3 sites could vote: site3 has no ledger yet",
-        peers(s, List.of(s.peers().getFirst(), returned)));
+        third(s, with(third, "view", Optional.of(without))));
   }
 
   @Test
@@ -192,60 +135,93 @@ class ServiceVerdictTest {
         "DEGRADED mysql.eraser.com writable at site1 (10.1.0.1); paused by ann (firmware): nobody"
             + " takes over, whatever fails -> mpp resume mysql.eraser.com",
         Snapshots.paused(well()));
-    OperatorSettings released =
-        new OperatorSettings(
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            Optional.of(new Management(Management.Mode.RELEASING, "ann", "moving away")),
-            Optional.empty());
     verdict(
         "DEGRADED mysql.eraser.com writable at site1 (10.1.0.1); being released: nobody takes over",
-        ledger(well(), true, released));
+        ledger(well(), "settings", managed(Management.Mode.RELEASING, "moving away")));
   }
 
-  private static NodeSnapshot observed(String reason, NodeView server) {
-    Management m =
-        new Management(Management.Mode.OBSERVED, Optional.of(new SiteId("site1")), "ann", reason);
-    return ledger(
-        peers(well(server), List.of()),
-        false,
-        new OperatorSettings(
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            Optional.of(m),
-            Optional.empty()));
+  private static NodeSnapshot observed(String reason, NodeSnapshot s) {
+    return ledger(s, "serving", false, "settings", managed(Management.Mode.OBSERVED, reason));
+  }
+
+  private static NodeSnapshot unpolled(PollTrouble first, PollTrouble second) {
+    return site2(well(failed(Snapshots.P1, first)), "nodes", List.of(failed(Snapshots.P2, second)));
   }
 
   /** MPP's account went with it. */
   @Test
   void aServiceThatWasReleasedIsNotDown() {
-    NodeView refused =
-        Snapshots.node(
-            Snapshots.P1, NodeType.PRIMARY, 9, Status.FAIL, State.FAILED_OFFLINE, "refused");
-    String none =
-        "DOWN mysql.eraser.com no primary found; MPP only observes and changes nothing -> mpp"
-            + " status --all shows each server";
+    NodeSnapshot refused = unpolled(PollTrouble.AUTHENTICATION, PollTrouble.AUTHENTICATION);
+    String released =
+        "not managed by MPP since ann released it; its primary was left at site1 (10.1.0.1);"
+            + " servers are FAILED here because they refuse its login";
+    verdict("OK  mysql.eraser.com " + released, observed("moving away", refused));
     verdict(
-        "OK  mysql.eraser.com not managed by MPP since ann released it; its primary was left at"
-            + " site1 (10.1.0.1)",
-        observed("moving away", refused));
-    verdict(none, observed("its configuration", refused));
-    verdict(none, observed("moving away", STANDBY));
+        "DEGRADED mysql.eraser.com site2's database is down (connection refused); "
+            + released
+            + LOOK,
+        observed("moving away", unpolled(PollTrouble.AUTHENTICATION, PollTrouble.REFUSED)));
+    verdict(NO_PRIMARY, observed("its configuration", refused));
+    verdict(NO_PRIMARY, observed("moving away", well(STANDBY)));
+  }
+
+  @Test
+  void anObservedServiceHasAPrimaryOrNoneAndServersThatFail() {
+    String primary = "primary at site1 (10.1.0.1); MPP only observes and changes nothing";
+    verdict("OK  mysql.eraser.com " + primary, observed("", well()));
+    verdict("OK  mysql.eraser.com " + primary, observed("", well(withoutDeadMan(), STANDBY)));
+    verdict(NO_PRIMARY, observed("", well(STANDBY)));
+    verdict(
+        "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 is down; " + primary + LOOK,
+        observed("", well(ACTIVE, failed(Snapshots.S1, ""))));
+    verdict(
+        "DEGRADED mysql.eraser.com site2 does not answer; " + primary + LOOK,
+        observed("", with(well(), "peers", List.of())));
+  }
+
+  @Test
+  void whatFindsNoRoomSaysWhereItIs() {
+    NodeSnapshot s = well(ACTIVE, failed(Snapshots.S1, "x".repeat(121)));
+    verdict(
+        "DEGRADED mysql.eraser.com site2 does not answer; writable at site1 (10.1.0.1) without a"
+            + " standby; 2 more are broken (mpp status --all) -> start MPP at site2, or repair the"
+            + " way to it",
+        with(s, "peers", List.of(with(s.peers().getLast(), "connected", false))));
+    verdict(
+        "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 is down (%s… see mpp status --all); writable at site1 (10.1.0.1); site2 ready to take over -> start the database at 10.1.0.2:3306 (systemctl start mariadb)"
+            .formatted("x".repeat(119)),
+        s);
+  }
+
+  /** Whatever its words are; one that names the site does so once. */
+  @Test
+  void aRemedyThatOrdersSomethingAboutAServerNamesItsSite() {
+    String unable =
+        "DEGRADED mysql.eraser.com site2 %s (why); writable at site1 (10.1.0.1) without a standby -> ";
+    String recover = "at site2: mpp recover --pool p";
+    verdict(unable.formatted("is coming back") + recover, barred(Guard.Kind.HOLD_DOWN, recover));
+    verdict(
+        unable.formatted("could not take over") + "on the MPP host of site2: recover it",
+        barred(Guard.Kind.INCOMPLETE, "recover it"));
+    NodeView back = with(failed(Snapshots.P2, ""), "req", 0);
+    verdict(
+        "DEGRADED mysql.eraser.com site2's database is coming back (it answers, and is watched for a"
+            + " while); writable at site1 (10.1.0.1) without a standby -> on the MPP host of site2:"
+            + " at once: mpp recover 10.2.0.1:3306",
+        site2(well(), "eligible", false, "nodes", List.of(back)));
+  }
+
+  private static NodeSnapshot barred(Guard.Kind kind, String remedy) {
+    return site2(well(), "eligible", false, "guards", List.of(new Guard(kind, "why", remedy)));
   }
 
   @Test
   void somebodyWouldTakeOverAndSomethingIsMissing() {
-    NodeView failed =
-        Snapshots.node(Snapshots.S1, NodeType.SECONDARY, 9, Status.FAIL, State.FAILED_OFFLINE, "");
     verdict(
         "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 is down; writable at site1 (10.1.0.1);"
             + " site2 ready to take over -> start the database at 10.1.0.2:3306 (systemctl"
             + " start mariadb)",
-        well(ACTIVE, failed));
+        well(ACTIVE, failed(Snapshots.S1, "")));
   }
 
   @Test
@@ -257,37 +233,24 @@ class ServiceVerdictTest {
     verdict(
         "DOWN mysql.eraser.com not writable as far as site1 knows: it has lost quorum -> ask"
             + " another site; if there is none, start MPP there",
-        with(s, s.takenAt(), s.peers(), s.services(), Snapshots.NOW - 20 * S));
+        with(s, "ledgerFreshAt", Snapshots.NOW - 20 * S));
   }
 
   /** Not the first one in the order of the pool: that one lacks what the other one confirmed. */
   @Test
   void afterOneLossTooManyTheServerThatWroteLastIsToBeStarted() {
-    NodeView[] dead =
-        Stream.of(Snapshots.P1, Snapshots.S1)
-            .map(
-                a ->
-                    Snapshots.node(
-                        a, NodeType.SECONDARY, 4, Status.FAIL, State.FAILED_OFFLINE, "refused"))
-            .toArray(NodeView[]::new);
+    NodeSnapshot dead = well(failed(Snapshots.P1, "refused"), failed(Snapshots.S1, "refused"));
     verdict(
         "DOWN mysql.eraser.com not writable: 10.1.0.2:3306 at site1 is down (refused); nobody can"
             + " take over; 10.1.0.2:3306 at site1 has all the data -> start the database at"
             + " 10.1.0.2:3306 (systemctl start mariadb)",
-        service(
-            site2(well(dead), false, "it may lack confirmed writes"),
-            v -> {
-              LeaseEntry e = v.entry().change().writer(Optional.of(Snapshots.S1)).build();
-              return new Service(
-                  v.name(), e, v.leaseEnd(), true, v.validUntil(), "", v.addresses());
-            }));
+        ledger(site2(dead, "eligible", false), "writer", Optional.of(Snapshots.S1)));
   }
 
   @Test
   void aSiteTakesOver() {
     verdict(
-        "DOWN mysql.eraser.com not writable: site1 takes over",
-        ledger(well(), false, OperatorSettings.NONE));
+        "DOWN mysql.eraser.com not writable: site1 takes over", ledger(well(), "serving", false));
   }
 
   @Test
@@ -303,54 +266,25 @@ class ServiceVerdictTest {
 
   @Test
   void theActiveServerHasNoDeadMan() {
-    NodeView open =
-        new NodeView(
-            ACTIVE.address(),
-            ACTIVE.type(),
-            ACTIVE.req(),
-            ACTIVE.status(),
-            ACTIVE.measured(),
-            ACTIVE.state(),
-            ACTIVE.message(),
-            ACTIVE.lastWallMillis(),
-            ACTIVE.skipped(),
-            ACTIVE.facts().map(ServiceVerdictTest::withoutDeadMan),
-            ACTIVE.override(),
-            Optional.empty(),
-            Cause.NONE,
-            SiteView.Name.NONE);
     verdict(
         "DEGRADED mysql.eraser.com 10.1.0.1:3306 at site1 would stay writable if MPP died there (no"
             + " working dead-man); writable at site1 (10.1.0.1); site2 ready to take over -> SET"
             + " GLOBAL event_scheduler = ON at 10.1.0.1:3306, or mpp mysql prepare 10.1.0.1:3306",
-        well(open, STANDBY));
+        well(withoutDeadMan(), STANDBY));
   }
 
-  private static ServerFacts withoutDeadMan(ServerFacts f) {
-    return new ServerFacts(
-        f.version(), f.readOnly(), f.executed(), f.replication(), f.semiSync(), false);
+  private static NodeView withoutDeadMan() {
+    return with(ACTIVE, "facts", ACTIVE.facts().map(f -> with(f, "deadMan", false)));
   }
 
   /** The lease is known with the first renewal that it hears of. */
   @Test
   void aNodeThatHasJustStartedDoesNotSayThatNobodyIsActive() {
     NodeSnapshot s = Snapshots.lease(well(), Long.MIN_VALUE);
-    NodeSnapshot elsewhere =
-        service(
-            s,
-            v ->
-                new Service(
-                    v.name(),
-                    v.entry().change().holder(Optional.of(SITE2), "x").build(),
-                    v.leaseEnd(),
-                    false,
-                    v.validUntil(),
-                    "",
-                    v.addresses()));
     verdict(
         "DOWN mysql.eraser.com not known yet: site1 has just started, and site2 was ACTIVE last ->"
             + " ask another site",
-        elsewhere);
+        ledger(s, "holder", Optional.of(SITE2)));
   }
 
   @Test
@@ -371,23 +305,8 @@ class ServiceVerdictTest {
   }
 
   private static NodeView committing(Commits.Outcome outcome, String message) {
-    NodeView n =
-        Snapshots.node(Snapshots.P1, NodeType.PRIMARY, 0, Status.OK_WARN, State.ACTIVE, message);
-    return new NodeView(
-        n.address(),
-        n.type(),
-        n.req(),
-        n.status(),
-        n.measured(),
-        n.state(),
-        n.message(),
-        n.lastWallMillis(),
-        n.skipped(),
-        n.facts().map(f -> f.with(f.vitals().with(new Commits(outcome, 900, message)))),
-        n.override(),
-        Optional.empty(),
-        Cause.NONE,
-        SiteView.Name.NONE);
+    Commits last = new Commits(outcome, 900, message);
+    return with(ACTIVE, "facts", ACTIVE.facts().map(f -> f.with(f.vitals().with(last))));
   }
 
   /** Its polls are answered, and no client can write. */
@@ -410,57 +329,25 @@ class ServiceVerdictTest {
     verdict(
         "DOWN mysql.eraser.com not writable: 10.1.0.1:3306 at site1 is down (refused); site1 opens"
             + " 10.1.0.2:3306",
-        well(
-            Snapshots.node(
-                Snapshots.P1, NodeType.PRIMARY, 4, Status.FAIL, State.FAILED_OFFLINE, "refused"),
-            STANDBY));
+        well(failed(Snapshots.P1, "refused"), STANDBY));
   }
 
   @Test
   void aStuckNodeKnowsNothing() {
-    NodeSnapshot s = well();
     verdict(
         "DOWN mysql.eraser.com not known: site1 has decided nothing for 20 s -> ask another"
             + " node, and restart MPP at site1",
-        with(s, Snapshots.NOW - 20 * S, s.peers(), s.services(), s.ledgerFreshAt()));
-  }
-
-  @Test
-  void anObservedServiceHasAPrimaryOrNone() {
-    OperatorSettings observed =
-        new OperatorSettings(
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            Optional.of(new Management(Management.Mode.OBSERVED, "ann", "")),
-            Optional.empty());
-    verdict(
-        "OK  mysql.eraser.com primary at site1 (10.1.0.1); MPP only observes and changes nothing",
-        ledger(well(), false, observed));
-    verdict(
-        "DOWN mysql.eraser.com no primary found; MPP only observes and changes nothing -> mpp"
-            + " status --all shows each server",
-        ledger(well(STANDBY), false, observed));
+        with(well(), "takenAt", Snapshots.NOW - 20 * S));
   }
 
   @Test
   void insideOneSiteItsServersTakeOver() {
-    UnaryOperator<Service> one =
-        v ->
-            new Service(
-                v.name(),
-                v.entry(),
-                v.leaseEnd(),
-                true,
-                v.validUntil(),
-                "",
-                v.addresses().stream().filter(a -> !a.site().equals(SITE2)).toList());
+    var one = well().services().getFirst().addresses().subList(0, 1);
     verdict(
         "OK  mysql.eraser.com writable at site1 (10.1.0.1); 10.1.0.2 ready to take over",
-        service(well(), one));
+        service(well(), "addresses", one));
     verdict(
         "DEGRADED mysql.eraser.com writable at site1 (10.1.0.1); no server to fail over to",
-        service(well(ACTIVE), one));
+        service(well(ACTIVE), "addresses", one));
   }
 }

@@ -40,7 +40,10 @@ import org.jspecify.annotations.Nullable;
  *             ends      once a server is writable again, and the ledger says so
  * </pre>
  *
- * The journal has it under these kinds; all its other entries are how it came to that.
+ * Each site measures that by its own clock and by what it has heard, so their figures differ; the
+ * sentence says whose it is. A site that was cut off when another one ended the outage names none.
+ *
+ * <p>The journal has it under these kinds; all its other entries are how it came to that.
  */
 public final class Chronicle {
   /** Another site, or another server, took the writes over. */
@@ -86,7 +89,8 @@ public final class Chronicle {
    *
    * @param cause a clause; empty when it is not known
    * @param by the operator who planned it; empty without one
-   * @param lasted nanoseconds; empty when it began before anybody looked
+   * @param seenBy this site
+   * @param lasted nanoseconds; empty when that site missed its beginning or its end
    * @param lost of the writes that were confirmed; empty when this site cannot know
    * @param at monotonic nanoseconds of its end
    * @param wallMillis the same for display
@@ -97,6 +101,7 @@ public final class Chronicle {
       Place to,
       String cause,
       Optional<String> by,
+      SiteId seenBy,
       OptionalLong lasted,
       Optional<Gap> lost,
       long at,
@@ -133,8 +138,7 @@ public final class Chronicle {
           ? loss
           : (planned() ? "at most " : "") // mpp switchover measures it; this is from poll to poll
               + Elapsed.text(lasted.getAsLong() / 1_000_000)
-              + " without writes, "
-              + loss;
+              + " without writes as %s saw it, %s".formatted(seenBy, loss);
     }
 
     private Journal entry() {
@@ -170,6 +174,9 @@ public final class Chronicle {
 
     /** Since then somebody saw that they cannot. */
     private boolean down;
+
+    /** This site was cut off, and has not yet caught up with what the others did meanwhile. */
+    private boolean away;
 
     private String cause = "";
 
@@ -254,6 +261,8 @@ public final class Chronicle {
             lookAtRole(snapshot, s, now, wallMillis).ifPresent(o -> news.add(o.entry()));
           }
         }
+      } else {
+        tracks.values().forEach(t -> t.away = true);
       }
       looked = true;
     }
@@ -419,10 +428,6 @@ public final class Chronicle {
     Track t = track(service.name());
     service.entry().switchover().ifPresent(m -> t.move = m);
     t.outages.removeIf(o -> now - o.at() > OLD);
-    if (service.leaseEnd() != t.leaseEnd) {
-      t.leaseEnd = service.leaseEnd();
-      t.renewedAt = now;
-    }
     boolean alone =
         snapshot.ledger().role().startsWith("pair")
             && snapshot.peers().stream().noneMatch(p -> p.fresh(now));
@@ -437,6 +442,16 @@ public final class Chronicle {
     boolean silent = active.isPresent() && pool.isEmpty();
     Place before = t.place;
     boolean elsewhere = before != null && active.isPresent() && !before.site().equals(active.get());
+    boolean missed = t.away && !active.equals(Optional.of(snapshot.local().site()));
+    t.away = alone || (t.away && elsewhere);
+    if (service.leaseEnd() != t.leaseEnd) {
+      if (silent && !elsewhere && !t.down && t.writableAt != Long.MIN_VALUE) {
+        // Others hear it. The renewal before this one: the last one may come after its death.
+        t.writableAt = Math.max(t.writableAt, t.renewedAt);
+      }
+      t.leaseEnd = service.leaseEnd();
+      t.renewedAt = now;
+    }
     if (server.isEmpty() && (!silent || elsewhere)) {
       t.down |= !silent;
       blame(snapshot, service, t, now);
@@ -452,6 +467,10 @@ public final class Chronicle {
       boolean another = before.server().isPresent() && !before.server().equals(here.server());
       boolean noticed = t.writableAt != Long.MIN_VALUE && now - t.writableAt >= NOTICED;
       if (elsewhere || another || (t.down && noticed)) {
+        if (missed) {
+          t.writableAt = Long.MIN_VALUE;
+          t.inSync = Set.of(); // the list may have changed meanwhile
+        }
         over = Optional.of(outage(snapshot, service, before, here, now, wallMillis));
       }
       t.place = here;
@@ -505,6 +524,7 @@ public final class Chronicle {
             here,
             planned && move != null ? move.reason() : cause,
             planned ? Optional.of(move == null ? "an operator" : move.by()) : Optional.empty(),
+            s.local().site(),
             seen ? OptionalLong.of(now - t.writableAt) : OptionalLong.empty(),
             t.lost.or(() -> nothing),
             now,

@@ -1,16 +1,15 @@
 package dev.mpp.node.snapshot;
 
+import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.event.SiteCommand;
-import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.Gap;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
@@ -40,6 +39,7 @@ class ChronicleTest {
   private boolean dead;
   private boolean heard = true;
   private boolean renews = true;
+  private boolean quorum = true;
 
   private NodeView node(boolean first) {
     SiteId site = first ? SITE1 : SITE2;
@@ -52,21 +52,8 @@ class ChronicleTest {
             broken ? Status.FAIL : Status.OK,
             broken ? State.FAILED_OFFLINE : active.equals(site) ? State.ACTIVE : State.STANDBY,
             "");
-    return new NodeView(
-        n.address(),
-        n.type(),
-        n.req(),
-        n.status(),
-        n.measured(),
-        n.state(),
-        n.message(),
-        now / (500 * MS),
-        0,
-        n.facts(),
-        Optional.empty(),
-        broken ? Optional.of(PollTrouble.REFUSED) : Optional.empty(),
-        Cause.NONE,
-        SiteView.Name.NONE);
+    var trouble = Optional.of(PollTrouble.REFUSED).filter(_ -> broken);
+    return with(n, "lastWallMillis", now / (500 * MS), "trouble", trouble);
   }
 
   private NodeSnapshot snapshot() {
@@ -75,29 +62,18 @@ class ChronicleTest {
     NodeSnapshot s = Snapshots.snapshot(List.of(node(true)), true);
     var view = Snapshots.site("site2", List.of(node(false)), Status.OK, !dead, "");
     boolean own = active.equals(SITE1);
+    Service v = s.services().getFirst();
+    var entry = v.entry().change().epoch(epoch).holder(active, "run").servedBy(Optional.of(active));
+    long end = renewed + 6_000 * MS;
     return new NodeSnapshot(
         now,
         s.local(),
         List.of(new Peer(SITE2, false, heard, lastWord, 9, Optional.of(view))),
-        s.services().stream()
-            .map(
-                v ->
-                    new Service(
-                        v.name(),
-                        v.entry()
-                            .change()
-                            .epoch(epoch)
-                            .holder(active, "run")
-                            .servedBy(Optional.of(active))
-                            .build(),
-                        renewed + 6_000 * MS,
-                        own,
-                        own ? renewed + 6_000 * MS : Long.MIN_VALUE,
-                        "",
-                        v.addresses()))
-            .toList(),
+        List.of(
+            new Service(
+                v.name(), entry.build(), end, own, own ? end : Long.MIN_VALUE, "", v.addresses())),
         s.ledger(),
-        now,
+        quorum ? now : lastWord,
         false,
         1);
   }
@@ -132,12 +108,42 @@ class ChronicleTest {
     assertEquals("site1 (10.1.0.1:3306)", entry.to());
     assertEquals(o.lasted().getAsLong(), entry.lasted());
     assertEquals(Optional.of(Gap.NOTHING), entry.lost());
+    assertTrue(entry.reason().contains(" s without writes as site1 saw it, "), entry::reason);
     assertTrue(
         verdict()
             .startsWith(
                 "site2's database has been down for 5 s (connection refused); writable at site1"
                     + " (10.1.0.1) without a standby; taken over 4 s ago after 1."),
         verdict());
+  }
+
+  /** Site2 took over within seconds, and site1 hears of it a minute later. */
+  @Test
+  void aSiteThatWasCutOffMeanwhileNamesNoLengthAndNoLoss() {
+    active = SITE1;
+    pass(2_000);
+    heard = renews = quorum = false;
+    pass(60_000);
+    active = SITE2;
+    heard = renews = quorum = true;
+    pass(1_000);
+    assertEquals(
+        "what was lost says: mpp --node site2 journal",
+        chronicle.last(Snapshots.SERVICE).orElseThrow().cost());
+  }
+
+  @Test
+  void whileASilentSiteRenewedItsLeaseThereWasNoOutage() {
+    pass(2_000);
+    heard = false;
+    pass(60_000);
+    renews = false;
+    pass(7_000);
+    active = SITE1;
+    renews = true;
+    pass(1_000);
+    long lasted = chronicle.last(Snapshots.SERVICE).orElseThrow().lasted().orElseThrow() / MS;
+    assertTrue(lasted >= 7_000 && lasted <= 7_500, lasted + " ms");
   }
 
   /** That its site is on the list says nothing of the server beside the lost one. */

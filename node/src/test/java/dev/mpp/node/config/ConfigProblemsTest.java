@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.config.yaml.ConfigException;
@@ -131,6 +132,18 @@ class ConfigProblemsTest {
         problems.stream().anyMatch(p -> (p.what() + "; " + p.remedy()).contains(expected)),
         problems.toString());
     assertFalse(problems.toString().contains("hunter2"), problems.toString());
+  }
+
+  /** Not to give it to whoever checks: that would take it from the service. */
+  @Test
+  void aKeyThatMayNotBeReadIsNotSaidToBeMissing() throws Exception {
+    Path key = Path.of("/proc/sys/vm/drop_caches"); // not even by root
+    assumeTrue(Files.isRegularFile(key) && !Files.isReadable(key));
+    oneMistake(
+        "password-env: PATH",
+        "password-env: PATH, server-public-key-file: " + key,
+        "which the user %s may not read; make it readable for the user MPP runs as"
+            .formatted(System.getProperty("user.name")));
   }
 
   @ParameterizedTest(name = "{0}")

@@ -129,16 +129,17 @@ public final class ServiceOrders {
         node.<PoolEvent>map(PoolEvent.Recover::new).orElseGet(PoolEvent.RecoverPool::new);
     boolean failed = state.pool().nodes().stream().anyMatch(n -> n.state().failed());
     List<Answer> nodes = new ArrayList<>(pool(event, vain, trial, turn));
-    if (!trial && (node.isPresent() ? vain.isEmpty() : failed) && !Answer.noneAccepted(nodes)) {
+    boolean accepted = !Answer.noneAccepted(nodes);
+    if (!trial && accepted && (node.isPresent() ? vain.isEmpty() : failed)) {
       String polls = "MPP polls " + (node.isPresent() ? "it" : "each such server");
       nodes.add(Answer.begun(polls + " anew, and takes it back if it is well (mpp status)"));
     }
-    node.filter(n -> state.memory.doubted(n) || (e.copied() && !Answer.noneAccepted(nodes)))
+    node.filter(n -> accepted && (state.memory.doubted(n) || e.copied()))
         .ifPresent(n -> nodes.add(Answer.begun(Doubt.onTrust(n))));
     Object subject = node.isPresent() ? node.get() : "pool";
     List<Answer> unused = said("recover", subject, e.by(), e.reason(), nodes, trial, turn);
     for (NodeTrack t : state.tracks()) {
-      if (!trial && (node.isEmpty() || node.get().equals(t.address))) {
+      if (!trial && (node.isEmpty() || (accepted && node.get().equals(t.address)))) {
         t.channel.forget();
         if (node.isPresent()) {
           // Without a new copy nobody vouches for a skipped transaction that no poll has told yet.

@@ -16,6 +16,7 @@ import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.Kept;
 import dev.mpp.core.model.MariaDbGtidSet;
+import dev.mpp.core.model.NodeOverride;
 import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.Copying;
@@ -303,6 +304,16 @@ final class AcknowledgedButLostTest extends HandPlay {
     event(new SiteEvent.OperatorRecover(S, Optional.of(NODE), false, true, "ann", "a new copy"));
     assertTrue(commands.contains(forget));
     assertTrue(commands.toString().contains("cannot check it: rows that it lacks are lost"));
+  }
+
+  @Test
+  void aRecoveryThatIsRefusedEndsNoDoubt() {
+    standby(with(facts(true, true, true), LISTED, "replicate_ignore_table=a.b", 0));
+    NodeOverride out = NodeOverride.parse("state", "FAILED_ONLINE");
+    event(new SiteEvent.OperatorOverride(S, NODE, out, 0, 0, "ann", "rebuild"));
+    event(new SiteEvent.OperatorRecover(S, Optional.of(NODE), false, true, "ann", ""));
+    assertTrue(commands.toString().contains("by an override"), commands.toString());
+    assertFalse(kept(Kept.NOTHING) || commands.contains(new SiteCommand.Repaired(S, NODE)));
   }
 
   private boolean kept(Kept what) {

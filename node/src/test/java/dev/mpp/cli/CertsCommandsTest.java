@@ -1,15 +1,17 @@
 package dev.mpp.cli;
 
+import static dev.mpp.cli.Shell.mpp;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.node.Main;
+import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.tls.Identity;
 import dev.mpp.tls.Material;
 import dev.mpp.tls.TlsFiles;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.List;
@@ -18,15 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class CertsCommandsTest {
   @TempDir private Path dir;
-
-  private record Result(int exit, String out, String err) {}
-
-  private static Result mpp(String... args) {
-    StringWriter out = new StringWriter();
-    StringWriter err = new StringWriter();
-    int exit = Main.commandLine(Screen.of(out, err)).execute(args);
-    return new Result(exit, out.toString(), err.toString());
-  }
 
   private Path authority() {
     Path ca = dir.resolve("ca");
@@ -89,8 +82,7 @@ final class CertsCommandsTest {
     Result again = mpp("certs", "init", ca.toString(), "--deployment", "shop");
     assertEquals(1, again.exit());
     assertTrue(again.err().contains("never overwritten"), again.err());
-    assertEquals(
-        0, java.util.Arrays.compare(before, Files.readAllBytes(ca.resolve("authority.key"))));
+    assertArrayEquals(before, Files.readAllBytes(ca.resolve("authority.key")));
 
     assertEquals(0, mpp("certs", "issue", ca.toString(), "--site", "site1").exit());
     assertEquals(1, mpp("certs", "issue", ca.toString(), "--site", "site1").exit());
@@ -107,9 +99,7 @@ final class CertsCommandsTest {
     assertEquals(0, mpp("certs", "issue", ca.toString(), "--site", "site1").exit());
     assertEquals(0, mpp("certs", "issue", ca.toString(), "--site", "site2").exit());
     Files.copy(
-        ca.resolve("site2.key"),
-        ca.resolve("site1.key"),
-        java.nio.file.StandardCopyOption.REPLACE_EXISTING);
+        ca.resolve("site2.key"), ca.resolve("site1.key"), StandardCopyOption.REPLACE_EXISTING);
     Result mixed = mpp("certs", "check", ca.resolve("site1.crt").toString());
     assertEquals(1, mixed.exit());
     assertTrue(mixed.out().contains("is not that of the certificate"), mixed.out());

@@ -5,12 +5,16 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.mpp.proto.v1.OperatorGrpc;
 import io.grpc.BindableService;
+import io.grpc.Grpc;
+import io.grpc.InsecureServerCredentials;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.Server;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import java.io.IOException;
 
 /**
  * An operator API that answers every question with everything there is, in words that steer a
@@ -21,6 +25,13 @@ final class HostileNode implements BindableService {
   static final String WORDS = "a\u001b[2J\u009b2Jb\r\nFORGED\u2028FORGED\u202ec\u0000";
 
   private static final int DEEPEST = 8;
+
+  static Server start() throws IOException {
+    return Grpc.newServerBuilderForPort(0, InsecureServerCredentials.create())
+        .addService(new HostileNode())
+        .build()
+        .start();
+  }
 
   @Override
   public ServerServiceDefinition bindService() {

@@ -1,18 +1,17 @@
 package dev.mpp.cli;
 
+import static dev.mpp.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.core.text.PlainText;
-import io.grpc.Grpc;
-import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
 import java.io.IOException;
 import java.io.StringWriter;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -26,11 +25,7 @@ final class HostileNodeTest {
 
   @BeforeAll
   static void start() throws IOException {
-    node =
-        Grpc.newServerBuilderForPort(0, InsecureServerCredentials.create())
-            .addService(new HostileNode())
-            .build()
-            .start();
+    node = HostileNode.start();
   }
 
   @AfterAll
@@ -63,13 +58,11 @@ final class HostileNodeTest {
         "checkpoint simple:10.0.0.1:80",
       })
   void nobodySteersTheTerminal(String command) {
-    for (boolean colour : new boolean[] {false, true}) {
-      StringWriter out = new StringWriter();
-      StringWriter err = new StringWriter();
-      List<String> args = new ArrayList<>(List.of("--node", "127.0.0.1:" + node.getPort()));
-      args.addAll(List.of(command.split(" ")));
-      int status = Screen.run(Screen.of(out, err, colour), args.toArray(String[]::new));
-      String all = (out + "" + err).replaceAll("\u001b\\[[0-9]+m", "");
+    Shell plain = Shell.at("127.0.0.1:" + node.getPort());
+    for (Shell shell : List.of(plain, plain.inColour())) {
+      Result result = shell.run(command);
+      int status = result.exit();
+      String all = result.all().replaceAll("\u001b\\[[0-9]+m", "");
       boolean down = command.startsWith("status") && !command.endsWith("json");
       assertTrue(down || status != CliFailure.USAGE && status != CliFailure.UNREACHABLE, all);
       assertFalse(all.isBlank());
@@ -81,13 +74,10 @@ final class HostileNodeTest {
   @ParameterizedTest
   @ValueSource(strings = {"status --wide", "list", "list --wide", "journal"})
   void nobodyForgesALine(String command) {
-    StringWriter out = new StringWriter();
-    Terminal terminal = Screen.of(out, out);
-    int status =
-        Screen.run(terminal, ("--node 127.0.0.1:" + node.getPort() + " " + command).split(" "));
-    assertEquals(command.startsWith("status") ? 2 : 0, status, "it says DOWN: " + out);
-    assertTrue(out.toString().contains("FORGED"));
-    assertTrue(out.toString().lines().noneMatch(l -> l.startsWith("FORGED")), out.toString());
+    Result result = Shell.at("127.0.0.1:" + node.getPort()).run(command);
+    String all = result.exits(command.startsWith("status") ? 2 : 0).all(); // the status says DOWN
+    assertContains(all, "FORGED");
+    assertTrue(all.lines().noneMatch(l -> l.startsWith("FORGED")), all);
   }
 
   /** What commands read from servers themselves does not come through a node. */

@@ -1,11 +1,15 @@
 package dev.mpp.cli;
 
+import static dev.mpp.Records.with;
+import static dev.mpp.Texts.flat;
+import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalReport;
 import dev.mpp.core.model.Guard;
@@ -18,16 +22,10 @@ import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.core.pool.PollResult;
 import dev.mpp.core.service.NodeWarnings;
-import dev.mpp.node.Main;
 import dev.mpp.node.api.FakeControl;
-import dev.mpp.node.api.OperatorServer;
 import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.snapshot.NodeSnapshot;
-import dev.mpp.node.wire.GrpcTransport;
-import dev.mpp.tls.PeerRule;
 import java.io.StringWriter;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -35,123 +33,26 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Why-not, plan failover, peers and the journal against a real server on loopback. */
-public final class OperatorQuestionsTest {
-  private static final String SERVICE = Snapshots.SERVICE.name();
-
-  private final FakeControl control = new FakeControl();
-  private final List<OperatorServer> servers = new ArrayList<>();
-  private int port;
-
-  private record Result(int exit, String out, String err) {}
-
-  @BeforeEach
-  void start() throws Exception {
-    port = serve(control, 0);
-  }
-
-  private int serve(FakeControl node, int at) throws Exception {
-    OperatorServer server =
-        new OperatorServer(
-            GrpcTransport.plaintext()
-                .server(
-                    new InetSocketAddress(InetAddress.getLoopbackAddress(), at),
-                    "operator",
-                    PeerRule.anyOperator("test")),
-            node,
-            () -> Snapshots.NOW,
-            () -> Snapshots.WALL);
-    server.start();
-    servers.add(server);
-    return server.port();
-  }
-
-  @AfterEach
-  void stop() {
-    servers.forEach(OperatorServer::close);
-  }
-
-  private Result mpp(String... args) {
-    return mpp(new StringWriter(), args);
-  }
-
-  private Result mpp(StringWriter out, String... args) {
-    StringWriter err = new StringWriter();
-    List<String> all = new ArrayList<>(List.of("--node", "127.0.0.1:" + port));
-    all.addAll(List.of(args));
-    int exit = Main.commandLine(Screen.of(out, err)).execute(all.toArray(String[]::new));
-    return new Result(exit, out.toString(), err.toString());
-  }
-
-  private static String flat(String text) {
-    return text.replaceAll("\\s+", " ");
-  }
+public final class OperatorQuestionsTest extends AtBench {
 
   // ---- why-not ------------------------------------------------------------------------------
 
-  private static SiteView with(SiteView v, boolean eligible, Guard... guards) {
-    SiteView.PoolView p = v.pools().getFirst();
-    return links(
-        v,
-        List.of(
-            new SiteView.PoolView(
-                p.service(),
-                p.name(),
-                p.status(),
-                eligible,
-                p.reason(),
-                p.best(),
-                p.advance(),
-                p.nodes(),
-                "",
-                List.of(guards),
-                p.call())),
-        v.links());
+  /** As site2 says it, which these keep from being ACTIVE. */
+  private static NodeSnapshot guarded(NodeSnapshot s, Guard... guards) {
+    SiteView v = Snapshots.inPools(secondView(s), "eligible", false, "guards", List.of(guards));
+    var second =
+        with(s.peers().getFirst(), "rttMicros", 210, "view", Optional.of(links(v, v.links())));
+    return with(s, "peers", List.of(second, s.peers().getLast()));
   }
 
-  private static SiteView links(SiteView v, List<SiteView.PoolView> pools, List<LinkView> links) {
-    return new SiteView(
-        v.site(),
-        v.incarnation(),
-        v.sequence(),
-        v.witness(),
-        v.version(),
-        v.configHash(),
-        v.reach(),
-        v.checkpoints(),
-        pools,
-        links,
-        List.of(),
-        Optional.of(new SiteView.Replica("site1", 1250, 100)),
-        Optional.of(new JournalHead(12, FakeControl.HASH)),
-        "",
-        false);
-  }
-
-  private static NodeSnapshot second(NodeSnapshot s, SiteView view) {
-    NodeSnapshot.Peer p = s.peers().getFirst();
-    return peers(
-        s,
-        List.of(
-            new NodeSnapshot.Peer(
-                p.site(), p.witness(), p.connected(), p.heardAt(), 210, Optional.of(view)),
-            s.peers().getLast()));
-  }
-
-  private static NodeSnapshot peers(NodeSnapshot s, List<NodeSnapshot.Peer> peers) {
-    return new NodeSnapshot(
-        s.takenAt(),
-        s.local(),
-        peers,
-        s.services(),
-        s.ledger(),
-        s.ledgerFreshAt(),
-        s.insecure(),
-        s.lastEventSequence());
+  private static SiteView links(SiteView v, List<LinkView> links) {
+    var replica = Optional.of(new SiteView.Replica("site1", 1250, 100));
+    var journal = Optional.of(new JournalHead(12, FakeControl.HASH));
+    return with(v, "links", links, "replica", replica, "journal", journal);
   }
 
   private static SiteView secondView(NodeSnapshot s) {
@@ -168,8 +69,7 @@ public final class OperatorQuestionsTest {
 
   @Test
   void everyGuardIsPrintedWithItsRemedyAndTheAgeOfTheView() throws Exception {
-    control.snapshot =
-        second(control.snapshot, with(secondView(control.snapshot), false, HELD, DOWN));
+    control.snapshot = guarded(control.snapshot, HELD, DOWN);
     Result result = mpp("why-not", SERVICE, "site2");
     assertEquals(1, result.exit());
     assertTrue(
@@ -203,7 +103,7 @@ public final class OperatorQuestionsTest {
                     Snapshots.P1, NodeType.PRIMARY, 0, Status.OK_WARN, State.ACTIVE, warning)),
             true);
     Guard behind = new Guard(Guard.Kind.NOT_IN_SYNC, "writes may be missing", "let it catch up");
-    control.snapshot = second(s, with(secondView(s), false, HELD, behind));
+    control.snapshot = guarded(s, HELD, behind);
     String out = flat(mpp("why-not", SERVICE, "site2").out());
     assertFalse(out.contains("let it catch up"), out);
     assertTrue(out.contains("at ACTIVE 10.1.0.1:3306: 1 replica too many acknowledges"), out);
@@ -230,7 +130,7 @@ public final class OperatorQuestionsTest {
     assertTrue(flat(witness.out()).contains("SILENT site1 has never heard site3"), witness.out());
     assertTrue(witness.out().contains("NO_POOL  site3 is a witness"), witness.out());
     control.snapshot = Snapshots.silent(control.snapshot);
-    control.snapshot = second(control.snapshot, with(secondView(control.snapshot), false, HELD));
+    control.snapshot = guarded(control.snapshot, HELD);
     Result silent = mpp("why-not", SERVICE, "site2");
     assertTrue(silent.out().contains("SILENT  site1 has not heard site2 for 13.0 s"), silent.out());
     assertTrue(silent.out().contains("(said 13 s ago)"), silent.out());
@@ -244,7 +144,7 @@ public final class OperatorQuestionsTest {
     for (Result own : List.of(mpp("why-not"), mpp("why-not", SERVICE))) {
       assertTrue(own.out().contains("site1 for " + SERVICE + ": it is ACTIVE"), own.out());
     }
-    servers.removeFirst().close();
+    bench.close();
     assertEquals(3, mpp("why-not", SERVICE, "site1").exit());
   }
 
@@ -310,7 +210,7 @@ public final class OperatorQuestionsTest {
               : name.equals("site2")
                   ? secondView(s)
                   : Snapshots.site(name, List.of(), Status.OK, false, "");
-      views.put(name, links(base, base.pools(), links));
+      views.put(name, links(base, links));
     }
     List<NodeSnapshot.Peer> peers =
         names.stream()
@@ -325,15 +225,7 @@ public final class OperatorQuestionsTest {
                         1_234,
                         Optional.ofNullable(views.get(n))))
             .toList();
-    return new NodeSnapshot(
-        s.takenAt(),
-        java.util.Objects.requireNonNull(views.get("site1")),
-        peers,
-        s.services(),
-        s.ledger(),
-        s.ledgerFreshAt(),
-        s.insecure(),
-        s.lastEventSequence());
+    return with(s, "local", views.get("site1"), "peers", peers);
   }
 
   // ---- who hears whom -----------------------------------------------------------------------
@@ -375,8 +267,7 @@ public final class OperatorQuestionsTest {
     assertEquals(2, mpp("journal", "--since", "2007-11-20", "-n", "2").out().lines().count());
     assertEquals(0, mpp("journal", "--service", "other.test").out().lines().count());
     assertEquals(20, mpp("journal").out().lines().count());
-    assertTrue(
-        mpp("journal", "--after", "2499").out().contains("#2500 fence".replace("fence", "pool")));
+    assertTrue(mpp("journal", "--after", "2499").out().contains("#2500 pool"));
     assertTrue(
         mpp("journal", "--json", "-n", "1").out().contains("\"hash\":\"" + FakeControl.HASH));
     Result wrong = mpp("journal", "--since", "yesterday");
@@ -387,38 +278,30 @@ public final class OperatorQuestionsTest {
 
   @Test
   void aFollowerSurvivesTheNodeWithoutGapsOrDuplicates() throws Exception {
-    for (int i = 1; i <= 30; i++) {
-      control.log("pool", "entry " + i, "");
-    }
+    control.log("pool", 1, 30);
     StringWriter out = new StringWriter();
-    Thread follower =
-        Thread.ofPlatform().daemon().start(() -> mpp(out, "journal", "-f", "-n", "5"));
+    Thread follower = Thread.ofPlatform().daemon().start(() -> follow(out, "-n 5"));
     await(out, 5);
-    for (int i = 31; i <= 1_000; i++) {
-      control.log("pool", "entry " + i, "");
-    }
+    control.log("pool", 31, 1_000);
     await(out, 975);
-    servers.removeFirst().close();
-    for (int i = 1_001; i <= 1_700; i++) {
-      control.log("pool", "entry " + i, "");
+
+    bench.close();
+    control.log("pool", 1_001, 1_700);
+    try (OperatorBench again = new OperatorBench(control, bench.port())) {
+      assertEquals(bench.port(), again.port());
+      await(out, 1_675);
+      control.log("pool", "entry 1701", "");
+      await(out, 1_676);
+      assertEquals(
+          IntStream.rangeClosed(26, 1_701).mapToObj(Integer::toString).toList(),
+          out.toString().lines().map(l -> l.replaceAll(".*#(\\d+) pool.*", "$1")).toList());
+      follower.interrupt();
+      follower.join(TimeUnit.SECONDS.toMillis(10));
     }
-    int again = serve(control, port);
-    assertEquals(port, again);
-    await(out, 1_675);
-    control.log("pool", "entry 1701", "");
-    await(out, 1_676);
-    List<Integer> sequences =
-        out.toString()
-            .lines()
-            .map(l -> Integer.parseInt(l.replaceAll(".*#(\\d+) pool.*", "$1")))
-            .toList();
-    List<Integer> expected = new ArrayList<>();
-    for (int i = 26; i <= 1_701; i++) {
-      expected.add(i);
-    }
-    assertEquals(expected, sequences);
-    follower.interrupt();
-    follower.join(TimeUnit.SECONDS.toMillis(10));
+  }
+
+  private void follow(StringWriter out, String options) {
+    bench.shell().run(out, new StringWriter(), "journal -f " + options);
   }
 
   private static void await(StringWriter out, long lines) throws InterruptedException {
@@ -432,18 +315,13 @@ public final class OperatorQuestionsTest {
   @Test
   void aFollowerOfOneKindIsNotHeldUpByTheOthers() throws Exception {
     StringWriter out = new StringWriter();
-    Thread following = Thread.ofVirtual().start(() -> mpp(out, "journal", "-f", "--kind", "fence"));
-    long limit = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (control.watchers.isEmpty() && System.nanoTime() < limit) {
-      Thread.sleep(5);
-    }
-    for (int i = 0; i < 700; i++) {
-      control.log("pool", "not this one", "");
-    }
+    Thread following = Thread.ofVirtual().start(() -> follow(out, "--kind fence"));
+    control.awaitWatcher();
+    control.log("pool", 1, 700);
     control.log("fence", "this one", "");
     await(out, 1);
     assertTrue(out.toString().contains("#701 fence"), out.toString());
-    servers.removeFirst().close();
+    bench.close();
     assertTrue(following.isAlive(), "it goes on asking");
     following.interrupt();
     assertTrue(following.join(java.time.Duration.ofSeconds(30)), "it ends when it is told to");

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.grpc.Grpc;
-import io.grpc.InsecureServerCredentials;
+import dev.mpp.Programs;
+import dev.mpp.cli.OperatorBench.Result;
 import io.grpc.Server;
 import java.io.File;
 import java.io.IOException;
@@ -22,12 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code mpp status} as the launcher starts it. */
 final class QuickStatusTest {
-  private static final String OPTIONS =
-      Path.of("..", "deploy", "dist", "java-options.sh").toAbsolutePath().toString();
 
   @TempDir private Path folder;
-
-  private record Result(int exit, String out, String err) {}
 
   @Test
   void onlyTheBareCommandIsQuick() throws Exception {
@@ -49,7 +45,11 @@ final class QuickStatusTest {
     all.put("XDG_CONFIG_HOME", folder.toString());
     Result chosen =
         run(
-            List.of("bash", "-c", "source \"$0\"; java_options " + words + "; echo $main", OPTIONS),
+            List.of(
+                "bash",
+                "-c",
+                "source \"$0\"; java_options " + words + "; echo $main",
+                Programs.JAVA_OPTIONS),
             all);
     assertEquals("", chosen.err());
     return chosen.out().strip();
@@ -58,11 +58,7 @@ final class QuickStatusTest {
   /** The answer has every field there is, so that everything is printed that can be. */
   @Test
   void theJarsThatTheLauncherGivesItAreEnough() throws Exception {
-    Server node =
-        Grpc.newServerBuilderForPort(0, InsecureServerCredentials.create())
-            .addService(new HostileNode())
-            .build()
-            .start();
+    Server node = HostileNode.start();
     try {
       Result result = status("127.0.0.1:" + node.getPort(), Map.of());
       // Without an archive of classes a busy machine may need longer than a node is waited for.
@@ -97,7 +93,7 @@ final class QuickStatusTest {
     environment.putAll(Map.of("CLASSPATH", classPath(), "MPP_NODE", node));
     List<String> java =
         List.of(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            Programs.JAVA,
             "-XX:TieredStopAtLevel=1",
             "-Xlog:class+load:file=" + folder.resolve("loaded"),
             "dev.mpp.cli.QuickStatus");
@@ -113,7 +109,7 @@ final class QuickStatusTest {
                 "bash",
                 "-c",
                 "source \"$0\"; java_options status; class_path \"$@\"; echo \"$CLASSPATH\"",
-                OPTIONS));
+                Programs.JAVA_OPTIONS));
     choose.addAll(List.of(all));
     Result chosen = run(choose, Map.of());
     assertEquals("", chosen.err());

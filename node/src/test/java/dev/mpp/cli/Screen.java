@@ -31,8 +31,7 @@ public final class Screen {
     return terminal(out, err, false, input);
   }
 
-  private static Terminal terminal(
-      StringWriter out, StringWriter err, boolean colour, String input) {
+  static Terminal terminal(StringWriter out, StringWriter err, boolean colour, String input) {
     return new Terminal(
         new BufferedReader(new StringReader(input)),
         new PrintWriter(out, true),

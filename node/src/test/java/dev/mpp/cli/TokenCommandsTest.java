@@ -1,5 +1,6 @@
 package dev.mpp.cli;
 
+import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -8,10 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.access.Role;
 import dev.mpp.access.Token;
 import dev.mpp.access.TokenFile;
-import dev.mpp.node.Main;
+import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.node.config.ConfigFixtures;
 import java.io.IOException;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -28,28 +28,20 @@ import org.junit.jupiter.api.io.TempDir;
 final class TokenCommandsTest {
   @TempDir private Path dir;
 
-  private record Result(int exit, String out, String err) {}
-
-  private Result mpp(String... words) {
-    List<String> all = new ArrayList<>(List.of("token"));
-    all.addAll(List.of(words));
-    all.addAll(List.of("--config", dir.resolve("mpp.yml").toString()));
-    StringWriter out = new StringWriter();
-    StringWriter err = new StringWriter();
-    int exit = Main.commandLine(Screen.of(out, err)).execute(all.toArray(String[]::new));
-    return new Result(exit, out.toString(), err.toString());
+  private Result token(String line) {
+    return mpp("token " + line + " --config %s", dir.resolve("mpp.yml"));
   }
 
   @Test
   void aTokenIsShownOnceAndItsHashIsKept() throws Exception {
     Path config = ConfigFixtures.write(dir, ConfigFixtures.resource("minimal.yml"));
     Files.setPosixFilePermissions(config, PosixFilePermissions.fromString("rw-rw----"));
-    Result added = mpp("add", "alice", "--role", "operator");
+    Result added = token("add alice --role operator");
     assertEquals(0, added.exit(), added.err());
     String secret = added.out().strip();
     assertTrue(secret.matches("mpp_[A-Za-z0-9_-]{43}"), "nothing else, for scripts");
     assertFalse(added.err().contains(secret), added.err());
-    assertEquals(0, mpp("add", "grafana", "--role", "viewer", "--days", "2").exit());
+    assertEquals(0, token("add grafana --role viewer --days 2").exit());
 
     Path file = dir.resolve("tokens");
     assertEquals("rw-r-----", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
@@ -58,20 +50,21 @@ final class TokenCommandsTest {
     assertEquals(Token.hash(secret), kept.hash());
     assertEquals(Role.OPERATOR, kept.role());
 
-    Result again = mpp("add", "alice", "--role", "admin");
+    Result again = token("add alice --role admin");
     assertEquals(1, again.exit());
     assertTrue(again.err().contains("first mpp token remove alice"), again.err());
-    assertEquals(2, mpp("add", "bob", "--role", "root").exit());
-    assertEquals(2, mpp("add", "bob the builder", "--role", "viewer").exit());
-    Result list = mpp("list");
+    assertEquals(2, token("add bob --role root").exit());
+    assertEquals(
+        2, mpp("token add %s --role viewer --config %s", "bob the builder", config).exit());
+    Result list = token("list");
     assertTrue(
         list.out().matches("(?s)NAME .*alice +operator +never\ngrafana +viewer +2.*Z\n"),
         list.out());
-    assertEquals(0, mpp("remove", "alice").exit());
-    assertEquals(1, mpp("remove", "alice").exit());
+    assertEquals(0, token("remove alice").exit());
+    assertEquals(1, token("remove alice").exit());
 
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-rw-r--"));
-    Result exposed = mpp("list");
+    Result exposed = token("list");
     assertEquals(1, exposed.exit());
     assertTrue(exposed.err().contains("chmod go-w"), exposed.err());
   }

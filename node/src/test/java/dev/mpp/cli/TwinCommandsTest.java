@@ -1,44 +1,31 @@
 package dev.mpp.cli;
 
+import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.Snapshots;
-import dev.mpp.node.snapshot.NodeSnapshot;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** What an operator sees of twins and says to them, against a real server on loopback. */
-final class TwinCommandsTest {
-  private OperatorBench bench;
-  private FakeControl control;
+final class TwinCommandsTest extends AtBench {
 
   @BeforeEach
   void start() throws Exception {
-    bench = new OperatorBench();
-    control = bench.control;
     control.snapshot = Snapshots.twin(true, true);
-  }
-
-  @AfterEach
-  void stop() {
-    bench.close();
-  }
-
-  private OperatorBench.Result mpp(String... args) {
-    return bench.mpp(args);
   }
 
   @Test
   void statusSaysWhichInstanceThisIsAndWhoActs() {
-    OperatorBench.Result passive = mpp("status", "--all");
+    Result passive = mpp("status", "--all");
     assertTrue(passive.out().contains("\nMPP 0.1.0 at site1 instance b, "), passive.out());
     assertTrue(passive.out().contains("\nTWIN " + Snapshots.TWIN + "\n"), passive.out());
     assertTrue(
@@ -65,19 +52,18 @@ final class TwinCommandsTest {
 
   @Test
   void aHandoverGoesThroughAsWritten() {
-    OperatorBench.Result wrong = mpp("twin", "handover", "b");
+    Result wrong = mpp("twin", "handover", "b");
     assertEquals(2, wrong.exit(), wrong.out());
     assertEquals(List.of(), control.orders);
 
     control.answer = FakeControl.done("b takes over from a");
-    OperatorBench.Result done =
-        mpp("twin", "handover", "--user", "ann", "--reason", "kernel\nof lvs1");
-    assertEquals(new OperatorBench.Result(0, "OK: b takes over from a\n", ""), done);
+    Result done = mpp("twin", "handover", "--user", "ann", "--reason", "kernel\nof lvs1");
+    assertEquals(new Result(0, "OK: b takes over from a\n", ""), done);
     assertEquals(
         List.<SiteEvent>of(new SiteEvent.OperatorTwin("ann", "kernel of lvs1")), control.orders);
 
     control.answer = FakeControl.refused("b is passive: ask a, which acts", "");
-    OperatorBench.Result refused = mpp("twin", "handover", "--user", "ann", "--reason", "x");
+    Result refused = mpp("twin", "handover", "--user", "ann", "--reason", "x");
     assertEquals(1, refused.exit(), refused.out());
     assertTrue((refused.out() + refused.err()).contains("ask a, which acts"), refused.toString());
   }
@@ -90,8 +76,7 @@ final class TwinCommandsTest {
 
   @Test
   void aSiteWithOneInstanceSaysNothingOfTwins() {
-    NodeSnapshot one = Snapshots.standard();
-    control.snapshot = one;
+    control.snapshot = Snapshots.standard();
     assertFalse(mpp("status", "--all").out().contains("TWIN"));
   }
 }

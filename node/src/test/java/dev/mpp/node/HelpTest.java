@@ -1,14 +1,14 @@
 package dev.mpp.node;
 
+import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.cli.Screen;
+import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.cli.terminal.Terminal;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
-import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,16 +19,6 @@ import picocli.CommandLine;
 /** The help of {@code mpp}, and {@code mpp simulate pool} from what a stranger reads there. */
 class HelpTest {
   @TempDir Path dir;
-
-  private record Result(int exit, String out, String err) {}
-
-  private static Result mpp(String... args) {
-    StringWriter out = new StringWriter();
-    StringWriter err = new StringWriter();
-    Terminal terminal = Screen.of(out, err);
-    int exit = Main.commandLine(terminal).execute(args);
-    return new Result(exit, out.toString(), err.toString());
-  }
 
   @Test
   void theExampleInTheHelpPrintsWhatTheHelpSays() throws Exception {

@@ -5,10 +5,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 
 /** A deployment's certificates in a temporary directory, as {@code mpp certs} makes them. */
 public final class Certificates {
@@ -60,6 +64,14 @@ public final class Certificates {
 
   public SiteTls openedOperator(String name) {
     return open(operator(name), Identity.operator(deployment(), name));
+  }
+
+  /** Believes the sites of this deployment, and shows these keys, or none. */
+  public SSLContext trustingClient(KeyManager... keys) throws GeneralSecurityException {
+    SSLContext context = SSLContext.getInstance("TLSv1.3");
+    TrustManager trust = opened("site2").trust(PeerRule.anySite(deployment()));
+    context.init(keys, new TrustManager[] {trust}, null);
+    return context;
   }
 
   public static SiteTls open(TlsFiles files, Identity identity) {

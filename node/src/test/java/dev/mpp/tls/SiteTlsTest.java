@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -105,11 +106,7 @@ final class SiteTlsTest {
   @Test
   void aForeignCertificateIsNamedInTheRefusal() throws Exception {
     var other = new Certificates(dir.resolve("other"), DEPLOYMENT);
-    SSLContext stranger = SSLContext.getInstance("TLSv1.3");
-    stranger.init(
-        new javax.net.ssl.KeyManager[] {other.opened("site2").keys()},
-        new javax.net.ssl.TrustManager[] {ca.opened("site2").trust(SITES)},
-        null);
+    SSLContext stranger = ca.trustingClient(other.opened("site2").keys());
     Met met = meet(ca.opened("site1"), SITES, stranger);
     assertTrue(met.byServer().isEmpty());
     assertTrue(met.refusal().contains("site site2 of " + DEPLOYMENT), met.refusal());
@@ -173,9 +170,7 @@ final class SiteTlsTest {
 
   @Test
   void nobodyIsRefused() throws Exception {
-    SSLContext nobody = SSLContext.getInstance("TLSv1.3");
-    nobody.init(null, new javax.net.ssl.TrustManager[] {ca.opened("site2").trust(SITES)}, null);
-    Met met = meet(ca.opened("site1"), SITES, nobody);
+    Met met = meet(ca.opened("site1"), SITES, ca.trustingClient());
     assertTrue(met.byServer().isEmpty());
   }
 
@@ -242,15 +237,7 @@ final class SiteTlsTest {
     return new TlsFiles(own.certificate(), own.key(), authority.authority());
   }
 
-  private interface Condition {
-    boolean holds();
-  }
-
-  private static void await(Condition condition) throws InterruptedException {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(15);
-    while (!condition.holds()) {
-      assertTrue(System.nanoTime() - end < 0, "did not happen within 15 s");
-      Thread.sleep(50);
-    }
+  private static void await(Callable<Boolean> condition) throws Exception {
+    Eventually.within(Duration.ofSeconds(15), "the files are read anew", condition);
   }
 }

@@ -1,5 +1,9 @@
 package dev.mpp.tls;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.mpp.node.mysql.Eventually;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
@@ -18,5 +22,17 @@ public final class Turned implements Rejections {
 
   public boolean says(String text) {
     return all.stream().anyMatch(line -> line.contains(text));
+  }
+
+  public void await(String text) throws Exception {
+    try {
+      Eventually.within(Duration.ofSeconds(40), "a rejection", () -> says(text));
+    } catch (AssertionError late) {
+      throw new AssertionError(text + " is not in " + all, late);
+    }
+  }
+
+  public void assertNobody() {
+    assertEquals(List.of(), all());
   }
 }

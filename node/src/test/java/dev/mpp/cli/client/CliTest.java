@@ -1,5 +1,7 @@
 package dev.mpp.cli.client;
 
+import static dev.mpp.Texts.assertLacks;
+import static dev.mpp.cli.Shell.mpp;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -7,8 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.mpp.cli.AtBench;
+import dev.mpp.cli.OperatorBench;
+import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.cli.Recorded;
 import dev.mpp.cli.Screen;
+import dev.mpp.cli.Shell;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
@@ -16,73 +22,28 @@ import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.node.FreePorts;
 import dev.mpp.node.api.FakeControl;
-import dev.mpp.node.api.OperatorServer;
 import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.snapshot.NodeSnapshot;
-import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.proto.v1.StatusReply;
 import dev.mpp.proto.v1.StatusRequest;
-import dev.mpp.tls.PeerRule;
 import java.io.StringWriter;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
 /** The commands against a real server on loopback. */
-final class CliTest {
+final class CliTest extends AtBench {
   private static final NodeAddress S9 = new NodeAddress("10.9.0.9", 3306);
   private static final NodeSnapshot LAPSED =
       Snapshots.lease(Snapshots.standard(), Snapshots.NOW - 1_000_000_000L);
-
-  private final FakeControl control = new FakeControl();
-  private OperatorServer server;
-
-  private record Result(int exit, String out, String err) {}
-
-  @BeforeEach
-  void start() throws Exception {
-    server =
-        new OperatorServer(
-            GrpcTransport.plaintext()
-                .server(
-                    new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                    "operator",
-                    PeerRule.anyOperator("test")),
-            control,
-            () -> Snapshots.NOW,
-            () -> Snapshots.WALL);
-    server.start();
-  }
-
-  @AfterEach
-  void stop() {
-    server.close();
-  }
-
-  private static Result plain(boolean colour, String... args) {
-    StringWriter out = new StringWriter();
-    StringWriter err = new StringWriter();
-    int exit = Screen.run(Screen.of(out, err, colour), args);
-    return new Result(exit, out.toString(), err.toString());
-  }
-
-  private Result mpp(String... args) {
-    List<String> all = new ArrayList<>(List.of("--node", "127.0.0.1:" + server.port()));
-    all.addAll(List.of(args));
-    return plain(false, all.toArray(String[]::new));
-  }
 
   @Test
   void wideLinesAreNotCut() {
@@ -96,12 +57,10 @@ final class CliTest {
 
   @Test
   void colourOnlyWhereItIsWanted() {
-    for (String[] status : new String[][] {{"status"}, {"status", "--all"}}) {
+    for (String status : List.of("status", "status --all")) {
       String plain = mpp(status).out();
-      assertFalse(plain.contains("\u001b"));
-      List<String> args = new ArrayList<>(List.of(status));
-      args.addAll(List.of("--node", "127.0.0.1:" + server.port()));
-      String painted = plain(true, args.toArray(String[]::new)).out();
+      assertLacks(plain, "\u001b");
+      String painted = Shell.of().inColour().run(status + " --node %s", bench.address()).out();
       assertTrue(painted.contains("\u001b[32mACTIVE"), painted);
       assertEquals(plain, painted.replaceAll("\u001b\\[\\d+m", "").replaceAll(" +\n", "\n"));
     }
@@ -172,18 +131,15 @@ final class CliTest {
   }
 
   /** On a thread of its own: the common pool may be one thread, and taken. */
-  private CompletableFuture<Result> aside(String... arguments) {
-    return CompletableFuture.supplyAsync(() -> mpp(arguments), r -> Thread.ofVirtual().start(r));
+  private CompletableFuture<Result> aside(String line, Object... values) {
+    return CompletableFuture.supplyAsync(() -> mpp(line, values), r -> Thread.ofVirtual().start(r));
   }
 
   @Test
   void watch() throws Exception {
     control.log("failover", "site1 takes over", "");
     CompletableFuture<Result> watching = aside("watch", "--after", "0", "-n", "3");
-    long limit = System.nanoTime() + 10_000_000_000L;
-    while (control.watchers.isEmpty() && System.nanoTime() < limit) {
-      Thread.sleep(5);
-    }
+    control.awaitWatcher();
     control.log("recover", "10.1.0.2:3306 reset", "ann");
     Result result = watching.get(10, TimeUnit.SECONDS);
     assertEquals(0, result.exit());
@@ -199,9 +155,7 @@ final class CliTest {
 
   @Test
   void journal() {
-    for (int i = 1; i <= 12; i++) {
-      control.log("test", "entry " + i, "");
-    }
+    control.log("test", 1, 12);
     Result result = mpp("journal", "-n", "2");
     assertEquals(
         """
@@ -214,15 +168,15 @@ final class CliTest {
   @Test
   void nodesAreTriedInTurn() {
     String dead = "127.0.0.1:1";
-    String alive = "127.0.0.1:" + server.port();
-    assertEquals(0, plain(false, "list", "--node", dead + "," + alive).exit());
+    String alive = bench.address();
+    assertEquals(0, Shell.mpp("list", "--node", dead + "," + alive).exit());
     assertEquals(
         new Result(
             3, "", "mpp: cannot reach 127.0.0.1:1 (connection refused) (set --node or MPP_NODE)\n"),
-        plain(false, "--node", dead, "status"));
+        Shell.mpp("--node", dead, "status"));
     assertEquals(
         "mpp: 127.0.0.1:1 (connection refused); " + alive + " answers instead\n",
-        plain(false, "status", "--node", dead + "," + alive).err());
+        Shell.mpp("status", "--node", dead + "," + alive).err());
   }
 
   /** A line of somebody else would scroll what is drawn. */
@@ -230,7 +184,7 @@ final class CliTest {
   void aScreenThatIsDrawnHearsOfNoNodeThatIsPassedOver() {
     StringWriter err = new StringWriter();
     Cli cli = new Cli(Screen.of(new StringWriter(), err));
-    new CommandLine(cli).parseArgs("--node", "127.0.0.1:1,127.0.0.1:" + server.port());
+    new CommandLine(cli).parseArgs("--node", "127.0.0.1:1," + bench.address());
     StatusReply status =
         cli.quietNodes().ask(stub -> stub.status(StatusRequest.getDefaultInstance()));
     assertEquals("site1", status.getLocal().getSite());
@@ -241,9 +195,9 @@ final class CliTest {
   void aFrozenNodeCostsNothingAmongSeveralAndTheTimeOutAlone() throws Exception {
     try (ServerSocket frozen = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
       String hangs = "127.0.0.1:" + frozen.getLocalPort();
-      String alive = "127.0.0.1:" + server.port();
+      String alive = bench.address();
       long begin = System.nanoTime();
-      Result result = plain(false, "list", "--node", hangs + "," + alive);
+      Result result = Shell.mpp("list", "--node", hangs + "," + alive);
       assertTrue(System.nanoTime() - begin < 3_500_000_000L);
       assertEquals(
           new Result(
@@ -257,7 +211,7 @@ final class CliTest {
                   + Cli.INSECURE
                   + "\n"),
           result);
-      Result alone = plain(false, "status", "--timeout", "1", "--node", hangs);
+      Result alone = Shell.mpp("status", "--timeout", "1", "--node", hangs);
       assertEquals(3, alone.exit());
       assertTrue(alone.err().contains(hangs + " (no answer within 1 s) (set"), alone.err());
     }
@@ -266,30 +220,19 @@ final class CliTest {
   @Test
   void aWatcherWhomNobodyAnswersAtFirstTriesAgain() throws Exception {
     int port = FreePorts.next();
-    StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
-    String[] watch = {"watch", "--after", "0", "-n", "1", "--node", "127.0.0.1:" + port};
-    CompletableFuture<Integer> watching =
+    String watch = "watch --after 0 -n 1 --node 127.0.0.1:" + port;
+    CompletableFuture<Result> watching =
         CompletableFuture.supplyAsync(
-            () -> Screen.run(Screen.of(out, err, false), watch), r -> Thread.ofVirtual().start(r));
+            () -> Shell.of().run(new StringWriter(), err, watch), Thread::startVirtualThread);
     Eventually.within(
         Duration.ofSeconds(20),
         "it says that it tries again",
         () -> err.toString().contains("cannot reach 127.0.0.1:" + port));
     assertTrue(err.toString().contains("; trying again until Ctrl-C\n"), err.toString());
     control.log("failover", "site1 takes over", "");
-    try (OperatorServer late =
-        new OperatorServer(
-            GrpcTransport.plaintext()
-                .server(
-                    new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
-                    "operator",
-                    PeerRule.anyOperator("test")),
-            control,
-            () -> Snapshots.NOW,
-            () -> Snapshots.WALL)) {
-      late.start();
-      assertEquals(0, watching.get(20, TimeUnit.SECONDS));
+    try (var _ = new OperatorBench(control, port)) {
+      watching.get(20, TimeUnit.SECONDS).exits(0);
     }
   }
 
@@ -299,23 +242,13 @@ final class CliTest {
     other.snapshot =
         Snapshots.snapshot(
             List.of(Snapshots.node(S9, NodeType.PRIMARY, 0, Status.OK, State.STANDBY, "")), false);
-    try (OperatorServer second =
-        new OperatorServer(
-            GrpcTransport.plaintext()
-                .server(
-                    new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                    "operator",
-                    PeerRule.anyOperator("test")),
-            other,
-            () -> Snapshots.NOW,
-            () -> Snapshots.WALL)) {
-      second.start();
-      String both = "127.0.0.1:" + server.port() + ",127.0.0.1:" + second.port();
-      Result done = plain(false, "--node", both, "recover", "10.9.0.9:3306");
+    try (OperatorBench second = new OperatorBench(other, 0)) {
+      String both = bench.address() + "," + second.address();
+      Result done = Shell.mpp("--node", both, "recover", "10.9.0.9:3306");
       assertEquals(0, done.exit(), done.err());
       assertEquals(1, other.orders.size());
       assertEquals(List.of(), control.orders);
-      Result nobody = plain(false, "--node", both + ",127.0.0.1:1", "recover", "10.8.0.8:3306");
+      Result nobody = Shell.mpp("--node", both + ",127.0.0.1:1", "recover", "10.8.0.8:3306");
       assertEquals(
           new Result(
               1,
@@ -331,23 +264,13 @@ final class CliTest {
   void anOrderWhoseAnswerIsLostIsNotGivenToTheNextNode() throws Exception {
     FakeControl other = new FakeControl();
     control.answer = new CompletableFuture<>();
-    try (OperatorServer second =
-        new OperatorServer(
-            GrpcTransport.plaintext()
-                .server(
-                    new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                    "operator",
-                    PeerRule.anyOperator("test")),
-            other,
-            () -> Snapshots.NOW,
-            () -> Snapshots.WALL)) {
-      second.start();
-      String first = "127.0.0.1:" + server.port();
+    try (OperatorBench second = new OperatorBench(other, 0)) {
+      String first = bench.address();
       CompletableFuture<Result> order =
-          aside("--node", "127.0.0.1:" + second.port(), "recover", "10.1.0.2:3306");
+          aside("--node", second.address(), "recover", "10.1.0.2:3306");
       Eventually.within(
           Duration.ofSeconds(20), "it has the order", () -> !control.orders.isEmpty());
-      server.close();
+      bench.close();
       Result lost = order.get(20, TimeUnit.SECONDS);
       assertEquals(3, lost.exit());
       assertTrue(lost.err().contains(first + " got the order and did not answer"), lost.err());
@@ -369,13 +292,13 @@ final class CliTest {
                   // The test is over.
                 }
               });
-      Result result = plain(false, "--node", "127.0.0.1:" + mysql.getLocalPort(), "status");
+      Result result = Shell.mpp("--node", "127.0.0.1:" + mysql.getLocalPort(), "status");
       assertEquals(3, result.exit());
       assertTrue(result.err().contains("(not an MPP node, or an older one)"), result.err());
       assertEquals(1, result.err().lines().count());
       greeter.interrupt();
     }
-    Result unknown = plain(false, "--node", "no-such-host.invalid", "status");
+    Result unknown = Shell.mpp("--node", "no-such-host.invalid", "status");
     assertEquals(3, unknown.exit());
     assertTrue(unknown.err().contains("no-such-host.invalid:7402 (unknown host)"), unknown.err());
   }
@@ -391,7 +314,7 @@ final class CliTest {
         screen);
     assertFalse(screen.contains("serving"), screen);
     assertFalse(screen.contains("SERVES"), screen);
-    String painted = plain(true, "status", "--all", "--node", "127.0.0.1:" + server.port()).out();
+    String painted = bench.shell().inColour().run("status --all").out();
     assertTrue(painted.contains("\u001b[31mNOBODY ACTIVE (last: site1)"), painted);
     var root = new ObjectMapper().readTree(mpp("status", "--json").out());
     assertEquals("", root.at("/services/0/active").asText());
@@ -419,10 +342,7 @@ final class CliTest {
   @Test
   void aFollowerIsToldOfTheLapse() throws Exception {
     CompletableFuture<Result> watching = aside("watch", "-n", "2");
-    long limit = System.nanoTime() + 10_000_000_000L;
-    while (control.watchers.isEmpty() && System.nanoTime() < limit) {
-      Thread.sleep(5);
-    }
+    control.awaitWatcher();
     control.publish(Snapshots.standard());
     control.publish(LAPSED);
     assertTrue(
@@ -439,7 +359,7 @@ final class CliTest {
     assertTrue(screen.replaceAll(" +", " ").contains("10.2.0.1:3306 ACTIVE? OK"), screen);
     assertTrue(screen.contains("13 s old: [skipped 2 polls] it was so"), screen);
     assertEquals(1, screen.split(" ACTIVE  ", -1).length - 1, screen);
-    String painted = plain(true, "status", "--all", "--node", "127.0.0.1:" + server.port()).out();
+    String painted = bench.shell().inColour().run("status --all").out();
     assertFalse(painted.contains("\u001b[32mACTIVE?"), painted);
     assertTrue(mpp("status").out().contains(" was ACTIVE "));
     String list = mpp("list").out();
@@ -453,11 +373,7 @@ final class CliTest {
   @Test
   void lostRedundancyIsSaid() {
     control.snapshot = Snapshots.alone(Snapshots.standard());
-    assertTrue(
-        mpp("status")
-            .out()
-            .replaceAll("\\s+", " ")
-            .contains("; only site1 has every confirmed write"));
+    mpp("status").flat().says("; only site1 has every confirmed write");
   }
 
   @Test
@@ -482,7 +398,7 @@ final class CliTest {
         new Result(2, "", "mpp: --timeout 0 is less than 1\n"), mpp("--timeout", "0", "status"));
     assertEquals(2, mpp("journal", "-n", "0").exit());
     assertEquals(2, mpp("watch", "-n", "-1").exit());
-    assertTrue(plain(false, "--version").out().startsWith("MPP "));
+    assertTrue(Shell.mpp("--version").out().startsWith("MPP "));
   }
 
   @Test
@@ -492,22 +408,22 @@ final class CliTest {
             2,
             "",
             "mpp status: Unknown option: '--jsn' (did you mean --json?); see mpp status --help\n"),
-        plain(false, "status", "--jsn"));
-    assertEquals(2, plain(false).exit());
-    assertEquals(2, plain(false, "recover").exit());
+        Shell.mpp("status", "--jsn"));
+    assertEquals(2, Shell.mpp("").exit());
+    assertEquals(2, Shell.mpp("recover").exit());
     assertEquals(
         "mpp: --node 2001:db8::1 is not HOST:PORT ([ADDRESS]:PORT for IPv6)\n",
-        plain(false, "--node", "2001:db8::1", "status").err());
+        Shell.mpp("--node", "2001:db8::1", "status").err());
   }
 
   @Test
   void helpIsForStrangers() {
-    Result help = plain(false, "--help");
+    Result help = Shell.mpp("--help");
     assertEquals(0, help.exit());
     for (String word : List.of("status", "list", "watch", "recover", "MPP_NODE", "Exit status")) {
       assertTrue(help.out().contains(word), help.out());
     }
     assertTrue(help.out().lines().allMatch(l -> l.length() <= 100));
-    assertEquals(0, plain(false, "recover", "--help").exit());
+    assertEquals(0, Shell.mpp("recover", "--help").exit());
   }
 }

@@ -5,13 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.OperatorBench;
 import dev.mpp.cli.OperatorBench.Result;
-import dev.mpp.cli.Screen;
-import dev.mpp.node.Main;
-import java.io.StringWriter;
+import dev.mpp.cli.Shell;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,13 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 final class ContextsTest {
   @TempDir private Path dir;
 
-  private Result mpp(Path file, String... args) {
-    StringWriter out = new StringWriter();
-    StringWriter err = new StringWriter();
-    List<String> all = new ArrayList<>(List.of("--contexts", file.toString()));
-    all.addAll(List.of(args));
-    int exit = Main.commandLine(Screen.of(out, err)).execute(all.toArray(String[]::new));
-    return new Result(exit, out.toString(), err.toString());
+  private Result mpp(String line, Object... values) {
+    return Shell.of("--contexts", dir.resolve("contexts.yml").toString()).run(line, values);
   }
 
   @Test
@@ -42,15 +33,15 @@ final class ContextsTest {
                 shop: {nodes: ["127.0.0.1:1", "%s"]}
               """
                   .formatted(bench.address()));
-      assertEquals(3, mpp(file, "list").exit(), "the current one answers to nobody");
-      Result named = mpp(file, "--context", "shop", "list");
+      assertEquals(3, mpp("list").exit(), "the current one answers to nobody");
+      Result named = mpp("--context", "shop", "list");
       assertEquals(0, named.exit(), named.err());
       assertTrue(named.err().contains("; " + bench.address() + " answers instead"), named.err());
-      Result used = mpp(file, "context", "shop");
+      Result used = mpp("context", "shop");
       assertTrue(used.out().contains("shop  *        127.0.0.1:1,"), used.out() + used.err());
-      assertEquals(0, mpp(file, "list").exit());
+      assertEquals(0, mpp("list").exit());
       assertTrue(Files.readString(file).startsWith("# mine\ncurrent: shop\n"));
-      Result none = mpp(file, "--context", "shp", "list");
+      Result none = mpp("--context", "shp", "list");
       assertEquals(2, none.exit());
       assertTrue(none.err().contains("there is no context shp"), none.err());
       assertTrue(none.err().contains("there is gone, shop"), none.err());
@@ -60,13 +51,13 @@ final class ContextsTest {
   @Test
   void aWrongFileSaysWhat() throws Exception {
     Path file = dir.resolve("contexts.yml");
-    assertEquals(0, mpp(file, "context").exit());
+    assertEquals(0, mpp("context").exit());
     Files.writeString(file, "contexts: {shop: {node: [a]}}");
-    Result wrong = mpp(file, "context");
+    Result wrong = mpp("context");
     assertEquals(2, wrong.exit());
     assertTrue(wrong.err().contains("shop: node is unknown; there is nodes, tls"), wrong.err());
     Files.writeString(file, "contexts: {shop: [}");
-    assertEquals(2, mpp(file, "context").exit());
+    assertEquals(2, mpp("context").exit());
   }
 
   @Test

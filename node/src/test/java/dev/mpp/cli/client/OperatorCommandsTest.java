@@ -1,11 +1,14 @@
 package dev.mpp.cli.client;
 
+import static dev.mpp.Records.with;
+import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.cli.OperatorBench;
+import dev.mpp.cli.AtBench;
+import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.cli.Screen;
 import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.core.event.SiteEvent;
@@ -23,40 +26,25 @@ import dev.mpp.proto.v1.OrderAnswer.Outcome;
 import dev.mpp.proto.v1.OrderReply;
 import dev.mpp.proto.v1.Setting;
 import java.io.StringWriter;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The operators' orders and questions, word for word, against a real server on loopback. */
-final class OperatorCommandsTest {
-  private OperatorBench bench;
-  private FakeControl control;
+final class OperatorCommandsTest extends AtBench {
 
   @BeforeEach
   void start() throws Exception {
-    bench = new OperatorBench();
-    control = bench.control;
     control.answer = FakeControl.done("done");
-  }
-
-  @AfterEach
-  void stop() {
-    bench.close();
-  }
-
-  private OperatorBench.Result mpp(String... args) {
-    return bench.mpp(args);
   }
 
   @Test
   void anOverrideGoesThroughAsWritten() {
-    OperatorBench.Result done =
+    Result done =
         mpp(
             "server",
             "set",
@@ -75,7 +63,7 @@ final class OperatorCommandsTest {
             "ann",
             "--reason",
             "disk\nis slow");
-    assertEquals(new OperatorBench.Result(0, "OK: done\n", ""), done);
+    assertEquals(new Result(0, "OK: done\n", ""), done);
     NodeOverride what =
         NodeOverride.parse("state", "FAILED_ONLINE")
             .with(NodeOverride.parse("status", "OK_WARN"))
@@ -108,8 +96,8 @@ final class OperatorCommandsTest {
           node restrat --help | mpp node: there is no command restrat (did you mean restart?); see mpp node --help
           """)
   void helpForACommandThatThereIsNot(String args, String message) {
-    OperatorBench.Result wrong = mpp(args.split(" "));
-    assertEquals(new OperatorBench.Result(2, "", message + "\n"), wrong);
+    Result wrong = mpp(args);
+    assertEquals(new Result(2, "", message + "\n"), wrong);
   }
 
   @ParameterizedTest
@@ -130,9 +118,7 @@ final class OperatorCommandsTest {
           --weight 1 --for 0s --reason x | --for 0s is outside 1s to 30d
           """)
   void wrongInputNamesTheFlagTheValueAndTheRemedy(String args, String message) {
-    List<String> all = new ArrayList<>(List.of("server", "set", "10.1.0.2"));
-    all.addAll(List.of(args.split(" ")));
-    OperatorBench.Result wrong = mpp(all.toArray(String[]::new));
+    Result wrong = mpp("server set 10.1.0.2 " + args);
     assertEquals(2, wrong.exit());
     assertTrue(wrong.err().startsWith("mpp: " + message), wrong.err());
     assertEquals(List.of(), control.orders);
@@ -141,7 +127,7 @@ final class OperatorCommandsTest {
   @Test
   void anotherSitesNodeIsRefusedSayingWhomToAsk() {
     assertEquals(
-        new OperatorBench.Result(
+        new Result(
             1,
             "",
             "mpp: refused: 10.2.0.1:3306 is not a server of site1; it is a server of site2: run this"
@@ -156,10 +142,10 @@ final class OperatorCommandsTest {
 
   @Test
   void theDaemonsCommandStaysWhatItWas() {
-    OperatorBench.Result missing = mpp("node");
+    Result missing = mpp("node");
     assertEquals(2, missing.exit());
     assertTrue(missing.err().contains("Missing required option: '--config=FILE'"), missing.err());
-    OperatorBench.Result none = mpp("node", "--config", "/nonexistent/mpp.yml", "--check");
+    Result none = mpp("node", "--config", "/nonexistent/mpp.yml", "--check");
     assertEquals(2, none.exit());
     String help = mpp("node", "--help").out();
     for (String word : List.of("--bootstrap", "restart", "stop", "SIGTERM")) {
@@ -181,7 +167,7 @@ final class OperatorCommandsTest {
             "is-active",
             "checkpoint",
             "plan timing")) {
-      OperatorBench.Result help = mpp((command + " --help").split(" "));
+      Result help = mpp(command + " --help");
       assertEquals(0, help.exit(), command);
       assertTrue(help.out().contains("Exit status"), help.out());
       assertTrue(help.out().lines().allMatch(l -> l.length() <= 100), help.out());
@@ -195,8 +181,7 @@ final class OperatorCommandsTest {
   private static NodeSnapshot twoServices() {
     NodeSnapshot s = Snapshots.standard();
     NodeSnapshot.Service v = s.services().getFirst();
-    List<NodeSnapshot.Service> both = new ArrayList<>(s.services());
-    both.add(
+    var shop =
         new NodeSnapshot.Service(
             new ServiceName("shop.eraser.com"),
             v.entry(),
@@ -204,16 +189,8 @@ final class OperatorCommandsTest {
             false,
             Long.MIN_VALUE,
             "",
-            List.of()));
-    return new NodeSnapshot(
-        s.takenAt(),
-        s.local(),
-        s.peers(),
-        both,
-        s.ledger(),
-        s.ledgerFreshAt(),
-        s.insecure(),
-        s.lastEventSequence());
+            List.of());
+    return with(s, "services", List.of(v, shop));
   }
 
   @Test
@@ -221,7 +198,7 @@ final class OperatorCommandsTest {
     assertEquals(2, mpp("pause").exit());
     control.snapshot = twoServices();
     assertEquals(
-        new OperatorBench.Result(
+        new Result(
             1,
             "",
             "mpp: refused: there are several services; name one: mysql.eraser.com,"
@@ -233,7 +210,7 @@ final class OperatorCommandsTest {
             .contains("there is no service shop.eraser.org; there is mysql.eraser.com, shop"));
     control.answer = FakeControl.done("mysql.eraser.com is not paused");
     assertEquals(
-        new OperatorBench.Result(0, "OK: mysql.eraser.com is not paused\n", ""),
+        new Result(0, "OK: mysql.eraser.com is not paused\n", ""),
         mpp("resume", "MYSQL.eraser.com"));
     assertEquals(0, mpp("resume", "--all").exit());
     assertEquals(3, control.orders.size());
@@ -242,13 +219,12 @@ final class OperatorCommandsTest {
 
   @Test
   void onlyTheHolderSaysYes() {
+    assertEquals(new Result(0, "10.1.0.1:3306 is ACTIVE\n", ""), mpp("is-active", "10.1.0.1"));
+    assertEquals(new Result(0, "", ""), mpp("is-active", "10.1.0.1", "--quiet"));
     assertEquals(
-        new OperatorBench.Result(0, "10.1.0.1:3306 is ACTIVE\n", ""), mpp("is-active", "10.1.0.1"));
-    assertEquals(new OperatorBench.Result(0, "", ""), mpp("is-active", "10.1.0.1", "--quiet"));
-    assertEquals(
-        new OperatorBench.Result(1, "10.1.0.2:3306 is not ACTIVE: it is FAILED_OFFLINE\n", ""),
+        new Result(1, "10.1.0.2:3306 is not ACTIVE: it is FAILED_OFFLINE\n", ""),
         mpp("is-active", "10.1.0.2"));
-    OperatorBench.Result foreign = mpp("is-active", "10.2.0.1");
+    Result foreign = mpp("is-active", "10.2.0.1");
     assertEquals(1, foreign.exit());
     assertTrue(foreign.err().contains("ask a node of its own site"), foreign.err());
     control.snapshot = Snapshots.lease(Snapshots.standard(), Snapshots.NOW + 1_000_000_000L);
@@ -262,7 +238,7 @@ final class OperatorCommandsTest {
             Status.OK,
             Snapshots.NOW - 3_500_000_000L);
     assertEquals(
-        new OperatorBench.Result(
+        new Result(
             1, "10.1.0.1:3306 is not ACTIVE: the asked node decided nothing for 3.5 s\n", ""),
         mpp("is-active", "10.1.0.1"));
     assertEquals(1, mpp("is-active", "10.1.0.1", "-q").exit());
@@ -272,16 +248,14 @@ final class OperatorCommandsTest {
   @Test
   void aCheckpointIsProbed() {
     assertEquals(
-        new OperatorBench.Result(
-            0, "OK external:http:www.google.com:default after 12.3 ms: HTTP 200\n", ""),
+        new Result(0, "OK external:http:www.google.com:default after 12.3 ms: HTTP 200\n", ""),
         mpp("checkpoint", "external:http:www.google.com:default"));
-    OperatorBench.Result fail = mpp("checkpoint", "edge:simple:router.site1.eraser.com:default");
+    Result fail = mpp("checkpoint", "edge:simple:router.site1.eraser.com:default");
     assertEquals(1, fail.exit());
     assertTrue(fail.out().startsWith("FAIL edge:simple:router"), fail.out());
-    OperatorBench.Result nonsense = mpp("checkpoint", "nonsense");
+    Result nonsense = mpp("checkpoint", "nonsense");
     assertEquals(
-        new OperatorBench.Result(
-            1, "", "mpp: refused: \"nonsense\" is not class:method:target:profile\n"),
+        new Result(1, "", "mpp: refused: \"nonsense\" is not class:method:target:profile\n"),
         nonsense);
   }
 
@@ -333,7 +307,7 @@ final class OperatorCommandsTest {
         FakeControl.refused(
             "the PRIMARY is not STANDBY but FAILED_OFFLINE", "recover it first: mpp recover H");
     assertEquals(
-        new OperatorBench.Result(
+        new Result(
             1,
             "",
             "mpp: refused: the PRIMARY is not STANDBY but FAILED_OFFLINE\n"

@@ -1,19 +1,16 @@
 package dev.mpp.cli.config;
 
+import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.node.mysql.Mpp;
-import java.util.ArrayList;
-import java.util.List;
+import dev.mpp.cli.OperatorBench.Result;
 import org.junit.jupiter.api.Test;
 
 /** {@code mpp config explain}, which asks nobody. */
 class ConfigExplainTest {
-  private static Mpp.Result explain(String... key) {
-    List<String> words = new ArrayList<>(List.of("config", "explain"));
-    words.addAll(List.of(key));
-    return Mpp.order(words);
+  private static Result explain(String... key) {
+    return mpp("config explain", (Object[]) key);
   }
 
   @Test
@@ -38,7 +35,7 @@ class ConfigExplainTest {
 
   @Test
   void whatIsNoKeyIsSaid() {
-    Mpp.Result result = explain("holddown");
+    Result result = explain("holddown");
     assertEquals(2, result.exit());
     assertTrue(result.err().contains("did you mean \"hold-down\"?"), result.err());
   }

@@ -1,10 +1,13 @@
 package dev.mpp.cli.order;
 
+import static dev.mpp.Records.with;
+import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.cli.OperatorBench;
+import dev.mpp.cli.AtBench;
+import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.OperatorSettings;
@@ -12,106 +15,34 @@ import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
-import dev.mpp.core.ready.ServerTraits;
 import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /** {@code mpp switchover}, {@code mpp site} and {@code mpp prefer} against a real server. */
-final class SwitchoverCommandTest {
+final class SwitchoverCommandTest extends AtBench {
   private static final SiteId ONE = new SiteId("site1");
   private static final SiteId TWO = new SiteId("site2");
 
-  private OperatorBench bench;
-  private FakeControl control;
-
-  @BeforeEach
-  void start() throws Exception {
-    bench = new OperatorBench();
-    control = bench.control;
-    control.snapshot = Snapshots.standard();
-  }
-
-  @AfterEach
-  void stop() {
-    bench.close();
-  }
-
-  private OperatorBench.Result mpp(String... args) {
-    return bench.mpp(args);
-  }
-
   /** The snapshot with another grant, and with the phase that site1 shows. */
   private static NodeSnapshot snapshot(LeaseEntry entry, String phase, long acknowledged) {
-    NodeSnapshot s = Snapshots.standard();
-    NodeSnapshot.Service v = s.services().getFirst();
-    return new NodeSnapshot(
-        Snapshots.NOW,
-        view(s.local(), phase, acknowledged),
+    NodeSnapshot s = Snapshots.inServices(Snapshots.standard(), "entry", entry);
+    var peers =
         s.peers().stream()
-            .map(
-                p ->
-                    new NodeSnapshot.Peer(
-                        p.site(),
-                        p.witness(),
-                        p.connected(),
-                        p.heardAt(),
-                        p.rttMicros(),
-                        p.view().map(w -> view(w, "", acknowledged))))
-            .toList(),
-        List.of(
-            new NodeSnapshot.Service(
-                v.name(),
-                entry,
-                v.leaseEnd(),
-                v.holding(),
-                v.validUntil(),
-                v.sentence(),
-                v.addresses())),
-        s.ledger(),
-        s.ledgerFreshAt(),
-        s.insecure(),
-        s.lastEventSequence());
+            .map(p -> with(p, "view", p.view().map(w -> view(w, "", acknowledged))))
+            .toList();
+    return with(
+        s, "takenAt", Snapshots.NOW, "local", view(s.local(), phase, acknowledged), "peers", peers);
   }
 
   private static SiteView view(SiteView v, String phase, long acknowledged) {
-    SiteView.PoolView p = v.pools().getFirst();
-    return new SiteView(
-        v.site(),
-        v.incarnation(),
-        v.sequence(),
-        v.witness(),
-        v.version(),
-        v.configHash(),
-        v.reach(),
-        v.checkpoints(),
-        List.of(
-            new SiteView.PoolView(
-                p.service(),
-                p.name(),
-                p.status(),
-                p.eligible(),
-                p.reason(),
-                p.best(),
-                p.advance(),
-                p.nodes(),
-                phase,
-                List.of(),
-                p.call())),
-        v.links(),
-        acknowledged == 0
-            ? List.of()
-            : List.of(new SiteView.RoleView(Snapshots.SERVICE, acknowledged)),
-        Optional.empty(),
-        Optional.empty(),
-        "",
-        false);
+    var roles = List.of(new SiteView.RoleView(Snapshots.SERVICE, acknowledged));
+    return with(
+        Snapshots.inPools(v, "phase", phase), "roles", acknowledged == 0 ? List.of() : roles);
   }
 
   private static LeaseEntry entry(
@@ -127,10 +58,14 @@ final class SwitchoverCommandTest {
         .servedBy(Optional.of(holder))
         .stated(1)
         .openedBy(Optional.empty())
-        .settings(
-            new OperatorSettings(
-                Optional.empty(), Optional.empty(), move, last, Optional.empty(), Optional.empty()))
+        .settings(with(OperatorSettings.NONE, "switchover", move, "lastSwitchover", last))
         .build();
+  }
+
+  /** The switchover with that id is over, and the sites follow that epoch; 0: not yet. */
+  private void moved(String id, long acknowledged) {
+    var done = Optional.of(new SwitchoverEntry.Outcome(id, TWO, true, ""));
+    control.publish(snapshot(entry(TWO, 8, Optional.empty(), done), "", acknowledged));
   }
 
   private SiteEvent.OperatorSwitchover ordered() {
@@ -144,13 +79,13 @@ final class SwitchoverCommandTest {
     return new SwitchoverEntry(o.id(), o.target(), o.budget(), o.by(), o.reason(), position);
   }
 
-  private void play(java.util.function.Consumer<SiteEvent.OperatorSwitchover> ledger) {
+  private void play(Consumer<SiteEvent.OperatorSwitchover> ledger) {
     Thread unused = Thread.startVirtualThread(() -> ledger.accept(ordered()));
   }
 
   @Test
   void aDryRunNamesEveryConditionAndOrdersNothing() {
-    OperatorBench.Result refused = mpp("switchover", "--to", "site2", "--dry-run");
+    Result refused = mpp("switchover", "--to", "site2", "--dry-run");
     assertEquals(1, refused.exit());
     assertTrue(refused.out().contains("ok   role      site1 is ACTIVE in epoch 7"), refused.out());
     assertTrue(refused.out().contains("NO   answers   [site3] is not heard"), refused.out());
@@ -158,8 +93,7 @@ final class SwitchoverCommandTest {
         refused.out().contains("ok   ready     site2: ready to take over with 10.2.0.1:3306"),
         refused.out());
     assertTrue(refused.err().contains("--ignore-silent leaves it out"), refused.err());
-    OperatorBench.Result possible =
-        mpp("switchover", "--to", "site2", "--dry-run", "--ignore-silent");
+    Result possible = mpp("switchover", "--to", "site2", "--dry-run", "--ignore-silent");
     assertEquals(0, possible.exit());
     assertTrue(possible.out().contains("possible: "), possible.out());
     assertTrue(control.orders.isEmpty());
@@ -167,22 +101,13 @@ final class SwitchoverCommandTest {
 
   @Test
   void afterAPlannedMoveTheFormerActiveCanFollow() {
-    control.traits =
-        (site, service, server) ->
-            Optional.of(
-                new ServerTraits(
-                    service,
-                    server,
-                    "11.4.5-MariaDB",
-                    Map.of(ServerTraits.Kind.SETTING, Map.of("server_id", "7"))));
-    OperatorBench.Result refused =
-        mpp("switchover", "--to", "site2", "--ignore-silent", "--reason", "x");
+    control.serversHave("11.4.5-MariaDB", "server_id", server -> "7");
+    Result refused = mpp("switchover", "--to", "site2", "--ignore-silent", "--reason", "x");
     assertEquals(1, refused.exit());
     assertTrue(refused.err().contains("it has the server_id of the ACTIVE (7)"), refused.err());
     assertTrue(refused.err().contains("--force goes on without it"), refused.err());
     assertTrue(control.orders.isEmpty());
-    OperatorBench.Result forced =
-        mpp("switchover", "--to", "site2", "--ignore-silent", "--force", "--dry-run");
+    Result forced = mpp("switchover", "--to", "site2", "--ignore-silent", "--force", "--dry-run");
     assertEquals(0, forced.exit(), forced.err());
   }
 
@@ -196,12 +121,10 @@ final class SwitchoverCommandTest {
           Optional<SwitchoverEntry> given =
               Optional.of(move(o, Optional.of(GtidSet.parse("0-1-4711"))));
           control.publish(snapshot(entry(ONE, 7, given, Optional.empty()), "", 0));
-          Optional<SwitchoverEntry.Outcome> done =
-              Optional.of(new SwitchoverEntry.Outcome(o.id(), TWO, true, ""));
-          control.publish(snapshot(entry(TWO, 8, Optional.empty(), done), "", 0));
-          control.publish(snapshot(entry(TWO, 8, Optional.empty(), done), "", 8));
+          moved(o.id(), 0);
+          moved(o.id(), 8);
         });
-    OperatorBench.Result r =
+    Result r =
         mpp(
             "switchover",
             "--to",
@@ -230,18 +153,11 @@ final class SwitchoverCommandTest {
   void aRollBackSaysWhyAndWhoHasTheRole() {
     control.answer = FakeControl.done("moving");
     play(
-        o ->
-            control.publish(
-                snapshot(
-                    entry(
-                        ONE,
-                        7,
-                        Optional.empty(),
-                        Optional.of(
-                            new SwitchoverEntry.Outcome(o.id(), TWO, false, "site2 is not heard"))),
-                    "",
-                    0)));
-    OperatorBench.Result r = mpp("switchover", "--to", "site2", "--ignore-silent", "--reason", "x");
+        o -> {
+          var failed = new SwitchoverEntry.Outcome(o.id(), TWO, false, "site2 is not heard");
+          control.publish(snapshot(entry(ONE, 7, Optional.empty(), Optional.of(failed)), "", 0));
+        });
+    Result r = mpp("switchover", "--to", "site2", "--ignore-silent", "--reason", "x");
     assertEquals(1, r.exit());
     assertTrue(
         r.err().contains("rolled back: site2 is not heard; site1 has the role, epoch 7"), r.err());
@@ -251,11 +167,10 @@ final class SwitchoverCommandTest {
   void theSameOrderJoinsWhatIsUnderWayAndNothingHappensAtTheTarget() {
     SwitchoverEntry other = new SwitchoverEntry("other", TWO, 1, "bob", "before", Optional.empty());
     control.snapshot = snapshot(entry(ONE, 7, Optional.of(other), Optional.empty()), "CATCH_UP", 0);
-    OperatorBench.Result refused =
-        mpp("switchover", "--to", "site2", "--dry-run", "--ignore-silent");
+    Result refused = mpp("switchover", "--to", "site2", "--dry-run", "--ignore-silent");
     assertTrue(refused.err().contains("a switchover to site2 is under way"), refused.err());
     control.snapshot = snapshot(entry(TWO, 8, Optional.empty(), Optional.empty()), "", 0);
-    OperatorBench.Result nothing = mpp("switchover", "--to", "site2", "--reason", "x");
+    Result nothing = mpp("switchover", "--to", "site2", "--reason", "x");
     assertEquals(0, nothing.exit());
     assertTrue(nothing.out().contains("nothing to do: site2 is ACTIVE already"), nothing.out());
     assertTrue(control.orders.isEmpty());
@@ -271,11 +186,9 @@ final class SwitchoverCommandTest {
         o -> {
           control.publish(
               snapshot(entry(ONE, 7, Optional.of(other), Optional.empty()), "CATCH_UP", 0));
-          Optional<SwitchoverEntry.Outcome> done =
-              Optional.of(new SwitchoverEntry.Outcome("other", TWO, true, ""));
-          control.publish(snapshot(entry(TWO, 8, Optional.empty(), done), "", 8));
+          moved("other", 8);
         });
-    OperatorBench.Result r = mpp("switchover", "--to", "site2", "--ignore-silent", "--reason", "x");
+    Result r = mpp("switchover", "--to", "site2", "--ignore-silent", "--reason", "x");
     assertEquals(0, r.exit(), r.err());
     assertTrue(r.out().contains("done: site2 is ACTIVE in epoch 8"), r.out());
   }
@@ -284,13 +197,8 @@ final class SwitchoverCommandTest {
   @Test
   void anEarlierOrderThatIsOverAlreadyIsTheEndToo() {
     control.answer = FakeControl.done("moving");
-    play(
-        o -> {
-          Optional<SwitchoverEntry.Outcome> done =
-              Optional.of(new SwitchoverEntry.Outcome("other", TWO, true, ""));
-          control.publish(snapshot(entry(TWO, 8, Optional.empty(), done), "", 8));
-        });
-    OperatorBench.Result r = mpp("switchover", "--to", "site2", "--ignore-silent", "--reason", "x");
+    play(o -> moved("other", 8));
+    Result r = mpp("switchover", "--to", "site2", "--ignore-silent", "--reason", "x");
     assertEquals(0, r.exit(), r.err());
     assertTrue(r.out().contains("done: site2 is ACTIVE in epoch 8"), r.out());
   }
@@ -300,7 +208,7 @@ final class SwitchoverCommandTest {
     assertEquals(2, mpp("switchover", "--reason", "x").exit());
     assertTrue(mpp("switchover", "--reason", "x").err().contains("needs --to SITE"));
     assertTrue(mpp("switchover", "--to", "site2").err().contains("needs --reason"));
-    OperatorBench.Result unknown = mpp("switchover", "--to", "nowhere", "--reason", "x");
+    Result unknown = mpp("switchover", "--to", "nowhere", "--reason", "x");
     assertEquals(1, unknown.exit());
     assertTrue(
         unknown.err().contains("there is no site nowhere; there is site1, site2, site3"),
@@ -312,13 +220,12 @@ final class SwitchoverCommandTest {
   @Test
   void anOrderAboutASiteIsInForceWhenTheLedgerSaysSo() {
     control.answer = FakeControl.begun("ordering site2");
-    OperatorBench.Result late =
-        mpp("--timeout", "1", "site", "drain", "site2", "--reason", "power");
+    Result late = mpp("--timeout", "1", "site", "drain", "site2", "--reason", "power");
     assertEquals(1, late.exit());
     assertTrue(late.err().contains("the ledger did not confirm it"), late.err());
     control.snapshot = snapshot(entry(ONE, 7, Optional.empty(), Optional.empty()), "", 0);
-    OperatorBench.Result none = mpp("site", "return", "site2");
-    assertEquals(new OperatorBench.Result(0, "OK: ordering site2\n", ""), none);
+    Result none = mpp("site", "return", "site2");
+    assertEquals(new Result(0, "OK: ordering site2\n", ""), none);
     assertEquals(
         new SiteEvent.OperatorSite(TWO, Optional.empty(), System.getProperty("user.name", ""), ""),
         control.orders.getLast());
@@ -339,18 +246,16 @@ final class SwitchoverCommandTest {
             "activate-primary",
             "twin handover",
             "takeover mysql.eraser.com --force")) {
-      OperatorBench.Result r = mpp((command + " --dry-run").split(" "));
+      Result r = mpp(command + " --dry-run");
       assertEquals(0, r.exit(), () -> command + ": " + r.err());
       assertTrue(r.out().contains("Dry run. This would happen:\n  "), r.out());
       assertInstanceOf(SiteEvent.DryRun.class, control.orders.getLast(), command);
     }
     assertTrue(control.orders.stream().allMatch(SiteEvent.DryRun.class::isInstance));
     control.answer = FakeControl.refused("not now", "wait");
-    OperatorBench.Result refused = mpp("pause", "--dry-run");
-    assertEquals(new OperatorBench.Result(1, "", "mpp: refused: not now\n  -> wait\n"), refused);
-    OperatorBench.Result none = mpp("notify", "test", "--dry-run");
-    assertEquals(
-        new OperatorBench.Result(2, "", "mpp notify test: it has no dry run; nothing was done\n"),
-        none);
+    Result refused = mpp("pause", "--dry-run");
+    assertEquals(new Result(1, "", "mpp: refused: not now\n  -> wait\n"), refused);
+    Result none = mpp("notify", "test", "--dry-run");
+    assertEquals(new Result(2, "", "mpp notify test: it has no dry run; nothing was done\n"), none);
   }
 }

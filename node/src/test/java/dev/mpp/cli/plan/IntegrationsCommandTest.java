@@ -1,15 +1,16 @@
 package dev.mpp.cli.plan;
 
+import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.cli.Screen;
-import dev.mpp.node.Main;
+import dev.mpp.Programs;
+import dev.mpp.cli.OperatorBench.Result;
+import dev.mpp.cli.Shell;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.read.ConfigFile;
 import java.io.IOException;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -62,21 +63,9 @@ final class IntegrationsCommandTest {
   private Path example;
   private Path large;
 
-  private record Result(int status, String out, String err) {}
-
-  private Result mpp(String... words) {
-    StringWriter out = new StringWriter();
-    StringWriter err = new StringWriter();
-    int status = Main.commandLine(Screen.of(out, err), words).execute(words);
-    return new Result(status, out.toString(), err.toString());
-  }
-
   @BeforeEach
   void configurations() throws IOException {
-    Files.createDirectories(folder.resolve("secrets"));
-    Files.writeString(folder.resolve("secrets/mpp"), "secret\n");
-    folder.resolve("secrets/mpp").toFile().setReadable(false, false);
-    folder.resolve("secrets/mpp").toFile().setReadable(true, true);
+    Programs.secret(folder.resolve("secrets/mpp"), "secret\n");
     Files.createLink(folder.resolve("secrets/repl"), folder.resolve("secrets/mpp"));
     String tls =
         "tls: {certificate: \"tls/{site}.crt\", key: \"tls/{site}.key\", authority: tls/authority.crt}";
@@ -108,7 +97,7 @@ final class IntegrationsCommandTest {
   void everySiteServerAndServiceIsInTheFiles() throws IOException {
     Path out = folder.resolve("out");
     Result written = mpp("integrations", "--config", large.toString(), "--out", out.toString());
-    assertEquals(0, written.status(), written.err());
+    assertEquals(0, written.exit(), written.err());
     String proxy = Files.readString(out.resolve("haproxy.cfg"));
     for (String line :
         List.of(
@@ -134,25 +123,23 @@ final class IntegrationsCommandTest {
 
   @Test
   void nothingIsReplacedUnasked() throws IOException {
-    String[] words = {"integrations", "--config", large.toString(), "--out", folder.toString()};
-    assertEquals(0, mpp(words).status());
-    assertEquals(0, mpp(words).status(), "they are as they would be written");
+    Shell shell =
+        Shell.of("integrations", "--config", large.toString(), "--out", folder.toString());
+    assertEquals(0, shell.run("").exit());
+    assertEquals(0, shell.run("").exit(), "they are as they would be written");
     Path changed = folder.resolve("unbound.conf");
     Files.writeString(changed, "mine\n");
     Files.delete(folder.resolve("haproxy.cfg"));
-    Result refused = mpp(words);
-    assertEquals(1, refused.status());
+    Result refused = shell.run("");
+    assertEquals(1, refused.exit());
     assertTrue(
         refused.err().contains(changed + " would be replaced; add --overwrite"), refused.err());
     assertEquals("mine\n", Files.readString(changed));
     assertFalse(Files.exists(folder.resolve("haproxy.cfg")), "all or nothing");
-    List<String> more = new ArrayList<>(List.of(words));
-    more.addAll(List.of("--overwrite", "--service", "users.sql.shop.test"));
-    assertEquals(0, mpp(more.toArray(String[]::new)).status());
+    shell.run("--overwrite --service users.sql.shop.test").exits(0);
     assertFalse(Files.readString(folder.resolve("haproxy.cfg")).contains("orders"));
-    more.set(more.size() - 1, "user.sql.shop.test");
-    Result unknown = mpp(more.toArray(String[]::new));
-    assertEquals(2, unknown.status());
+    Result unknown = shell.run("--overwrite --service user.sql.shop.test");
+    assertEquals(2, unknown.exit());
     assertTrue(
         unknown.err().contains("has no service user.sql.shop.test; it has orders.sql.shop.test"),
         unknown.err());
@@ -184,22 +171,14 @@ final class IntegrationsCommandTest {
     for (Path config : List.of(example, large)) {
       Path out = folder.resolve(config.getFileName() + ".out");
       assertEquals(
-          0, mpp("integrations", "--config", config.toString(), "--out", out.toString()).status());
+          0, mpp("integrations", "--config", config.toString(), "--out", out.toString()).exit());
       words.set(
           words.size() - 1, out.resolve(command.substring(command.lastIndexOf(' ') + 1)) + "");
       Path said = folder.resolve("said");
       Process run =
           new ProcessBuilder(words).redirectErrorStream(true).redirectOutput(said.toFile()).start();
       assertTrue(run.waitFor(60, TimeUnit.SECONDS), command);
-      assertEquals(0, run.exitValue(), () -> words + ": " + read(said));
-    }
-  }
-
-  private static String read(Path file) {
-    try {
-      return Files.readString(file);
-    } catch (IOException e) {
-      return e.toString();
+      assertEquals(0, run.exitValue(), words + ": " + Files.readString(said));
     }
   }
 }

@@ -1,14 +1,12 @@
 package dev.mpp.cli.plan;
 
+import static dev.mpp.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.mpp.cli.Screen;
-import dev.mpp.cli.terminal.Terminal;
-import dev.mpp.node.Main;
+import dev.mpp.cli.Shell;
 import dev.mpp.node.config.read.ConfigFile;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -101,21 +99,15 @@ class TimingPlanTest {
   @Test
   void theCommandPrintsItWithoutANode() throws Exception {
     Path file = file("    poll: {interval: 1s}", "name:one;primary:127.0.1.1:13306");
-    StringWriter out = new StringWriter();
-    Terminal terminal = Screen.of(out, out);
-    int exit =
-        Main.commandLine(terminal)
-            .execute("--node", "127.0.0.1:1", "plan", "timing", "--config", file.toString());
-    assertEquals(0, exit, out.toString());
-    assertTrue(
-        out.toString().contains("poll.interval + 3 x poll.retry-interval = 1s + 3 x 250ms"),
-        out.toString());
-    assertTrue(out.toString().contains("measured: not measured yet"), out.toString());
-    assertTrue(out.toString().contains("No node could be asked"), out.toString());
-    out.getBuffer().setLength(0);
-    Main.commandLine(terminal)
-        .execute("--node", "127.0.0.1:1", "plan", "timing", "--json", "--config", file.toString());
-    var root = new ObjectMapper().readTree(out.toString());
+    Shell nobody = Shell.at("127.0.0.1:1");
+    assertContains(
+        nobody.run("plan timing --config %s", file).exits(0).all(),
+        "poll.interval + 3 x poll.retry-interval = 1s + 3 x 250ms",
+        "measured: not measured yet",
+        "No node could be asked");
+
+    var root =
+        new ObjectMapper().readTree(nobody.run("plan timing --json --config %s", file).all());
     assertEquals(1_750, root.at("/plans/0/terms/0/worst_ms").asInt());
     assertTrue(root.at("/plans/0/terms/0/measured_ms").isNull());
   }

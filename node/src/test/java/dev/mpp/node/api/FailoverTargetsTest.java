@@ -1,11 +1,11 @@
 package dev.mpp.node.api;
 
+import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.lease.SiteOrder;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.node.snapshot.NodeSnapshot;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -15,24 +15,12 @@ import org.junit.jupiter.api.Test;
 /** Orders that leave nobody to take a role over. */
 final class FailoverTargetsTest {
   private static Optional<String> warning(String... aside) {
-    NodeSnapshot s = Snapshots.standard();
+
     Map<SiteId, SiteOrder> orders = new HashMap<>();
     for (String site : aside) {
       orders.put(new SiteId(site), new SiteOrder(SiteOrder.Mode.DRAIN, "ann", "racks"));
     }
-    return new FailoverTargets(
-            new NodeSnapshot(
-                s.takenAt(),
-                s.local(),
-                s.peers(),
-                s.services(),
-                orders,
-                s.ledger(),
-                s.ledgerFreshAt(),
-                s.insecure(),
-                s.lastEventSequence(),
-                s.twin()))
-        .nobodyElse();
+    return new FailoverTargets(with(Snapshots.standard(), "siteOrders", orders)).nobodyElse();
   }
 
   @Test

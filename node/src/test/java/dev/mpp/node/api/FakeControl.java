@@ -1,5 +1,7 @@
 package dev.mpp.node.api;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.explain.FailoverPlan;
 import dev.mpp.core.journal.JournalHead;
@@ -7,13 +9,17 @@ import dev.mpp.core.journal.JournalQuery;
 import dev.mpp.core.journal.JournalReport;
 import dev.mpp.core.journal.Testimony;
 import dev.mpp.core.model.Answer;
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.ready.ServerTraits;
 import dev.mpp.core.ready.Standby;
 import dev.mpp.node.api.control.Checkpoints;
 import dev.mpp.node.api.control.ConfigControl;
 import dev.mpp.node.api.control.NodeControl;
+import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.snapshot.Chronicle;
 import dev.mpp.node.snapshot.NodeSnapshot;
+import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.proto.v1.ConfiguredPool;
 import dev.mpp.proto.v1.JournalEntry;
 import dev.mpp.proto.v1.LedgerVoter;
@@ -21,12 +27,17 @@ import dev.mpp.proto.v1.ListedCheckpoint;
 import dev.mpp.proto.v1.MeasuredReply;
 import dev.mpp.proto.v1.MeasuredTime;
 import dev.mpp.proto.v1.TestCheckpointReply;
+import dev.mpp.tls.PeerRule;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 
 /** A node that does what the test says. */
 public final class FakeControl implements NodeControl {
@@ -218,6 +229,36 @@ public final class FakeControl implements NodeControl {
   @Override
   public Answer changeMember(MemberChange change) {
     throw new IllegalStateException("this node has no ledger");
+  }
+
+  /** The operators' server before this node, on loopback; its clocks stand still. */
+  public OperatorServer serve(GrpcTransport transport, int port, String deployment) {
+    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
+    var door = transport.server(address, "operator", PeerRule.anyOperator(deployment));
+    OperatorServer server =
+        new OperatorServer(door, this, () -> Snapshots.NOW, () -> Snapshots.WALL);
+    assertDoesNotThrow(server::start);
+    return server;
+  }
+
+  public void awaitWatcher() throws Exception {
+    Eventually.within(Duration.ofSeconds(30), "somebody watches", () -> !watchers.isEmpty());
+  }
+
+  /** Entries of the journal with the texts "entry 1" and so on. */
+  public void log(String kind, int first, int last) {
+    for (int i = first; i <= last; i++) {
+      log(kind, "entry " + i, "");
+    }
+  }
+
+  /** Every server of every site has this setting, with the value that is given for it. */
+  public void serversHave(String version, String setting, Function<NodeAddress, String> value) {
+    traits =
+        (site, service, server) -> {
+          var settings = Map.of(ServerTraits.Kind.SETTING, Map.of(setting, value.apply(server)));
+          return Optional.of(new ServerTraits(service, server, version, settings));
+        };
   }
 
   public void publish(NodeSnapshot next) {

@@ -11,7 +11,7 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
-import dev.mpp.core.ready.ServerTraits;
+import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.proto.v1.JournalRequest;
 import dev.mpp.proto.v1.NodeChange;
@@ -26,44 +26,27 @@ import dev.mpp.proto.v1.WatchRequest;
 import dev.mpp.tls.PeerRule;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 final class OperatorServiceTest {
   private final FakeControl control = new FakeControl();
-  private OperatorServer server;
-  private ManagedChannel channel;
-
-  @BeforeEach
-  void start() throws Exception {
-    GrpcTransport transport = GrpcTransport.plaintext();
-    server =
-        new OperatorServer(
-            transport.server(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                "operator",
-                PeerRule.anyOperator("test")),
-            control,
-            () -> Snapshots.NOW,
-            () -> Snapshots.WALL);
-    server.start();
-    channel = transport.channel("127.0.0.1", server.port(), PeerRule.anySite("test")).build();
-  }
+  private final GrpcTransport transport = GrpcTransport.plaintext();
+  @AutoClose private final OperatorServer server = control.serve(transport, 0, "test");
+  private final ManagedChannel channel =
+      transport.channel("127.0.0.1", server.port(), PeerRule.anySite("test")).build();
 
   @AfterEach
-  void stop() {
+  void hangUp() {
     channel.shutdownNow();
-    server.close();
   }
 
   private OperatorGrpc.OperatorBlockingStub stub() {
@@ -126,14 +109,7 @@ final class OperatorServiceTest {
   /** Equal server_ids: the server that is ACTIVE now could not follow afterwards. */
   @Test
   void aDrainThatWouldStrandTheActiveServerIsRefused() {
-    control.traits =
-        (site, service, server) ->
-            Optional.of(
-                new ServerTraits(
-                    service,
-                    server,
-                    "11.4.5-MariaDB-log",
-                    Map.of(ServerTraits.Kind.SETTING, Map.of("server_id", "1"))));
+    control.serversHave("11.4.5-MariaDB-log", "server_id", server -> "1");
     Order.Builder order = Order.newBuilder().setReason("power");
     order.getDrainBuilder().setSite("site1");
     for (OrderReply reply : List.of(stub().give(order.build()), stub().preview(order.build()))) {
@@ -166,9 +142,7 @@ final class OperatorServiceTest {
 
   @Test
   void theJournalIsPaged() {
-    for (int i = 0; i < 250; i++) {
-      control.log("test", "entry " + i, "");
-    }
+    control.log("test", 0, 249);
     assertEquals(100, stub().journal(JournalRequest.getDefaultInstance()).getEntriesCount());
     var page = stub().journal(JournalRequest.newBuilder().setAfter(240).setMax(1_000).build());
     assertEquals(10, page.getEntriesCount());
@@ -220,11 +194,7 @@ final class OperatorServiceTest {
     events.next();
     assertEquals(1, control.watchers.size());
     channel.shutdownNow();
-    long limit = System.nanoTime() + 5_000_000_000L;
-    while (!control.watchers.isEmpty() && System.nanoTime() < limit) {
-      Thread.sleep(5);
-    }
-    assertTrue(control.watchers.isEmpty());
+    Eventually.within(Duration.ofSeconds(5), "it is forgotten", control.watchers::isEmpty);
   }
 
   @Test

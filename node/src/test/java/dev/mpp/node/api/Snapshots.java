@@ -1,5 +1,7 @@
 package dev.mpp.node.api;
 
+import static dev.mpp.Records.with;
+
 import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.explain.FailoverPlan;
 import dev.mpp.core.lease.LeaseEntry;
@@ -135,6 +137,57 @@ public final class Snapshots {
         false);
   }
 
+  /** Of a site that has no pools and says nothing else. */
+  public static SiteView bare(SiteId site, String incarnation, long sequence) {
+    return new SiteView(
+        site,
+        incarnation,
+        sequence,
+        false,
+        "",
+        "hash",
+        Reach.GLOBAL,
+        List.of(),
+        List.of(),
+        List.of(),
+        List.of(),
+        Optional.empty(),
+        Optional.empty(),
+        "",
+        false);
+  }
+
+  /** One that could take over. */
+  public static SiteView.PoolView pool(ServiceName service, List<SiteView.NodeView> nodes) {
+    return new SiteView.PoolView(
+        service,
+        "p",
+        Status.OK,
+        true,
+        "",
+        Optional.empty(),
+        1,
+        nodes,
+        "",
+        List.of(),
+        Optional.empty());
+  }
+
+  /** A PRIMARY whose polls succeed. */
+  public static SiteView.NodeView healthy(NodeAddress address, State state) {
+    return node(address, NodeType.PRIMARY, 0, Status.OK, state, "");
+  }
+
+  /** With these changes in each of its pools; see {@link Records#with}. */
+  public static SiteView inPools(SiteView v, Object... changes) {
+    return with(v, "pools", v.pools().stream().map(p -> with(p, changes)).toList());
+  }
+
+  /** With these changes in each of its services. */
+  public static NodeSnapshot inServices(NodeSnapshot s, Object... changes) {
+    return with(s, "services", s.services().stream().map(v -> with(v, changes)).toList());
+  }
+
   public static NodeSnapshot standard() {
     return snapshot(
         List.of(
@@ -243,25 +296,11 @@ public final class Snapshots {
 
   /** Nobody here holds a lease; the evidence of anybody's ends then. */
   public static NodeSnapshot lease(NodeSnapshot s, long leaseEnd) {
-    return service(
-        s,
-        v ->
-            new NodeSnapshot.Service(
-                v.name(), v.entry(), leaseEnd, false, Long.MIN_VALUE, v.sentence(), v.addresses()));
+    return inServices(s, "leaseEnd", leaseEnd, "holding", false, "validUntil", Long.MIN_VALUE);
   }
 
   public static NodeSnapshot sentence(NodeSnapshot s, String sentence) {
-    return service(
-        s,
-        v ->
-            new NodeSnapshot.Service(
-                v.name(),
-                v.entry(),
-                v.leaseEnd(),
-                v.holding(),
-                v.validUntil(),
-                sentence,
-                v.addresses()));
+    return inServices(s, "sentence", sentence);
   }
 
   /** Only site1 has every acknowledged write. */
@@ -271,95 +310,35 @@ public final class Snapshots {
     List<SiteView.NodeView> nodes = p.view().orElseThrow().pools().getFirst().nodes();
     SiteView behind = site("site2", nodes, Status.OK, false, "it may lack confirmed writes");
     peers.set(0, new NodeSnapshot.Peer(p.site(), false, true, p.heardAt(), 9, Optional.of(behind)));
-    return unlisted(
-        new NodeSnapshot(
-            s.takenAt(), s.local(), peers, s.services(), s.ledger(), s.ledgerFreshAt(), false, 1));
+    return unlisted(with(s, "peers", peers, "insecure", false, "lastEventSequence", 1));
   }
 
   /** The same where nobody has to acknowledge: site2 would take over. */
   public static NodeSnapshot unlisted(NodeSnapshot s) {
-    return service(
-        s,
-        v ->
-            new NodeSnapshot.Service(
-                v.name(),
-                v.entry().change().inSync(Set.of(new SiteId("site1"))).build(),
-                v.leaseEnd(),
-                v.holding(),
-                v.validUntil(),
-                v.sentence(),
-                v.addresses()));
+    return entries(s, e -> e.change().inSync(Set.of(new SiteId("site1"))).build());
   }
 
   /** ann paused the service. */
   public static NodeSnapshot paused(NodeSnapshot s) {
-    return service(
-        s,
-        v -> {
-          LeaseEntry g = v.entry();
-          return new NodeSnapshot.Service(
-              v.name(),
-              g.change()
-                  .settings(
-                      new OperatorSettings(
-                          Optional.of(new LeaseEntry.Paused("ann", "firmware")),
-                          Optional.empty(),
-                          Optional.empty(),
-                          Optional.empty(),
-                          Optional.empty(),
-                          Optional.empty()))
-                  .build(),
-              v.leaseEnd(),
-              v.holding(),
-              v.validUntil(),
-              v.sentence(),
-              v.addresses());
-        });
+    var paused = Optional.of(new LeaseEntry.Paused("ann", "firmware"));
+    return entries(
+        s, e -> e.change().settings(with(OperatorSettings.NONE, "paused", paused)).build());
   }
 
   /** ann set the weight of the SECONDARY. */
   public static NodeSnapshot overridden(NodeSnapshot s) {
     SiteView.PoolView pool = s.local().pools().getFirst();
-    SiteView.NodeView n = pool.nodes().get(1);
-    SiteView.NodeView set =
-        new SiteView.NodeView(
-            n.address(),
-            n.type(),
-            n.req(),
-            n.status(),
-            n.measured(),
-            n.state(),
-            n.message(),
-            n.lastWallMillis(),
-            n.skipped(),
-            n.facts(),
-            Optional.of(
-                new SiteView.OverrideView(
-                    NodeOverride.parse("weight", "0"), 0, "ann", "slow disk")),
-            Optional.empty(),
-            Cause.NONE,
-            SiteView.Name.NONE);
-    return new NodeSnapshot(
-        s.takenAt(),
-        site("site1", List.of(pool.nodes().getFirst(), set), pool.status(), true, pool.reason()),
-        s.peers(),
-        s.services(),
-        s.ledger(),
-        s.ledgerFreshAt(),
-        s.insecure(),
-        s.lastEventSequence());
+    var override =
+        new SiteView.OverrideView(NodeOverride.parse("weight", "0"), 0, "ann", "slow disk");
+    SiteView.NodeView set = with(pool.nodes().get(1), "override", Optional.of(override));
+    return with(s, "local", inPools(s.local(), "nodes", List.of(pool.nodes().getFirst(), set)));
   }
 
-  private static NodeSnapshot service(NodeSnapshot s, UnaryOperator<NodeSnapshot.Service> change) {
-    return new NodeSnapshot(
-        s.takenAt(),
-        s.local(),
-        s.peers(),
-        s.services().stream().map(change).toList(),
-        s.ledger(),
-        s.ledgerFreshAt(),
-        s.insecure(),
-        s.lastEventSequence());
+  private static NodeSnapshot entries(NodeSnapshot s, UnaryOperator<LeaseEntry> change) {
+    return with(
+        s,
+        "services",
+        s.services().stream().map(v -> with(v, "entry", change.apply(v.entry()))).toList());
   }
 
   /** site2 was ACTIVE when it was last heard, 13 s ago. */
@@ -371,17 +350,10 @@ public final class Snapshots {
             Status.OK,
             false,
             "Holds the lease.");
-    return new NodeSnapshot(
-        s.takenAt(),
-        s.local(),
-        List.of(
-            new NodeSnapshot.Peer(
-                new SiteId("site2"), false, false, NOW - 13_000_000_000L, -1, Optional.of(two))),
-        s.services(),
-        s.ledger(),
-        s.ledgerFreshAt(),
-        s.insecure(),
-        s.lastEventSequence());
+    var peer =
+        new NodeSnapshot.Peer(
+            two.site(), false, false, NOW - 13_000_000_000L, -1, Optional.of(two));
+    return with(s, "peers", List.of(peer));
   }
 
   public static final String TWIN = "b is passive, a acts for site1 (term 7); ready to take over";
@@ -394,37 +366,9 @@ public final class Snapshots {
    */
   public static NodeSnapshot twin(boolean passive, boolean up) {
     NodeSnapshot s = standard();
-    return new NodeSnapshot(
-        s.takenAt(),
-        instance(s.local(), "b", passive),
-        s.peers(),
-        s.services(),
-        Map.of(),
-        s.ledger(),
-        s.ledgerFreshAt(),
-        s.insecure(),
-        s.lastEventSequence(),
-        Optional.of(
-            new NodeSnapshot.Twin(
-                up, NOW - 210_000_000L, TWIN, Optional.of(instance(s.local(), "a", !passive)))));
-  }
-
-  private static SiteView instance(SiteView v, String name, boolean passive) {
-    return new SiteView(
-        v.site(),
-        v.incarnation(),
-        v.sequence(),
-        v.witness(),
-        v.version(),
-        v.configHash(),
-        v.reach(),
-        v.checkpoints(),
-        v.pools(),
-        v.links(),
-        List.of(),
-        Optional.empty(),
-        Optional.empty(),
-        name,
-        passive);
+    SiteView b = with(s.local(), "instance", "b", "passive", passive);
+    SiteView a = with(s.local(), "instance", "a", "passive", !passive);
+    var twin = new NodeSnapshot.Twin(up, NOW - 210_000_000L, TWIN, Optional.of(a));
+    return with(s, "local", b, "twin", Optional.of(twin));
   }
 }

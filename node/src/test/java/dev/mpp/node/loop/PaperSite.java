@@ -1,6 +1,7 @@
 package dev.mpp.node.loop;
 
-import dev.mpp.cli.Screen;
+import dev.mpp.cli.OperatorBench.Result;
+import dev.mpp.cli.Shell;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LedgerCommand;
@@ -13,7 +14,6 @@ import dev.mpp.core.ready.Standby;
 import dev.mpp.core.site.CheckpointBoard;
 import dev.mpp.core.site.SiteController;
 import dev.mpp.node.LocalLedger;
-import dev.mpp.node.Main;
 import dev.mpp.node.PaperServer;
 import dev.mpp.node.ServedBefore;
 import dev.mpp.node.api.OperatorServer;
@@ -39,7 +39,6 @@ import dev.mpp.node.wiring.PeerVersions;
 import dev.mpp.node.wiring.RunningCheckpoints;
 import dev.mpp.node.wiring.ServiceWiring;
 import dev.mpp.tls.PeerRule;
-import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -88,8 +87,6 @@ public final class PaperSite implements AutoCloseable {
           sites:
             - {site: site1, addresses: [127.0.1.1], pool: "name:eraser;POOL"}
       """;
-
-  public record Result(int exit, String out, String err) {}
 
   public final MppConfig config;
   public final NodeStore store;
@@ -256,13 +253,8 @@ public final class PaperSite implements AutoCloseable {
   }
 
   /** Runs a command of the operator. */
-  public Result mpp(String... args) {
-    List<String> all = new ArrayList<>(List.of("--node", "127.0.0.1:" + api.port()));
-    all.addAll(List.of(args));
-    StringWriter out = new StringWriter();
-    StringWriter err = new StringWriter();
-    int exit = Main.commandLine(Screen.of(out, err)).execute(all.toArray(String[]::new));
-    return new Result(exit, out.toString(), err.toString());
+  public Result mpp(String line, Object... values) {
+    return Shell.at("127.0.0.1:" + api.port()).run(line, values);
   }
 
   public NodeView node(NodeAddress address) {

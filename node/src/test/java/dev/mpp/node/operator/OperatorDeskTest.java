@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.State;
@@ -45,10 +46,8 @@ class OperatorDeskTest {
     site = new PaperSite(dir);
   }
 
-  private PaperSite.Result ok(String... args) {
-    PaperSite.Result result = site.mpp(args);
-    assertEquals(0, result.exit(), result.err());
-    return result;
+  private Result ok(String line, Object... values) {
+    return site.mpp(line, values).exits(0);
   }
 
   @Test
@@ -56,14 +55,14 @@ class OperatorDeskTest {
     site.await(State.ACTIVE, P);
     site.await(State.STANDBY, S);
     for (int round = 0; round < 3; round++) {
-      PaperSite.Result set =
+      Result set =
           ok("server", "set", S.toString(), "--state", "active", "--reason", "PRIMARY is drained");
       assertTrue(set.out().startsWith("OK: " + S + " state=ACTIVE"), set.out());
       site.await(State.ACTIVE, S);
       assertTrue(site.servers.get(P).readOnly, "the former ACTIVE is fenced");
       assertEquals(0, site.mpp("is-active", S.toString()).exit());
       assertEquals(1, site.mpp("is-active", P.toString()).exit());
-      PaperSite.Result both =
+      Result both =
           site.mpp("server", "set", P.toString(), "--state", "ACTIVE", "--reason", "both");
       assertEquals(1, both.exit());
       assertTrue(both.err().contains(S + " is ACTIVE by an override"), both.err());
@@ -114,15 +113,15 @@ class OperatorDeskTest {
     site.await(State.ACTIVE, P);
     site.await(State.STANDBY, S);
     String service = "mysql.eraser.test";
-    PaperSite.Result active = ok("why-not", service, "site1");
+    Result active = ok("why-not", service, "site1");
     assertTrue(active.out().contains("it is ACTIVE in epoch "), active.out());
     assertEquals(1, site.mpp("why-not", service, "witness").exit());
-    PaperSite.Result verified = ok("journal", "verify");
+    Result verified = ok("journal", "verify");
     assertTrue(verified.out().startsWith("site1: the journal is whole, "), verified.out());
     String head =
         verified.out().lines().filter(l -> l.startsWith("head ")).findFirst().orElseThrow();
     ok("journal", "verify", "--head", head.substring("head ".length()));
-    PaperSite.Result other = site.mpp("journal", "verify", "--head", "1:" + "0".repeat(64));
+    Result other = site.mpp("journal", "verify", "--head", "1:" + "0".repeat(64));
     assertEquals(1, other.exit());
     assertTrue(other.out().contains("REWRITTEN  entry #1 has another hash"), other.out());
     String file = dir.resolve("data").resolve("mpp.db").toString();
@@ -130,7 +129,7 @@ class OperatorDeskTest {
     String states = ok("journal", "--since", "1", "--kind", "state", "--json").out();
     assertTrue(states.lines().allMatch(l -> l.contains("\"service\":\"" + service)), states);
     assertTrue(states.contains("STANDBY -> ACTIVE"), states);
-    PaperSite.Result plan = site.mpp("plan", "failover", "--site-lost", "witness");
+    Result plan = site.mpp("plan", "failover", "--site-lost", "witness");
     assertEquals(1, plan.exit(), plan.out());
     assertTrue(plan.out().contains("1 of 3 would be left"), "nobody else is there: " + plan.out());
     assertTrue(ok("list", "site").out().contains("never heard"));
@@ -163,7 +162,7 @@ class OperatorDeskTest {
   void aPauseThatNobodyConfirmsIsNotCalledDone() {
     site.await(State.ACTIVE, P);
     site.ledger.stalled = true;
-    PaperSite.Result result = site.mpp("--timeout", "5", "pause", "--reason", "x");
+    Result result = site.mpp("--timeout", "5", "pause", "--reason", "x");
     assertEquals(1, result.exit());
     assertTrue(
         result
@@ -229,7 +228,7 @@ class OperatorDeskTest {
     site.store.flush();
     String list = ok("list").out();
     assertTrue(list.contains("not in mpp.yml any more: mpp forget closed"), list);
-    PaperSite.Result refused = site.mpp("forget", "eraser");
+    Result refused = site.mpp("forget", "eraser");
     assertEquals(1, refused.exit());
     assertTrue(refused.err().contains("take it out of mpp.yml first"), refused.err());
     assertEquals("OK: forgot 127.0.1.9:3306\n", ok("forget", "closed").out());
@@ -247,7 +246,7 @@ class OperatorDeskTest {
     site.await(State.ACTIVE, P);
     site.servers.get(P).kill();
     site.await(State.ACTIVE, S);
-    PaperSite.Result recovered = ok("recover", "--pool", "eraser", "--reason", "power is back");
+    Result recovered = ok("recover", "--pool", "eraser", "--reason", "power is back");
     assertTrue(
         recovered
             .out()

@@ -1,14 +1,13 @@
 package dev.mpp.node;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -20,8 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
  * How the launchers keep Java's archives of classes: the part in bash, with a Java that is none.
  */
 final class ClassArchiveTest {
-  private static final String OPTIONS =
-      Path.of("..", "deploy", "dist", "java-options.sh").toAbsolutePath().toString();
 
   /**
    * Plays a node that starts, runs while an archive is made, and ends; prints its options. What it
@@ -51,19 +48,19 @@ final class ClassArchiveTest {
       """;
 
   @TempDir private Path folder;
+  private String cache;
   private String loaded = "dev/mpp/node/api/OperatorServer";
 
   @BeforeEach
   void java() throws IOException {
+    cache = folder.resolve("cache").toString();
     Files.createDirectories(folder.resolve("lib"));
-    Files.createDirectories(folder.resolve("bin"));
+
     Files.writeString(folder.resolve("lib/modules"), "25");
     Files.writeString(folder.resolve("mpp.jar"), "1");
-    Path java = folder.resolve("bin/java");
-    Files.writeString(
-        java,
+    Programs.script(
+        folder.resolve("bin/java"),
         """
-        #!/bin/sh
         for o; do
           case $o in
             *ListFile=*) list=${o#*=} ;;
@@ -72,20 +69,15 @@ final class ClassArchiveTest {
         done
         cp "$list" "$archive"
         """);
-    assertTrue(java.toFile().setExecutable(true));
   }
 
-  private String start(String cache, String... more) throws IOException, InterruptedException {
+  private String start(String cache, String... more) throws Exception {
     ProcessBuilder bash =
-        new ProcessBuilder(
-                new ArrayList<>(List.of("bash", "-euo", "pipefail", "-c", START, OPTIONS, cache)))
-            .redirectErrorStream(true);
+        new ProcessBuilder("bash", "-euo", "pipefail", "-c", START, Programs.JAVA_OPTIONS, cache);
     bash.command().addAll(List.of(more));
     bash.environment().putAll(Map.of("JAVA_HOME", folder.toString(), "LOADED", loaded));
-    Process process = bash.start();
-    String out = new String(process.getInputStream().readAllBytes(), UTF_8);
-    assertEquals(0, process.waitFor(), out);
-    return out.lines()
+    return Programs.output(0, bash)
+        .lines()
         .filter(l -> l.contains("Class") || l.contains("Archive"))
         .findFirst()
         .orElse("");
@@ -93,7 +85,7 @@ final class ClassArchiveTest {
 
   @Test
   void theSecondStartHasWhatTheFirstMade() throws Exception {
-    String cache = folder.resolve("cache").toString();
+
     assertTrue(start(cache).startsWith("-XX:DumpLoadedClassList=" + cache + "/node-"));
     String second = start(cache);
     assertTrue(second.startsWith("-XX:SharedArchiveFile=" + cache + "/node-"), second);
@@ -102,7 +94,7 @@ final class ClassArchiveTest {
 
   @Test
   void theThirdStartKnowsWhatTheFirstHadLinked() throws Exception {
-    String cache = folder.resolve("cache").toString();
+
     start(cache);
     Path archive = Path.of(start(cache).replaceFirst(".*=", ""));
     assertTrue(Files.readString(archive).contains("@cp"));
@@ -114,7 +106,7 @@ final class ClassArchiveTest {
 
   @Test
   void aNodeThatCouldNotStartIsNoModel() throws Exception {
-    String cache = folder.resolve("cache").toString();
+
     String running = loaded;
     loaded = "dev/mpp/node/config/yaml/ConfigException";
     assertTrue(start(cache).startsWith("-XX:DumpLoadedClassList="));
@@ -125,7 +117,7 @@ final class ClassArchiveTest {
 
   @Test
   void anUpgradeHasAnArchiveOfItsOwn() throws Exception {
-    String cache = folder.resolve("cache").toString();
+
     start(cache);
     String before = start(cache);
     Files.writeString(folder.resolve("mpp.jar"), "another one");
@@ -143,6 +135,6 @@ final class ClassArchiveTest {
 
   @Test
   void whatLoadsLittleIsNoModel() throws Exception {
-    assertEquals("", start(folder.resolve("cache").toString(), "--check"));
+    assertEquals("", start(cache, "--check"));
   }
 }

@@ -20,6 +20,7 @@ final class DaemonTest {
 
   @Test
   void everyOptionOfADaemonIsUnderstoodInBothForms() {
+    Optional<String> none = Optional.empty();
     assertEquals(
         Optional.of(daemon(NodeProcess.Start.BOOTSTRAP, false)),
         plain("node --config mpp.yml --site site1 --instance b --bootstrap"));
@@ -27,13 +28,7 @@ final class DaemonTest {
         Optional.of(daemon(NodeProcess.Start.JOIN, true)),
         plain("node --observe --join --instance=b --site=site1 --config=mpp.yml"));
     assertEquals(
-        Optional.of(
-            new Daemon(
-                Path.of("mpp.yml"),
-                Optional.empty(),
-                Optional.empty(),
-                NodeProcess.Start.KNOWN,
-                false)),
+        Optional.of(new Daemon(Path.of("mpp.yml"), none, none, NodeProcess.Start.KNOWN, false)),
         plain("node --config mpp.yml"));
   }
 

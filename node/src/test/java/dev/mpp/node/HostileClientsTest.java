@@ -5,15 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.cli.Screen;
+import dev.mpp.cli.OperatorBench.Result;
+import dev.mpp.cli.Shell;
 import dev.mpp.tls.Certificates;
-import dev.mpp.tls.Identity;
-import dev.mpp.tls.SiteTls;
 import dev.mpp.tls.TlsFiles;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.io.StringWriter;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.HttpURLConnection;
@@ -21,10 +19,8 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -199,19 +195,15 @@ class HostileClientsTest extends LoopbackSites {
 
   @Test
   void theNodeAnswersWhateverIsSent() throws Exception {
-    Map<String, Integer> ports = new LinkedHashMap<>();
-    for (String name : List.of("exchange", "ledger", "operator", "http", "dns")) {
-      ports.put(name, FreePorts.next());
-    }
+    Map<String, Integer> ports = freePorts();
     int https = FreePorts.next();
     Certificates authority = new Certificates(dir.resolve("ca"), "demo");
     TlsFiles web = authority.site("a");
     Path file =
-        Files.writeString(
-            dir.resolve("mpp.yml"),
+        config(
             common("quorum")
                 + "ports: "
-                + ports.toString().replace("=", ": ")
+                + yaml(ports)
                 + "\nhttps: {port: %d, certificate: %s, key: %s}"
                     .formatted(https, web.certificate(), web.key())
                 + """
@@ -277,7 +269,7 @@ class HostileClientsTest extends LoopbackSites {
     }
     System.out.println("rounds until the node hung up: " + rounds);
     within(Duration.ofSeconds(10), "it answers afterwards", () -> answers(ports));
-    String log = Files.readString(dir.resolve("a.log"));
+    String log = log("a");
     assertFalse(log.contains("OutOfMemory"), log);
     assertTrue(log.length() < 100_000, () -> "who knocks fills the disk: " + log.length());
     assertEquals(targets.size() * ATTACKS.size(), rounds.size());
@@ -285,8 +277,8 @@ class HostileClientsTest extends LoopbackSites {
   }
 
   private static SSLSocketFactory browser(Certificates authority) throws Exception {
-    Identity ann = Identity.operator("demo", "ann");
-    return SiteTls.open(authority.operator("ann"), ann, InstantSource.system())
+    return authority
+        .openedOperator("ann")
         .context((shown, host, port) -> Optional.empty())
         .getSocketFactory();
   }
@@ -309,24 +301,14 @@ class HostileClientsTest extends LoopbackSites {
   }
 
   private static boolean operates(int port) {
-    StringWriter out = new StringWriter();
-    String node = "127.0.1.1:" + port;
-    return Main.commandLine(Screen.of(out, out))
-                .execute("--node", node, "--timeout", "3", "member", "list")
-            == 0
-        || out.toString().contains("site");
+    Result members = Shell.at(OWN + ":" + port).run("--timeout 3 member list");
+    return members.exit() == 0 || members.all().contains("site");
   }
 
   /** The SOA of the zone, by UDP. */
   private static boolean resolves(int port) throws IOException {
-    byte[] query =
-        joined(
-            new byte[] {0, 7, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0},
-            new byte[] {6},
-            "eraser".getBytes(US_ASCII),
-            new byte[] {4},
-            "test".getBytes(US_ASCII),
-            new byte[] {0, 0, 6, 0, 1});
+    byte[] head = {0, 7, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0};
+    byte[] query = joined(head, "\6eraser\4test".getBytes(US_ASCII), new byte[] {0, 0, 6, 0, 1});
     try (DatagramSocket socket = new DatagramSocket()) {
       socket.setSoTimeout(1_000);
       socket.send(new DatagramPacket(query, query.length, new InetSocketAddress(OWN, port)));

@@ -25,7 +25,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.LongAdder;
 import javax.net.ssl.SSLParameters;
@@ -216,16 +215,12 @@ class LargestMessagesTest extends LoopbackSites {
       Files.copy(files.certificate(), dir.resolve(site + ".crt"));
       Files.copy(files.key(), dir.resolve(site + ".key"), StandardCopyOption.COPY_ATTRIBUTES);
     }
-    Map<String, Integer> ports = new TreeMap<>();
-    for (String name : List.of("exchange", "ledger", "operator", "http", "dns")) {
-      ports.put(name, FreePorts.next());
-    }
+    Map<String, Integer> ports = freePorts();
     Path file =
-        Files.writeString(
-            dir.resolve("mpp.yml"),
+        config(
             common("quorum")
                 + "ports: "
-                + ports.toString().replace("=", ": ")
+                + yaml(ports)
                 + "\ntls: {certificate: '{site}.crt', key: '{site}.key', authority: %s}"
                     .formatted(ca.site("a").authority())
                 + """
@@ -245,7 +240,7 @@ class LargestMessagesTest extends LoopbackSites {
                 checkpoints:
                   - {site: a, probes: ["external:simple:127.0.0.1:quick"]}
                 """);
-    Process a = node(PaperNode.class.getName(), "a", file);
+    Process a = node(PaperNode.class, "a", file);
     opened.add(PaperNode.start(file, "w", () -> {}));
     opened.add(PaperNode.start(file, "b", () -> {}));
     within(START, "a is ACTIVE", () -> promotions() == 1);
@@ -267,12 +262,12 @@ class LargestMessagesTest extends LoopbackSites {
     }
     clients.forEach(Thread::interrupt);
     System.out.println(sent.sum() / 1_000_000 + " MB sent; ended meanwhile: " + ended);
-    String log = Files.readString(dir.resolve("a.log"));
+    String log = log("a");
     assertFalse(log.contains("OutOfMemory") || log.contains("Cannot reserve"), log);
     assertEquals(1, promotions(), () -> "it lost its role: " + log);
   }
 
   private int promotions() throws IOException {
-    return Files.readString(dir.resolve("a.log")).split("^writable$|\nwritable\n", -1).length - 1;
+    return log("a").split("^writable$|\nwritable\n", -1).length - 1;
   }
 }

@@ -1,10 +1,10 @@
 package dev.mpp.node;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,13 +22,11 @@ final class LauncherTest {
   /** It prints with what it was started. */
   @BeforeEach
   void java() throws IOException {
-    Path java = folder.resolve("java/bin/java");
-    Files.createDirectories(java.getParent());
+
     Files.createDirectories(folder.resolve("java/lib"));
     Files.writeString(folder.resolve("java/lib/modules"), "25");
     Files.writeString(folder.resolve("java/release"), "JAVA_VERSION=\"25\"\n");
-    Files.writeString(java, "#!/bin/sh\nprintf '%s\\n' \"$CLASSPATH\" \"$@\"\n");
-    assertTrue(java.toFile().setExecutable(true));
+    Programs.script(folder.resolve("java/bin/java"), "printf '%s\\n' \"$CLASSPATH\" \"$@\"\n");
   }
 
   private Path unpacked(String name) throws IOException {
@@ -44,15 +42,11 @@ final class LauncherTest {
 
   private String start(int status, Path home, Map<String, String> environment) throws Exception {
     ProcessBuilder mpp =
-        new ProcessBuilder("bash", home.resolve("bin/mpp").toString(), "status", "--all")
-            .redirectErrorStream(true);
+        new ProcessBuilder("bash", home.resolve("bin/mpp").toString(), "status", "--all");
     mpp.environment().keySet().removeIf(name -> !name.equals("PATH"));
     mpp.environment().put("JAVA_HOME", folder.resolve("java").toString());
     mpp.environment().putAll(environment);
-    Process process = mpp.start();
-    String out = new String(process.getInputStream().readAllBytes(), UTF_8);
-    assertEquals(status, process.waitFor(), out);
-    return out;
+    return Programs.output(status, mpp);
   }
 
   @Test

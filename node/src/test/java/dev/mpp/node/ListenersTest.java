@@ -89,8 +89,7 @@ class ListenersTest extends LoopbackSites {
     silent("checkpoint", "127.0.0.1", checkpoint);
     TlsFiles tls = new Certificates(dir.resolve("ca"), "demo").site("a");
     Path file =
-        Files.writeString(
-            dir.resolve("mpp.yml"),
+        config(
             """
             deployment: demo
             instance: x

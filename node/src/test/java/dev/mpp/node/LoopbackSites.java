@@ -1,5 +1,8 @@
 package dev.mpp.node;
 
+import dev.mpp.Programs;
+import dev.mpp.cli.Shell;
+import dev.mpp.node.config.ConfigFixtures;
 import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.io.IOException;
@@ -8,11 +11,16 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** {@code mpp node} as processes of their own, on loopback, beside a world that greets. */
 abstract class LoopbackSites {
   @TempDir Path dir;
+  private final Map<String, String> operators = new HashMap<>();
   final List<AutoCloseable> opened = new ArrayList<>();
   private final List<Process> nodes = new ArrayList<>();
   private ServerSocket world;
@@ -40,8 +49,8 @@ abstract class LoopbackSites {
             // the test is over
           }
         });
-    Path secret = Files.writeString(dir.resolve("secret"), ServerProcess.MANAGER.password().get());
-    Files.setPosixFilePermissions(secret, PosixFilePermissions.fromString("rw-------"));
+    Programs.secret(dir.resolve("secret"), ServerProcess.MANAGER.password().get());
+    Programs.secret(dir.resolve("repl"), "repl");
   }
 
   @AfterEach
@@ -54,14 +63,73 @@ abstract class LoopbackSites {
     }
   }
 
-  static String ports() throws IOException {
-    return "{exchange: %d, ledger: %d, operator: %d, http: %d, dns: %d}"
-        .formatted(
-            FreePorts.next(),
-            FreePorts.next(),
-            FreePorts.next(),
-            FreePorts.next(),
-            FreePorts.next());
+  /** A free one for each of a node's ports, by its name. */
+  static Map<String, Integer> freePorts() {
+    Map<String, Integer> ports = new LinkedHashMap<>();
+    for (String name : List.of("exchange", "ledger", "operator", "http", "dns")) {
+      ports.put(name, FreePorts.next());
+    }
+    return ports;
+  }
+
+  static String yaml(Map<String, Integer> ports) {
+    return ports.toString().replace("=", ": ");
+  }
+
+  /**
+   * An entry of {@code sites:} with ports of its own, at which {@link #at} asks from now on.
+   *
+   * @param more further keys, each after a comma
+   */
+  final String site(String name, String address, String more) {
+    Map<String, Integer> ports = freePorts();
+    operators.put(name, address + ":" + ports.get("operator"));
+    return "  - {name: %s, address: %s, ports: %s%s}\n".formatted(name, address, yaml(ports), more);
+  }
+
+  /** The beginning of the configuration of a pair, with these priorities. */
+  final String pair(int a, int b) {
+    return common("pair")
+        + "sites:\n"
+        + site("a", "127.0.1.1", ", priority: " + a)
+        + site("b", "127.0.2.1", ", priority: " + b);
+  }
+
+  /** The end of a configuration: these sites probe the world. */
+  static String checkpoints(String... sites) {
+    return Stream.of(sites)
+        .map("  - {site: %s, probes: [\"external:simple:127.0.0.1:quick\"]}\n"::formatted)
+        .collect(Collectors.joining("", "checkpoints:\n", ""));
+  }
+
+  final Path config(String text) throws IOException {
+    return ConfigFixtures.write(dir, text);
+  }
+
+  final Shell at(String site) {
+    return Shell.at(operators.get(site));
+  }
+
+  final String log(String site) throws IOException {
+    return Files.readString(dir.resolve(site + ".log"));
+  }
+
+  /** It ends with the test, and its log is shown when something does not happen. */
+  final <S extends ServerProcess> S kept(S server) {
+    opened.add(server);
+    return server;
+  }
+
+  static boolean writable(ServerProcess server) {
+    return says(server, "SELECT " + server.readOnly(), "0");
+  }
+
+  static boolean says(ServerProcess server, String query, String answer) {
+    try {
+      return server.ask(query).equals(answer);
+    } catch (SQLException killed) {
+      return false; // a fence ends every session that is not MPP's
+    }
   }
 
   final String common(String mode) {
@@ -75,29 +143,18 @@ abstract class LoopbackSites {
   }
 
   final Process node(String site, Path file) throws IOException {
-    return node("dev.mpp.node.Main", site, file);
+    return node(Main.class, site, file);
   }
 
   /**
    * @param main takes the place of MPP's own
    */
-  final Process node(String main, String site, Path file) throws IOException {
+  final Process node(Class<?> main, String site, Path file) throws IOException {
+    String options =
+        "--enable-native-access=ALL-UNNAMED -Xmx192m -XX:+UseSerialGC -XX:TieredStopAtLevel=1";
     Process p =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "--enable-native-access=ALL-UNNAMED",
-                "-Xmx192m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                main,
-                "node",
-                "--config",
-                file.toString(),
-                "--site",
-                site,
-                "--bootstrap")
+        Programs.java(
+                options, main, "node", "--config", file.toString(), "--site", site, "--bootstrap")
             .redirectErrorStream(true)
             .redirectOutput(dir.resolve(site + ".log").toFile())
             .start();

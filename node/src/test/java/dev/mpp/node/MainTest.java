@@ -2,6 +2,7 @@ package dev.mpp.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.Programs;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
@@ -19,13 +20,9 @@ class MainTest {
   void aDozenPinnedThreadsDoNotStopTheOthers() throws Exception {
     Path out = dir.resolve("out");
     Process p =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:ActiveProcessorCount=2",
-                "-Djdk.virtualThreadScheduler.maxPoolSize=64",
-                "-cp",
-                System.getProperty("java.class.path"),
-                Pinned.class.getName())
+        Programs.java(
+                "-XX:ActiveProcessorCount=2 -Djdk.virtualThreadScheduler.maxPoolSize=64",
+                Pinned.class)
             .redirectErrorStream(true)
             .redirectOutput(out.toFile())
             .start();

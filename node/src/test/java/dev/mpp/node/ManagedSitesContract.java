@@ -1,19 +1,16 @@
 package dev.mpp.node;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.cli.Screen;
+import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.sql.ServerProcess;
-import java.io.StringWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -31,24 +28,14 @@ abstract class ManagedSitesContract extends LoopbackSites {
   abstract ServerProcess server(int id) throws Exception;
 
   private ServerProcess started(int id) throws Exception {
-    ServerProcess s = server(id);
-    opened.add(s);
-    all.add(s);
-    return s;
+    all.add(kept(server(id)));
+    return all.getLast();
   }
 
-  private Path config(String portsA, String portsB) throws Exception {
-    Path repl = Files.writeString(dir.resolve("repl"), "repl");
-    Files.setPosixFilePermissions(repl, PosixFilePermissions.fromString("rw-------"));
+  private Path config() throws Exception {
     ServerProcess.remember(dir, all.stream().map(ServerProcess::address).toList());
-    return Files.writeString(
-        dir.resolve("mpp.yml"),
-        common("pair")
-            + "sites:\n  - {name: a, address: 127.0.1.1, priority: 100, ports: "
-            + portsA
-            + "}\n  - {name: b, address: 127.0.2.1, priority: 50, ports: "
-            + portsB
-            + "}\n"
+    return config(
+        pair(100, 50)
             + """
             services:
               - name: %s
@@ -63,42 +50,22 @@ abstract class ManagedSitesContract extends LoopbackSites {
                 sites:
                   - {site: a, addresses: [127.0.1.1], pool: "name:pa;primary:%s;secondary:%s"}
                   - {site: b, addresses: [127.0.2.1], pool: "name:pb;primary:%s;secondary:%s"}
-            checkpoints:
-              - {site: a, probes: ["external:simple:127.0.0.1:quick"]}
-              - {site: b, probes: ["external:simple:127.0.0.1:quick"]}
             """
                 .formatted(
                     SERVICE,
                     all.get(0).address(),
                     all.get(1).address(),
                     all.get(2).address(),
-                    all.get(3).address()));
-  }
-
-  private static boolean writable(ServerProcess server) {
-    return says(server, "SELECT " + server.readOnly(), "0");
-  }
-
-  private static boolean says(ServerProcess server, String query, String answer) {
-    try {
-      return server.ask(query).equals(answer);
-    } catch (SQLException killed) {
-      return false; // a fence ends every session that is not MPP's
-    }
+                    all.get(3).address())
+            + checkpoints("a", "b"));
   }
 
   private void follows(String what, ServerProcess server, ServerProcess source) throws Exception {
     within(
         CHANGE,
         () ->
-            what
-                + ": "
-                + names()
-                + server.address()
-                + " follows "
-                + server.follows()
-                + ", not "
-                + source.address(),
+            "%s: %s%s follows %s, not %s"
+                .formatted(what, names(), server.address(), server.follows(), source.address()),
         () -> server.follows().equals(source.address().toString()));
   }
 
@@ -117,38 +84,20 @@ abstract class ManagedSitesContract extends LoopbackSites {
     }
   }
 
-  private static int operatorPort(String ports) {
-    return Integer.parseInt(ports.replaceAll(".*operator: (\\d+).*", "$1"));
-  }
-
-  private String mpp(String node, String... args) {
-    List<String> words = new ArrayList<>(List.of("--node", node));
-    words.addAll(List.of(args));
-    StringWriter out = new StringWriter();
-    StringWriter err = new StringWriter();
-    int exit = Main.commandLine(Screen.of(out, err)).execute(words.toArray(String[]::new));
-    // A status ends with 1 while something is not as it should be.
-    assertTrue(exit == 0 || (exit == 1 && args[0].equals("status")), out + "\n" + err);
-    return out.toString();
-  }
-
   @Test
   void theServersFollowTheRoleFromSiteToSiteAndInsideASite() throws Exception {
     ServerProcess a1 = started(61);
     ServerProcess a2 = started(62);
     ServerProcess b1 = started(63);
     ServerProcess b2 = started(64);
-    String portsA = ports();
-    String portsB = ports();
-    Path file = config(portsA, portsB);
+    Path file = config();
     Process a = node("a", file);
     Process b = node("b", file);
     within(START, "a site serves", () -> writable(a1) || writable(b1));
-    String operator =
-        writable(a1) ? "127.0.1.1:" + operatorPort(portsA) : "127.0.2.1:" + operatorPort(portsB);
+
     if (writable(b1)) {
       follows("at first", a1, b1);
-      switchover(operator, "a");
+      switchover("b", "a");
       within(CHANGE, "a serves", () -> writable(a1));
     }
     follows("at first", a2, a1);
@@ -156,7 +105,7 @@ abstract class ManagedSitesContract extends LoopbackSites {
     follows("at first", b2, b1);
     arrives(a1, List.of(a2, b1, b2));
 
-    switchover("127.0.1.1:" + operatorPort(portsA), "b");
+    switchover("a", "b");
     within(CHANGE, "b serves", () -> writable(b1));
     follows("after the switchover", b2, b1);
     follows("after the switchover", a1, b1);
@@ -176,36 +125,25 @@ abstract class ManagedSitesContract extends LoopbackSites {
     b1.restart();
     follows("come back", b1, b2);
     arrives(b2, List.of(a1, a2, b1));
-    String status = mpp("127.0.1.1:" + operatorPort(portsA), "status", "--all");
-    assertEquals(
-        true, status.contains("follows " + a1.address()), status); // of a2, behind the acting one
-    assertEquals(true, a.isAlive() && b.isAlive());
+    Result status = at("a").run("status --all");
+    // A status ends with 1 while something is not as it should be.
+    assertTrue(status.exit() == 0 || status.exit() == 1, status::toString);
+    status.says("follows " + a1.address()); // of a2, behind the acting one
+    assertTrue(a.isAlive() && b.isAlive());
   }
 
-  private void switchover(String node, String to) throws Exception {
-    within(
-        CHANGE,
-        "the switchover to " + to + " could begin",
-        () -> {
-          StringWriter out = new StringWriter();
-          return Main.commandLine(Screen.of(out, out))
-                  .execute("--node", node, "switchover", SERVICE, "--to", to, "--dry-run")
-              == 0;
-        });
-    String unused = mpp(node, "switchover", SERVICE, "--to", to, "--reason", "test");
+  private void switchover(String from, String to) throws Exception {
+    String order = "switchover " + SERVICE + " --to " + to;
+    within(CHANGE, order + " could begin", () -> at(from).run(order + " --dry-run").exit() == 0);
+    at(from).run(order + " --reason test").exits(0);
   }
 
-  private void within(
-      Duration limit, java.util.function.Supplier<String> what, EventualCondition condition)
+  private void within(Duration limit, Supplier<String> what, Callable<Boolean> condition)
       throws Exception {
     try {
-      Eventually.within(limit, "", condition::holds);
+      Eventually.within(limit, "", condition);
     } catch (AssertionError e) {
       within(Duration.ZERO, what.get(), () -> false); // with the logs
     }
-  }
-
-  private interface EventualCondition {
-    boolean holds() throws Exception;
   }
 }

@@ -39,10 +39,6 @@ class MostAdvancedServerTest {
     servers.forEach(ServerProcess::close);
   }
 
-  private static String row(int id) {
-    return "INSERT INTO app.t (id, v) VALUES (" + id + ", 1)";
-  }
-
   private static void within(String what, PaperSite site, Callable<Boolean> condition)
       throws Exception {
     try {
@@ -91,14 +87,14 @@ class MostAdvancedServerTest {
       List<ServerProcess> others = servers.stream().filter(s -> s != active).toList();
       ServerProcess upper = others.getFirst();
       ServerProcess lower = others.getLast();
-      active.run(row(1));
+      active.run(ReturningContract.row(1));
       within("both follow", site, () -> BothServers.has(upper, 1) && BothServers.has(lower, 1));
       active.run(
           "SET SESSION sql_log_bin = 0; ALTER USER "
               + account(upper.address())
               + "@'%' ACCOUNT LOCK");
       ReturningContract.endStreams(active);
-      active.run(row(2));
+      active.run(ReturningContract.row(2));
       within("one follows", site, () -> BothServers.has(lower, 2));
       assertFalse(BothServers.has(upper, 2), "cut off");
       active.kill();

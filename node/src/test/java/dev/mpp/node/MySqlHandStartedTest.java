@@ -1,10 +1,10 @@
 package dev.mpp.node;
 
+import static dev.mpp.node.ReturningContract.receives;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.State;
 import dev.mpp.node.loop.PaperSite;
@@ -89,12 +89,5 @@ class MySqlHandStartedTest {
         });
     String message = site.node(server.address()).message();
     assertTrue(message.contains("errant") && message.contains(errant), message);
-  }
-
-  private static boolean receives(NodeView node) {
-    return node.facts()
-        .flatMap(ServerFacts::replication)
-        .map(ServerFacts.Replication::receiverStarted)
-        .orElse(false);
   }
 }

@@ -2,6 +2,8 @@ package dev.mpp.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.Opened;
+import dev.mpp.Programs;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.MariaDbProcess;
@@ -11,14 +13,12 @@ import dev.mpp.node.mysql.sql.ServerProcess;
 import dev.mpp.node.reload.ConfigReload;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,22 +27,9 @@ final class NewReplicaTest {
   private static final Duration LIMIT = Duration.ofSeconds(90);
 
   @TempDir private Path dir;
-  private final List<AutoCloseable> opened = new ArrayList<>();
+  @AutoClose private final Opened opened = new Opened();
   private final List<String> violations = new CopyOnWriteArrayList<>();
-  private String ports = "";
-
-  @AfterEach
-  void close() throws Exception {
-    for (AutoCloseable one : opened.reversed()) {
-      one.close();
-    }
-  }
-
-  private ServerProcess server(int id) throws Exception {
-    ServerProcess server = MariaDbProcess.start(id);
-    opened.add(server);
-    return server;
-  }
+  private final String ports = LoopbackSites.yaml(LoopbackSites.freePorts());
 
   private static boolean writable(ServerProcess server) throws Exception {
     return server.ask("SELECT @@global.read_only").equals("0");
@@ -72,18 +59,13 @@ final class NewReplicaTest {
             .formatted(ports, pool));
   }
 
-  private void secret(String name, String password) throws Exception {
-    Path file = Files.writeString(dir.resolve(name), password);
-    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
-  }
-
   @Test
   void itFollowsWithoutARestartAndTakesOver() throws Exception {
-    ServerProcess first = server(71);
-    ServerProcess second = server(72);
-    ports = LoopbackSites.ports();
-    secret("manager", ServerProcess.MANAGER.password().get());
-    secret("repl", "repl");
+    ServerProcess first = opened.add(MariaDbProcess.start(71));
+    ServerProcess second = opened.add(MariaDbProcess.start(72));
+
+    Programs.secret(dir.resolve("manager"), ServerProcess.MANAGER.password().get());
+    Programs.secret(dir.resolve("repl"), "repl");
     configure("primary:" + first.address());
     ConfigReload.Source source = () -> ConfigFile.load(dir.resolve("mpp.yml"), Optional.empty());
     NodeProcess node =

@@ -6,16 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
-import dev.mpp.cli.Screen;
-import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
@@ -37,7 +32,6 @@ class NotifySitesTest extends LoopbackSites {
   }
 
   private final List<Heard> heard = new CopyOnWriteArrayList<>();
-  private final Map<String, String> operators = new HashMap<>();
 
   private int receiver() throws Exception {
     HttpServer server =
@@ -59,17 +53,12 @@ class NotifySitesTest extends LoopbackSites {
   }
 
   private Path config() throws Exception {
-    StringBuilder sites = new StringBuilder("sites:\n");
-    for (String site : List.of("a", "b", "w")) {
-      String ports = ports();
-      String address = "127.0." + (site.charAt(0) - 'a' + 1) + ".1";
-      operators.put(site, address + ports.replaceFirst(".*operator: (\\d+).*", ":$1"));
-      sites.append(
-          "  - {name: %s, address: %s, witness: %s, ports: %s}\n"
-              .formatted(site, address, site.equals("w"), ports));
-    }
-    return Files.writeString(
-        dir.resolve("mpp.yml"),
+    String sites =
+        "sites:\n"
+            + site("a", "127.0.1.1", "")
+            + site("b", "127.0.2.1", "")
+            + site("w", "127.0.23.1", ", witness: true");
+    return config(
         common("quorum")
             + sites
             + """
@@ -81,30 +70,28 @@ class NotifySitesTest extends LoopbackSites {
                 sites:
                   - {site: a, addresses: [127.0.1.1], pool: "name:pa;primary:127.0.1.1:1"}
                   - {site: b, addresses: [127.0.2.1], pool: "name:pb;primary:127.0.2.1:1"}
-            checkpoints:
-              - {site: a, probes: ["external:simple:127.0.0.1:quick"]}
-              - {site: b, probes: ["external:simple:127.0.0.1:quick"]}
             notify:
               - {name: hook, kind: webhook, url: "http://127.0.0.1:%d/", deadline: 30s}
             """
-                .formatted(receiver()));
+                .formatted(receiver())
+            + checkpoints("a", "b"));
   }
 
   @Test
   void aSurvivorTellsOfTheFailoverOnce() throws Exception {
     Path file = config();
-    Process a = node(PaperNode.class.getName(), "a", file);
+    Process a = node(PaperNode.class, "a", file);
     AtomicLong writable = new AtomicLong();
     opened.add(PaperNode.start(file, "w", () -> {}));
-    within(LONG, "a runs", () -> Files.readString(dir.resolve("a.log")).contains("demo runs"));
+    within(LONG, "a runs", () -> log("a").contains("demo runs"));
     opened.add(PaperNode.start(file, "b", () -> writable.set(System.nanoTime())));
-    within(LONG, "a is ACTIVE", () -> Files.readString(dir.resolve("a.log")).contains("writable"));
+    within(LONG, "a is ACTIVE", () -> log("a").contains("writable"));
     // Who never saw it ACTIVE cannot say how long nothing was written. Its renewals come each
-    // second,
-    // and who tells looks ten times as often.
+    // second, and who tells looks ten times as often.
     Pattern active = Pattern.compile("127\\.0\\.1\\.1:1 +ACTIVE");
     for (String site : List.of("w", "b")) {
-      within(LONG, site + " sees it", () -> active.matcher(mpp(site, "status", "--all")).find());
+      within(
+          LONG, site + " sees it", () -> active.matcher(at(site).run("status --all").all()).find());
       long seen = applied(site);
       within(LONG, site + " hears its renewals", () -> applied(site) >= seen + 2);
     }
@@ -114,7 +101,7 @@ class NotifySitesTest extends LoopbackSites {
     within(LONG, "somebody is told", () -> heard.stream().anyMatch(h -> h.is("failover")));
     // Whoever else would have told has had his turn when these have come.
     for (String site : List.of("b", "w")) {
-      String said = mpp(site, "notify", "test");
+      String said = at(site).run("notify test").all();
       assertTrue(said.contains("OK: hook took it: 204"), said);
     }
     List<Heard> told = heard.stream().filter(h -> !h.is("test")).toList();
@@ -129,20 +116,9 @@ class NotifySitesTest extends LoopbackSites {
 
   /** Entries of the ledger at that site. */
   private long applied(String site) {
-    String status = mpp(site, "status", "--all");
+    String status = at(site).run("status --all").all();
     Matcher entries = APPLIED.matcher(status);
     assertTrue(entries.find(), status);
     return Long.parseLong(entries.group(1));
-  }
-
-  /** What a command prints; the errors, too. */
-  private String mpp(String site, String... words) {
-    StringWriter out = new StringWriter();
-    String[] all = new String[words.length + 2];
-    all[0] = "--node";
-    all[1] = operators.get(site);
-    System.arraycopy(words, 0, all, 2, words.length);
-    int unused = Screen.run(Screen.of(out, out), all);
-    return out.toString();
   }
 }

@@ -3,10 +3,9 @@ package dev.mpp.node;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.cli.Screen;
+import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.node.mysql.MariaDbProcess;
 import dev.mpp.node.mysql.sql.ServerProcess;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -32,28 +31,14 @@ class ObservedSitesTest extends LoopbackSites {
   private final List<String> failures = Collections.synchronizedList(new ArrayList<>());
   private final AtomicLong written = new AtomicLong();
   private volatile boolean stop;
-  private String node = "";
 
-  private record Ran(int exit, String text) {}
-
-  private Ran mpp(String... args) {
-    List<String> words = new ArrayList<>(List.of("--node", node, "--timeout", "30"));
-    words.addAll(List.of(args));
-    StringWriter out = new StringWriter();
-    int exit = Main.commandLine(Screen.of(out, out)).execute(words.toArray(String[]::new));
-    return new Ran(exit, out.toString());
+  private Result mpp(String line, Object... values) {
+    return at("a").run("--timeout 30 " + line, values);
   }
 
-  private Path config(String portsA, String portsB, ServerProcess a, ServerProcess b)
-      throws Exception {
-    return Files.writeString(
-        dir.resolve("mpp.yml"),
-        common("pair")
-            + "sites:\n  - {name: a, address: 127.0.1.1, priority: 50, ports: "
-            + portsA
-            + "}\n  - {name: b, address: 127.0.2.1, priority: 100, ports: "
-            + portsB
-            + "}\n"
+  private Path config(ServerProcess a, ServerProcess b) throws Exception {
+    return config(
+        pair(50, 100)
             + """
             services:
               - name: %s
@@ -66,11 +51,9 @@ class ObservedSitesTest extends LoopbackSites {
                 sites:
                   - {site: a, addresses: [127.0.1.1], pool: "name:pa;primary:%s"}
                   - {site: b, addresses: [127.0.2.1], pool: "name:pb;primary:%s"}
-            checkpoints:
-              - {site: a, probes: ["external:simple:127.0.0.1:quick"]}
-              - {site: b, probes: ["external:simple:127.0.0.1:quick"]}
             """
-                .formatted(SERVICE, a.address(), b.address()));
+                .formatted(SERVICE, a.address(), b.address())
+            + checkpoints("a", "b"));
   }
 
   private void write(ServerProcess server) {
@@ -98,54 +81,47 @@ class ObservedSitesTest extends LoopbackSites {
 
   @Test
   void fromWatchingToManagedAndBackWithoutAFailedWrite() throws Exception {
-    ServerProcess primary = MariaDbProcess.start(71, "--ssl");
-    opened.add(primary);
-    ServerProcess replica = MariaDbProcess.start(72, "--ssl");
-    opened.add(replica);
+    ServerProcess primary = kept(MariaDbProcess.start(71, "--ssl"));
+    ServerProcess replica = kept(MariaDbProcess.start(72, "--ssl"));
     primary.run("SET GLOBAL read_only = 0");
     replica.replicateFrom(primary);
     replica.run("START SLAVE");
     Thread writer = Thread.ofPlatform().daemon().start(() -> write(primary));
     awaitWrites();
 
-    String portsA = ports();
-    String portsB = ports();
-    Path file = config(portsA, portsB, primary, replica);
-    node = "127.0.1.1:" + portsA.replaceAll(".*operator: (\\d+).*", "$1");
+    Path file = config(primary, replica);
     replica.run("SET GLOBAL event_scheduler = OFF");
     Process a = node("a", file);
     Process b = node("b", file);
     within(
         LONG,
         "it watches",
-        () -> mpp("status", "--all").text().contains(primary.address() + " of a takes the writes"));
-    String status = mpp("status", "--all").text();
+        () -> mpp("status", "--all").all().contains(primary.address() + " of a takes the writes"));
+    String status = mpp("status", "--all").all();
     assertTrue(status.contains(", OBSERVING"), status);
-    Ran refused = mpp("observe", "end", "--dry-run");
-    assertEquals(1, refused.exit(), refused.text());
-    assertTrue(refused.text().contains(replica.address().toString()), refused.text());
+    Result refused = mpp("observe", "end", "--dry-run");
+    assertEquals(1, refused.exit(), refused.all());
+    assertTrue(refused.all().contains(replica.address().toString()), refused.all());
     awaitWrites();
 
     replica.run("SET GLOBAL event_scheduler = ON");
     within(LONG, "nothing is missing", () -> mpp("observe", "end", "--dry-run").exit() == 0);
-    Ran ended = mpp("observe", "end", SERVICE, "--reason", "test");
-    assertEquals(0, ended.exit(), ended.text());
-    within(LONG, "a serves", () -> mpp("status", "--all").text().contains("ACTIVE at a, serving"));
+    Result ended = mpp("observe", "end", SERVICE, "--reason", "test");
+    assertEquals(0, ended.exit(), ended.all());
+    within(LONG, "a serves", () -> mpp("status", "--all").all().contains("ACTIVE at a, serving"));
     awaitWrites();
 
     Path own = Files.writeString(dir.resolve("a.yml"), "site: a\n" + Files.readString(file));
-    String[] release = {
-      "release", "--config", own.toString(), "--admin-password-file", "/dev/null", "--reason", "x"
-    };
-    Ran released = mpp(release);
-    assertEquals(0, released.exit(), released.text());
-    assertEquals(0, mpp(release).exit(), "again");
+    String release = "release --config %s --admin-password-file /dev/null --reason x";
+    Result released = mpp(release, own);
+    assertEquals(0, released.exit(), released.all());
+    assertEquals(0, mpp(release, own).exit(), "again");
     awaitWrites();
     a.destroyForcibly().waitFor();
     b.destroyForcibly().waitFor();
     Process again = node("a", file);
     Process other = node("b", file);
-    within(LONG, "it watches again", () -> mpp("status", "--all").text().contains("OBSERVING"));
+    within(LONG, "it watches again", () -> mpp("status", "--all").all().contains("OBSERVING"));
     awaitWrites();
     assertTrue(again.isAlive() && other.isAlive());
     assertEquals("1", replica.ask("SELECT @@global.read_only"));

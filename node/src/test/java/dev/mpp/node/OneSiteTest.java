@@ -1,16 +1,12 @@
 package dev.mpp.node;
 
+import static dev.mpp.Texts.flat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.mpp.cli.Screen;
 import dev.mpp.node.mysql.MariaDbProcess;
 import dev.mpp.node.mysql.Writers;
 import dev.mpp.node.mysql.sql.ServerProcess;
-import java.io.StringWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,16 +18,13 @@ final class OneSiteTest extends LoopbackSites {
   private static final Duration LIMIT = Duration.ofSeconds(90);
 
   private final List<ServerProcess> servers = new ArrayList<>();
-  private String ports = "";
+  private final String site = site("a", "127.0.1.1", "");
 
   private Path file(String rpo) throws Exception {
-    Path repl = Files.writeString(dir.resolve("repl"), "repl");
-    Files.setPosixFilePermissions(repl, PosixFilePermissions.fromString("rw-------"));
+
     Object[] pool = servers.stream().map(ServerProcess::address).toArray();
     String text =
         """
-        deployment: shop
-        sites: [{name: a, address: 127.0.1.1, ports: %s}]
         services:
           - name: db.shop.test
             %s
@@ -39,15 +32,12 @@ final class OneSiteTest extends LoopbackSites {
             replication-account: {user: repl, password-file: repl, tls: false}
             sites: [{site: a, addresses: [192.0.2.1], pool: "name:p;%s"}]
         """
-            .formatted(ports, rpo, "primary:%s;secondary:%s;secondary:%s".formatted(pool));
-    return Files.writeString(dir.resolve("mpp.yml"), text);
+            .formatted(rpo, "primary:%s;secondary:%s;secondary:%s".formatted(pool));
+    return config("deployment: shop\nsites:\n" + site + text);
   }
 
   private String mpp(String command) {
-    StringWriter out = new StringWriter();
-    String node = "127.0.1.1:" + ports.replaceAll(".*operator: (\\d+).*", "$1");
-    Main.commandLine(Screen.of(out, out)).execute("--node", node, command);
-    return out.toString().replaceAll("\\s+", " ");
+    return flat(at("a").run(command).all());
   }
 
   private void ready(String what) throws Exception {
@@ -69,26 +59,16 @@ final class OneSiteTest extends LoopbackSites {
   }
 
   private List<ServerProcess> with(String variable, String value) {
-    List<ServerProcess> found = new ArrayList<>();
-    for (ServerProcess server : servers) {
-      try {
-        if (server.isAlive() && server.ask("SELECT @@global." + variable).equals(value)) {
-          found.add(server);
-        }
-      } catch (SQLException fenced) {
-        // It is asked again.
-      }
-    }
-    return found;
+    return servers.stream()
+        .filter(s -> s.isAlive() && says(s, "SELECT @@global." + variable, value))
+        .toList();
   }
 
   @Test
   void noConfirmedRowIsLostAndCommitsStopWaitingWithThePolicy() throws Exception {
     for (int id = 81; id <= 83; id++) {
-      servers.add(MariaDbProcess.start(id));
-      opened.add(servers.getLast());
+      servers.add(kept(MariaDbProcess.start(id)));
     }
-    ports = ports();
     Process node = node("a", file(""));
     ready("a standby is ready");
     ServerProcess first = servers.getFirst();

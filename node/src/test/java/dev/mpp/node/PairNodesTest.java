@@ -1,17 +1,12 @@
 package dev.mpp.node;
 
+import static dev.mpp.Texts.flat;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.cli.Screen;
+import dev.mpp.cli.Shell;
 import dev.mpp.node.mysql.MariaDbProcess;
-import java.io.StringWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -19,12 +14,6 @@ import org.junit.jupiter.api.Test;
 @Tag("nightly")
 class PairNodesTest extends LoopbackSites {
   private static final Duration START = Duration.ofSeconds(180);
-
-  private MariaDbProcess server(int id) throws Exception {
-    MariaDbProcess s = MariaDbProcess.start(id);
-    opened.add(s);
-    return s;
-  }
 
   private static String service(String rpo, String sites) {
     return """
@@ -39,29 +28,19 @@ class PairNodesTest extends LoopbackSites {
         + sites;
   }
 
-  private static boolean writable(MariaDbProcess server) throws Exception {
-    try {
-      return server.ask("SELECT @@global.read_only").equals("0");
-    } catch (SQLException killed) {
-      return false; // a fence ends every session that is not MPP's
-    }
-  }
-
   @Test
   void theOnlyServerStaysOpenWhenItsMppIsKilledAndTheNextOneGoesOnWithIt() throws Exception {
-    MariaDbProcess db = server(71);
+    MariaDbProcess db = kept(MariaDbProcess.start(71));
     Path file =
-        Files.writeString(
-            dir.resolve("mpp.yml"),
+        config(
             common("solo")
-                + "sites:\n  - {name: a, address: 127.0.0.1, ports: "
-                + ports()
-                + "}\n"
+                + "sites:\n"
+                + site("a", "127.0.0.1", "")
                 + service(
                     "availability",
                     "      - {site: a, addresses: [127.0.0.1], pool: \"name:pa;primary:%s\"}\n"
                         .formatted(db.address()))
-                + "checkpoints:\n  - {site: a, probes: [\"external:simple:127.0.0.1:quick\"]}\n");
+                + checkpoints("a"));
     Process first = node("a", file);
     within(START, "its server may stay open", () -> told("left-open " + db.address() + " OPEN"));
     first.destroyForcibly().waitFor();
@@ -72,37 +51,24 @@ class PairNodesTest extends LoopbackSites {
   }
 
   private boolean told(String journal) throws Exception {
-    return Files.readString(dir.resolve("a.log")).contains(journal);
-  }
-
-  /** The screen of that node; empty while it does not answer. */
-  private static String status(String node) {
-    StringWriter out = new StringWriter();
-    int unused = Screen.run(Screen.of(out, new StringWriter()), "--node", node, "status", "--all");
-    return out.toString();
+    return log("a").contains(journal);
   }
 
   /** Two nodes with a server each, of which one serves. */
   private final class Pair {
-    private final MariaDbProcess dbA = server(72);
-    private final MariaDbProcess dbB = server(73);
+    private final MariaDbProcess dbA = kept(MariaDbProcess.start(72));
+    private final MariaDbProcess dbB = kept(MariaDbProcess.start(73));
     private final Process a;
     private final Process b;
     private final boolean firstIsA;
 
     /** Of the site that does not serve. */
-    private final String asked;
+    private final Shell asked;
 
     Pair(String rpo) throws Exception {
       Path file =
-          Files.writeString(
-              dir.resolve("mpp.yml"),
-              common("pair")
-                  + "sites:\n  - {name: a, address: 127.0.1.1, priority: 100, ports: "
-                  + ports()
-                  + "}\n  - {name: b, address: 127.0.2.1, priority: 50, ports: "
-                  + ports()
-                  + "}\n"
+          config(
+              pair(100, 50)
                   + service(
                       rpo,
                       """
@@ -110,25 +76,18 @@ class PairNodesTest extends LoopbackSites {
                             - {site: b, addresses: [127.0.2.1], pool: "name:pb;primary:%s"}
                       """
                           .formatted(dbA.address(), dbB.address()))
-                  + """
-                  checkpoints:
-                    - {site: a, probes: ["external:simple:127.0.0.1:quick"]}
-                    - {site: b, probes: ["external:simple:127.0.0.1:quick"]}
-                  """);
-      List<Integer> operators =
-          Pattern.compile("operator: (\\d+)")
-              .matcher(Files.readString(file))
-              .results()
-              .map(m -> Integer.valueOf(m.group(1)))
-              .toList();
+                  + checkpoints("a", "b"));
       a = node("a", file);
       b = node("b", file);
       within(START, "one of them serves", () -> writable(dbA) || writable(dbB));
       firstIsA = writable(dbA);
       assertTrue(!writable(next()), "never both");
-      asked = (firstIsA ? "127.0.2.1:" : "127.0.1.1:") + operators.get(firstIsA ? 1 : 0);
+      asked = at(firstIsA ? "b" : "a");
       // A role that nobody heard of is no role: the other one would not open a server after it.
-      within(START, "the other one knows", () -> status(asked).contains(", serving"));
+      within(
+          START,
+          "the other one knows",
+          () -> asked.run("status --all").out().contains(", serving"));
     }
 
     MariaDbProcess former() {
@@ -150,12 +109,12 @@ class PairNodesTest extends LoopbackSites {
     pair.next().replicateFrom(pair.former());
     pair.next().run("START SLAVE");
     String server = pair.next().address().toString();
-    within(START, "its server is in order", () -> order(pair.asked, "recover", server) == 0);
+    within(START, "its server is in order", () -> order(pair.asked, "recover " + server) == 0);
     within(
         START,
         "it would take over with a proof",
         () ->
-            said(pair.asked, "plan", "failover", "--site-lost", pair.firstIsA ? "a" : "b")
+            flat(pair.asked.run("plan failover --site-lost %s", pair.firstIsA ? "a" : "b").all())
                 .contains("takes over when there is proof that"));
     pair.formerNode().destroyForcibly().waitFor();
     long killed = System.nanoTime();
@@ -181,33 +140,24 @@ class PairNodesTest extends LoopbackSites {
     within(
         START,
         "the other site says what would be lost",
-        () -> said(pair.asked, "why-not").contains("mpp takeover mysql.eraser.test --force"));
+        () ->
+            flat(pair.asked.run("why-not").all())
+                .contains("mpp takeover mysql.eraser.test --force"));
     assertTrue(!writable(pair.next()));
     // Its server follows nobody, which is a failure of its own.
     String server = pair.next().address().toString();
-    within(START, "its server is in order", () -> order(pair.asked, "recover", server) == 0);
+    within(START, "its server is in order", () -> order(pair.asked, "recover " + server) == 0);
     within(
         START,
         "the order is taken",
-        () -> order(pair.asked, "takeover", "mysql.eraser.test", "--force") == 0);
+        () -> order(pair.asked, "takeover mysql.eraser.test --force") == 0);
     within(Duration.ofSeconds(60), "it takes over", () -> writable(pair.next()));
   }
 
-  private static int order(String node, String... order) {
-    List<String> all = new ArrayList<>(List.of("--node", node));
-    all.addAll(List.of(order));
-    all.addAll(List.of("--reason", "its disk is gone"));
-    StringWriter out = new StringWriter();
-    return Main.commandLine(Screen.typing(out, out, "mysql.eraser.test\n"))
-        .execute(all.toArray(String[]::new));
-  }
-
-  /** Without line breaks. */
-  private static String said(String node, String... question) {
-    List<String> all = new ArrayList<>(List.of("--node", node));
-    all.addAll(List.of(question));
-    StringWriter out = new StringWriter();
-    int unused = Main.commandLine(Screen.of(out, out)).execute(all.toArray(String[]::new));
-    return out.toString().replaceAll("\\s+", " ");
+  private static int order(Shell asked, String order) {
+    return asked
+        .typing("mysql.eraser.test\n")
+        .run(order + " --reason %s", "its disk is gone")
+        .exit();
   }
 }

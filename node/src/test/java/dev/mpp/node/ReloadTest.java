@@ -4,7 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.cli.Screen;
+import dev.mpp.cli.OperatorBench.Result;
+import dev.mpp.cli.Shell;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.mysql.Eventually;
@@ -12,7 +13,6 @@ import dev.mpp.node.mysql.MySqlServer.Done;
 import dev.mpp.node.mysql.ServerCommand;
 import dev.mpp.node.reload.ConfigReload;
 import java.io.IOException;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,9 +22,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -71,9 +72,7 @@ final class ReloadTest {
   private final int operator = FreePorts.next();
   private final int dns = FreePorts.next();
   private String text = "";
-  private NodeProcess node;
-
-  private record Said(int exit, String out, String err) {}
+  @AutoClose private NodeProcess node;
 
   @BeforeEach
   void start() throws Exception {
@@ -121,12 +120,7 @@ final class ReloadTest {
     node.start(NodeProcess.Start.BOOTSTRAP);
     Eventually.within(
         Duration.ofSeconds(60), "a server takes writes", () -> !servers.get(P).readOnly);
-    Eventually.within(Duration.ofSeconds(20), "DNS answers", () -> ttl() > 0);
-  }
-
-  @AfterEach
-  void stop() {
-    node.close();
+    soon("DNS answers", () -> ttl() > 0);
   }
 
   private void write(String next) throws IOException {
@@ -139,13 +133,12 @@ final class ReloadTest {
     write(text);
   }
 
-  private Said mpp(String... args) {
-    List<String> all = new ArrayList<>(List.of("--node", "127.0.0.1:" + operator));
-    all.addAll(List.of(args));
-    StringWriter out = new StringWriter();
-    StringWriter err = new StringWriter();
-    int exit = Main.commandLine(Screen.of(out, err)).execute(all.toArray(String[]::new));
-    return new Said(exit, out.toString(), err.toString());
+  private Result mpp(String line, Object... values) {
+    return Shell.at("127.0.0.1:" + operator).run(line, values);
+  }
+
+  private static void soon(String what, Callable<Boolean> condition) throws Exception {
+    Eventually.within(Duration.ofSeconds(20), what, condition);
   }
 
   private Optional<Record> answer(String service) throws IOException {
@@ -182,12 +175,12 @@ final class ReloadTest {
     edit("addresses: [192.0.2.1]", "addresses: [192.0.2.7]");
     edit("interval: 200ms", "interval: 100ms");
     edit("mode: solo", "mode: solo\nlease: {profile: wan}");
-    Said trial = mpp("reload", "--dry-run");
+    Result trial = mpp("reload", "--dry-run");
     assertEquals(0, trial.exit(), trial::out);
     assertTrue(trial.out().contains("hold-down: 1m -> 30s"), trial::out);
     assertEquals("192.0.2.1", address(), "a trial changes nothing");
 
-    Said done = mpp("reload", "--reason", "shorter");
+    Result done = mpp("reload", "--reason", "shorter");
     assertEquals(0, done.exit(), done::err);
     assertEquals(
         """
@@ -200,13 +193,12 @@ final class ReloadTest {
         """,
         done.out().replaceAll("(?s)^.*(Changed:.*)Needs a restart.*", "$1"));
     assertTrue(done.out().contains("  lease.duration: 6s -> 12s\n"), done::out);
-    Eventually.within(
-        Duration.ofSeconds(20), "DNS has it", () -> address().equals("192.0.2.7") && ttl() <= 1);
+    soon("DNS has it", () -> address().equals("192.0.2.7") && ttl() <= 1);
     assertTrue(mpp("status").out().contains("restart MPP for lease.profile"), "an alarm");
 
     edit("hold-down: 30s", "hold-dwon: 10s");
     edit("ttl: 1s", "ttl: 90s");
-    Said refused = mpp("reload");
+    Result refused = mpp("reload");
     assertEquals(1, refused.exit());
     assertTrue(refused.out().contains("mpp.yml:"), refused::out);
     assertTrue(refused.out().contains("hold-down"), refused::out);
@@ -215,10 +207,7 @@ final class ReloadTest {
     edit("hold-dwon: 10s", "hold-down: 10s");
     edit("ttl: 90s", "ttl: 2s");
     node.reload("SIGHUP");
-    Eventually.within(
-        Duration.ofSeconds(20),
-        "the journal has it",
-        () -> mpp("journal").out().contains("hold-down 30s -> 10s"));
+    soon("the journal has it", () -> mpp("journal").out().contains("hold-down 30s -> 10s"));
     String journal = mpp("journal").out();
     assertTrue(journal.contains("not used, nothing has changed"), journal);
 
@@ -236,22 +225,19 @@ final class ReloadTest {
     Watched added = servers.get(NEW);
     added.readOnly = false;
     edit(pool, pool + ";secondary:" + NEW);
-    says(mpp("reload", "--dry-run"), "Would change at once:");
+    mpp("reload", "--dry-run").says("Would change at once:");
     assertFalse(mpp("status", "--all").out().contains(NEW.toString()), "a trial changes nothing");
-    Said done = mpp("reload");
+    Result done = mpp("reload");
     assertEquals(0, done.exit(), () -> done.out() + done.err());
     assertFalse(done.out().contains("Needs a restart"), done::out);
-    Eventually.within(
-        Duration.ofSeconds(20), "the new one takes no writes any more", () -> added.readOnly);
-    Eventually.within(
-        Duration.ofSeconds(20),
+    soon("the new one takes no writes any more", () -> added.readOnly);
+    soon(
         "it stands by",
         () -> mpp("status", "--all").out().matches("(?s).*" + NEW + "[^\n]*STANDBY.*"));
 
     edit(pool + ";secondary:" + NEW, "name:p;primary:%s;secondary:%s".formatted(NEW, S));
-    for (String[] command :
-        List.of(new String[] {"reload", "--dry-run"}, new String[] {"reload"})) {
-      Said refused = mpp(command);
+    for (String command : List.of("reload --dry-run", "reload")) {
+      Result refused = mpp(command);
       assertEquals(1, refused.exit(), refused::out);
       assertTrue(refused.out().contains(P + " is ACTIVE and cannot be taken out"), refused::out);
     }
@@ -294,21 +280,20 @@ final class ReloadTest {
         """
             .formatted(LOG);
     edit("dns:\n", second);
-    says(mpp("reload"), "services[log.shop.test]: none -> configured");
+    mpp("reload").says("services[log.shop.test]: none -> configured");
     Eventually.within(Duration.ofSeconds(60), "its server takes writes", () -> !own.readOnly);
-    Eventually.within(
-        Duration.ofSeconds(20), "DNS answers", () -> address("log.shop.test").equals("192.0.2.9"));
+    soon("DNS answers", () -> address("log.shop.test").equals("192.0.2.9"));
 
     String both = text;
     write(
         both.replace(";secondary:" + S, "")
             .replace("primary:" + LOG, "primary:" + LOG + ";secondary:" + S));
-    says(mpp("reload"), S + " is a server of db.shop.test and cannot become");
+    mpp("reload").says(S + " is a server of db.shop.test and cannot become");
     write(first);
-    Said refused = mpp("reload");
+    Result refused = mpp("reload");
     assertEquals(1, refused.exit(), refused::out);
     assertTrue(refused.out().contains(LOG + " is ACTIVE and cannot be taken out"), refused::out);
-    says(mpp("status"), "mpp.yml was read anew and not used");
+    mpp("status").says("mpp.yml was read anew and not used");
     write(both);
     assertEquals(0, mpp("reload").exit());
 
@@ -318,14 +303,9 @@ final class ReloadTest {
     Eventually.within(Duration.ofSeconds(60), "it is taken out", () -> mpp("reload").exit() == 0);
     assertTrue(own.readOnly);
     assertFalse(mpp("status", "--all").out().contains("log.shop.test"));
-    Eventually.within(
-        Duration.ofSeconds(20), "DNS has it no more", () -> address("log.shop.test").isEmpty());
+    soon("DNS has it no more", () -> address("log.shop.test").isEmpty());
     assertFalse(servers.get(P).readOnly);
     assertEquals(List.of(), violations);
-  }
-
-  private static void says(Said said, String what) {
-    assertTrue(said.out().contains(what), said::toString);
   }
 
   private int fences() {

@@ -107,11 +107,11 @@ abstract class ReturningContract {
     }
   }
 
-  private static String row(int id) {
+  static String row(int id) {
     return "INSERT INTO app.t (id, v) VALUES (" + id + ", 1)";
   }
 
-  private static boolean receives(NodeView node) {
+  static boolean receives(NodeView node) {
     return node.facts()
         .flatMap(ServerFacts::replication)
         .map(ServerFacts.Replication::receiverStarted)

@@ -1,8 +1,8 @@
 package dev.mpp.node;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.Programs;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,8 +13,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The launchers give a witness less memory, whatever way {@code mpp.yml} is written. */
 final class WitnessOptionsTest {
-  private static final String OPTIONS =
-      Path.of("..", "deploy", "dist", "java-options.sh").toAbsolutePath().toString();
 
   @TempDir private Path folder;
 
@@ -23,13 +21,10 @@ final class WitnessOptionsTest {
     Path file = Files.writeString(folder.resolve("mpp.yml"), yaml);
     String script = "source \"$0\"; java_options node --config \"$@\"; echo \"$archive\"";
     ProcessBuilder bash =
-        new ProcessBuilder("bash", "-euo", "pipefail", "-c", script, OPTIONS, file.toString())
-            .redirectErrorStream(true);
+        new ProcessBuilder(
+            "bash", "-euo", "pipefail", "-c", script, Programs.JAVA_OPTIONS, file.toString());
     bash.command().addAll(List.of(more));
-    Process process = bash.start();
-    String out = new String(process.getInputStream().readAllBytes(), UTF_8);
-    assertEquals(0, process.waitFor(), out);
-    return out.strip();
+    return Programs.output(0, bash).strip();
   }
 
   @ParameterizedTest

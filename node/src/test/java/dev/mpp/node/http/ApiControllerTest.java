@@ -14,7 +14,7 @@ import dev.mpp.access.TokenFile;
 import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.OperatorService;
 import dev.mpp.node.api.Snapshots;
-import dev.mpp.node.http.login.Logins;
+import dev.mpp.node.http.Http.Answer;
 import dev.mpp.node.snapshot.ServerHistory;
 import dev.mpp.proto.v1.NameAnswer;
 import dev.mpp.proto.v1.NameServer;
@@ -22,13 +22,10 @@ import dev.mpp.proto.v1.NameServers;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -37,7 +34,7 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -63,13 +60,7 @@ final class ApiControllerTest {
                           .setTtlSeconds(1)))
           .build();
 
-  private static HttpEdge edge;
-
-  private record Answer(int status, String head, String body) {
-    JsonNode json() throws IOException {
-      return JSON.readTree(body);
-    }
-  }
+  @AutoClose private static HttpEdge edge;
 
   @BeforeAll
   static void start() {
@@ -80,17 +71,11 @@ final class ApiControllerTest {
 
   private static HttpEdge started() {
     return HttpEdge.start(
-        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+        Http.anyPort(),
         Optional.empty(),
         new Operators(SERVICE::get),
         surroundings(),
-        new Admission(
-            true,
-            new Logins(
-                new TokenFile(Path.of("none")),
-                Optional.empty(),
-                System::nanoTime,
-                InstantSource.system())));
+        Http.admission(new TokenFile(Path.of("none")), Optional.empty()));
   }
 
   static Surroundings surroundings() {
@@ -103,27 +88,8 @@ final class ApiControllerTest {
         Map.of("site2", "https://10.2.0.10:7443"));
   }
 
-  @AfterAll
-  static void stop() {
-    edge.close();
-  }
-
-  private static Socket connected() throws IOException {
-    Socket s = new Socket(InetAddress.getLoopbackAddress(), edge.port());
-    s.setSoTimeout(60_000);
-    return s;
-  }
-
   private static Answer get(String path, String host) throws IOException {
-    try (Socket s = connected()) {
-      String request =
-          "GET " + path + " HTTP/1.1\r\nHost: " + host + "\r\nConnection: close\r\n\r\n";
-      s.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-      String all = new String(s.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      int end = all.indexOf("\r\n\r\n");
-      return new Answer(
-          Integer.parseInt(all.substring(9, 12)), all.substring(0, end), all.substring(end + 4));
-    }
+    return Http.ask(Http.connect(edge.port()), "GET " + path, host, "\r\n");
   }
 
   private static Answer get(String path) throws IOException {
@@ -147,8 +113,8 @@ final class ApiControllerTest {
   void answersAreThoseOfTheOperatorApi(String path, String pointer, String value)
       throws IOException {
     Answer answer = get(path);
-    assertEquals(200, answer.status(), answer.body());
-    assertTrue(answer.head().contains("application/json"), answer.head());
+    answer.is(200);
+    answer.hasInHead("application/json");
     assertEquals(value, answer.json().at(pointer).asText(), answer.body());
   }
 
@@ -168,8 +134,8 @@ final class ApiControllerTest {
   })
   void refusalsAreProblemsWithASentence(String path, int status, String said) throws IOException {
     Answer answer = get(path);
-    assertEquals(status, answer.status(), answer.body());
-    assertTrue(answer.head().contains("application/problem+json"), answer.head());
+    answer.is(status);
+    answer.hasInHead("application/problem+json");
     assertEquals(status, answer.json().get("status").asInt());
     assertTrue(answer.body().contains(said), answer.body());
   }
@@ -178,8 +144,8 @@ final class ApiControllerTest {
   @ParameterizedTest
   @ValueSource(strings = {"/", "/api/v1/status", "/api/v1/events", "/dashboard/dashboard.js"})
   void otherNamesOfThisHostAreRefused(String path) throws IOException {
-    assertEquals(403, get(path, "evil.test").status());
-    assertEquals(403, get(path, "10.1.0.1.evil.test:7480").status());
+    get(path, "evil.test").is(403);
+    get(path, "10.1.0.1.evil.test:7480").is(403);
   }
 
   /** It could not read the answers, and could have thousands of them made. */
@@ -192,16 +158,13 @@ final class ApiControllerTest {
     "/, cross-site, 200", // a link to the dashboard
   })
   void pagesFromElsewhereMayLinkAndNotAsk(String path, String from, int status) throws IOException {
-    assertEquals(status, get(path, "localhost\r\nSec-Fetch-Site: " + from).status());
+    get(path, "localhost\r\nSec-Fetch-Site: " + from).is(status);
   }
 
   @Test
   void eventsBeginWithTheStatus() throws IOException {
-    try (Socket s = connected()) {
-      s.getOutputStream()
-          .write(
-              "GET /api/v1/events HTTP/1.1\r\nHost: [::1]:1\r\n\r\n"
-                  .getBytes(StandardCharsets.US_ASCII));
+    try (Socket s = Http.connect(edge.port())) {
+      Http.send(s, "GET /api/v1/events HTTP/1.1\r\nHost: [::1]:1\r\n\r\n");
       var lines =
           new BufferedReader(new InputStreamReader(s.getInputStream(), StandardCharsets.UTF_8));
       String line = lines.readLine();
@@ -247,15 +210,10 @@ final class ApiControllerTest {
       JsonNode type = api.at(schema.get("$ref").asText().substring(1));
       value.fieldNames().forEachRemaining(f -> assertTrue(type.get("properties").has(f), f));
       type.get("required").forEach(f -> assertTrue(value.has(f.asText()), where + "/" + f));
-      value
-          .properties()
-          .forEach(
-              f ->
-                  fits(
-                      api,
-                      type.get("properties").get(f.getKey()),
-                      f.getValue(),
-                      where + "/" + f.getKey()));
+      for (var field : value.properties()) {
+        String name = field.getKey();
+        fits(api, type.get("properties").get(name), field.getValue(), where + "/" + name);
+      }
     } else if (schema.has("items")) {
       assertTrue(value.isArray(), where);
       value.forEach(v -> fits(api, schema.get("items"), v, where));
@@ -275,8 +233,7 @@ final class ApiControllerTest {
     OperatorService service = SERVICE.getAndSet(null);
     try {
       Answer answer = get("/api/v1/status");
-      assertEquals(503, answer.status());
-      assertTrue(answer.body().contains("this node is starting"), answer.body());
+      answer.is(503, "this node is starting");
     } finally {
       SERVICE.set(service);
     }
@@ -285,14 +242,8 @@ final class ApiControllerTest {
   @Test
   void thePageIsSmallAndRunsNothingFromElsewhere() throws Exception {
     int size = 0;
-    for (String path :
-        new String[] {
-          "/",
-          "/dashboard/dashboard.js",
-          "/dashboard/page.js",
-          "/dashboard/views.js",
-          "/dashboard/icon.svg"
-        }) {
+    for (String name : List.of("", "dashboard.js", "page.js", "views.js", "icon.svg")) {
+      String path = name.isEmpty() ? "/" : "/dashboard/" + name;
       Answer file = get(path);
       assertEquals(200, file.status(), path);
       assertFalse(file.body().matches("(?s).*(https?://(?!www.w3.org/2000/svg)|innerHTML|eval).*"));
@@ -306,7 +257,7 @@ final class ApiControllerTest {
         MessageDigest.getInstance("SHA-256").digest(style.getBytes(StandardCharsets.UTF_8));
     String policy =
         "script-src 'self'; style-src 'sha256-" + Base64.getEncoder().encodeToString(sum) + "'";
-    assertTrue(page.head().contains(policy), page.head());
+    page.hasInHead(policy);
   }
 
   /** Somebody follows events, and others open the page again and again. */
@@ -348,10 +299,10 @@ final class ApiControllerTest {
     boolean first = true;
     try {
       while (true) {
-        try (Socket s = new Socket(InetAddress.getLoopbackAddress(), port)) {
+        try (Socket s = Http.connect(port)) {
           String request =
               "GET " + path + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
-          s.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+          Http.send(s, request);
           if (s.getInputStream().read() >= 0 && first) {
             first = false;
             answered.countDown();

@@ -1,5 +1,7 @@
 package dev.mpp.node.http;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -10,6 +12,7 @@ import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.Snapshots;
+import dev.mpp.node.http.Http.Answer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -27,7 +30,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,8 +42,8 @@ final class HttpEdgeTest {
   private static final FakeControl CONTROL = new FakeControl();
   private static final AtomicLong NOW = new AtomicLong();
   private static final AtomicLong QUERIES = new AtomicLong(41);
-  private static final HttpClient CLIENT = HttpClient.newHttpClient();
-  private static HttpEdge edge;
+  @AutoClose private static final HttpClient CLIENT = HttpClient.newHttpClient();
+  @AutoClose private static HttpEdge edge;
 
   private static final class Queries implements CounterSource {
     @Override
@@ -59,25 +62,15 @@ final class HttpEdgeTest {
     }
   }
 
-  private static InetSocketAddress anyPort() {
-    return new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-  }
-
   @BeforeAll
   static void start() {
     edge =
         HttpEdge.start(
-            anyPort(),
+            Http.anyPort(),
             Optional.empty(),
             new CheckAnswers(new LoadBalancerCheck(true, LEASE), CONTROL::snapshot, NOW::get),
             new HealthSource(CONTROL::snapshot, NOW::get, LEASE),
             new NodeMetrics(CONTROL::snapshot, NOW::get, List.of(new Queries())));
-  }
-
-  @AfterAll
-  static void stop() {
-    edge.close();
-    CLIENT.close();
   }
 
   /** From one address, and not one of them asks for anything. */
@@ -86,7 +79,7 @@ final class HttpEdgeTest {
     List<Socket> held = new ArrayList<>();
     try {
       for (int i = 0; i < 300; i++) {
-        held.add(new Socket(InetAddress.getLoopbackAddress(), edge.port()));
+        held.add(Http.connect(edge.port()));
       }
       HttpRequest health =
           HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + edge.port() + "/health"))
@@ -121,8 +114,7 @@ final class HttpEdgeTest {
           // It made room already.
         }
         if (i % 200 == 0) {
-          String answer = raw("GET /health HTTP/1.1\r\n\r\n");
-          assertTrue(answer.startsWith("HTTP/1.1 200 "), "after " + i + ": " + answer);
+          assertEquals(200, raw("GET /health").status(), "after " + i);
         }
         if (held.size() > 500) {
           held.removeFirst().close();
@@ -152,6 +144,14 @@ final class HttpEdgeTest {
         HttpResponse.BodyHandlers.ofString());
   }
 
+  /** Its body has all of these parts. */
+  private static String health(int status, String... parts) throws Exception {
+    HttpResponse<String> response = get("/health");
+    assertEquals(status, response.statusCode(), response.body());
+    assertContains(response.body(), parts);
+    return response.body();
+  }
+
   private static void expect(int status, String body, String path) throws Exception {
     HttpResponse<String> response = get(path);
     assertEquals(status + " " + body + "\n", response.statusCode() + " " + response.body(), path);
@@ -176,12 +176,9 @@ final class HttpEdgeTest {
     expect(404, "DOWN no check \"write\": rw, ro and local exist", "/check/write/10.1.0.1:3306");
     assertEquals(404, get("/check/rw/other.eraser.com/10.1.0.1:3306").statusCode());
     assertEquals(404, get("/check/rw/10.1.0.1:notaport").statusCode());
-    assertTrue(
-        get("/check/rw/10.1.0.1:3306")
-            .headers()
-            .firstValue("content-type")
-            .orElse("")
-            .startsWith("text/plain"));
+    assertStartsWith(
+        get("/check/rw/10.1.0.1:3306").headers().firstValue("content-type").orElse(""),
+        "text/plain");
     NOW.set(Snapshots.NOW + LEASE.toNanos());
     HttpResponse<String> stuck = get("/check/local/10.1.0.1:3306");
     assertEquals(503, stuck.statusCode());
@@ -224,37 +221,32 @@ final class HttpEdgeTest {
         "/%zz"
       })
   void elsewhereIsAProblemThatIsSaid(String path) throws Exception {
-    String answer = raw("GET " + path + " HTTP/1.1\r\n\r\n");
     int status = path.equals("/%zz") ? 400 : 404;
-    assertTrue(answer.startsWith("HTTP/1.1 " + status + " "), answer);
-    assertTrue(answer.contains("\r\nContent-Type: application/problem+json\r\n"), answer);
-    assertTrue(answer.contains("\"status\":" + status + ","), answer);
+    raw("GET " + path)
+        .is(status, "\"status\":" + status + ",")
+        .hasInHead("\r\nContent-Type: application/problem+json\r\n");
   }
 
   @Test
   void otherMethodsAreRefused() throws Exception {
-    String answer = raw("POST /health HTTP/1.1\r\n\r\n");
-    assertTrue(answer.startsWith("HTTP/1.1 405 "), answer);
-    assertTrue(answer.toLowerCase(Locale.ROOT).contains("\r\nallow: "), answer);
+    assertContains(raw("POST /health").is(405).head().toLowerCase(Locale.ROOT), "\r\nallow: ");
   }
 
   @Test
   @SuppressWarnings("NullAway") // the failure that is wanted
   void aFailureIsAnAnswerThatTellsNothingOfTheInside() throws Exception {
     CONTROL.snapshot = null;
-    HttpResponse<String> answer = get("/health");
-    assertEquals(500, answer.statusCode());
+
     assertEquals(
         "{\"title\":\"Internal Server Error\",\"status\":500,\"detail\":\"see the log of this"
             + " node\"}",
-        answer.body());
+        health(500));
   }
 
   @Test
   void whoNeverFinishesARequestKeepsNobodyElseWaiting() throws Exception {
-    try (Socket slow = new Socket(InetAddress.getLoopbackAddress(), edge.port())) {
-      slow.getOutputStream().write("GET /health HTT".getBytes(StandardCharsets.US_ASCII));
-      slow.getOutputStream().flush();
+    try (Socket slow = Http.connect(edge.port())) {
+      Http.send(slow, "GET /health HTT");
       assertEquals(200, get("/health").statusCode());
     }
   }
@@ -262,11 +254,8 @@ final class HttpEdgeTest {
   @Test
   void whoSendsABodyWithoutAnEndIsHungUpOn() throws Exception {
     byte[] part = ("2000\r\n" + "a".repeat(8192) + "\r\n").getBytes(StandardCharsets.US_ASCII);
-    try (Socket s = new Socket(InetAddress.getLoopbackAddress(), edge.port())) {
-      s.getOutputStream()
-          .write(
-              "GET /health HTTP/1.1\r\nHost: mpp\r\nTransfer-Encoding: chunked\r\n\r\n"
-                  .getBytes(StandardCharsets.US_ASCII));
+    try (Socket s = Http.connect(edge.port())) {
+      Http.send(s, "GET /health HTTP/1.1\r\nHost: mpp\r\nTransfer-Encoding: chunked\r\n\r\n");
       assertThrows(
           IOException.class,
           () -> {
@@ -277,24 +266,18 @@ final class HttpEdgeTest {
     }
   }
 
-  /** What the server says until it hangs up. */
-  private static String raw(String request) throws IOException {
-    try (Socket s = new Socket(InetAddress.getLoopbackAddress(), edge.port())) {
-      s.setSoTimeout(60_000);
-      String text = request.replace("\r\n\r\n", "\r\nHost: mpp\r\nConnection: close\r\n\r\n");
-      s.getOutputStream().write(text.getBytes(StandardCharsets.US_ASCII));
-      return new String(s.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    }
+  private static Answer raw(String request) throws IOException {
+    return Http.ask(Http.connect(edge.port()), request, "mpp", "\r\n");
   }
 
   /** One packet holds thousands, whose answers would wait in memory for who does not read. */
   @Test
   void whoAsksOnBeforeTheAnswerIsHungUpOn() throws Exception {
-    try (Socket s = new Socket(InetAddress.getLoopbackAddress(), edge.port())) {
-      s.setSoTimeout(60_000);
+    try (Socket s = Http.connect(edge.port())) {
+
       String many = "GET /metrics HTTP/1.1\r\nHost: mpp\r\n\r\n".repeat(40);
-      s.getOutputStream().write(many.getBytes(StandardCharsets.US_ASCII));
-      String said = new String(s.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      Http.send(s, many);
+      String said = Http.rest(s);
       assertTrue(said.split("HTTP/1.1 200", -1).length <= 2, said);
     }
   }
@@ -308,8 +291,7 @@ final class HttpEdgeTest {
 
   @Test
   void health() throws Exception {
-    HttpResponse<String> well = get("/health");
-    assertEquals(200, well.statusCode());
+
     assertEquals(
         "{\"status\":\"UP\",\"site\":\"site1\",\"problems\":[],\"warnings\":[\"mysql.eraser.com: no"
             + " site to fail over to: without site1 only 1 of 3 sites could vote: site3 is not"
@@ -317,43 +299,29 @@ final class HttpEdgeTest {
             + "\"ledger_age_ms\":250,\"insecure\":true,\"services\":[{\"service\":"
             + "\"mysql.eraser.com\",\"epoch\":7,\"active\":\"site1\",\"lapsed\":false,\"serving\":true,\"holding\":true,\"sentence\":\"site1"
             + " holds the lease and 10.1.0.1:3306 is writable.\"}]}",
-        well.body());
+        health(200));
     NOW.set(Snapshots.NOW + LEASE.toNanos());
-    HttpResponse<String> stuck = get("/health");
-    assertEquals(503, stuck.statusCode());
-    assertTrue(stuck.body().contains("nothing was decided for 6100 ms"), stuck.body());
-    assertTrue(stuck.body().contains("the ledger is 6250 ms old"), stuck.body());
+    health(503, "nothing was decided for 6100 ms", "the ledger is 6250 ms old");
   }
 
   @Test
   void healthSaysWhichOfTwoInstancesItIsAndWhetherItActs() throws Exception {
     CONTROL.snapshot = Snapshots.twin(true, true);
-    HttpResponse<String> passive = get("/health");
-    assertEquals(200, passive.statusCode(), "a passive instance is well");
-    assertTrue(
-        passive.body().contains("\"site\":\"site1\",\"instance\":\"b\",\"acts\":false,"),
-        passive.body());
-    assertFalse(passive.body().contains("other instance is not there"), passive.body());
+    String passive =
+        health(200, "\"site\":\"site1\",\"instance\":\"b\",\"acts\":false,"); // it is well
+    assertFalse(passive.contains("other instance is not there"), passive);
     CONTROL.snapshot = Snapshots.twin(false, false);
-    HttpResponse<String> alone = get("/health");
-    assertEquals(200, alone.statusCode());
-    assertTrue(alone.body().contains("\"instance\":\"b\",\"acts\":true,"), alone.body());
-    assertTrue(alone.body().contains("the site's other instance is not there"), alone.body());
+    health(200, "\"instance\":\"b\",\"acts\":true,", "the site's other instance is not there");
   }
 
   @Test
   void aLapsedLeaseIsAProblemAndNoSiteIsActive() throws Exception {
     CONTROL.snapshot = Snapshots.lease(Snapshots.standard(), Snapshots.NOW - 1);
-    HttpResponse<String> lapsed = get("/health");
-    assertEquals(503, lapsed.statusCode());
-    assertTrue(
-        lapsed
-            .body()
-            .contains(
-                "\"problems\":[\"mysql.eraser.com: nobody is ACTIVE: no lease of site1 is known to"
-                    + " be left\"]"),
-        lapsed.body());
-    assertTrue(lapsed.body().contains("\"lapsed\":true"), lapsed.body());
+    health(
+        503,
+        "\"problems\":[\"mysql.eraser.com: nobody is ACTIVE: no lease of site1 is known to"
+            + " be left\"]",
+        "\"lapsed\":true");
     assertTrue(
         get("/metrics")
             .body()
@@ -363,56 +331,35 @@ final class HttpEdgeTest {
   @Test
   void lostRedundancyIsAWarningAndStillUp() throws Exception {
     CONTROL.snapshot = Snapshots.alone(Snapshots.standard());
-    HttpResponse<String> alone = get("/health");
-    assertEquals(200, alone.statusCode());
-    assertTrue(
-        alone
-            .body()
-            .contains(
-                "\"warnings\":[\"mysql.eraser.com: no site to fail over to: only site1 has every"
-                    + " acknowledged write\"]"),
-        alone.body());
+    health(
+        200,
+        "\"warnings\":[\"mysql.eraser.com: no site to fail over to: only site1 has every"
+            + " acknowledged write\"]");
   }
 
   @Test
   void anActiveNodeThatKeepsItsRoleThoughItsPollsFailIsAProblem() throws Exception {
-    CONTROL.snapshot =
-        Snapshots.paused(
-            Snapshots.snapshot(
-                List.of(
-                    Snapshots.node(
-                        Snapshots.P1,
-                        NodeType.PRIMARY,
-                        52,
-                        Status.OK_CRITICAL,
-                        State.ACTIVE,
-                        "Connection refused")),
-                true));
-    HttpResponse<String> health = get("/health");
-    assertEquals(503, health.statusCode());
-    assertTrue(
-        health.body().contains("ACTIVE 10.1.0.1:3306 failed its last 52 polls: Connection refused"),
-        health.body());
+    var failing =
+        Snapshots.node(
+            Snapshots.P1,
+            NodeType.PRIMARY,
+            52,
+            Status.OK_CRITICAL,
+            State.ACTIVE,
+            "Connection refused");
+    CONTROL.snapshot = Snapshots.paused(Snapshots.snapshot(List.of(failing), true));
+    health(503, "ACTIVE 10.1.0.1:3306 failed its last 52 polls: Connection refused");
   }
 
   @Test
   void aPauseAndAnOverrideAreMeasured() throws Exception {
     CONTROL.snapshot = Snapshots.overridden(Snapshots.paused(Snapshots.standard()));
-    HttpResponse<String> health = get("/health");
-    assertEquals(200, health.statusCode());
-    assertTrue(
-        health.body().contains("paused by ann (firmware): nobody takes over"), health.body());
+    health(200, "paused by ann (firmware): nobody takes over");
     String text = get("/metrics").body();
     assertTrue(text.contains("\nmpp_service_paused{service=\"mysql.eraser.com\"} 1.0\n"), text);
-    for (String part : List.of("state\"} 0", "weight\"} 1")) {
-      assertTrue(
-          text.lines()
-              .anyMatch(
-                  l ->
-                      l.startsWith(
-                              "mpp_node_override{node=\"10.1.0.2:3306\",part=\"" + part.charAt(0))
-                          && l.endsWith(part.substring(part.length() - 1) + ".0")),
-          text);
+    for (String part : List.of("state.* 0", "weight.* 1")) {
+      String line = "mpp_node_override\\{node=\"10.1.0.2:3306\",part=\"" + part + "\\.0";
+      assertTrue(text.lines().anyMatch(l -> l.matches(line)), text);
     }
     assertTrue(get("/check/rw/10.1.0.1:3306").body().startsWith("UP"));
   }
@@ -455,7 +402,9 @@ final class HttpEdgeTest {
   void routesWithoutTheirSourceDoNotExist() throws Exception {
     try (HttpEdge bare =
         HttpEdge.start(
-            anyPort(), Optional.empty(), new HealthSource(CONTROL::snapshot, NOW::get, LEASE))) {
+            Http.anyPort(),
+            Optional.empty(),
+            new HealthSource(CONTROL::snapshot, NOW::get, LEASE))) {
       assertEquals(200, get(bare, "/health").statusCode());
       assertEquals(404, get(bare, "/metrics").statusCode());
       assertEquals(404, get(bare, "/check/rw/10.1.0.1:3306").statusCode());

@@ -1,7 +1,8 @@
 package dev.mpp.node.http;
 
+import static dev.mpp.Texts.assertLacks;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.access.Role;
@@ -9,8 +10,8 @@ import dev.mpp.access.Token;
 import dev.mpp.access.TokenFile;
 import dev.mpp.node.FreePorts;
 import dev.mpp.node.api.FakeControl;
-import dev.mpp.node.api.OperatorService;
 import dev.mpp.node.api.Snapshots;
+import dev.mpp.node.http.Http.Answer;
 import dev.mpp.node.http.connection.TlsListener;
 import dev.mpp.node.http.login.Logins;
 import dev.mpp.node.mysql.Eventually;
@@ -22,7 +23,6 @@ import dev.mpp.tls.SiteTls;
 import dev.mpp.tls.TlsFiles;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,7 +48,7 @@ final class HttpsTest {
   private static SiteTls operator;
   private static SiteTls otherSite;
   private static TokenFile tokens;
-  private static HttpEdge edge;
+  @AutoClose private static HttpEdge edge;
   private static int port;
   private static volatile Duration later = Duration.ZERO;
 
@@ -64,42 +64,28 @@ final class HttpsTest {
     tokens.change(
         dir,
         before -> List.of(new Token("eve", Role.VIEWER, Optional.empty(), Token.hash(SECRET))));
-    OperatorService service =
-        new OperatorService(CONTROL, () -> Snapshots.NOW, () -> Snapshots.WALL, Runnable::run);
+
     port = FreePorts.next();
     edge =
         HttpEdge.start(
-            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+            Http.anyPort(),
             Optional.of(
                 new TlsListener(
                     port,
                     ServerCertificate.open(files.certificate(), files.key(), now).keys(),
                     Optional.of(site))),
             new HealthSource(CONTROL::snapshot, () -> Snapshots.NOW, Duration.ofSeconds(6)),
-            new Operators(() -> service),
+            Http.operators(CONTROL),
             ApiControllerTest.surroundings(),
             new Admission(false, new Logins(tokens, Optional.empty(), System::nanoTime, now)));
   }
 
-  @AfterAll
-  static void stop() {
-    edge.close();
-  }
-
-  private static String ask(Socket connected, String method, String path, String headers)
-      throws IOException {
-    try (Socket s = connected) {
-      s.setSoTimeout(60_000);
-      String request =
-          "%s %s HTTP/1.1\r\nHost: db1.example.com\r\nConnection: close\r\n%sContent-Length: 2\r\n\r\n{}"
-              .formatted(method, path, headers);
-      s.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-      return new String(s.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    }
+  private static Answer ask(Socket s, String request, String headers) throws IOException {
+    return Http.ask(s, request, "db1.example.com", headers + "Content-Length: 2\r\n\r\n{}");
   }
 
   private static Socket plain() throws IOException {
-    return new Socket(InetAddress.getLoopbackAddress(), edge.port());
+    return Http.connect(edge.port());
   }
 
   /** As a browser, which shows no certificate. */
@@ -115,30 +101,21 @@ final class HttpsTest {
         .createSocket(InetAddress.getLoopbackAddress(), port);
   }
 
-  private static int status(String answer) {
-    return Integer.parseInt(answer.substring(9, 12));
-  }
-
   @Test
   void nothingIsReadWithoutALogin() throws Exception {
     for (String path :
         List.of("/api/v1/status", "/api/v1/events", "/api/v1/dashboards", "/api/v1/openapi.json")) {
-      String answer = ask(browser(), "GET", path, "");
-      assertEquals(401, status(answer), path);
-      assertTrue(answer.contains("WWW-Authenticate: Bearer"), answer);
+      ask(browser(), "GET " + path, "").is(401).hasInHead("WWW-Authenticate: Bearer");
     }
-    String page = ask(browser(), "GET", "/", "");
-    assertEquals(200, status(page), "one logs in there");
-    assertFalse(page.contains("10.2.0.10"), "no address of another site");
+    Answer page = ask(browser(), "GET /", "").is(200); // one logs in there
+    assertLacks(page.head() + page.body(), "10.2.0.10"); // no address of another site
     String eve = "Authorization: Bearer " + SECRET + "\r\n";
-    assertTrue(
-        ask(browser(), "GET", "/", eve).contains("img-src 'self' https://10.2.0.10:7443\r\n"),
-        "the page may look for the other site");
-    String others = ask(browser(), "GET", "/api/v1/dashboards", eve);
-    assertTrue(others.contains("https://10.2.0.10:7443/"), others);
-    assertEquals(200, status(ask(browser(), "GET", "/api/v1/status", eve)));
+    // The page may look for the other site.
+    ask(browser(), "GET /", eve).hasInHead("img-src 'self' https://10.2.0.10:7443\r\n");
+    ask(browser(), "GET /api/v1/dashboards", eve).is(200, "https://10.2.0.10:7443/");
+    ask(browser(), "GET /api/v1/status", eve).is(200);
     String json = "Content-Type: application/json\r\n";
-    assertEquals(403, status(ask(browser(), "POST", "/api/v1/orders/resume", eve + json)));
+    ask(browser(), "POST /api/v1/orders/resume", eve + json).is(403);
   }
 
   @Test
@@ -152,24 +129,18 @@ final class HttpsTest {
       String request =
           "GET /api/v1/events HTTP/1.1\r\nHost: db1\r\nConnection: close\r\n"
               + "Authorization: Bearer %s\r\n\r\n".formatted(secret);
-      s.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+      Http.send(s, request);
       assertEquals('H', s.getInputStream().read());
       tokens.change(dir, before -> List.of(kept));
-      String rest = new String(s.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      String rest = Http.rest(s);
       assertTrue(rest.startsWith("TTP/1.1 200 "), rest);
     }
   }
 
   @Test
   void anOperatorsCertificateIsALoginAndASitesIsNot() throws Exception {
-    assertEquals(200, status(ask(with(operator), "GET", "/api/v1/status", "")));
-    String answer;
-    try {
-      answer = ask(with(otherSite), "GET", "/api/v1/status", "");
-    } catch (IOException turnedAway) {
-      answer = "";
-    }
-    assertEquals("", answer);
+    ask(with(operator), "GET /api/v1/status", "").is(200);
+    assertThrows(IOException.class, () -> ask(with(otherSite), "GET /api/v1/status", ""));
   }
 
   /** Who keeps a connection does not keep the rights of an expired certificate. */
@@ -204,10 +175,9 @@ final class HttpsTest {
 
   @Test
   void thePlainPortHasTheChecksAndNothingElse() throws Exception {
-    assertEquals(200, status(ask(plain(), "GET", "/health", "")));
-    assertEquals(404, status(ask(plain(), "GET", "/", "")));
-    assertEquals(404, status(ask(plain(), "GET", "/api/v1/status", "")));
-    assertEquals(
-        404, status(ask(browser(), "GET", "/health", "")), "that is for the site's network");
+    ask(plain(), "GET /health", "").is(200);
+    ask(plain(), "GET /", "").is(404);
+    ask(plain(), "GET /api/v1/status", "").is(404);
+    ask(browser(), "GET /health", "").is(404); // that is for the site's network
   }
 }

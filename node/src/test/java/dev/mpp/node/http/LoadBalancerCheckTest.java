@@ -1,5 +1,6 @@
 package dev.mpp.node.http;
 
+import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -143,30 +144,15 @@ final class LoadBalancerCheckTest {
 
   @Test
   void aStuckLoopAFailedPoolAndAnUnpolledNodeAreDown() {
+    long stale = Snapshots.NOW - LEASE.toNanos() - 1;
+    World stuck = n -> Snapshots.snapshot(List.of(n), true, Status.OK, stale);
+    World failedPool = n -> Snapshots.snapshot(List.of(n), true, Status.FAIL, Snapshots.NOW);
+    World notPolled =
+        n -> alone(Snapshots.node(Snapshots.P1, NodeType.PRIMARY, -1, n.status(), n.state(), ""));
     for (Kind kind : Kind.values()) {
-      assertEquals(
-          NOTHING,
-          table(
-              CHECK,
-              kind,
-              n ->
-                  Snapshots.snapshot(
-                      List.of(n), true, Status.OK, Snapshots.NOW - LEASE.toNanos() - 1)),
-          "stuck loop, " + kind);
-      assertEquals(
-          NOTHING,
-          table(CHECK, kind, n -> Snapshots.snapshot(List.of(n), true, Status.FAIL, Snapshots.NOW)),
-          "failed pool, " + kind);
-      assertEquals(
-          NOTHING,
-          table(
-              CHECK,
-              kind,
-              n ->
-                  alone(
-                      Snapshots.node(
-                          Snapshots.P1, NodeType.PRIMARY, -1, n.status(), n.state(), ""))),
-          "not polled, " + kind);
+      assertEquals(NOTHING, table(CHECK, kind, stuck), "stuck loop, " + kind);
+      assertEquals(NOTHING, table(CHECK, kind, failedPool), "failed pool, " + kind);
+      assertEquals(NOTHING, table(CHECK, kind, notPolled), "not polled, " + kind);
     }
   }
 
@@ -215,38 +201,23 @@ final class LoadBalancerCheckTest {
             1, State.ACTIVE, Status.OK, Status.OK, 200, true, true, SITE2, 5000, 250, false);
 
     Elsewhere servers(int n) {
-      return new Elsewhere(
-          n, state, status, pool, heard, told, serving, named, leaseLeft, ledgerAge, restarting);
+      return with(this, "servers", n);
     }
 
     Elsewhere says(State s, Status of, Status ofPool) {
-      return new Elsewhere(
-          servers, s, of, ofPool, heard, told, serving, named, leaseLeft, ledgerAge, restarting);
+      return with(this, "state", s, "status", of, "pool", ofPool);
     }
 
     Elsewhere heard(long ago, boolean since) {
-      return new Elsewhere(
-          servers,
-          state,
-          status,
-          pool,
-          ago,
-          since,
-          serving,
-          named,
-          leaseLeft,
-          ledgerAge,
-          restarting);
+      return with(this, "heard", ago, "told", since);
     }
 
     Elsewhere ledger(boolean serves, SiteId site, long left, long age) {
-      return new Elsewhere(
-          servers, state, status, pool, heard, told, serves, site, left, age, restarting);
+      return with(this, "serving", serves, "named", site, "leaseLeft", left, "ledgerAge", age);
     }
 
     Elsewhere restart() {
-      return new Elsewhere(
-          servers, state, status, pool, heard, told, serving, named, leaseLeft, ledgerAge, true);
+      return with(this, "restarting", true);
     }
 
     String check(Kind kind) {
@@ -286,18 +257,8 @@ final class LoadBalancerCheckTest {
               .servedBy(Optional.of(named))
               .build();
       if (restarting) {
-        entry =
-            entry
-                .change()
-                .settings(
-                    new OperatorSettings(
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.of(new Restart(30_000 * MS, 1, "", ""))))
-                .build();
+        var restart = Optional.of(new Restart(30_000 * MS, 1, "", ""));
+        entry = entry.change().settings(OperatorSettings.NONE.restarting(restart)).build();
       }
       return new NodeSnapshot(
           base.takenAt(),
@@ -403,17 +364,8 @@ final class LoadBalancerCheckTest {
   @Test
   void aRestartedNodeDoesNotKnowYet() {
     Elsewhere ours = Elsewhere.SERVES.ledger(true, SITE1, 5000, 250);
-    NodeSnapshot restarted = ours.restart().snapshot();
     NodeSnapshot active =
-        new NodeSnapshot(
-            restarted.takenAt(),
-            alone(p1(State.ACTIVE, Status.OK)).local(),
-            restarted.peers(),
-            restarted.services(),
-            restarted.ledger(),
-            restarted.ledgerFreshAt(),
-            false,
-            1);
+        with(ours.restart().snapshot(), "local", alone(p1(State.ACTIVE, Status.OK)).local());
     assertEquals(Answer.UNKNOWN, judge(CHECK, Kind.RW, active));
     assertEquals(Answer.UP, judge(CHECK, Kind.LOCAL, active));
   }

@@ -12,21 +12,15 @@ import dev.mpp.access.Role;
 import dev.mpp.access.Token;
 import dev.mpp.access.TokenFile;
 import dev.mpp.node.api.FakeControl;
-import dev.mpp.node.api.OperatorService;
-import dev.mpp.node.api.Snapshots;
-import dev.mpp.node.http.login.Logins;
 import dev.mpp.node.http.login.OpenIdClient;
 import dev.mpp.node.http.login.OpenIdProvider;
 import java.io.IOException;
 import java.net.HttpURLConnection;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.Base64;
 import java.util.Date;
 import java.util.LinkedHashMap;
@@ -34,7 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,8 +41,8 @@ final class OpenIdTest {
   private final FakeControl control = new FakeControl();
   private final String token = Token.secret();
   @TempDir private Path dir;
-  private OpenIdServer server;
-  private HttpEdge edge;
+  @AutoClose private OpenIdServer server;
+  @AutoClose private HttpEdge edge;
 
   @BeforeEach
   void start() throws Exception {
@@ -66,25 +60,15 @@ final class OpenIdTest {
     TokenFile tokens = new TokenFile(dir.resolve("tokens"));
     tokens.change(
         dir, before -> List.of(new Token("eve", Role.VIEWER, Optional.empty(), Token.hash(token))));
-    OperatorService service =
-        new OperatorService(control, () -> Snapshots.NOW, () -> Snapshots.WALL, Runnable::run);
+
     edge =
         HttpEdge.start(
-            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+            Http.anyPort(),
             Optional.empty(),
-            new Operators(() -> service),
+            Http.operators(control),
             ApiControllerTest.surroundings(),
             provider,
-            new Admission(
-                true,
-                new Logins(
-                    tokens, Optional.of(provider), System::nanoTime, InstantSource.system())));
-  }
-
-  @AfterEach
-  void stop() {
-    edge.close();
-    server.close();
+            Http.admission(tokens, Optional.of(provider)));
   }
 
   private record Answer(int status, String to, List<String> cookies, String body) {
@@ -117,6 +101,10 @@ final class OpenIdTest {
           c.getHeaderFields().getOrDefault("Set-Cookie", List.of()),
           new String(in.readAllBytes(), StandardCharsets.UTF_8));
     }
+  }
+
+  private Answer pause(String body, String token) throws IOException {
+    return ask(here(PAUSE), body, "Authorization", "Bearer " + token);
   }
 
   private String here(String path) {
@@ -188,9 +176,9 @@ final class OpenIdTest {
 
   @Test
   void programsShowTokensThatTheProviderSigned() throws Exception {
-    String pause = "{\"dry_run\":true}";
+    String dryRun = "{\"dry_run\":true}";
     String good = server.signed(server.key, "any");
-    assertEquals(200, ask(here(PAUSE), pause, "Authorization", "Bearer " + good).status());
+    assertEquals(200, pause(dryRun, good).status());
     Map<String, UnaryOperator<JWTClaimsSet.Builder>> wrong = new LinkedHashMap<>();
     wrong.put("of another client", c -> c.audience("shop"));
     wrong.put("of another issuer", c -> c.issuer("http://127.0.0.1:1"));
@@ -202,7 +190,7 @@ final class OpenIdTest {
     for (var claims : wrong.entrySet()) {
       server.claims = claims.getValue();
       String bad = server.signed(server.key, "any");
-      Answer answer = ask(here(PAUSE), pause, "Authorization", "Bearer " + bad);
+      Answer answer = pause(dryRun, bad);
       assertEquals(401, answer.status(), claims.getKey());
       assertFalse(answer.body().contains(bad), answer.body());
     }
@@ -212,14 +200,11 @@ final class OpenIdTest {
     String unsigned =
         new PlainJWT(com.nimbusds.jwt.SignedJWT.parse(good).getJWTClaimsSet()).serialize();
     for (String bad : List.of(forged, unsigned, "eyJ.eyJ.x")) {
-      assertEquals(401, ask(here(PAUSE), pause, "Authorization", "Bearer " + bad).status());
+      assertEquals(401, pause(dryRun, bad).status());
     }
 
     server.close();
-    assertEquals(
-        200,
-        ask(here(PAUSE), pause, "Authorization", "Bearer " + good).status(),
-        "its keys are known");
+    assertEquals(200, pause(dryRun, good).status(), "its keys are known");
   }
 
   @Test
@@ -230,7 +215,6 @@ final class OpenIdTest {
     assertTrue(begun.body().contains("mpp token"), begun.body());
     String login = "{\"token\":\"" + token + "\"}";
     assertEquals(200, ask(here("/api/v1/session"), login).status());
-    assertEquals(
-        403, ask(here(PAUSE), "{}", "Authorization", "Bearer " + token).status(), "a viewer");
+    assertEquals(403, pause("{}", token).status(), "a viewer");
   }
 }

@@ -6,26 +6,21 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.mpp.access.OrderKind;
 import dev.mpp.access.Role;
 import dev.mpp.access.Token;
 import dev.mpp.access.TokenFile;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.node.api.FakeControl;
-import dev.mpp.node.api.OperatorService;
 import dev.mpp.node.api.Snapshots;
-import dev.mpp.node.http.login.Logins;
+import dev.mpp.node.http.Http.Answer;
 import dev.mpp.proto.v1.MeasuredTime;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -35,7 +30,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -47,19 +42,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Orders over real sockets: who may give them, who may not, and what either is told. */
 final class OrderControllerTest {
   private static final FakeControl CONTROL = new FakeControl();
-  private static final ObjectMapper JSON = new ObjectMapper();
   private static final Map<Role, String> SECRETS = new LinkedHashMap<>();
   private static final String FORMER = Token.secret();
   private static final String JSON_BODY = "Content-Type: application/json\r\n";
 
   @TempDir static Path dir;
-  private static HttpEdge edge;
-
-  private record Answer(int status, String head, String body) {
-    JsonNode json() throws IOException {
-      return JSON.readTree(body);
-    }
-  }
+  @AutoClose private static HttpEdge edge;
 
   @BeforeAll
   static void start() throws IOException {
@@ -72,22 +60,14 @@ final class OrderControllerTest {
     }
     tokens.add(new Token("former", Role.ADMIN, Optional.of(Instant.EPOCH), Token.hash(FORMER)));
     file.change(dir, before -> tokens);
-    OperatorService service =
-        new OperatorService(CONTROL, () -> Snapshots.NOW, () -> Snapshots.WALL, Runnable::run);
+
     edge =
         HttpEdge.start(
-            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+            Http.anyPort(),
             Optional.empty(),
-            new Operators(() -> service),
+            Http.operators(CONTROL),
             ApiControllerTest.surroundings(),
-            new Admission(
-                true,
-                new Logins(file, Optional.empty(), System::nanoTime, InstantSource.system())));
-  }
-
-  @AfterAll
-  static void stop() {
-    edge.close();
+            Http.admission(file, Optional.empty()));
   }
 
   @BeforeEach
@@ -98,17 +78,8 @@ final class OrderControllerTest {
 
   private static Answer ask(String method, String path, String headers, String body)
       throws IOException {
-    try (Socket s = new Socket(InetAddress.getLoopbackAddress(), edge.port())) {
-      s.setSoTimeout(60_000);
-      String request =
-          "%s /api/v1/%s HTTP/1.1\r\nHost: localhost:1\r\nConnection: close\r\n%sContent-Length: %d\r\n\r\n%s"
-              .formatted(method, path, headers, body.length(), body);
-      s.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-      String all = new String(s.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      int end = all.indexOf("\r\n\r\n");
-      return new Answer(
-          Integer.parseInt(all.substring(9, 12)), all.substring(0, end), all.substring(end + 4));
-    }
+    String more = headers + "Content-Length: " + body.length() + "\r\n\r\n" + body;
+    return Http.ask(Http.connect(edge.port()), method + " /api/v1/" + path, "localhost:1", more);
   }
 
   private static String bearer(Role role) {
@@ -122,7 +93,7 @@ final class OrderControllerTest {
   /** Cookie and the header that only the page sends. */
   private static String[] login(Role role) throws IOException {
     Answer answer = ask("POST", "session", JSON_BODY, "{\"token\":\"" + SECRETS.get(role) + "\"}");
-    assertEquals(200, answer.status(), answer.body());
+    answer.is(200);
     assertEquals("a-" + role, answer.json().get("name").asText());
     assertEquals(role.toString(), answer.json().get("role").asText());
     Matcher cookie =
@@ -146,50 +117,48 @@ final class OrderControllerTest {
     String good = "{\"service\":\"mysql.eraser.com\",\"reason\":\"x\"}";
     String[] page = login(Role.ADMIN);
     String admin = JSON_BODY + bearer(Role.ADMIN);
-    Map<String, Object[]> attacks = new LinkedHashMap<>();
-    attacks.put("no token", new Object[] {401, JSON_BODY, good});
-    attacks.put(
-        "a wrong one", new Object[] {401, JSON_BODY + "Authorization: Bearer mpp_guess\r\n", good});
-    attacks.put(
-        "one that ended",
-        new Object[] {401, JSON_BODY + "Authorization: Bearer " + FORMER + "\r\n", good});
-    attacks.put(
-        "another scheme", new Object[] {401, JSON_BODY + "Authorization: Basic YTpi\r\n", good});
-    attacks.put("a viewer's", new Object[] {403, JSON_BODY + bearer(Role.VIEWER), good});
-    attacks.put(
-        "another origin", new Object[] {403, admin + "Origin: https://evil.test\r\n", good});
-    attacks.put("no origin", new Object[] {403, admin + "Origin: null\r\n", good});
-    attacks.put(
-        "another port's page", new Object[] {403, admin + "Origin: http://localhost:2\r\n", good});
-    attacks.put("another site", new Object[] {403, admin + "Sec-Fetch-Site: cross-site\r\n", good});
-    attacks.put("a cookie alone", new Object[] {403, JSON_BODY + page[0], good});
-    attacks.put(
-        "a wrong CSRF token",
-        new Object[] {403, JSON_BODY + page[0] + "X-CSRF-Token: mpp_guess\r\n", good});
-    attacks.put(
-        "a wrong cookie", new Object[] {401, JSON_BODY + "Cookie: mpp-session=x\r\n", good});
-    attacks.put(
-        "too much", new Object[] {413, admin, "{\"reason\":\"" + "x".repeat(9_000) + "\"}"});
-    attacks.put("far too much", new Object[] {413, admin, "x".repeat(70_000)});
-    attacks.put("a form", new Object[] {415, bearer(Role.ADMIN), good});
-    attacks.put("half of it", new Object[] {400, admin, good.substring(0, 20)});
-    attacks.put("nothing", new Object[] {400, admin, ""});
-    attacks.put("a list", new Object[] {400, admin, "[" + good + "]"});
-    attacks.put("two", new Object[] {400, admin, good + good});
-    attacks.put("a key twice", new Object[] {400, admin, "{\"reason\":\"a\",\"reason\":\"b\"}"});
-    attacks.put("deep", new Object[] {400, admin, "{\"reason\":" + "[".repeat(5_000)});
-    attacks.put(
-        "an unknown argument", new Object[] {400, admin, "{\"reason\":\"x\",\"frce\":true}"});
-    attacks.put("a number for a text", new Object[] {400, admin, "{\"reason\":7}"});
-    for (Map.Entry<String, Object[]> attack : attacks.entrySet()) {
-      Object[] sent = attack.getValue();
-      Answer answer = ask("POST", "orders/" + name, (String) sent[1], (String) sent[2]);
+    record Attack(String name, int status, String headers, String body) {}
+    List<Attack> attacks =
+        List.of(
+            new Attack("no token", 401, JSON_BODY, good),
+            new Attack("a wrong one", 401, JSON_BODY + "Authorization: Bearer mpp_guess\r\n", good),
+            new Attack(
+                "one that ended",
+                401,
+                JSON_BODY + "Authorization: Bearer " + FORMER + "\r\n",
+                good),
+            new Attack("another scheme", 401, JSON_BODY + "Authorization: Basic YTpi\r\n", good),
+            new Attack("a viewer's", 403, JSON_BODY + bearer(Role.VIEWER), good),
+            new Attack("another origin", 403, admin + "Origin: https://evil.test\r\n", good),
+            new Attack("no origin", 403, admin + "Origin: null\r\n", good),
+            new Attack("another port's page", 403, admin + "Origin: http://localhost:2\r\n", good),
+            new Attack("another site", 403, admin + "Sec-Fetch-Site: cross-site\r\n", good),
+            new Attack("a cookie alone", 403, JSON_BODY + page[0], good),
+            new Attack(
+                "a wrong CSRF token",
+                403,
+                JSON_BODY + page[0] + "X-CSRF-Token: mpp_guess\r\n",
+                good),
+            new Attack("a wrong cookie", 401, JSON_BODY + "Cookie: mpp-session=x\r\n", good),
+            new Attack("too much", 413, admin, "{\"reason\":\"" + "x".repeat(9_000) + "\"}"),
+            new Attack("far too much", 413, admin, "x".repeat(70_000)),
+            new Attack("a form", 415, bearer(Role.ADMIN), good),
+            new Attack("half of it", 400, admin, good.substring(0, 20)),
+            new Attack("nothing", 400, admin, ""),
+            new Attack("a list", 400, admin, "[" + good + "]"),
+            new Attack("two", 400, admin, good + good),
+            new Attack("a key twice", 400, admin, "{\"reason\":\"a\",\"reason\":\"b\"}"),
+            new Attack("deep", 400, admin, "{\"reason\":" + "[".repeat(5_000)),
+            new Attack("an unknown argument", 400, admin, "{\"reason\":\"x\",\"frce\":true}"),
+            new Attack("a number for a text", 400, admin, "{\"reason\":7}"));
+    for (Attack attack : attacks) {
+      Answer answer = ask("POST", "orders/" + name, attack.headers(), attack.body());
       // Whoever shows many wrong tokens is told to wait.
-      int status = answer.status() == 429 && sent[0].equals(401) ? 401 : answer.status();
-      assertEquals(sent[0], status, attack.getKey() + ": " + answer.body());
-      assertTrue(answer.head().contains("application/problem+json"), answer.head());
+      int status = answer.status() == 429 && attack.status() == 401 ? 401 : answer.status();
+      assertEquals(attack.status(), status, attack.name() + ": " + answer.body());
+      answer.hasInHead("application/problem+json");
       String all = answer.head() + answer.body();
-      SECRETS.values().forEach(secret -> assertFalse(all.contains(secret), attack.getKey()));
+      SECRETS.values().forEach(secret -> assertFalse(all.contains(secret), attack.name()));
       assertFalse(all.matches("(?is).*(exception|mpp_guess|dev\\.mpp|" + dir + ").*"), all);
     }
     assertEquals(List.of(), CONTROL.orders, "nothing changed");
@@ -212,7 +181,7 @@ final class OrderControllerTest {
       throws IOException {
     CONTROL.answer = FakeControl.refused("not now", "wait");
     Answer answer = order(name, body.replace('\'', '"'));
-    assertEquals(409, answer.status(), answer.body());
+    answer.is(409);
     assertTrue(answer.json().get("detail").asText().contains("not now"), answer.body());
     assertEquals("wait", answer.json().get("remedy").asText());
     assertEquals(1, CONTROL.orders.size());
@@ -255,8 +224,7 @@ final class OrderControllerTest {
         body.replace('\'', '"').replaceFirst("\\{", "{\"dry_run\":true,").replace(",}", "}");
     CONTROL.answer = FakeControl.begun("as judged");
     Answer answer = order(name, asked);
-    assertEquals(200, answer.status(), answer.body());
-    assertTrue(answer.body().contains(said), answer.body());
+    answer.is(200, said);
     if (!name.equals("switchover")) {
       CONTROL.answer = FakeControl.refused("not now", "wait");
       Answer refused = order(name, asked);
@@ -274,9 +242,9 @@ final class OrderControllerTest {
     String server = "\"server\":\"10.1.0.2:3306\"";
     for (String dryRun : List.of("\"true\"", "1", "\"\"")) {
       Answer answer = order("recover", "{%s,\"dry_run\":%s}".formatted(server, dryRun));
-      assertEquals(400, answer.status(), answer.body());
+      answer.is(400);
     }
-    assertEquals(400, order("recover?dry_run=true", "{" + server + "}").status());
+    order("recover?dry_run=true", "{" + server + "}").is(400);
     assertEquals(List.of(), CONTROL.orders);
   }
 
@@ -284,7 +252,7 @@ final class OrderControllerTest {
   void aBrowserStaysLoggedInUntilItLogsOutOrItsTokenEnds() throws IOException {
     String[] page = login(Role.OPERATOR);
     Answer known = ask("GET", "session", page[0], "");
-    assertEquals(200, known.status(), known.body());
+    known.is(200);
     assertTrue(page[1].contains(known.json().get("csrf").asText()), "the same after a reload");
     JsonNode described =
         ask("GET", "openapi.json", "", "").json().at("/components/schemas/Session");
@@ -297,13 +265,13 @@ final class OrderControllerTest {
             "orders/recover",
             JSON_BODY + page[0] + page[1] + "Origin: http://LOCALHOST:1\r\n",
             recover);
-    assertEquals(200, ordered.status(), ordered.body());
+    ordered.is(200);
     assertInstanceOf(SiteEvent.OperatorRecover.class, CONTROL.orders.getFirst());
-    assertEquals(403, ask("DELETE", "session", page[0], "").status());
+    ask("DELETE", "session", page[0], "").is(403);
     Answer out = ask("DELETE", "session", page[0] + page[1], "");
-    assertEquals(204, out.status(), out.body());
-    assertTrue(out.head().contains("Max-Age=0"), out.head());
-    assertEquals(401, ask("GET", "session", page[0], "").status());
+    out.is(204);
+    out.hasInHead("Max-Age=0");
+    ask("GET", "session", page[0], "").is(401);
 
     String[] other = login(Role.VIEWER);
     Path file = dir.resolve("tokens");
@@ -315,7 +283,7 @@ final class OrderControllerTest {
     assertEquals(503, broken.status(), "a file that cannot be read lets nobody in");
     assertFalse(broken.body().contains("viewer"), broken.body());
     Files.writeString(file, all);
-    assertEquals(200, ask("GET", "session", other[0], "").status());
+    ask("GET", "session", other[0], "").is(200);
   }
 
   @Test
@@ -340,18 +308,18 @@ final class OrderControllerTest {
   /** As curl sends a long one: the interim answer comes before the body. */
   @Test
   void aBodyMayWaitUntilItIsWanted() throws IOException {
-    try (Socket s = new Socket(InetAddress.getLoopbackAddress(), edge.port())) {
-      s.setSoTimeout(60_000);
+    try (Socket s = Http.connect(edge.port())) {
+
       String head =
           "POST /api/v1/orders/resume HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
               + JSON_BODY
               + bearer(Role.ADMIN)
               + "Expect: 100-continue\r\nContent-Length: 16\r\n\r\n";
-      s.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
+      Http.send(s, head);
       String interim = new String(s.getInputStream().readNBytes(21), StandardCharsets.US_ASCII);
       assertEquals("HTTP/1.1 100 Continue", interim);
-      s.getOutputStream().write("{\"dry_run\":true}".getBytes(StandardCharsets.US_ASCII));
-      String rest = new String(s.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      Http.send(s, "{\"dry_run\":true}");
+      String rest = Http.rest(s);
       assertTrue(rest.contains("HTTP/1.1 200 OK"), rest);
     }
   }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.Programs;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -56,15 +57,9 @@ class JournalKillTest {
   /** Kills the child after so many acknowledgements; returns the last one it got out. */
   private long runAndKill(int after) throws Exception {
     Process child =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xshare:auto",
-                "-XX:TieredStopAtLevel=1",
-                "-Xmx64m",
-                "--enable-native-access=ALL-UNNAMED",
-                "-cp",
-                System.getProperty("java.class.path"),
-                StoreChild.class.getName(),
+        Programs.java(
+                "-Xshare:auto -XX:TieredStopAtLevel=1 -Xmx64m --enable-native-access=ALL-UNNAMED",
+                StoreChild.class,
                 dir.toString())
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();

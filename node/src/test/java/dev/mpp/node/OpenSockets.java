@@ -15,20 +15,21 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /** The sockets of a process, as Linux lists them below {@code /proc}. */
-record OpenSockets(List<Socket> all) {
+public record OpenSockets(List<Socket> all) {
   private static final String LISTENS = "0A";
   private static final int UNCONNECTED = 0;
 
   /**
    * @param remote port 0 of one that is connected to nobody
    */
-  record Socket(String over, InetSocketAddress local, InetSocketAddress remote, String state) {
-    boolean listens() {
+  public record Socket(
+      String over, InetSocketAddress local, InetSocketAddress remote, String state) {
+    public boolean listens() {
       return over.equals("TCP") ? state.equals(LISTENS) : remote.getPort() == UNCONNECTED;
     }
   }
 
-  static OpenSockets of(long pid) throws IOException {
+  public static OpenSockets of(long pid) throws IOException {
     Path process = Path.of("/proc", Long.toString(pid));
     Set<String> inodes = new HashSet<>();
     try (Stream<Path> files = Files.list(process.resolve("fd"))) {

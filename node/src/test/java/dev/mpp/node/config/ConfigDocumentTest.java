@@ -2,9 +2,9 @@ package dev.mpp.node.config;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.Programs;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,10 +35,8 @@ class ConfigDocumentTest {
   void thePackagedExampleIsUsable() throws Exception {
     Path secret = ConfigFixtures.secret(dir, "s3cret", "rw-------");
     Files.createLink(secret.resolveSibling("repl"), secret);
-    Files.createDirectory(dir.resolve("tls"));
     for (String name : List.of("site1.crt", "site1.key", "authority.crt")) {
-      Path file = Files.createFile(dir.resolve("tls").resolve(name));
-      Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+      Programs.secret(dir.resolve("tls").resolve(name), "");
     }
     var loaded = ConfigFixtures.load(dir, Files.readString(PACKAGED));
     assertEquals(List.of(), loaded.warnings());

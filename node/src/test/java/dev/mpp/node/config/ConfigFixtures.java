@@ -3,6 +3,7 @@ package dev.mpp.node.config;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.Programs;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.config.yaml.ConfigException;
 import dev.mpp.node.config.yaml.Problem;
@@ -11,7 +12,6 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -31,13 +31,40 @@ public final class ConfigFixtures {
   }
 
   public static Path secret(Path dir, String value, String mode) throws IOException {
-    Files.createDirectories(dir.resolve("secrets"));
-    Path file = Files.writeString(dir.resolve("secrets/mpp"), value + "\n");
-    return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(mode));
+    return Programs.write(dir.resolve("secrets/mpp"), value + "\n", mode);
   }
 
   public static ConfigFile.Loaded load(Path dir, String text) throws IOException, ConfigException {
     return ConfigFile.load(write(dir, text), Optional.empty());
+  }
+
+  public static MppConfig config(Path dir, String text) throws IOException, ConfigException {
+    return load(dir, text).config();
+  }
+
+  /** Two sites and a witness. */
+  public static String minimal() throws IOException {
+    return resource("minimal.yml");
+  }
+
+  /** One site that serves a zone; what is added belongs to {@code dns:}. */
+  public static MppConfig withDns(Path dir, String more) throws IOException, ConfigException {
+    return config(
+        dir,
+        """
+        deployment: demo
+        site: a
+        mode: solo
+        sites: [{name: a, address: 127.0.0.1}]
+        services:
+          - name: mysql.example.org
+            mysql: {user: mpp, password-env: PATH}
+            sites: [{site: a, addresses: [192.0.2.1], pool: "name:x;primary:127.0.0.1:13306"}]
+        dns:
+          zone: example.org
+          name-servers: [{name: ns1.example.org, address: 127.0.0.1}]
+        """
+            + more.indent(2));
   }
 
   /** Replaces a part that has to be there. */
@@ -48,13 +75,13 @@ public final class ConfigFixtures {
 
   /** What is wrong with the minimal file after one edit. */
   static List<Problem> problems(Path dir, String from, String to) throws IOException {
-    String text = edit(resource("minimal.yml"), from, to);
+    String text = edit(minimal(), from, to);
     return assertThrows(ConfigException.class, () -> load(dir, text)).problems();
   }
 
   /** What is doubtful in the minimal file after one edit. */
   static List<Problem> warnings(Path dir, String from, String to)
       throws IOException, ConfigException {
-    return load(dir, edit(resource("minimal.yml"), from, to)).warnings();
+    return load(dir, edit(minimal(), from, to)).warnings();
   }
 }

@@ -1,5 +1,7 @@
 package dev.mpp.node.config;
 
+import static dev.mpp.node.config.ConfigFixtures.edit;
+import static dev.mpp.node.config.ConfigFixtures.minimal;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -183,14 +185,10 @@ class ConfigProblemsTest {
     assertTrue(problems.stream().anyMatch(p -> p.line() <= 7), problems.toString());
   }
 
-  @ParameterizedTest(name = "{0}")
-  @CsvSource(
-      delimiter = '|',
-      textBlock =
-          """
-          interval: 1s, retry-interval: 2s|poll.retry-interval <= poll.interval does not hold: 2s > 1s
-          """)
-  void pollRules(String poll, String expected) throws Exception {
+  @Test
+  void pollRules() throws Exception {
+    String poll = "interval: 1s, retry-interval: 2s";
+    String expected = "poll.retry-interval <= poll.interval does not hold: 2s > 1s";
     var problems =
         ConfigFixtures.problems(dir, "    mysql: ", "    poll: {" + poll + "}\n    mysql: ");
     assertEquals(1, problems.size(), problems.toString());
@@ -214,8 +212,8 @@ class ConfigProblemsTest {
           """)
   void profilesHaveToSuitTheMethod(String probe, String keys, String expected) throws Exception {
     String text =
-        ConfigFixtures.edit(
-            ConfigFixtures.resource("minimal.yml"),
+        edit(
+            minimal(),
             "external:http:127.0.9.1:18081\"]}\n  - {site: b",
             "external:" + probe + "\"]}\n  - {site: b");
     String with = text + "\nprofiles: {p: {" + keys + "}}\n";
@@ -227,8 +225,8 @@ class ConfigProblemsTest {
   @Test
   void aSecretIsWantedWhereItIsUsed() throws Exception {
     String text =
-        ConfigFixtures.edit(
-            ConfigFixtures.resource("minimal.yml"),
+        edit(
+            minimal(),
             "{site: b, probes: [\"",
             "{site: b, probes: [\"edge:mysql:192.0.2.1:db\", \"");
     String with = text + "\nprofiles: {db: {user: ro, password-file: only/at/b}}\n";
@@ -243,7 +241,7 @@ class ConfigProblemsTest {
 
   @Test
   void obstaclesOfThisHostAreWarningsOfItsOwnCheckpoints() throws Exception {
-    Path file = ConfigFixtures.write(dir, ConfigFixtures.resource("minimal.yml"));
+    Path file = ConfigFixtures.write(dir, minimal());
     var warnings =
         ConfigFile.load(
                 file, Optional.empty(), Optional.empty(), spec -> Optional.of("no capability"))
@@ -318,23 +316,16 @@ class ConfigProblemsTest {
 
   @Test
   void aSiteWithoutThePoolNeedsNoPassword() throws Exception {
-    String text =
-        ConfigFixtures.edit(
-            ConfigFixtures.resource("minimal.yml"), "password-env: PATH", "password-file: none");
+    String text = edit(minimal(), "password-env: PATH", "password-file: none");
     var loaded = ConfigFile.load(ConfigFixtures.write(dir, text), Optional.of("w"));
     assertEquals(List.of(), loaded.warnings());
   }
 
   @Test
   void aPasswordCommand() throws Exception {
-    String text =
-        ConfigFixtures.edit(
-            ConfigFixtures.resource("minimal.yml"),
-            "password-env: PATH",
-            "password-command: [cat, secrets/mpp]");
+    String text = edit(minimal(), "password-env: PATH", "password-command: [cat, secrets/mpp]");
     ConfigFixtures.secret(dir, "first", "rw-------");
-    Secret secret =
-        ConfigFixtures.load(dir, text).config().services().getFirst().mysql().password();
+    Secret secret = ConfigFixtures.config(dir, text).services().getFirst().mysql().password();
     assertEquals("first", secret.reveal());
     ConfigFixtures.secret(dir, "second", "rw-------");
     assertEquals("first", secret.reveal());

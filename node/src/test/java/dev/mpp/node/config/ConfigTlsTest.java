@@ -1,5 +1,7 @@
 package dev.mpp.node.config;
 
+import static dev.mpp.node.config.ConfigFixtures.edit;
+import static dev.mpp.node.config.ConfigFixtures.minimal;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -22,10 +24,7 @@ final class ConfigTlsTest {
   @TempDir private Path dir;
 
   private String with(String lines) throws Exception {
-    return ConfigFixtures.edit(
-        ConfigFixtures.resource("minimal.yml"),
-        "deployment: demo\n",
-        "deployment: demo\n" + lines + "\n");
+    return edit(minimal(), "deployment: demo\n", "deployment: demo\n" + lines + "\n");
   }
 
   private void files() throws Exception {
@@ -36,23 +35,21 @@ final class ConfigTlsTest {
   }
 
   private List<String> problems(String text) throws Exception {
-    var refused =
-        org.junit.jupiter.api.Assertions.assertThrows(
-            ConfigException.class, () -> ConfigFixtures.load(dir, text));
+    var refused = assertThrows(ConfigException.class, () -> ConfigFixtures.load(dir, text));
     return refused.problems().stream().map(p -> p.what() + "; " + p.remedy()).toList();
   }
 
   @Test
   void theSitesNameIsPutIn() throws Exception {
     files();
-    MppConfig config = ConfigFixtures.load(dir, with(TLS)).config();
+    MppConfig config = ConfigFixtures.config(dir, with(TLS));
     Path tls = dir.toAbsolutePath().resolve("tls");
     assertEquals(
         Optional.of(
             new TlsFiles(tls.resolve("a.crt"), tls.resolve("a.key"), tls.resolve("authority.crt"))),
         config.tls());
     assertEquals(
-        ConfigFixtures.load(dir, ConfigFixtures.resource("minimal.yml")).config().configHash(),
+        ConfigFixtures.config(dir, minimal()).configHash(),
         config.configHash(),
         "where a site keeps its files is its own affair");
   }
@@ -60,10 +57,10 @@ final class ConfigTlsTest {
   @Test
   void withTlsTheDashboardHasToBeAskedFor() throws Exception {
     files();
-    MppConfig plain = ConfigFixtures.load(dir, ConfigFixtures.resource("minimal.yml")).config();
+    MppConfig plain = ConfigFixtures.config(dir, minimal());
     assertTrue(plain.dashboard());
-    assertFalse(ConfigFixtures.load(dir, with(TLS)).config().dashboard());
-    MppConfig asked = ConfigFixtures.load(dir, with(TLS + "\ndashboard: true")).config();
+    assertFalse(ConfigFixtures.config(dir, with(TLS)).dashboard());
+    MppConfig asked = ConfigFixtures.config(dir, with(TLS + "\ndashboard: true"));
     assertTrue(asked.dashboard());
     assertEquals(plain.configHash(), asked.configHash(), "each site decides for itself");
   }
@@ -71,11 +68,10 @@ final class ConfigTlsTest {
   @Test
   void httpsNeedsACertificateAndAPortOfItsOwn() throws Exception {
     files();
-    var https = ConfigFixtures.load(dir, with(TLS + "\nhttps: {}")).config().https().orElseThrow();
+    var https = ConfigFixtures.config(dir, with(TLS + "\nhttps: {}")).https().orElseThrow();
     assertEquals(7443, https.port());
-    assertEquals(
-        ConfigFixtures.load(dir, with(TLS)).config().tls().orElseThrow().key(), https.key());
-    String alone = ConfigFixtures.resource("minimal.yml") + "\nhttps: {port: 7480}";
+    assertEquals(ConfigFixtures.config(dir, with(TLS)).tls().orElseThrow().key(), https.key());
+    String alone = minimal() + "\nhttps: {port: 7480}";
     var problems =
         assertThrows(ConfigException.class, () -> ConfigFixtures.load(dir, alone)).problems();
     assertEquals(2, problems.size(), problems::toString);
@@ -94,9 +90,8 @@ final class ConfigTlsTest {
     String openid =
         "\nhttps: {openid: {issuer: %s, client-id: mpp, client-secret-file: %s, %s: [dba]}}";
     var config =
-        ConfigFixtures.load(
-                dir, with(TLS + openid.formatted("https://id.test/x", "secrets/mpp", "operator")))
-            .config();
+        ConfigFixtures.config(
+            dir, with(TLS + openid.formatted("https://id.test/x", "secrets/mpp", "operator")));
     OpenIdConfig read = config.https().orElseThrow().openid().orElseThrow();
     assertEquals(List.of("dba"), read.operator());
     assertEquals("groups", read.roleClaim());
@@ -117,10 +112,8 @@ final class ConfigTlsTest {
   @Test
   void withTlsAnyAddressWillDo() throws Exception {
     files();
-    String far =
-        ConfigFixtures.edit(
-            with(TLS), "{name: b, address: 127.0.2.1}", "{name: b, address: 10.0.2.1}");
-    assertTrue(ConfigFixtures.load(dir, far).config().tls().isPresent());
+    String far = edit(with(TLS), "{name: b, address: 127.0.2.1}", "{name: b, address: 10.0.2.1}");
+    assertTrue(ConfigFixtures.config(dir, far).tls().isPresent());
   }
 
   @Test
@@ -131,12 +124,7 @@ final class ConfigTlsTest {
     String site = "{name: b, address: 127.0.2.1}";
     assertEquals(
         2,
-        ConfigFixtures.load(dir, ConfigFixtures.edit(with(TLS), site, far))
-            .config()
-            .sites()
-            .get(1)
-            .instances()
-            .size());
+        ConfigFixtures.config(dir, edit(with(TLS), site, far)).sites().get(1).instances().size());
   }
 
   @Test

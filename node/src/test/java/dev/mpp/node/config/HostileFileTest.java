@@ -62,17 +62,14 @@ class HostileFileTest {
   @MethodSource("bombs")
   void aBombIsAProblemWithAPlace(String name, String text) throws IOException {
     Path file = ConfigFixtures.write(directory, text);
-    ConfigException refused =
-        assertThrows(ConfigException.class, () -> ConfigFile.load(file, Optional.empty()));
+    ConfigException refused = refused(file);
     assertFalse(refused.problems().isEmpty());
     assertTrue(printed(refused).length() < 1 << 20);
   }
 
   @Test
   void aFileWithoutEndIsNotReadToItsEnd() {
-    ConfigException refused =
-        assertThrows(
-            ConfigException.class, () -> ConfigFile.load(Path.of("/dev/zero"), Optional.empty()));
+    ConfigException refused = refused(Path.of("/dev/zero"));
     assertEquals("the file is larger than 2 MiB", refused.problems().getFirst().what());
   }
 
@@ -81,8 +78,7 @@ class HostileFileTest {
     Path file = ConfigFixtures.write(directory, "a: 1\n");
     for (String mode : List.of("rw-r--r--", "rw-rw----", "rw----rw-")) {
       Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(mode));
-      ConfigException refused =
-          assertThrows(ConfigException.class, () -> ConfigFile.load(file, Optional.empty()));
+      ConfigException refused = refused(file);
       boolean told =
           refused.warnings().stream().anyMatch(w -> w.remedy().startsWith("chmod go-w "));
       assertEquals(!mode.equals("rw-r--r--"), told, mode);
@@ -95,11 +91,14 @@ class HostileFileTest {
     List<String> keys = List.of("a\\e[2J", "b\\nmpp.yml:1:1: error: c", "\\u202Ed", "\\x9B2J");
     String text = keys.stream().map(k -> "\"" + k + "\": 1\n").collect(Collectors.joining());
     Path file = ConfigFixtures.write(directory, text);
-    ConfigException refused =
-        assertThrows(ConfigException.class, () -> ConfigFile.load(file, Optional.empty()));
+    ConfigException refused = refused(file);
     String report = printed(refused);
     assertEquals(PlainText.lines(report), report);
     assertEquals(2 * refused.problems().size() + 1, report.lines().count(), report);
+  }
+
+  private static ConfigException refused(Path file) {
+    return assertThrows(ConfigException.class, () -> ConfigFile.load(file, Optional.empty()));
   }
 
   private static String printed(ConfigException refused) {

@@ -1,5 +1,6 @@
 package dev.mpp.node.hook;
 
+import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -8,10 +9,8 @@ import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.Origin;
 import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.NodeType;
-import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.node.api.Snapshots;
@@ -85,17 +84,9 @@ class RoleHooksTest {
     ServiceName other = new ServiceName("other.test");
     String script = "[ $MPP_SERVICE = other.test ] || until [ -e %s ]; do sleep 0.05; done";
     Path ended = dir.resolve("ended");
-    try (RoleHooks hooks =
-        new RoleHooks(
-            SITE1,
-            List.of(
-                new HookConfig(
-                    When.AFTER_DEMOTION,
-                    List.of("/bin/sh", "-c", script.formatted(ended)),
-                    Duration.ofSeconds(60),
-                    Set.of())),
-            () -> snapshot,
-            journal::add)) {
+    HookConfig ofAll =
+        with(hook(When.AFTER_DEMOTION, script.formatted(ended)), "services", Set.of());
+    try (RoleHooks hooks = hooks(ofAll)) {
       for (NodeSnapshot s : List.of(snapshot(State.ACTIVE, true), snapshot(State.STANDBY, false))) {
         hooks.look(s);
         hooks.look(of(other, s));
@@ -151,52 +142,8 @@ class RoleHooksTest {
 
   /** The same with another service in the place of its own. */
   private static NodeSnapshot of(ServiceName service, NodeSnapshot s) {
-    NodeSnapshot.Service own = s.services().getFirst();
-    SiteView.PoolView pool = s.local().pools().getFirst();
-    return new NodeSnapshot(
-        s.takenAt(),
-        new SiteView(
-            SITE1,
-            "1",
-            1,
-            false,
-            "",
-            "",
-            Reach.GLOBAL,
-            List.of(),
-            List.of(
-                new SiteView.PoolView(
-                    service,
-                    "p",
-                    Status.OK,
-                    true,
-                    "",
-                    Optional.empty(),
-                    1,
-                    pool.nodes(),
-                    "",
-                    List.of(),
-                    Optional.empty())),
-            List.of(),
-            List.of(),
-            Optional.empty(),
-            Optional.empty(),
-            "",
-            false),
-        s.peers(),
-        List.of(
-            new NodeSnapshot.Service(
-                service,
-                own.entry(),
-                own.leaseEnd(),
-                own.holding(),
-                own.validUntil(),
-                "",
-                own.addresses())),
-        s.ledger(),
-        s.ledgerFreshAt(),
-        s.insecure(),
-        s.lastEventSequence());
+    NodeSnapshot renamed = Snapshots.inServices(s, "name", service);
+    return with(renamed, "local", Snapshots.inPools(s.local(), "service", service));
   }
 
   private static LedgerCommand.StartSwitchover planned(String id) {

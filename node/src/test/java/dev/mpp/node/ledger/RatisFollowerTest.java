@@ -1,22 +1,26 @@
 package dev.mpp.node.ledger;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerOutcome;
 import dev.mpp.core.lease.Origin;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.FreePorts;
+import dev.mpp.node.ledger.ratis.RatisCluster;
 import dev.mpp.node.ledger.ratis.RatisCluster.Run;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,7 +37,8 @@ class RatisFollowerTest {
   private final List<Run> runs = new ArrayList<>();
   private long sequence;
 
-  private void members() {
+  @BeforeEach
+  void members() {
     for (int i = 1; i <= 3; i++) {
       String address = "127.0." + i + ".1";
       voters.add(new LedgerMember(new SiteId("site" + i), address, FreePorts.next(address)));
@@ -54,8 +59,8 @@ class RatisFollowerTest {
             false,
             LedgerConfig.Timings.DEFAULT,
             2000,
-            java.util.Optional.empty(),
-            java.util.Map::of);
+            Optional.empty(),
+            Map::of);
     Run run = new Run(config);
     run.agreement.start();
     runs.add(run);
@@ -67,12 +72,8 @@ class RatisFollowerTest {
     runs.forEach(r -> r.agreement.close());
   }
 
-  private static void await(String what, BooleanSupplier condition) throws InterruptedException {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (!condition.getAsBoolean()) {
-      assertTrue(System.nanoTime() < end, "not in time: " + what);
-      Thread.sleep(20);
-    }
+  private static void await(String what, BooleanSupplier condition) {
+    RatisCluster.await(Duration.ofSeconds(60), what, condition);
   }
 
   private boolean proposes(Run run) {
@@ -91,17 +92,13 @@ class RatisFollowerTest {
 
   @Test
   void itFollowsAndProposesAndItsSitesVoterMayDie() throws Exception {
-    members();
-    List<Run> voting = new ArrayList<>();
-    for (LedgerMember v : voters) {
-      voting.add(start(v, all, true));
-    }
+    voters.forEach(v -> start(v, all, true));
     Run follower = start(all.getLast(), all, false);
     await("a proposal of the follower", () -> proposes(follower));
     await("it applies what was agreed", () -> !follower.applied().isEmpty());
     assertEquals("LISTENER", follower.agreement.health().role());
     follower.agreement.preferLeadership();
-    voting.getFirst().agreement.close();
+    runs.getFirst().agreement.close();
     await("the others go on without its site's voter", () -> proposes(follower));
     int before = follower.applied().size();
     await("and it follows them", () -> proposes(follower) && follower.applied().size() > before);
@@ -109,16 +106,11 @@ class RatisFollowerTest {
 
   @Test
   void theLeaderAddsAFollowerThatIsConfiguredLater() throws Exception {
-    members();
-    for (LedgerMember v : voters) {
-      start(v, voters, true);
-    }
+    voters.forEach(v -> start(v, voters, true));
     await("the voters agree", () -> proposes(runs.getFirst()));
     runs.forEach(r -> r.agreement.close());
     runs.clear();
-    for (LedgerMember v : voters) {
-      start(v, all, false);
-    }
+    voters.forEach(v -> start(v, all, false));
     Run follower = start(all.getLast(), all, false);
     await("it proposes", () -> proposes(follower));
     await("it applies", () -> !follower.applied().isEmpty());
@@ -127,10 +119,7 @@ class RatisFollowerTest {
 
   @Test
   void aChangeOfTheVotersLeavesTheFollower() throws Exception {
-    members();
-    for (LedgerMember v : voters) {
-      start(v, all, true);
-    }
+    voters.forEach(v -> start(v, all, true));
     Run follower = start(all.getLast(), all, false);
     await("it follows", () -> proposes(follower) && !follower.applied().isEmpty());
     List<Agreement.Member> three = follower.agreement.members();
@@ -147,10 +136,7 @@ class RatisFollowerTest {
 
   @Test
   void theLeaderGivesTheLeadershipAway() throws Exception {
-    members();
-    for (LedgerMember v : voters) {
-      start(v, voters, true);
-    }
+    voters.forEach(v -> start(v, voters, true));
     await("they agree", () -> proposes(runs.getFirst()));
     String leader = runs.getFirst().agreement.health().leader();
     Run leading = runs.get(voters.stream().map(LedgerMember::id).toList().indexOf(leader));

@@ -16,8 +16,6 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.node.ledger.ratis.EveryRequest;
 import dev.mpp.node.ledger.ratis.RatisCluster;
 import dev.mpp.tls.Certificates;
-import dev.mpp.tls.Identity;
-import dev.mpp.tls.MutualTls;
 import dev.mpp.tls.PeerRule;
 import dev.mpp.tls.SiteTls;
 import dev.mpp.tls.Turned;
@@ -64,6 +62,8 @@ import org.apache.ratis.thirdparty.io.grpc.netty.GrpcSslContexts;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -91,6 +91,16 @@ final class StolenCertificateTest {
   private ByteString client = ByteString.EMPTY;
   private long call = 1_000_000;
 
+  private Certificates ca;
+  @AutoClose private RatisCluster cluster;
+
+  @BeforeEach
+  void members() {
+    ca = new Certificates(dir.resolve("ca"), "test");
+    cluster = new RatisCluster(dir.resolve("ledger"), 3, 1000);
+    cluster.secure(ca, turned);
+  }
+
   private static ByteString group() {
     UUID id = UUID.nameUUIDFromBytes("mpp-ledger:test".getBytes(UTF_8));
     return ByteString.copyFrom(
@@ -102,65 +112,57 @@ final class StolenCertificateTest {
 
   @Test
   void itChangesNoMemberTakesNoRoleAndEndsNoNode() throws Exception {
-    Certificates ca = new Certificates(dir.resolve("ca"), "test");
-    RatisCluster cluster = new RatisCluster(dir.resolve("ledger"), 3, 1000);
+
     cluster.lease = Duration.ofSeconds(60);
-    for (SiteId site : cluster.sites()) {
-      cluster.tls.put(
-          site,
-          new MutualTls(
-              Certificates.open(ca.site(site.name()), Identity.site("test", site.name())), turned));
-    }
-    try (cluster) {
-      cluster.startAll(true);
-      active = cluster.leader();
-      List<SiteId> others = new ArrayList<>(cluster.sites());
-      others.remove(active);
-      stolen = others.removeLast();
-      cluster.commit(active, new LedgerCommand.Claim(cluster.origin(active), SERVICE, 0, 0), LIMIT);
-      cluster.commit(
-          active,
-          new LedgerCommand.Renew(
-              cluster.origin(active), List.of(new LedgerCommand.Held(SERVICE, 1))),
-          LIMIT);
-      cluster.awaitSame();
-      List<Agreement.Member> members = cluster.run(active).agreement.members();
-      long term = cluster.run(active).agreement.health().term();
 
-      for (SiteId target : List.of(others.getFirst(), active)) {
-        ManagedChannel channel = channel(cluster.config(target, false), ca.opened(stolen.name()));
-        try {
-          for (ServiceDescriptor service : SERVICES) {
-            // Members call each other by name, clients have a number.
-            client =
-                service.equals(SERVICES.getFirst())
-                    ? ByteString.copyFromUtf8(stolen.name())
-                    : group();
-            for (MethodDescriptor<?, ?> method : service.getMethods()) {
-              everything(channel, method, target, term);
-            }
+    cluster.startAll(true);
+    active = cluster.leader();
+    List<SiteId> others = new ArrayList<>(cluster.sites());
+    others.remove(active);
+    stolen = others.removeLast();
+    cluster.commit(active, new LedgerCommand.Claim(cluster.origin(active), SERVICE, 0, 0), LIMIT);
+    cluster.commit(
+        active,
+        new LedgerCommand.Renew(
+            cluster.origin(active), List.of(new LedgerCommand.Held(SERVICE, 1))),
+        LIMIT);
+    cluster.awaitSame();
+    List<Agreement.Member> members = cluster.run(active).agreement.members();
+    long term = cluster.run(active).agreement.health().term();
+
+    for (SiteId target : List.of(others.getFirst(), active)) {
+      ManagedChannel channel = channel(cluster.config(target, false), ca.opened(stolen.name()));
+      try {
+        for (ServiceDescriptor service : SERVICES) {
+          // Members call each other by name, clients have a number.
+          client =
+              service.equals(SERVICES.getFirst())
+                  ? ByteString.copyFromUtf8(stolen.name())
+                  : group();
+          for (MethodDescriptor<?, ?> method : service.getMethods()) {
+            everything(channel, method, target, term);
           }
-          byHand(channel, cluster, target, term);
-        } finally {
-          channel.shutdownNow();
         }
-        assertEquals(active, cluster.leader(), () -> String.join("\n", answers));
-        assertEquals(term, cluster.run(active).agreement.health().term(), () -> said(target));
+        byHand(channel, target, term);
+      } finally {
+        channel.shutdownNow();
       }
-
-      cluster.sites().forEach(cluster::beat);
-      cluster.awaitSame();
-      for (SiteId site : cluster.sites()) {
-        assertEquals(List.of(), cluster.run(site).fatal(), () -> said(site));
-        assertEquals(members, cluster.run(site).agreement.members(), () -> said(site));
-        var entry = cluster.run(site).state().entry(SERVICE);
-        assertEquals(Optional.of(active), entry.holder(), () -> said(site));
-        assertEquals(1, entry.epoch(), () -> said(site));
-      }
-      assertTrue(
-          turned.says("wants to lead the ledger, which " + active + " leads"), () -> said(active));
-      assertTrue(turned.says("whose lease " + active + " has just renewed"), () -> said(active));
+      assertEquals(active, cluster.leader(), () -> String.join("\n", answers));
+      assertEquals(term, cluster.run(active).agreement.health().term(), () -> said(target));
     }
+
+    cluster.sites().forEach(cluster::beat);
+    cluster.awaitSame();
+    for (SiteId site : cluster.sites()) {
+      assertEquals(List.of(), cluster.run(site).fatal(), () -> said(site));
+      assertEquals(members, cluster.run(site).agreement.members(), () -> said(site));
+      var entry = cluster.run(site).state().entry(SERVICE);
+      assertEquals(Optional.of(active), entry.holder(), () -> said(site));
+      assertEquals(1, entry.epoch(), () -> said(site));
+    }
+    assertTrue(
+        turned.says("wants to lead the ledger, which " + active + " leads"), () -> said(active));
+    assertTrue(turned.says("whose lease " + active + " has just renewed"), () -> said(active));
   }
 
   /**
@@ -169,93 +171,91 @@ final class StolenCertificateTest {
    */
   @Test
   void whatIsTooMuchCostsNoLeadershipAndIsNotKept() throws Exception {
-    Certificates ca = new Certificates(dir.resolve("ca"), "test");
-    RatisCluster cluster = new RatisCluster(dir.resolve("ledger"), 3, 1000);
+
     SiteId witness = cluster.sites().getLast();
     cluster.pools = Map.of(SERVICE, Set.copyOf(cluster.sites().subList(0, 2)));
-    for (SiteId site : cluster.sites()) {
-      SiteTls own = Certificates.open(ca.site(site.name()), Identity.site("test", site.name()));
-      cluster.tls.put(site, new MutualTls(own, turned));
-    }
-    try (cluster) {
-      cluster.startAll(true).introduce(LedgerCodec.FORMAT);
-      cluster.sites().forEach(cluster::beat); // a new leader may give up once more
-      cluster.awaitSame();
-      active = cluster.leader();
-      client = group();
-      long term = cluster.run(active).agreement.health().term();
-      Origin thief = new Origin(witness, "stolen", 1);
-      ServiceName other = new ServiceName("other.eraser.com");
-      List<LedgerCommand> harmful = new ArrayList<>();
-      for (int length : new int[] {1_200, 8_000, 110_000, 130_000, 255_000, 262_000, 300_000}) {
-        harmful.add(new LedgerCommand.Pause(thief, SERVICE, true, "ann", "r".repeat(length)));
-      }
-      harmful.add(new LedgerCommand.Pause(thief, other, true, "ann", "short"));
-      harmful.add(new LedgerCommand.Claim(thief, SERVICE, 0, 0));
-      harmful.add(
-          new LedgerCommand.OrderSite(
-              thief,
-              new SiteId("nowhere"),
-              Optional.of(new SiteOrder(SiteOrder.Mode.DRAIN, "ann", "")),
-              "ann",
-              ""));
-      harmful.add(
-          new LedgerCommand.Renew(
-              thief, Collections.nCopies(20_000, new LedgerCommand.Held(SERVICE, 1))));
-      ManagedChannel channel = channel(cluster.config(active, false), ca.opened(witness.name()));
-      try {
-        for (LedgerCommand command : harmful) {
-          ask(
-              channel,
-              RaftClientProtocolServiceGrpc.getUnorderedMethod(),
-              proposal(active, LedgerCodec.encode(command)));
-        }
-      } finally {
-        channel.shutdownNow();
-      }
-      assertEquals(term, cluster.run(active).agreement.health().term(), () -> said(active));
-      assertEquals(active, cluster.leader());
-      assertEquals(LedgerState.EMPTY, cluster.run(active).state(), () -> said(active));
-      assertTrue(turned.says(witness + " proposes what is refused"), () -> said(active));
 
-      // An honest hand-over after ten thousand gaps.
-      SiteId holder = cluster.sites().getFirst();
-      SiteId target = cluster.sites().get(1);
-      StringBuilder gaps = new StringBuilder("3e11fa47-71ca-11e1-9e33-c80aa9429562:1");
-      for (long n = 1_000_000; gaps.length() < 240_000; n += 1_000) {
-        gaps.append(':').append(n).append('-').append(n + 7);
-      }
-      SwitchoverEntry move =
-          new SwitchoverEntry("1", target, 1_000_000_000L, "ann", "", Optional.empty());
-      for (LedgerCommand command :
-          List.of(
-              new LedgerCommand.Claim(cluster.origin(holder), SERVICE, 0, 0),
-              new LedgerCommand.StartSwitchover(cluster.origin(holder), SERVICE, 1, move),
-              new LedgerCommand.Handover(
-                  cluster.origin(holder), SERVICE, 1, "1", GtidSet.parse(gaps.toString())))) {
-        // Once: it may be applied though its answer is late, and the same again would be refused.
-        LedgerState before = cluster.run(holder).state();
-        var unused = cluster.run(holder).agreement.propose(command);
-        RatisCluster.await(
-            LIMIT,
-            command.getClass().getSimpleName(),
-            () -> !cluster.run(holder).state().entry(SERVICE).equals(before.entry(SERVICE)));
-      }
-      cluster.awaitSame();
-      assertEquals(
-          Optional.empty(), cluster.run(active).state().entry(SERVICE).holder(), "handed over");
-      assertEquals(term, cluster.run(active).agreement.health().term());
+    cluster.startAll(true).introduce(LedgerCodec.FORMAT);
+    cluster.sites().forEach(cluster::beat); // a new leader may give up once more
+    cluster.awaitSame();
+    active = cluster.leader();
+    client = group();
+    long term = cluster.run(active).agreement.health().term();
+    Origin thief = new Origin(witness, "stolen", 1);
+    ServiceName other = new ServiceName("other.eraser.com");
+    List<LedgerCommand> harmful = new ArrayList<>();
+    for (int length : new int[] {1_200, 8_000, 110_000, 130_000, 255_000, 262_000, 300_000}) {
+      harmful.add(new LedgerCommand.Pause(thief, SERVICE, true, "ann", "r".repeat(length)));
     }
+    harmful.add(new LedgerCommand.Pause(thief, other, true, "ann", "short"));
+    harmful.add(new LedgerCommand.Claim(thief, SERVICE, 0, 0));
+    harmful.add(
+        new LedgerCommand.OrderSite(
+            thief,
+            new SiteId("nowhere"),
+            Optional.of(new SiteOrder(SiteOrder.Mode.DRAIN, "ann", "")),
+            "ann",
+            ""));
+    harmful.add(
+        new LedgerCommand.Renew(
+            thief, Collections.nCopies(20_000, new LedgerCommand.Held(SERVICE, 1))));
+    ManagedChannel channel = channel(cluster.config(active, false), ca.opened(witness.name()));
+    try {
+      for (LedgerCommand command : harmful) {
+        ask(
+            channel,
+            RaftClientProtocolServiceGrpc.getUnorderedMethod(),
+            proposal(active, LedgerCodec.encode(command)));
+      }
+    } finally {
+      channel.shutdownNow();
+    }
+    assertEquals(term, cluster.run(active).agreement.health().term(), () -> said(active));
+    assertEquals(active, cluster.leader());
+    assertEquals(LedgerState.EMPTY, cluster.run(active).state(), () -> said(active));
+    assertTrue(turned.says(witness + " proposes what is refused"), () -> said(active));
+
+    // An honest hand-over after ten thousand gaps.
+    SiteId holder = cluster.sites().getFirst();
+    SiteId target = cluster.sites().get(1);
+    StringBuilder gaps = new StringBuilder("3e11fa47-71ca-11e1-9e33-c80aa9429562:1");
+    for (long n = 1_000_000; gaps.length() < 240_000; n += 1_000) {
+      gaps.append(':').append(n).append('-').append(n + 7);
+    }
+    SwitchoverEntry move =
+        new SwitchoverEntry("1", target, 1_000_000_000L, "ann", "", Optional.empty());
+    for (LedgerCommand command :
+        List.of(
+            new LedgerCommand.Claim(cluster.origin(holder), SERVICE, 0, 0),
+            new LedgerCommand.StartSwitchover(cluster.origin(holder), SERVICE, 1, move),
+            new LedgerCommand.Handover(
+                cluster.origin(holder), SERVICE, 1, "1", GtidSet.parse(gaps.toString())))) {
+      // Once: it may be applied though its answer is late, and the same again would be refused.
+      LedgerState before = cluster.run(holder).state();
+      var unused = cluster.run(holder).agreement.propose(command);
+      RatisCluster.await(
+          LIMIT,
+          command.getClass().getSimpleName(),
+          () -> !cluster.run(holder).state().entry(SERVICE).equals(before.entry(SERVICE)));
+    }
+    cluster.awaitSame();
+    assertEquals(
+        Optional.empty(), cluster.run(active).state().entry(SERVICE).holder(), "handed over");
+    assertEquals(term, cluster.run(active).agreement.health().term());
+  }
+
+  /** With a number of its own. */
+  private RaftRpcRequestProto.Builder envelope(ByteString from, SiteId target) {
+    return RaftRpcRequestProto.newBuilder()
+        .setRequestorId(from)
+        .setReplyId(ByteString.copyFromUtf8(target.name()))
+        .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group()))
+        .setCallId(++call);
   }
 
   private RaftClientRequestProto proposal(SiteId target, byte[] content) {
     return RaftClientRequestProto.newBuilder()
-        .setRpcRequest(
-            RaftRpcRequestProto.newBuilder()
-                .setRequestorId(client)
-                .setReplyId(ByteString.copyFromUtf8(target.name()))
-                .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group()))
-                .setCallId(++call))
+        .setRpcRequest(envelope(client, target))
         .setMessage(ClientMessageEntryProto.newBuilder().setContent(ByteString.copyFrom(content)))
         .setWrite(WriteRequestTypeProto.getDefaultInstance())
         .build();
@@ -330,15 +330,9 @@ final class StolenCertificateTest {
   }
 
   /** What a thief would send who has read the library. */
-  private void byHand(ManagedChannel channel, RatisCluster cluster, SiteId target, long term) {
+  private void byHand(ManagedChannel channel, SiteId target, long term) {
     long last = cluster.run(target).agreement.health().appliedIndex();
-    RaftRpcRequestProto me =
-        RaftRpcRequestProto.newBuilder()
-            .setRequestorId(ByteString.copyFromUtf8(stolen.name()))
-            .setReplyId(ByteString.copyFromUtf8(target.name()))
-            .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group()))
-            .setCallId(++call)
-            .build();
+    RaftRpcRequestProto me = envelope(ByteString.copyFromUtf8(stolen.name()), target).build();
     TermIndexProto far = TermIndexProto.newBuilder().setTerm(term + 1).setIndex(1L << 40).build();
     ask(
         channel,
@@ -351,18 +345,12 @@ final class StolenCertificateTest {
     RaftPeerProto alone =
         RaftPeerProto.newBuilder().setId(ByteString.copyFromUtf8(stolen.name())).build();
     LogEntryProto.Builder entry = LogEntryProto.newBuilder().setTerm(term + 1).setIndex(last + 1);
-    for (LogEntryProto e :
-        List.of(
-            entry
-                .clone()
-                .setConfigurationEntry(RaftConfigurationProto.newBuilder().addPeers(alone))
-                .build(),
-            entry
-                .clone()
-                .setStateMachineLogEntry(
-                    StateMachineLogEntryProto.newBuilder()
-                        .setLogData(ByteString.copyFromUtf8("nobody can read this")))
-                .build())) {
+    var usurping =
+        entry.clone().setConfigurationEntry(RaftConfigurationProto.newBuilder().addPeers(alone));
+    var garbage =
+        StateMachineLogEntryProto.newBuilder()
+            .setLogData(ByteString.copyFromUtf8("nobody can read this"));
+    for (var e : List.of(usurping, entry.clone().setStateMachineLogEntry(garbage))) {
       ask(
           channel,
           RaftServerProtocolServiceGrpc.getAppendEntriesMethod(),
@@ -385,10 +373,7 @@ final class StolenCertificateTest {
                   InstallSnapshotRequestProto.SnapshotChunkProto.newBuilder()
                       .setRequestId("stolen")
                       .setTermIndex(far))
-              .setLastRaftConfigurationLogEntryProto(
-                  entry
-                      .clone()
-                      .setConfigurationEntry(RaftConfigurationProto.newBuilder().addPeers(alone)))
+              .setLastRaftConfigurationLogEntryProto(usurping)
               .build());
     }
     for (SiteId name : List.of(stolen, active)) {

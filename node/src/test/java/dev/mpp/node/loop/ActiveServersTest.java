@@ -1,19 +1,17 @@
 package dev.mpp.node.loop;
 
+import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
-import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.NodeAddress;
-import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.State;
-import dev.mpp.core.model.Status;
+import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.snapshot.NodeSnapshot.SiteAddress;
 import dev.mpp.node.snapshot.NodeSnapshot.Word;
 import java.util.List;
@@ -32,37 +30,11 @@ class ActiveServersTest {
   private final ActiveServers servers = new ActiveServers();
 
   private static Optional<PoolView> pool(State first, State second) {
-    return Optional.of(
-        new PoolView(
-            SERVICE,
-            "p",
-            Status.OK,
-            true,
-            "",
-            Optional.empty(),
-            1,
-            List.of(node(FIRST, first), node(SECOND, second)),
-            "",
-            List.of(),
-            Optional.empty()));
+    return Optional.of(Snapshots.pool(SERVICE, List.of(node(FIRST, first), node(SECOND, second))));
   }
 
   private static NodeView node(NodeAddress address, State state) {
-    return new NodeView(
-        address,
-        NodeType.PRIMARY,
-        0,
-        Status.OK,
-        Status.OK,
-        state,
-        "",
-        1,
-        0,
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Cause.NONE,
-        SiteView.Name.NONE);
+    return with(Snapshots.healthy(address, state), "facts", Optional.empty());
   }
 
   private void agreed(long epoch, long at) {
@@ -113,18 +85,7 @@ class ActiveServersTest {
       SiteAddress before = SiteAddress.ofServers(SITE, List.of(SECOND));
       Optional<PoolView> pool =
           Optional.of(
-              new PoolView(
-                  SERVICE,
-                  "p",
-                  Status.OK,
-                  true,
-                  "",
-                  Optional.empty(),
-                  1,
-                  List.of(node(new NodeAddress(host, 3306), State.ACTIVE)),
-                  "",
-                  List.of(),
-                  Optional.empty()));
+              Snapshots.pool(SERVICE, List.of(node(new NodeAddress(host, 3306), State.ACTIVE))));
       boolean name = host.endsWith("com");
       assertEquals(
           name ? List.of() : List.of(host),

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.Programs;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.NodeAddress;
@@ -18,7 +19,6 @@ import dev.mpp.node.mysql.SilentHost;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -71,9 +71,7 @@ public abstract class FenceHooksContract {
   }
 
   private Hook hook(String script, Duration deadline) throws Exception {
-    Path file = dir.resolve("hook-" + System.nanoTime());
-    Files.writeString(file, "#!/bin/sh\n" + script + "\n");
-    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
+    Path file = Programs.script(dir.resolve("hook-" + System.nanoTime()), script + "\n");
     return new Hook(List.of(file.toString()), deadline, HookWhen.FAILED, false);
   }
 

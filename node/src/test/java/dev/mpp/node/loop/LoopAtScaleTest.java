@@ -128,10 +128,7 @@ class LoopAtScaleTest {
         loop.post(answered(i, round));
       }
     }
-    Eventually.within(
-        GENEROUS,
-        "every node is STANDBY",
-        () -> loop.snapshot().filter(LoopAtScaleTest::allStandby).isPresent());
+    Eventually.within(GENEROUS, "every node is STANDBY", () -> all(State.STANDBY));
   }
 
   @AfterEach
@@ -140,10 +137,14 @@ class LoopAtScaleTest {
     assertEquals(null, fatal.get());
   }
 
-  private static boolean allStandby(NodeSnapshot s) {
-    return s.local().pools().stream()
-        .flatMap(p -> p.nodes().stream())
-        .allMatch(n -> n.state() == State.STANDBY);
+  private boolean all(State state) {
+    return loop.snapshot()
+        .filter(
+            s ->
+                s.local().pools().stream()
+                    .flatMap(p -> p.nodes().stream())
+                    .allMatch(n -> n.state() == state))
+        .isPresent();
   }
 
   /** What it has executed grows from poll to poll. */
@@ -220,16 +221,10 @@ class LoopAtScaleTest {
   private void ask(List<Long> answers, int times) {
     for (int i = 0; i < times; i++) {
       long begin = System.nanoTime();
-      loop.ask(
-              new SiteEvent.OperatorRecover(
-                  new ServiceName("nobody.example.com"),
-                  Optional.empty(),
-                  false,
-                  false,
-                  "test",
-                  "latency"))
-          .orTimeout(5, TimeUnit.SECONDS)
-          .join();
+      var nobody = new ServiceName("nobody.example.com");
+      var order =
+          new SiteEvent.OperatorRecover(nobody, Optional.empty(), false, false, "test", "latency");
+      loop.ask(order).orTimeout(5, TimeUnit.SECONDS).join();
       answers.add(System.nanoTime() - begin);
       LockSupport.parkNanos(200_000_000);
     }
@@ -288,16 +283,7 @@ class LoopAtScaleTest {
     }
     long took =
         Eventually.within(
-            GENEROUS,
-            "every node is FAILED_OFFLINE",
-            () ->
-                loop.snapshot()
-                    .filter(
-                        s ->
-                            s.local().pools().stream()
-                                .flatMap(p -> p.nodes().stream())
-                                .allMatch(n -> n.state() == State.FAILED_OFFLINE))
-                    .isPresent());
+            GENEROUS, "every node is FAILED_OFFLINE", () -> all(State.FAILED_OFFLINE));
     Figures.note("loop: 15,000 failing polls at once, ms", took / 1_000_000);
   }
 }

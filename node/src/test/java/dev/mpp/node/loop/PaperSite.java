@@ -32,7 +32,7 @@ import dev.mpp.node.poll.PollClock;
 import dev.mpp.node.poll.SystemTime;
 import dev.mpp.node.store.NodeStore;
 import dev.mpp.node.store.StoreException;
-import dev.mpp.node.store.StoreListener;
+import dev.mpp.node.store.StoreFixtures;
 import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.node.wiring.CheckpointWiring;
 import dev.mpp.node.wiring.PeerVersions;
@@ -133,7 +133,7 @@ public final class PaperSite implements AutoCloseable {
     String text = CONFIG.replace("POOL", nodes).replace("MORE", more);
     config =
         ConfigFile.load(Files.writeString(dir.resolve("mpp.yml"), text), Optional.empty()).config();
-    store = NodeStore.open(config.dataDir(), new Silent());
+    store = NodeStore.open(config.dataDir(), new StoreFixtures.Heard());
     RunningNode node = new RunningNode(config);
     Consumer<SiteEvent> post = node::post;
     List<PaperServer> all = new ArrayList<>();
@@ -305,13 +305,5 @@ public final class PaperSite implements AutoCloseable {
     public void restored(LedgerState state) {
       post.accept(new SiteEvent.LedgerRestored(state));
     }
-  }
-
-  private static final class Silent implements StoreListener {
-    @Override
-    public void failed(StoreException failure, int attempts) {}
-
-    @Override
-    public void recovered() {}
   }
 }

@@ -1,5 +1,6 @@
 package dev.mpp.node.loop;
 
+import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.core.lease.LeaseEntry;
@@ -50,18 +51,10 @@ class RoleTimesTest {
             .renewal(1)
             .serving(serving)
             .build();
-    times.on(
-        new NodeSnapshot(
-            s.takenAt(),
-            s.local(),
-            s.peers(),
-            List.of(
-                new NodeSnapshot.Service(
-                    Snapshots.SERVICE, entry, leaseEnd, false, Long.MIN_VALUE, "", List.of())),
-            s.ledger(),
-            s.ledgerFreshAt(),
-            false,
-            0));
+    var service =
+        new NodeSnapshot.Service(
+            Snapshots.SERVICE, entry, leaseEnd, false, Long.MIN_VALUE, "", List.of());
+    times.on(with(s, "services", List.of(service)));
   }
 
   private long millis(String stage) {
@@ -163,64 +156,20 @@ class RoleTimesTest {
       Optional<Outcome> last,
       long ledgerFreshAt) {
     NodeSnapshot s = Snapshots.standard();
-    SiteView.PoolView p = s.local().pools().getFirst();
-    SiteView.PoolView pool =
-        new SiteView.PoolView(
-            p.service(),
-            p.name(),
-            p.status(),
-            p.eligible(),
-            p.reason(),
-            p.best(),
-            p.advance(),
-            p.nodes(),
-            phase,
-            List.of(),
-            p.call());
-    SiteView v = s.local();
-    SiteView local =
-        new SiteView(
-            v.site(),
-            v.incarnation(),
-            v.sequence(),
-            v.witness(),
-            v.version(),
-            v.configHash(),
-            v.reach(),
-            v.checkpoints(),
-            List.of(pool),
-            v.links(),
-            v.roles(),
-            Optional.empty(),
-            Optional.empty(),
-            "",
-            false);
+    SiteView local = Snapshots.inPools(s.local(), "phase", phase);
     LeaseEntry entry =
         LeaseEntry.none(Snapshots.SERVICE)
             .change()
             .epoch(7)
-            .holder(Optional.of(v.site()), "x")
+            .holder(Optional.of(local.site()), "x")
             .serving(true)
             .build()
-            .with(
-                new OperatorSettings(
-                    Optional.empty(),
-                    Optional.empty(),
-                    move,
-                    last,
-                    Optional.empty(),
-                    Optional.empty()));
-    times.on(
-        new NodeSnapshot(
-            Snapshots.NOW + millis * MS,
-            local,
-            s.peers(),
-            List.of(
-                new NodeSnapshot.Service(
-                    Snapshots.SERVICE, entry, Long.MAX_VALUE, true, Long.MAX_VALUE, "", List.of())),
-            s.ledger(),
-            ledgerFreshAt,
-            false,
-            0));
+            .with(with(OperatorSettings.NONE, "switchover", move, "lastSwitchover", last));
+    var service =
+        new NodeSnapshot.Service(
+            Snapshots.SERVICE, entry, Long.MAX_VALUE, true, Long.MAX_VALUE, "", List.of());
+    var services = List.of(service);
+    long at = Snapshots.NOW + millis * MS;
+    times.on(new NodeSnapshot(at, local, s.peers(), services, s.ledger(), ledgerFreshAt, false, 0));
   }
 }

@@ -1,31 +1,28 @@
 package dev.mpp.node.loop;
 
+import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.NodeAddress;
-import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.State;
-import dev.mpp.core.model.Status;
 import dev.mpp.node.PaperServer;
 import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.store.NodeStore;
-import dev.mpp.node.store.StoreException;
-import dev.mpp.node.store.StoreListener;
+import dev.mpp.node.store.StoreFixtures;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,20 +34,9 @@ class StaleClientsTest {
   private static final NodeAddress TWO = new NodeAddress("10.2.0.1", 3306);
   private static final long MS = 1_000_000L;
 
-  private static final StoreListener BROKEN =
-      new StoreListener() {
-        @Override
-        public void failed(StoreException failure, int attempts) {
-          throw new AssertionError(failure);
-        }
-
-        @Override
-        public void recovered() {}
-      };
-
   @TempDir private Path dir;
   private MppConfig config;
-  private NodeStore store;
+  @AutoClose private NodeStore store;
   private StaleClients clients;
   private long now = 1_000_000 * MS;
   private NodeSnapshot snapshot;
@@ -94,7 +80,7 @@ class StaleClientsTest {
   }
 
   private void start() throws Exception {
-    store = NodeStore.open(dir.resolve("data"), BROKEN);
+    store = StoreFixtures.open(dir.resolve("data"));
     clients =
         new StaleClients(
             () -> config,
@@ -112,50 +98,11 @@ class StaleClientsTest {
             Runnable::run);
   }
 
-  @AfterEach
-  void close() throws Exception {
-    store.close();
-  }
-
   private static SiteView view(String site, NodeAddress server, State state, long follows) {
-    SiteView v =
-        Snapshots.site(
-            site,
-            List.of(Snapshots.node(server, NodeType.PRIMARY, 0, Status.OK, state, "")),
-            Status.OK,
-            true,
-            "");
-    return new SiteView(
-        v.site(),
-        v.incarnation(),
-        v.sequence(),
-        false,
-        v.version(),
-        v.configHash(),
-        v.reach(),
-        List.of(),
-        v.pools().stream()
-            .map(
-                p ->
-                    new SiteView.PoolView(
-                        SERVICE,
-                        p.name(),
-                        p.status(),
-                        true,
-                        "",
-                        p.best(),
-                        0,
-                        p.nodes(),
-                        "",
-                        List.of(),
-                        Optional.empty()))
-            .toList(),
-        List.of(),
-        List.of(new SiteView.RoleView(SERVICE, follows)),
-        Optional.empty(),
-        Optional.empty(),
-        "",
-        false);
+    var pools = List.of(Snapshots.pool(SERVICE, List.of(Snapshots.healthy(server, state))));
+    var roles = List.of(new SiteView.RoleView(SERVICE, follows));
+    return with(
+        Snapshots.bare(new SiteId(site), site + "-run-1", 7), "pools", pools, "roles", roles);
   }
 
   /**
@@ -174,27 +121,15 @@ class StaleClientsTest {
             .renewal(1)
             .serving(true)
             .build();
+    long tomorrow = now + 86_400_000 * MS;
+    var second = Optional.of(view("site2", TWO, two, follows));
+    var peers =
+        List.of(new NodeSnapshot.Peer(new SiteId("site2"), false, heard, tomorrow, 1, second));
+    var services =
+        List.of(new NodeSnapshot.Service(SERVICE, entry, tomorrow, false, 0, "", List.of()));
+    SiteView own = view("site1", ONE, one, epoch);
     snapshot =
-        new NodeSnapshot(
-            now,
-            view("site1", ONE, one, epoch),
-            List.of(
-                new NodeSnapshot.Peer(
-                    new SiteId("site2"),
-                    false,
-                    heard,
-                    now + 86_400_000 * MS,
-                    1,
-                    Optional.of(view("site2", TWO, two, follows)))),
-            List.of(
-                new NodeSnapshot.Service(
-                    SERVICE, entry, now + 86_400_000 * MS, false, 0, "", List.of())),
-            Map.of(),
-            Snapshots.standard().ledger(),
-            now,
-            true,
-            0,
-            Optional.empty());
+        new NodeSnapshot(now, own, peers, services, Snapshots.standard().ledger(), now, true, 0);
     changed = now;
   }
 

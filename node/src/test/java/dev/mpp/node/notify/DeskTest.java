@@ -1,5 +1,6 @@
 package dev.mpp.node.notify;
 
+import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -8,13 +9,13 @@ import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
-import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
+import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.config.NotifyConfig;
 import dev.mpp.node.config.NotifyConfig.Event;
 import dev.mpp.node.config.NotifyConfig.Target;
@@ -120,51 +121,39 @@ class DeskTest {
   private NodeSnapshot snapshot(SiteId self) {
     boolean holding = self.equals(active);
     long leaseEnd = heardAt.getOrDefault(active, now) + 6 * SECOND;
-    return new NodeSnapshot(
-        now,
-        view(self),
-        SITES.stream()
-            .filter(s -> !s.equals(self))
-            .map(
-                s ->
-                    new NodeSnapshot.Peer(
-                        s,
-                        s.equals(W),
-                        hears(self, s),
-                        hears(self, s) ? now : now - 4 * SECOND,
-                        200,
-                        Optional.of(view(s))))
-            .toList(),
-        List.of(
-            new NodeSnapshot.Service(
-                SERVICE,
-                new LeaseEntry(
-                    SERVICE,
-                    epoch,
-                    Optional.of(active),
-                    "1",
-                    1,
-                    true,
-                    Optional.of(active),
-                    Set.of(A, B),
-                    0,
-                    Optional.empty(),
-                    RelayLog.UNKNOWN,
-                    Optional.empty(),
-                    OperatorSettings.NONE),
-                leaseEnd,
-                holding,
-                holding ? leaseEnd : Long.MIN_VALUE,
-                "",
-                List.of(
-                    new NodeSnapshot.SiteAddress(
-                        A, List.of("192.0.2.1"), List.of(new NodeAddress("192.0.2.1", 3306))),
-                    new NodeSnapshot.SiteAddress(
-                        B, List.of("192.0.2.2"), List.of(new NodeAddress("192.0.2.2", 3306)))))),
-        new Agreement.Health("a", "FOLLOWER", 3, 1),
-        now,
-        true,
-        1);
+    List<NodeSnapshot.Peer> peers =
+        SITES.stream().filter(s -> !s.equals(self)).map(s -> peer(self, s)).toList();
+    LeaseEntry entry =
+        new LeaseEntry(
+            SERVICE,
+            epoch,
+            Optional.of(active),
+            "1",
+            1,
+            true,
+            Optional.of(active),
+            Set.of(A, B),
+            0,
+            Optional.empty(),
+            RelayLog.UNKNOWN,
+            Optional.empty(),
+            OperatorSettings.NONE);
+    long validUntil = holding ? leaseEnd : Long.MIN_VALUE;
+    var addresses = List.of(address(A, "192.0.2.1"), address(B, "192.0.2.2"));
+    var service =
+        new NodeSnapshot.Service(SERVICE, entry, leaseEnd, holding, validUntil, "", addresses);
+    var ledger = new Agreement.Health("a", "FOLLOWER", 3, 1);
+    return new NodeSnapshot(now, view(self), peers, List.of(service), ledger, now, true, 1);
+  }
+
+  private NodeSnapshot.Peer peer(SiteId self, SiteId s) {
+    boolean heard = hears(self, s);
+    long at = heard ? now : now - 4 * SECOND;
+    return new NodeSnapshot.Peer(s, s.equals(W), heard, at, 200, Optional.of(view(s)));
+  }
+
+  private static NodeSnapshot.SiteAddress address(SiteId site, String host) {
+    return new NodeSnapshot.SiteAddress(site, List.of(host), List.of(new NodeAddress(host, 3306)));
   }
 
   private SiteView view(SiteId site) {
@@ -184,39 +173,14 @@ class DeskTest {
             Optional.empty(),
             Cause.NONE,
             SiteView.Name.NONE);
-    return new SiteView(
-        site,
-        "1",
-        1,
-        site.equals(W),
-        "",
-        "",
-        Reach.GLOBAL,
-        List.of(),
-        site.equals(W)
-            ? List.of()
-            : List.of(
-                new SiteView.PoolView(
-                    SERVICE,
-                    "p",
-                    Status.OK,
-                    true,
-                    "ready",
-                    Optional.empty(),
-                    1,
-                    List.of(node),
-                    "",
-                    List.of(),
-                    Optional.empty())),
+    var pool = with(Snapshots.pool(SERVICE, List.of(node)), "reason", "ready");
+    var links =
         SITES.stream()
             .filter(s -> !s.equals(site))
             .map(s -> new SiteView.LinkView(s, hears(site, s), 200, 0, Optional.empty()))
-            .toList(),
-        List.of(),
-        Optional.empty(),
-        Optional.empty(),
-        "",
-        false);
+            .toList();
+    SiteView bare = with(Snapshots.bare(site, "1", 1), "witness", site.equals(W), "links", links);
+    return site.equals(W) ? bare : with(bare, "pools", List.of(pool));
   }
 
   private void failover(SiteId to) {

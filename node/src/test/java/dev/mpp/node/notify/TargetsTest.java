@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
+import dev.mpp.Opened;
+import dev.mpp.Programs;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.ServiceName;
@@ -22,8 +24,6 @@ import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +35,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,7 +63,7 @@ class TargetsTest {
   @TempDir Path dir;
   private final Map<String, Request> requests = new ConcurrentHashMap<>();
   private final BlockingQueue<SiteCommand.Journal> journal = new LinkedBlockingQueue<>();
-  private final List<AutoCloseable> opened = new ArrayList<>();
+  @AutoClose private final Opened opened = new Opened();
   private String web = "";
 
   @BeforeEach
@@ -90,16 +90,8 @@ class TargetsTest {
     web = "http://127.0.0.1:" + server.getAddress().getPort();
   }
 
-  @AfterEach
-  void close() throws Exception {
-    for (AutoCloseable each : opened) {
-      each.close();
-    }
-  }
-
   private void secret(String name, String text) throws Exception {
-    Path file = Files.writeString(dir.resolve(name), text + "\n");
-    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+    Programs.secret(dir.resolve(name), text + "\n");
   }
 
   private @Nullable NodeSnapshot snapshot;
@@ -151,8 +143,7 @@ class TargetsTest {
     secret("key", "s3cret");
     secret("slack", web + "/slack");
     secret("teams", web + "/teams");
-    Path program = Files.writeString(dir.resolve("tell"), "#!/bin/sh\nenv; cat > \"$1\"\n");
-    Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwx------"));
+    Path program = Programs.script(dir.resolve("tell"), "env; cat > \"$1\"\n");
     Path got = dir.resolve("got");
     List<Answer> answers =
         notifier(

@@ -7,8 +7,7 @@ import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.node.store.NodeStore;
-import dev.mpp.node.store.StoreException;
-import dev.mpp.node.store.StoreListener;
+import dev.mpp.node.store.StoreFixtures;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -20,19 +19,6 @@ class LeftRolesTest {
   private static final ServiceName BLOG = new ServiceName("blog.example");
   private static final Duration GRACE = Duration.ofSeconds(30);
 
-  private static final StoreListener QUIET =
-      new StoreListener() {
-        @Override
-        public void failed(StoreException failure, int attempts) {
-          throw new IllegalStateException(failure);
-        }
-
-        @Override
-        public void recovered() {
-          throw new IllegalStateException("it had not failed");
-        }
-      };
-
   @TempDir private Path folder;
 
   private static List<NodeAddress> active(ServiceName service) {
@@ -42,25 +28,14 @@ class LeftRolesTest {
   /** The first one left both; the second was ended before it had gone on with one of them. */
   @Test
   void aSecondRestartHandsOnWhatTheFirstLeft() throws Exception {
-    try (NodeStore store = NodeStore.open(folder, QUIET)) {
-      LeftRoles.write(
-              store,
-              new SiteCommand.End(
-                  List.of(new LedgerCommand.Held(SHOP, 7), new LedgerCommand.Held(BLOG, 3)),
-                  List.of()),
-              "",
-              GRACE,
-              LeftRolesTest::active)
-          .join();
+    try (NodeStore store = StoreFixtures.open(folder)) {
+      var both = List.of(new LedgerCommand.Held(SHOP, 7), new LedgerCommand.Held(BLOG, 3));
+      SiteCommand.End first = new SiteCommand.End(both, List.of());
+      LeftRoles.write(store, first, "", GRACE, LeftRolesTest::active).join();
       String before = LeftRoles.read(store);
       assertEquals(2, before.lines().count());
-      LeftRoles.write(
-              store,
-              new SiteCommand.End(List.of(new LedgerCommand.Held(BLOG, 4)), List.of(SHOP)),
-              before,
-              GRACE,
-              LeftRolesTest::active)
-          .join();
+      var second = new SiteCommand.End(List.of(new LedgerCommand.Held(BLOG, 4)), List.of(SHOP));
+      LeftRoles.write(store, second, before, GRACE, LeftRolesTest::active).join();
       assertEquals(
           "blog.example 4 30000000000 10.1.0.1:3307\nshop.example 7 30000000000 10.1.0.1:3306",
           LeftRoles.read(store));

@@ -1,5 +1,8 @@
 package dev.mpp.node.operator;
 
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -26,37 +29,21 @@ final class SystemdNoticeTest {
 
   @TempDir private Path folder;
 
-  private static MethodHandle call(String name, FunctionDescriptor descriptor) {
+  private static MethodHandle call(String name, ValueLayout result, ValueLayout... arguments) {
+    FunctionDescriptor descriptor = FunctionDescriptor.of(result, arguments);
     Linker linker = Linker.nativeLinker();
     return linker.downcallHandle(linker.defaultLookup().findOrThrow(name), descriptor);
   }
 
   /** A datagram socket of unix(7) with that name. */
   private static int listen(Arena arena, String path) throws Throwable {
-    int fd =
-        (int)
-            call(
-                    "socket",
-                    FunctionDescriptor.of(
-                        ValueLayout.JAVA_INT,
-                        ValueLayout.JAVA_INT,
-                        ValueLayout.JAVA_INT,
-                        ValueLayout.JAVA_INT))
-                .invokeExact(1, 2, 0);
+    MethodHandle socket = call("socket", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
+    MethodHandle bind = call("bind", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
+    int fd = (int) socket.invokeExact(1, 2, 0);
     MemorySegment address = arena.allocate(2L + path.length() + 1);
     address.set(ValueLayout.JAVA_SHORT_UNALIGNED, 0, (short) 1);
     address.setString(2, path);
-    int bound =
-        (int)
-            call(
-                    "bind",
-                    FunctionDescriptor.of(
-                        ValueLayout.JAVA_INT,
-                        ValueLayout.JAVA_INT,
-                        ValueLayout.ADDRESS,
-                        ValueLayout.JAVA_INT))
-                .invokeExact(fd, address, (int) address.byteSize());
-    assertEquals(0, bound);
+    assertEquals(0, (int) bind.invokeExact(fd, address, (int) address.byteSize()));
     return fd;
   }
 
@@ -64,17 +51,8 @@ final class SystemdNoticeTest {
   private static String heard(Arena arena, int fd) {
     try {
       MemorySegment into = arena.allocate(100);
-      long length =
-          (long)
-              call(
-                      "recv",
-                      FunctionDescriptor.of(
-                          ValueLayout.JAVA_LONG,
-                          ValueLayout.JAVA_INT,
-                          ValueLayout.ADDRESS,
-                          ValueLayout.JAVA_LONG,
-                          ValueLayout.JAVA_INT))
-                  .invokeExact(fd, into, 100L, DONT_WAIT);
+      MethodHandle recv = call("recv", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
+      long length = (long) recv.invokeExact(fd, into, 100L, DONT_WAIT);
       return length <= 0
           ? ""
           : new String(into.asSlice(0, length).toArray(ValueLayout.JAVA_BYTE), UTF_8);

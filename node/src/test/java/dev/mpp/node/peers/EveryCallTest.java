@@ -7,7 +7,6 @@ import com.google.protobuf.Message;
 import dev.mpp.node.FreePorts;
 import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.OperatorServer;
-import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.proto.v1.OperatorGrpc;
 import dev.mpp.proto.v1.PeerExchangeGrpc;
@@ -62,13 +61,7 @@ final class EveryCallTest {
                 port,
                 List.of(ExchangeSite.peer("site2", ExchangeSite.loopback(FreePorts.next()))),
                 own);
-        OperatorServer operators =
-            new OperatorServer(
-                own.server(ExchangeSite.loopback(0), "operator", PeerRule.anyOperator(DEPLOYMENT)),
-                control,
-                () -> Snapshots.NOW,
-                () -> Snapshots.WALL)) {
-      operators.start();
+        OperatorServer operators = control.serve(own, 0, DEPLOYMENT)) {
       refusesAll(OPERATOR, operators.port(), ca.opened("site2"));
       assertEquals(List.of(), control.orders);
       refusesAll(EXCHANGE, port, ca.openedOperator("eve"));

@@ -24,6 +24,9 @@ import org.junit.jupiter.api.Test;
 final class ExchangePeersTest {
   private static final long DETECTION_LIMIT = 2_500;
 
+  private final int a = FreePorts.next();
+  private final int b = FreePorts.next();
+
   private static ExchangeSite site(String name, int port, String peerName, int peerPort)
       throws Exception {
     return new ExchangeSite(name, "test", port, List.of(peer(peerName, loopback(peerPort))));
@@ -31,8 +34,6 @@ final class ExchangePeersTest {
 
   @Test
   void viewsTravelBothWaysAndTheNewestWins() throws Exception {
-    int a = FreePorts.next();
-    int b = FreePorts.next();
     try (ExchangeSite one = site("one", a, "two", b);
         ExchangeSite two = site("two", b, "one", a)) {
       one.say("early");
@@ -64,8 +65,6 @@ final class ExchangePeersTest {
   @Test
   void whatServersAreLikeAndWhatPeopleHeardIsToldOnceAndAgainAfterAChange() throws Exception {
     Deliveries told = new Deliveries(Map.of("pager role/db.example.com", 8L), Set.of("pager"));
-    int a = FreePorts.next();
-    int b = FreePorts.next();
     try (ExchangeSite one = site("one", a, "two", b)) {
       one.exchange.publish(traits(3306, "first"));
       one.exchange.publish(traits(3306, "second"));
@@ -85,7 +84,6 @@ final class ExchangePeersTest {
 
   @Test
   void oneDirectionIsEnough() throws Exception {
-    int a = FreePorts.next();
     int nobody = FreePorts.next();
     try (ExchangeSite one = site("one", a, "two", nobody);
         ExchangeSite two = site("two", 0, "one", a)) {
@@ -101,8 +99,6 @@ final class ExchangePeersTest {
 
   @Test
   void aStoppedPeerIsDownAndAfterARestartUpAgain() throws Exception {
-    int a = FreePorts.next();
-    int b = FreePorts.next();
     try (ExchangeSite one = site("one", a, "two", b)) {
       ExchangeSite first = site("two", b, "one", a);
       await("link", 5_000, () -> one.sees("two"));
@@ -120,8 +116,7 @@ final class ExchangePeersTest {
 
   @Test
   void aBlackHoleIsNoticedAndLeftThroughAFreshConnection() throws Exception {
-    int b = FreePorts.next();
-    try (ExchangeSite two = new ExchangeSite("two", "test", b, List.of(peer("one", loopback(1))));
+    try (ExchangeSite two = site("two", b, "one", 1);
         StallingProxy proxy = new StallingProxy(b);
         ExchangeSite one =
             new ExchangeSite("one", "test", 0, List.of(peer("two", proxy.address())))) {
@@ -151,9 +146,8 @@ final class ExchangePeersTest {
 
   @Test
   void theSecondAddressIsTriedWhenTheFirstIsDead() throws Exception {
-    int b = FreePorts.next();
     var addresses = List.of(loopback(1), InetSocketAddress.createUnresolved("localhost", b));
-    try (ExchangeSite two = new ExchangeSite("two", "test", b, List.of(peer("one", loopback(1))));
+    try (ExchangeSite two = site("two", b, "one", 1);
         ExchangeSite one =
             new ExchangeSite(
                 "one", "test", 0, List.of(new ExchangeConfig.Peer(new SiteId("two"), addresses)))) {
@@ -164,15 +158,12 @@ final class ExchangePeersTest {
 
   @Test
   void strangersAreRefused() throws Exception {
-    int b = FreePorts.next();
-    try (ExchangeSite two = new ExchangeSite("two", "test", b, List.of(peer("one", loopback(1))));
+    try (ExchangeSite two = site("two", b, "one", 1);
         ExchangeSite foreign =
             new ExchangeSite("one", "staging", 0, List.of(peer("two", loopback(b))));
-        ExchangeSite unknown =
-            new ExchangeSite("three", "test", 0, List.of(peer("two", loopback(b))));
-        ExchangeSite wrongName =
-            new ExchangeSite("one", "test", 0, List.of(peer("four", loopback(b))));
-        ExchangeSite good = new ExchangeSite("one", "test", 0, List.of(peer("two", loopback(b))))) {
+        ExchangeSite unknown = site("three", 0, "two", b);
+        ExchangeSite wrongName = site("one", 0, "four", b);
+        ExchangeSite good = site("one", 0, "two", b)) {
       foreign.say("foreign");
       unknown.say("unknown");
       wrongName.say("wrong name");

@@ -1,11 +1,12 @@
 package dev.mpp.node.peers;
 
+import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.fail;
 
-import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.ready.ServerTraits;
+import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.ledger.LedgerCodec;
 import dev.mpp.node.wire.Deliveries;
 import dev.mpp.node.wire.GrpcTransport;
@@ -14,7 +15,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
@@ -82,23 +82,7 @@ final class ExchangeSite implements AutoCloseable, PeerExchange.Listener {
   /** Publishes a view that says {@code text} in its version and returns its sequence. */
   long say(String text) {
     long number = sequence.incrementAndGet();
-    exchange.publish(
-        new SiteView(
-            site,
-            incarnation,
-            number,
-            false,
-            text,
-            "hash",
-            Reach.GLOBAL,
-            List.of(),
-            List.of(),
-            List.of(),
-            List.of(),
-            Optional.empty(),
-            Optional.empty(),
-            "",
-            false));
+    exchange.publish(with(Snapshots.bare(site, incarnation, number), "version", text));
     return number;
   }
 

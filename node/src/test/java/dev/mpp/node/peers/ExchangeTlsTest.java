@@ -5,6 +5,7 @@ import static dev.mpp.node.peers.ExchangeSite.peer;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.Opened;
 import dev.mpp.node.FreePorts;
 import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.tls.Certificates;
@@ -18,10 +19,9 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,7 +33,7 @@ final class ExchangeTlsTest {
 
   @TempDir private Path dir;
   private Certificates ca;
-  private final Deque<AutoCloseable> opened = new ArrayDeque<>();
+  @AutoClose private final Opened opened = new Opened();
   private final Turned turned = new Turned();
   private final int port1 = FreePorts.next();
   private final int port2 = FreePorts.next();
@@ -43,23 +43,12 @@ final class ExchangeTlsTest {
     ca = new Certificates(dir.resolve("ca"), DEPLOYMENT);
   }
 
-  @AfterEach
-  void close() throws Exception {
-    while (!opened.isEmpty()) {
-      opened.pop().close();
-    }
-  }
-
-  private <T extends AutoCloseable> T open(T part) {
-    opened.push(part);
-    return part;
-  }
-
   private ExchangeSite site(String name, int port, String other, int to, GrpcTransport transport)
       throws IOException {
     InetSocketAddress address = ExchangeSite.loopback(to);
-    return open(
-        new ExchangeSite(name, DEPLOYMENT, port, List.of(peer(other, address)), open(transport)));
+    return opened.add(
+        new ExchangeSite(
+            name, DEPLOYMENT, port, List.of(peer(other, address)), opened.add(transport)));
   }
 
   private ExchangeSite site1(SiteTls tls) throws IOException {
@@ -70,10 +59,18 @@ final class ExchangeTlsTest {
     return site("site2", port2, "site1", port1, transport);
   }
 
-  private void nobodyGotIn(ExchangeSite site1, ExchangeSite stranger) {
+  /** With that transport somebody calls himself site2, and is turned away for these reasons. */
+  private void turnedAway(GrpcTransport transport, String... reasons) throws IOException {
+    ExchangeSite site1 = site1(ca.opened("site1"));
+    ExchangeSite stranger = site2(transport);
+    await(List.of(reasons).toString(), LIMIT, () -> Stream.of(reasons).allMatch(turned::says));
     assertFalse(site1.sees("site2"), () -> site1.changes.toString());
     assertFalse(stranger.sees("site1"), () -> stranger.changes.toString());
     assertTrue(site1.received.isEmpty());
+  }
+
+  private static GrpcTransport as(SiteTls stranger) {
+    return GrpcTransport.secured(stranger, new Turned());
   }
 
   @Test
@@ -87,49 +84,29 @@ final class ExchangeTlsTest {
 
   @Test
   void plaintextIsTurnedAwayAndTold() throws Exception {
-    ExchangeSite site1 = site1(ca.opened("site1"));
-    ExchangeSite stranger = site2(GrpcTransport.plaintext());
-    await("a rejection", LIMIT, () -> turned.says("exchange 127.0.0.1 it does not speak TLS"));
-    nobodyGotIn(site1, stranger);
+    turnedAway(GrpcTransport.plaintext(), "exchange 127.0.0.1 it does not speak TLS");
   }
 
   @Test
   void anotherAuthoritysSiteIsTurnedAwayAndTold() throws Exception {
     Certificates other = new Certificates(dir.resolve("other"), DEPLOYMENT);
-    TlsFiles foreign = other.site("site2");
-    ExchangeSite site1 = site1(ca.opened("site1"));
-    ExchangeSite stranger =
-        site2(
-            GrpcTransport.secured(
-                Certificates.open(foreign, Identity.site(DEPLOYMENT, "site2")), new Turned()));
-    await("a rejection", LIMIT, () -> turned.says("is not signed by this deployment's authority"));
-    nobodyGotIn(site1, stranger);
+    turnedAway(as(other.opened("site2")), "is not signed by this deployment's authority");
   }
 
   @Test
   void anOperatorIsNoPeer() throws Exception {
-    ExchangeSite site1 = site1(ca.opened("site1"));
-    ExchangeSite stranger = site2(GrpcTransport.secured(ca.openedOperator("eve"), new Turned()));
-    await(
-        "a rejection",
-        LIMIT,
-        () -> turned.says("exchange 127.0.0.1 its certificate is of operator eve of shop"));
-    nobodyGotIn(site1, stranger);
+    turnedAway(
+        as(ca.openedOperator("eve")),
+        "exchange 127.0.0.1 its certificate is of operator eve of shop");
   }
 
   /** A valid site of the deployment that speaks, and answers, in the name of another. */
   @Test
   void aSiteCannotSpeakForAnother() throws Exception {
-    ExchangeSite site1 = site1(ca.opened("site1"));
-    ExchangeSite stranger = site2(GrpcTransport.secured(ca.opened("site3"), new Turned()));
-    await(
-        "both rejections",
-        LIMIT,
-        () ->
-            turned.says("it says that it is site \"site2\", and its certificate is of site site3")
-                && turned.says(
-                    "dialled, its certificate is of site site3 of shop, wanted is site"));
-    nobodyGotIn(site1, stranger);
+    turnedAway(
+        as(ca.opened("site3")),
+        "it says that it is site \"site2\", and its certificate is of site site3",
+        "dialled, its certificate is of site site3 of shop, wanted is site");
   }
 
   @Test

@@ -10,6 +10,7 @@ import dev.mpp.proto.v1.PeerMessage;
 import dev.mpp.proto.v1.PoolView;
 import dev.mpp.proto.v1.SiteView;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -33,11 +34,7 @@ final class ViewPartsTest {
   }
 
   private static List<String> reasons(int count) {
-    List<String> reasons = new ArrayList<>();
-    for (int i = 0; i < count; i++) {
-      reasons.add("as it was");
-    }
-    return reasons;
+    return new ArrayList<>(Collections.nCopies(count, "as it was"));
   }
 
   /** A stream towards a reader that has said hello. */

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.node.config.ConfigFixtures;
 import dev.mpp.node.config.ConfigKeys;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.Schema;
 import dev.mpp.node.config.ServiceConfig.Rpo;
-import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.config.yaml.ConfigException;
 import dev.mpp.proto.v1.ConfigChange;
 import java.io.IOException;
@@ -16,7 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -79,8 +78,7 @@ final class RunningConfigTest {
   }
 
   private MppConfig read(String text) throws IOException, ConfigException {
-    Path file = Files.writeString(dir.resolve("mpp.yml"), text.replace("MORE\n", ""));
-    return ConfigFile.load(file, Optional.empty()).config();
+    return ConfigFixtures.config(dir, text.replace("MORE\n", ""));
   }
 
   private List<String> changes(String from, String to) throws IOException, ConfigException {
@@ -90,12 +88,9 @@ final class RunningConfigTest {
     return ConfigReload.changes(runs, RunningConfig.after(runs, read), read).stream()
         .map(
             c ->
-                (c.getRestart() ? "later " : "now ")
-                    + c.getKey()
-                    + " "
-                    + c.getBefore()
-                    + " > "
-                    + c.getAfter())
+                "%s %s %s > %s"
+                    .formatted(
+                        c.getRestart() ? "later" : "now", c.getKey(), c.getBefore(), c.getAfter()))
         .toList();
   }
 

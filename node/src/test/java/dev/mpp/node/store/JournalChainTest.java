@@ -1,6 +1,8 @@
 package dev.mpp.node.store;
 
+import static dev.mpp.node.store.StoreFixtures.sql;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -53,15 +55,6 @@ class JournalChainTest {
       }
       store.flush();
       return store.head();
-    }
-  }
-
-  private void sql(String... statements) throws Exception {
-    try (var connection = DriverManager.getConnection("jdbc:sqlite:" + file);
-        Statement statement = connection.createStatement()) {
-      for (String sql : statements) {
-        statement.execute(sql);
-      }
     }
   }
 
@@ -129,7 +122,7 @@ class JournalChainTest {
 
   @Test
   void anEditIsFound() throws Exception {
-    sql("UPDATE journal SET reason = 'nothing happened' WHERE sequence = 4");
+    sql(file, "UPDATE journal SET reason = 'nothing happened' WHERE sequence = 4");
     assertFault(Kind.CHANGED, 4, "entry #4 does not fit its hash");
     assertEquals(1, verify().faults().size());
   }
@@ -144,7 +137,7 @@ class JournalChainTest {
     String before3 = hashOf(3);
     assertEquals(before3, hashOf(3));
     String hash = Journal.hash(before3, new JournalEntry(4, forged));
-    sql("UPDATE journal SET subject = 'forged', hash = '" + hash + "' WHERE sequence = 4");
+    sql(file, "UPDATE journal SET subject = 'forged', hash = '" + hash + "' WHERE sequence = 4");
     assertFault(Kind.CHANGED, 5, "or #4 was, together with its hash");
     assertFalse(before.equals(hash));
   }
@@ -160,15 +153,15 @@ class JournalChainTest {
 
   @Test
   void aHoleIsFound() throws Exception {
-    sql("DELETE FROM journal WHERE sequence IN (5, 6)");
+    sql(file, "DELETE FROM journal WHERE sequence IN (5, 6)");
     assertFault(Kind.MISSING, 5, "entries #5 to #6 are missing");
-    sql("DELETE FROM journal WHERE sequence < 3");
+    sql(file, "DELETE FROM journal WHERE sequence < 3");
     assertFault(Kind.MISSING, 1, "at the beginning");
   }
 
   @Test
   void aCutOffEndIsFoundAndStaysVisible() throws Exception {
-    sql("DELETE FROM journal WHERE sequence > 7");
+    sql(file, "DELETE FROM journal WHERE sequence > 7");
     assertFault(Kind.TRUNCATED, 8, "entries #8 to #10 are missing at the end");
     try (NodeStore store = open()) {
       assertEquals(
@@ -188,6 +181,7 @@ class JournalChainTest {
   void whatOthersSawShowsARewrittenEnd() throws Exception {
     String seventh = hashOf(7);
     sql(
+        file,
         "DELETE FROM journal WHERE sequence > 7",
         "UPDATE journal_chain SET sequence = 7, hash = '" + seventh + "' WHERE name = 'head'");
     assertTrue(verify().whole());
@@ -203,10 +197,11 @@ class JournalChainTest {
   @Test
   void addedEntriesAndDamagedMarksAreFound() throws Exception {
     sql(
+        file,
         "INSERT INTO journal SELECT 11, 0, '', 'x', '', '', '', 0, '', '', hash, 0, '' FROM journal"
             + " WHERE sequence = 10");
     assertFault(Kind.ADDED, 11, "does not follow the last one that MPP wrote");
-    sql("DELETE FROM journal_chain WHERE name = 'base'");
+    sql(file, "DELETE FROM journal_chain WHERE name = 'base'");
     assertFault(Kind.CHANGED, 0, "journal_chain");
     try (NodeStore store = open()) {
       assertTrue(store.tampering().isPresent());
@@ -218,7 +213,7 @@ class JournalChainTest {
   @Test
   void manyFaultsAreCountedNotListed() throws Exception {
     append(100);
-    sql("UPDATE journal SET reason = ''");
+    sql(file, "UPDATE journal SET reason = ''");
     JournalReport report = verify();
     assertEquals(20, report.faults().size());
     assertEquals(90, report.more());
@@ -242,7 +237,7 @@ class JournalChainTest {
         assertEquals(count, after.count());
       }
     }
-    org.junit.jupiter.api.Assertions.assertArrayEquals(before, Files.readAllBytes(file));
+    assertArrayEquals(before, Files.readAllBytes(file));
     assertThrows(StoreException.class, () -> NodeStore.verify(dir.resolve("no.db"), List.of()));
     Path other = Files.writeString(dir.resolve("other"), "no database at all, but text".repeat(99));
     assertThrows(StoreException.class, () -> NodeStore.verify(other, List.of()));

@@ -1,5 +1,6 @@
 package dev.mpp.node.store;
 
+import static dev.mpp.node.store.StoreFixtures.sql;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,8 +10,6 @@ import dev.mpp.core.journal.JournalReport;
 import dev.mpp.core.journal.JournalReport.Kind;
 import dev.mpp.core.journal.Testimony;
 import java.nio.file.Path;
-import java.sql.DriverManager;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -52,13 +51,6 @@ class RetentionTest {
     store.flush();
   }
 
-  private void sql(String statement) throws Exception {
-    try (var connection = DriverManager.getConnection("jdbc:sqlite:" + file);
-        Statement s = connection.createStatement()) {
-      s.execute(statement);
-    }
-  }
-
   private static JournalEntry newest(NodeStore store) throws StoreException {
     return store.journal(store.lastSequence() - 1, 1).getFirst();
   }
@@ -90,9 +82,10 @@ class RetentionTest {
   @Test
   void whatOnlyLooksRemovedForItsAgeIsMissing() throws Exception {
     sql(
+        file,
         "INSERT OR REPLACE INTO journal_chain SELECT 'base', sequence, hash FROM journal WHERE"
             + " sequence = 40");
-    sql("DELETE FROM journal WHERE sequence <= 40");
+    sql(file, "DELETE FROM journal WHERE sequence <= 40");
     JournalReport report = NodeStore.verify(file, List.of());
     assertEquals(Kind.MISSING, report.faults().getFirst().kind());
     assertTrue(
@@ -102,7 +95,7 @@ class RetentionTest {
 
   @Test
   void whatWasChangedIsSaidBeforeItGoes() throws Exception {
-    sql("UPDATE journal SET reason = 'nothing' WHERE sequence = 700");
+    sql(file, "UPDATE journal SET reason = 'nothing' WHERE sequence = 700");
     try (NodeStore store = open()) {
       store.prune(QUARTER, NOW);
       String said = newest(store).event().reason();

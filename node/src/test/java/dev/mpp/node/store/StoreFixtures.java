@@ -1,11 +1,42 @@
 package dev.mpp.node.store;
 
+import java.nio.file.Path;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /** Events and listeners for the tests of the store. */
-final class StoreFixtures {
+public final class StoreFixtures {
   private StoreFixtures() {}
+
+  /** One whose disk is not expected to fail. */
+  public static NodeStore open(Path directory) throws StoreException {
+    return NodeStore.open(
+        directory,
+        new StoreListener() {
+          @Override
+          public void failed(StoreException failure, int attempts) {
+            throw new AssertionError(failure);
+          }
+
+          @Override
+          public void recovered() {
+            throw new AssertionError("it had not failed");
+          }
+        });
+  }
+
+  /** As somebody would who has the file. */
+  static void sql(Path file, String... statements) throws SQLException {
+    try (var connection = DriverManager.getConnection("jdbc:sqlite:" + file);
+        Statement statement = connection.createStatement()) {
+      for (String sql : statements) {
+        statement.execute(sql);
+      }
+    }
+  }
 
   static JournalEvent event(String subject) {
     return new JournalEvent(
@@ -21,7 +52,7 @@ final class StoreFixtures {
   }
 
   /** Remembers what it heard. */
-  static final class Heard implements StoreListener {
+  public static final class Heard implements StoreListener {
     /** Runs on the writer thread before it tries again. */
     volatile Runnable repair = () -> {};
 

@@ -1,5 +1,6 @@
 package dev.mpp.node.store;
 
+import static dev.mpp.node.store.StoreFixtures.sql;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -14,7 +15,6 @@ import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -204,22 +204,14 @@ class StoreTest {
   @Test
   void aNewerSchemaAndAnotherProgramAreRefused() throws Exception {
     open().close();
-    try (var connection =
-            DriverManager.getConnection("jdbc:sqlite:" + dir.resolve(NodeStore.FILE));
-        Statement statement = connection.createStatement()) {
-      statement.execute("PRAGMA user_version = 4");
-    }
+    sql(dir.resolve(NodeStore.FILE), "PRAGMA user_version = 4");
     StoreException refused = assertThrows(StoreException.class, this::open);
     assertTrue(
         refused.getMessage().contains("schema version 4 and this version of MPP knows 3"),
         refused.getMessage());
 
     Path other = Files.createDirectories(dir.resolve("other"));
-    try (var connection =
-            DriverManager.getConnection("jdbc:sqlite:" + other.resolve(NodeStore.FILE));
-        Statement statement = connection.createStatement()) {
-      statement.execute("PRAGMA application_id = 42");
-    }
+    sql(other.resolve(NodeStore.FILE), "PRAGMA application_id = 42");
     assertTrue(
         assertThrows(StoreException.class, () -> NodeStore.open(other, heard))
             .getMessage()
@@ -230,11 +222,10 @@ class StoreTest {
   void aFileOfAnOlderLayoutIsRefusedWithTheRemedyAndKept() throws Exception {
     open().close();
     Path file = dir.resolve(NodeStore.FILE);
-    try (var connection = DriverManager.getConnection("jdbc:sqlite:" + file);
-        Statement statement = connection.createStatement()) {
-      statement.execute("ALTER TABLE journal DROP COLUMN lost");
-      statement.execute("ALTER TABLE journal DROP COLUMN since_millis");
-    }
+    sql(
+        file,
+        "ALTER TABLE journal DROP COLUMN lost",
+        "ALTER TABLE journal DROP COLUMN since_millis");
     byte[] before = Files.readAllBytes(file);
 
     String said = assertThrows(StoreException.class, this::open).getMessage();

@@ -1,25 +1,25 @@
 package dev.mpp.node.twin;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static dev.mpp.Records.with;
 
 import dev.mpp.core.event.InstanceState;
 import dev.mpp.core.model.NodeAddress;
-import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.Status;
 import dev.mpp.node.FreePorts;
+import dev.mpp.node.api.Snapshots;
+import dev.mpp.node.mysql.Eventually;
 import dev.mpp.tls.MutualTls;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 
 /** Groups of two instances, a and b, of one site over loopback sockets. */
 final class Pair {
@@ -32,6 +32,10 @@ final class Pair {
     final List<InstanceState> heard = new CopyOnWriteArrayList<>();
     final AtomicInteger changes = new AtomicInteger();
     volatile boolean up;
+
+    void await(InstanceState state) throws Exception {
+      Pair.await(state.view().instance() + " is heard", () -> heard.contains(state));
+    }
 
     @Override
     public void link(boolean now) {
@@ -46,23 +50,8 @@ final class Pair {
   }
 
   static InstanceState state(String instance, long sequence) {
-    SiteView view =
-        new SiteView(
-            SITE,
-            instance + "1",
-            sequence,
-            false,
-            "test",
-            "hash",
-            Reach.GLOBAL,
-            List.of(),
-            List.of(),
-            List.of(),
-            List.of(),
-            Optional.empty(),
-            Optional.empty(),
-            instance,
-            true);
+    SiteView bare = Snapshots.bare(SITE, instance + "1", sequence);
+    SiteView view = with(bare, "version", "test", "instance", instance, "passive", true);
     return new InstanceState(
         view,
         7,
@@ -97,16 +86,8 @@ final class Pair {
         .start();
   }
 
-  static void await(String what, BooleanSupplier condition) throws InterruptedException {
-    await(() -> what, condition);
-  }
-
-  static void await(Supplier<String> what, BooleanSupplier condition) throws InterruptedException {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(40);
-    while (!condition.getAsBoolean()) {
-      assertTrue(System.nanoTime() < end, () -> "not in time: " + what.get());
-      Thread.sleep(10);
-    }
+  static void await(String what, Callable<Boolean> condition) throws Exception {
+    Eventually.within(Duration.ofSeconds(40), what, condition);
   }
 
   private Pair() {}

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.node.OpenSockets;
 import dev.mpp.tls.Certificates;
 import dev.mpp.tls.Identity;
 import dev.mpp.tls.MutualTls;
@@ -15,7 +16,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -24,7 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
@@ -83,17 +83,13 @@ class TwinTlsTest {
     }
   }
 
-  private void meet() throws InterruptedException {
+  private void meet() throws Exception {
     Pair.await("they are there", () -> ofA.up && ofB.up);
-  }
-
-  private void says(String text) throws InterruptedException {
-    Pair.await(() -> "the journal says " + text + ": " + turned.all(), () -> turned.says(text));
   }
 
   private void refused(SSLContext stranger, String why) throws Exception {
     assertThrows(IOException.class, () -> knock(Pair.A, stranger));
-    says("twin 127.0.0.1 " + why);
+    turned.await("twin 127.0.0.1 " + why);
   }
 
   @Test
@@ -121,12 +117,12 @@ class TwinTlsTest {
         // An alert, then the end.
         plain.getInputStream().readAllBytes();
       }
-      says("twin 127.0.0.1 it does not speak TLS");
+      turned.await("twin 127.0.0.1 it does not speak TLS");
 
       a.tell(Pair.state("a", 2));
       b.tell(Pair.state("b", 2));
-      Pair.await("a is heard", () -> ofB.heard.contains(Pair.state("a", 2)));
-      Pair.await("b is heard", () -> ofA.heard.contains(Pair.state("b", 2)));
+      ofB.await(Pair.state("a", 2));
+      ofA.await(Pair.state("b", 2));
       assertEquals(links, ofA.changes.get() + ofB.changes.get(), "the view never changed");
       assertEquals(5, turned.all().size(), turned.all().toString());
     }
@@ -140,19 +136,20 @@ class TwinTlsTest {
       a.tell(Pair.state("a", 1));
       try (TwinGroup b = Pair.group("b", port, foreign, ofB)) {
         b.tell(Pair.state("b", 1));
-        says("its certificate is of site site2 of test, wanted is site site1 of test");
-        says("twin " + Pair.B + " answers at the twin's address: its certificate is of site site2");
+        turned.await("its certificate is of site site2 of test, wanted is site site1 of test");
+        turned.await(
+            "twin " + Pair.B + " answers at the twin's address: its certificate is of site site2");
       }
       try (TwinGroup b = Pair.group("b", port, ofB)) {
         b.tell(Pair.state("b", 2));
-        says("twin 127.0.0.1 it does not speak TLS");
+        turned.await("twin 127.0.0.1 it does not speak TLS");
       }
       assertEquals(0, ofA.changes.get());
       assertEquals(List.of(), ofA.heard);
       try (TwinGroup b = group("b", ofB)) {
         meet();
         b.tell(Pair.state("b", 3));
-        Pair.await("b is heard", () -> ofA.heard.contains(Pair.state("b", 3)));
+        ofA.await(Pair.state("b", 3));
       }
     }
   }
@@ -172,7 +169,7 @@ class TwinTlsTest {
       try (TwinGroup b = group("b", ofB)) {
         meet();
         a.tell(Pair.state("a", 1));
-        Pair.await("a is heard", () -> ofB.heard.contains(Pair.state("a", 1)));
+        ofB.await(Pair.state("a", 1));
         Socket first = silent.getFirst();
         first.setSoTimeout(10_000);
         assertEquals(-1, first.getInputStream().read(), "it is shut after a second");
@@ -213,7 +210,7 @@ class TwinTlsTest {
       try (TwinGroup b = group("b", ofB)) {
         meet();
         b.tell(Pair.state("b", 1));
-        Pair.await("b is heard", () -> ofA.heard.contains(Pair.state("b", 1)));
+        ofA.await(Pair.state("b", 1));
       }
     }
   }
@@ -234,21 +231,14 @@ class TwinTlsTest {
         TlsFiles next = ca.issue(site1, Duration.ofDays(60), Instant.now());
         Certificates.replace(files, next);
         Pair.await(
-            "the new one is shown",
-            () -> {
-              try {
-                return knock(Pair.A, visitor).orElseThrow().isAfter(before);
-              } catch (Exception e) {
-                throw new AssertionError(e);
-              }
-            });
+            "the new one is shown", () -> knock(Pair.A, visitor).orElseThrow().isAfter(before));
         assertEquals(links, ofA.changes.get(), "what exists stays as it is");
       }
       Pair.await("b is gone", () -> !ofA.up);
       try (TwinGroup b = group("b", ofB)) {
         Pair.await("b is back", () -> ofA.up);
         b.tell(Pair.state("b", 2));
-        Pair.await("the new certificate is good", () -> ofA.heard.contains(Pair.state("b", 2)));
+        ofA.await(Pair.state("b", 2));
       }
     }
   }
@@ -267,7 +257,7 @@ class TwinTlsTest {
       Certificates.replace(files.authority(), next.authority());
       Certificates.replace(files, next);
       Pair.await("it is gone", () -> !ofA.up);
-      says("is not signed by this deployment's authority");
+      turned.await("is not signed by this deployment's authority");
     }
   }
 
@@ -285,30 +275,15 @@ class TwinTlsTest {
       more.removeAll(before);
       assertEquals(2, more.size(), more.toString());
       for (String one : more) {
-        assertTrue(one.startsWith("tcp") && one.endsWith(":%04X".formatted(port)), one);
+        assertTrue(one.startsWith("TCP") && one.endsWith(":" + port), one);
       }
     }
   }
 
   private static TreeSet<String> listening() throws IOException {
-    List<String> own = new ArrayList<>();
-    try (Stream<Path> files = Files.list(Path.of("/proc/self/fd"))) {
-      for (Path file : files.toList()) {
-        if (Files.isSymbolicLink(file)) {
-          own.add(Files.readSymbolicLink(file).toString());
-        }
-      }
-    }
-    TreeSet<String> found = new TreeSet<>();
-    for (String kind : List.of("tcp", "tcp6", "udp", "udp6")) {
-      for (String line : Files.readAllLines(Path.of("/proc/self/net", kind))) {
-        String[] fields = line.strip().split("\\s+");
-        boolean open = fields[3].equals("0A") || kind.startsWith("udp");
-        if (fields[0].endsWith(":") && open && own.contains("socket:[" + fields[9] + "]")) {
-          found.add(kind + " " + fields[1]);
-        }
-      }
-    }
-    return found;
+    return OpenSockets.of(ProcessHandle.current().pid()).all().stream()
+        .filter(s -> s.listens() || s.over().equals("UDP"))
+        .map(s -> s.over() + " " + s.local())
+        .collect(Collectors.toCollection(TreeSet::new));
   }
 }

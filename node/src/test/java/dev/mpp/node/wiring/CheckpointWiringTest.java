@@ -9,11 +9,10 @@ import dev.mpp.checkpoints.CheckpointRunner;
 import dev.mpp.checkpoints.Pacer;
 import dev.mpp.core.reach.CheckpointSpec;
 import dev.mpp.core.reach.Verdict;
+import dev.mpp.node.config.ConfigFixtures;
 import dev.mpp.node.config.MppConfig;
-import dev.mpp.node.config.read.ConfigFile;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,8 +58,7 @@ class CheckpointWiringTest {
   }
 
   private MppConfig config(int port) throws Exception {
-    Path file = Files.writeString(dir.resolve("mpp.yml"), FILE.formatted(port));
-    return ConfigFile.load(file, Optional.empty()).config();
+    return ConfigFixtures.config(dir, FILE.formatted(port));
   }
 
   @Test

@@ -5,16 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.Programs;
+import dev.mpp.node.config.ConfigFixtures;
 import dev.mpp.node.config.DnsConfig;
 import dev.mpp.node.config.MppConfig;
-import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.config.yaml.ConfigException;
 import dev.mpp.node.config.yaml.Problem;
 import dev.mpp.node.dns.DnsTables;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -39,29 +38,11 @@ final class DnsOutboundSettingsTest {
   }
 
   private void key(String name, String text) throws IOException {
-    Files.setPosixFilePermissions(
-        Files.writeString(dir.resolve(name), text), PosixFilePermissions.fromString("rw-------"));
+    Programs.secret(dir.resolve(name), text);
   }
 
   private MppConfig config(String more) throws Exception {
-    Path file =
-        Files.writeString(
-            dir.resolve("mpp.yml"),
-            """
-            deployment: demo
-            site: a
-            mode: solo
-            sites: [{name: a, address: 127.0.0.1}]
-            services:
-              - name: mysql.example.org
-                mysql: {user: mpp, password-env: PATH}
-                sites: [{site: a, addresses: [192.0.2.1], pool: "name:x;primary:127.0.0.1:13306"}]
-            dns:
-              zone: example.org
-              name-servers: [{name: ns1.example.org, address: 127.0.0.1}]
-            """
-                + more.indent(2));
-    return ConfigFile.load(file, Optional.empty()).config();
+    return ConfigFixtures.withDns(dir, more);
   }
 
   @Test

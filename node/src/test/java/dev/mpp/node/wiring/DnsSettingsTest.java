@@ -1,5 +1,6 @@
 package dev.mpp.node.wiring;
 
+import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,10 +9,10 @@ import dev.mpp.dns.DnsResponderConfig;
 import dev.mpp.dns.answer.ServerIdentity;
 import dev.mpp.dns.record.Client;
 import dev.mpp.dns.zone.StalePolicy;
-import dev.mpp.node.Main;
+import dev.mpp.node.config.ConfigFixtures;
 import dev.mpp.node.config.DnsConfig;
 import dev.mpp.node.config.MppConfig;
-import dev.mpp.node.config.read.ConfigFile;
+import dev.mpp.node.config.yaml.ConfigException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -31,25 +32,7 @@ final class DnsSettingsTest {
 
   private MppConfig config(String more, String records) throws Exception {
     Files.writeString(dir.resolve("extra.zone"), records);
-    Path file =
-        Files.writeString(
-            dir.resolve("mpp.yml"),
-            """
-            deployment: demo
-            site: a
-            mode: solo
-            sites: [{name: a, address: 127.0.0.1}]
-            services:
-              - name: mysql.example.org
-                mysql: {user: mpp, password-env: PATH}
-                sites: [{site: a, addresses: [192.0.2.1], pool: "name:x;primary:127.0.0.1:13306"}]
-            dns:
-              zone: example.org
-              name-servers: [{name: ns1.example.org, address: 127.0.0.1}]
-              records: extra.zone
-            """
-                + more.indent(2));
-    return ConfigFile.load(file, Optional.empty()).config();
+    return ConfigFixtures.withDns(dir, "records: extra.zone\n" + more);
   }
 
   @Test
@@ -127,16 +110,13 @@ final class DnsSettingsTest {
     String signed = "dnssec: {keys: keys, validity: 10d}\n";
     DnsConfig.Dnssec dnssec = config(signed, "").dns().orElseThrow().dnssec().orElseThrow();
     assertEquals(dir.resolve("keys"), dnssec.keys());
-    assertEquals(java.time.Duration.ofDays(10), dnssec.validity());
+    assertEquals(Duration.ofDays(10), dnssec.validity());
     String missing =
         String.valueOf(
             assertThrows(IOException.class, () -> DnsSettings.verified(config(signed, ""), () -> 0))
                 .getMessage());
     assertTrue(missing.contains("dns.dnssec") && missing.contains("no such directory"), missing);
-    assertEquals(
-        0,
-        Main.commandLine(dev.mpp.cli.terminal.Terminal.system())
-            .execute("dns", "keygen", "example.org", "--dir", dir.resolve("keys").toString()));
+    mpp("dns keygen example.org --dir %s", dir.resolve("keys")).exits(0);
     assertTrue(DnsSettings.verified(config(signed, ""), () -> 0) != null);
     String lasting =
         String.valueOf(
@@ -153,9 +133,7 @@ final class DnsSettingsTest {
         "dnssec: {keys: keys, validity: 2d}\n"
             + "secondaries: {expire: 13h, servers: [{networks: [192.0.2.53]}]}\n";
     String message =
-        String.valueOf(
-            assertThrows(dev.mpp.node.config.yaml.ConfigException.class, () -> config(both, ""))
-                .getMessage());
+        String.valueOf(assertThrows(ConfigException.class, () -> config(both, "")).getMessage());
     assertTrue(message.contains("dns.secondaries has an expire time of 13 h"), message);
     assertTrue(message.contains("only good for 12 h"), message);
     assertEquals(
@@ -173,7 +151,7 @@ final class DnsSettingsTest {
     String message =
         String.valueOf(
             assertThrows(
-                    dev.mpp.node.config.yaml.ConfigException.class,
+                    ConfigException.class,
                     () -> config("dnssec: {keys: keys, validity: " + validity + "}\n", ""))
                 .getMessage());
     assertTrue(message.contains(told), message);

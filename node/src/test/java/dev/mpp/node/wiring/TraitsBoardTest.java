@@ -2,12 +2,11 @@ package dev.mpp.node.wiring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.node.config.ConfigFixtures;
 import dev.mpp.node.config.MppConfig;
-import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.loop.RunningNode;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -29,8 +28,7 @@ final class TraitsBoardTest {
             sites: [{site: a, addresses: [192.0.2.1], pool: "name:x;primary:127.0.0.1:13306"}]
         """
             .formatted(service);
-    return ConfigFile.load(Files.writeString(dir.resolve("mpp.yml"), text), Optional.empty())
-        .config();
+    return ConfigFixtures.config(dir, text);
   }
 
   private static List<String> shown(MeterRegistry registry) {

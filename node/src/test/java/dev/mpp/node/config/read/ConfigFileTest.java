@@ -1,5 +1,7 @@
 package dev.mpp.node.config.read;
 
+import static dev.mpp.node.config.ConfigFixtures.edit;
+import static dev.mpp.node.config.ConfigFixtures.minimal;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -46,9 +48,9 @@ class ConfigFileTest {
 
   @Test
   void twoServersAreManagedOnceTheyHaveAnAccountForIt() throws Exception {
-    String pair = ConfigFixtures.resource("minimal.yml");
+    String pair = minimal();
     String account = "    replication-account: {user: repl, password-env: PATH}\n    mysql: ";
-    for (String text : List.of(pair, ConfigFixtures.edit(pair, "    mysql: ", account))) {
+    for (String text : List.of(pair, edit(pair, "    mysql: ", account))) {
       ConfigFile.Loaded loaded = ConfigFixtures.load(dir, text);
       assertEquals(List.of(), loaded.warnings());
       assertEquals(
@@ -59,7 +61,7 @@ class ConfigFileTest {
   @Test
   void aSiteMayHaveTwoInstances() throws Exception {
     String text =
-        ConfigFixtures.resource("minimal.yml")
+        minimal()
             .replace(
                 "{name: a, address: 127.0.1.1}",
                 "{name: a, instances: [{name: x, address: 127.0.1.1}, {name: y, address:"
@@ -124,7 +126,7 @@ class ConfigFileTest {
   @Test
   void aBoundOfWhatMayBeLostAndHooksAreRead() throws Exception {
     String text =
-        ConfigFixtures.resource("minimal.yml")
+        minimal()
             .replace(
                 "mysql: {user",
                 """
@@ -161,7 +163,7 @@ class ConfigFileTest {
 
   @Test
   void theMinimalFileGetsTheDefaults() throws Exception {
-    var loaded = ConfigFixtures.load(dir, ConfigFixtures.resource("minimal.yml"));
+    var loaded = ConfigFixtures.load(dir, minimal());
     MppConfig config = loaded.config();
     assertEquals(List.of(), loaded.warnings());
     assertEquals(dir.resolve("data/a"), config.dataDir());
@@ -184,9 +186,7 @@ class ConfigFileTest {
     Map<String, Integer> durations = Map.of("default", 6000, "fast", 4500, "wan", 12_000);
     for (String profile : durations.keySet()) {
       MppConfig config =
-          ConfigFixtures.load(
-                  dir, ConfigFixtures.resource("minimal.yml") + "lease: {profile: " + profile + "}")
-              .config();
+          ConfigFixtures.config(dir, minimal() + "lease: {profile: " + profile + "}");
       assertEquals(profile, config.lease().profile().name().toLowerCase(Locale.ROOT));
       assertEquals(durations.get(profile), (int) config.lease().duration().toMillis());
     }
@@ -194,7 +194,7 @@ class ConfigFileTest {
 
   @Test
   void theCommandLineOverridesTheSite() throws Exception {
-    Path file = ConfigFixtures.write(dir, ConfigFixtures.resource("minimal.yml"));
+    Path file = ConfigFixtures.write(dir, minimal());
     MppConfig b = ConfigFile.load(file, Optional.of("b")).config();
     assertEquals(new SiteId("b"), b.site());
     assertEquals(dir.resolve("data/b"), b.dataDir());
@@ -207,12 +207,12 @@ class ConfigFileTest {
 
   @Test
   void theHashFollowsTheMeaningAndNotTheText() throws Exception {
-    String minimal = ConfigFixtures.resource("minimal.yml");
-    String hash = ConfigFixtures.load(dir, minimal).config().configHash();
+    String minimal = minimal();
+    String hash = ConfigFixtures.config(dir, minimal).configHash();
     String sameMeaning = "# comment\ndata-dir: elsewhere\nlease: {duration: 6000ms}\n" + minimal;
-    assertEquals(hash, ConfigFixtures.load(dir, sameMeaning).config().configHash());
+    assertEquals(hash, ConfigFixtures.config(dir, sameMeaning).configHash());
     String otherMeaning = "lease: {duration: 7s}\n" + minimal;
-    assertNotEquals(hash, ConfigFixtures.load(dir, otherMeaning).config().configHash());
+    assertNotEquals(hash, ConfigFixtures.config(dir, otherMeaning).configHash());
     assertEquals("e3b0c44298fc1c14".length(), hash.length());
   }
 
@@ -234,7 +234,7 @@ class ConfigFileTest {
 
   @Test
   void aUsableFileIsSummarised() throws Exception {
-    var loaded = ConfigFixtures.load(dir, ConfigFixtures.resource("minimal.yml"));
+    var loaded = ConfigFixtures.load(dir, minimal());
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ConfigReport.print(
         new PrintStream(out, true, StandardCharsets.UTF_8),

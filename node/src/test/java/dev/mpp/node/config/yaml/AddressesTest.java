@@ -1,5 +1,7 @@
 package dev.mpp.node.config.yaml;
 
+import static dev.mpp.node.config.ConfigFixtures.edit;
+import static dev.mpp.node.config.ConfigFixtures.minimal;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -21,12 +23,11 @@ class AddressesTest {
   @TempDir private Path dir;
 
   private ConfigFile.Loaded load(String addresses, String pool) throws Exception {
-    String text = ConfigFixtures.resource("minimal.yml");
+    String text = minimal();
     text =
-        ConfigFixtures.edit(
-            text, "    mysql: ", "    rpo: availability\n    replication: circular\n    mysql: ");
-    text = ConfigFixtures.edit(text, A, "{site: a, addresses: " + addresses);
-    return ConfigFixtures.load(dir, ConfigFixtures.edit(text, ONE, pool));
+        edit(text, "    mysql: ", "    rpo: availability\n    replication: circular\n    mysql: ");
+    text = edit(text, A, "{site: a, addresses: " + addresses);
+    return ConfigFixtures.load(dir, edit(text, ONE, pool));
   }
 
   private String warnings(String addresses, String pool) throws Exception {
@@ -52,10 +53,8 @@ class AddressesTest {
 
   @Test
   void aServerOfAnotherSiteIsReadOnlyWhileThisOneIsActive() throws Exception {
-    String text =
-        ConfigFixtures.edit(
-            ConfigFixtures.resource("minimal.yml"), A, "{site: a, addresses: [127.0.2.7]");
-    String other = ConfigFixtures.edit(text, "primary:127.0.2.1:13306", "primary:127.0.2.7:13306");
+    String text = edit(minimal(), A, "{site: a, addresses: [127.0.2.7]");
+    String other = edit(text, "primary:127.0.2.1:13306", "primary:127.0.2.7:13306");
     String warned = ConfigFixtures.load(dir, other).warnings().toString();
     assertTrue(warned.contains("has 127.0.2.7, a server of b: it is read-only while a"), warned);
   }

@@ -8,8 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.Opened;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerOutcome;
+import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pair.PairInput;
 import dev.mpp.node.FreePorts;
 import dev.mpp.node.ledger.LedgerStartException;
@@ -24,9 +26,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,6 +41,7 @@ class PairAgreementTest {
 
   private final int portA = FreePorts.next();
   private final int portB = FreePorts.next();
+  @AutoClose private final Opened opened = new Opened();
   private final List<StallingProxy> toA = new ArrayList<>();
   private final List<StallingProxy> toB = new ArrayList<>();
   private final List<PairSite> sites = new ArrayList<>();
@@ -44,16 +49,8 @@ class PairAgreementTest {
   @BeforeEach
   void ways() throws Exception {
     for (int i = 0; i < 2; i++) {
-      toA.add(new StallingProxy(portA));
-      toB.add(new StallingProxy(portB));
-    }
-  }
-
-  @AfterEach
-  void close() throws Exception {
-    sites.forEach(PairSite::close);
-    for (StallingProxy p : all()) {
-      p.close();
+      toA.add(opened.add(new StallingProxy(portA)));
+      toB.add(opened.add(new StallingProxy(portB)));
     }
   }
 
@@ -67,25 +64,23 @@ class PairAgreementTest {
     return proxies.stream().map(StallingProxy::address).toList();
   }
 
-  private PairSite start(dev.mpp.core.model.SiteId site, boolean bootstrap) {
+  private PairSite start(SiteId site, boolean bootstrap) {
     boolean a = site.equals(A);
     PairSite s =
         new PairSite(
             site, a ? portA : portB, addresses(a ? toB : toA), dir.resolve(site.name()), bootstrap);
-    sites.add(s);
+    sites.add(opened.add(s));
     s.agreement.reaches(
         Map.of(SERVICE, PairInput.Reaches.ALWAYS)); // the loop runs before the ledger does
     s.agreement.start();
     return s;
   }
 
-  private static void within(int seconds, String what, java.util.concurrent.Callable<Boolean> c)
-      throws Exception {
+  private static void within(int seconds, String what, Callable<Boolean> c) throws Exception {
     Eventually.within(Duration.ofSeconds(seconds), what, c);
   }
 
-  private static LedgerOutcome get(java.util.concurrent.CompletableFuture<LedgerOutcome> f)
-      throws Exception {
+  private static LedgerOutcome get(CompletableFuture<LedgerOutcome> f) throws Exception {
     return f.get(10, TimeUnit.SECONDS);
   }
 

@@ -17,7 +17,6 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -161,12 +160,6 @@ public final class PairSite implements PairAgreement.Events, AutoCloseable {
     long epoch = state().entry(SERVICE).epoch();
     return propose(
         o -> new LedgerCommand.Renew(o, List.of(new LedgerCommand.Held(SERVICE, epoch))));
-  }
-
-  Map<String, Long> counts() {
-    Map<String, Long> counts = new HashMap<>();
-    applied().forEach(a -> counts.merge(a, 1L, Long::sum));
-    return counts;
   }
 
   @Override

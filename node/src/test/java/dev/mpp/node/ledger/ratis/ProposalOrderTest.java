@@ -32,12 +32,7 @@ class ProposalOrderTest {
       cluster.beat(site);
       List<CompletableFuture<LedgerOutcome>> claims =
           IntStream.range(0, SERVICES).mapToObj(i -> claim(cluster, site, i)).toList();
-      LedgerOutcome unused =
-          cluster
-              .run(site)
-              .agreement
-              .propose(new LedgerCommand.NoOp(cluster.origin(site)))
-              .get(60, TimeUnit.SECONDS);
+      LedgerOutcome unused = cluster.proposeBeat(site).get(60, TimeUnit.SECONDS);
       long done = claims.stream().filter(CompletableFuture::isDone).count();
       assertTrue(done < SERVICES / 2, done + " claims came first");
       // Those that had no time are proposed again by whoever still wants them.

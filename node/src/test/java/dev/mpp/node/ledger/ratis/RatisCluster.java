@@ -12,7 +12,11 @@ import dev.mpp.node.FreePorts;
 import dev.mpp.node.ledger.Agreement;
 import dev.mpp.node.ledger.LedgerConfig;
 import dev.mpp.node.ledger.LedgerMember;
+import dev.mpp.tls.Certificates;
+import dev.mpp.tls.Identity;
 import dev.mpp.tls.MutualTls;
+import dev.mpp.tls.TlsFiles;
+import dev.mpp.tls.Turned;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,6 +31,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.slf4j.LoggerFactory;
 
 /** Members of one ledger in this JVM, each on its own loopback address. */
@@ -125,9 +130,8 @@ public final class RatisCluster implements AutoCloseable {
     ((Logger) LoggerFactory.getLogger("io.netty")).setLevel(Level.WARN);
     this.directory = directory;
     this.snapshotEvery = snapshotEvery;
-    for (int i = 1; i <= size; i++) {
-      String address = "127.0." + i + ".1";
-      members.add(new LedgerMember(new SiteId("site" + i), address, FreePorts.next(address)));
+    for (int i = 0; i < size; i++) {
+      another();
     }
   }
 
@@ -267,6 +271,28 @@ public final class RatisCluster implements AutoCloseable {
     }
   }
 
+  /** Once, and without waiting. */
+  public CompletableFuture<LedgerOutcome> proposeBeat(SiteId from) {
+    return run(from).agreement.propose(new LedgerCommand.NoOp(origin(from)));
+  }
+
+  /** The first claim of all. */
+  public LedgerOutcome claim(SiteId from) {
+    return commit(
+        from, new LedgerCommand.Claim(origin(from), SERVICE, 0, 0), Duration.ofSeconds(10));
+  }
+
+  /** Every member gets a certificate of that authority, whose files are returned. */
+  public Map<SiteId, TlsFiles> secure(Certificates ca, Turned turned) {
+    Map<SiteId, TlsFiles> files = new TreeMap<>();
+    for (SiteId site : sites()) {
+      files.put(site, ca.site(site.name()));
+      Identity identity = Identity.site(ca.deployment(), site.name());
+      tls.put(site, new MutualTls(Certificates.open(files.get(site), identity), turned));
+    }
+    return files;
+  }
+
   public LedgerOutcome beat(SiteId from) {
     return commit(from, new LedgerCommand.NoOp(origin(from)), Duration.ofSeconds(10));
   }
@@ -276,17 +302,11 @@ public final class RatisCluster implements AutoCloseable {
     await(
         Duration.ofSeconds(10),
         "equal replicas",
-        () -> {
-          long index = -1;
-          for (Run r : runs.values()) {
-            long own = r.agreement.health().appliedIndex();
-            if (index >= 0 && own != index) {
-              return false;
-            }
-            index = own;
-          }
-          return runs.values().stream().map(Run::state).distinct().count() == 1;
-        });
+        () -> same(r -> r.agreement.health().appliedIndex()) && same(Run::state));
+  }
+
+  private boolean same(Function<Run, ?> what) {
+    return runs.values().stream().map(what).distinct().count() == 1;
   }
 
   public static void await(Duration within, String what, BooleanSupplier condition) {

@@ -1,6 +1,5 @@
 package dev.mpp.node.ledger.ratis;
 
-import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.model.SiteId;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -48,11 +47,7 @@ class RatisLatencyTest {
 
   private static long once(RatisCluster cluster, SiteId from) throws Exception {
     long before = System.nanoTime();
-    cluster
-        .run(from)
-        .agreement
-        .propose(new LedgerCommand.NoOp(cluster.origin(from)))
-        .get(5, TimeUnit.SECONDS);
+    cluster.proposeBeat(from).get(5, TimeUnit.SECONDS);
     return System.nanoTime() - before;
   }
 

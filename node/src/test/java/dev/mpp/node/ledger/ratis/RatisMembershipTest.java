@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.ledger.Agreement;
 import dev.mpp.node.ledger.LedgerStartException;
@@ -18,6 +17,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,20 +30,21 @@ final class RatisMembershipTest {
   private static final Duration LIMIT = Duration.ofSeconds(20);
 
   @TempDir private Path dir;
+  @AutoClose private RatisCluster cluster;
 
-  private RatisCluster cluster() {
-    RatisCluster cluster = new RatisCluster(dir, 3, 1000).startAll(true);
-    cluster.beat(ONE);
-    return cluster;
+  @BeforeEach
+  void members() {
+    cluster = new RatisCluster(dir, 3, 1000);
+    cluster.startAll(true).beat(ONE);
   }
 
   /** The disk is gone; what was on it is kept aside. */
-  private Path loseDisk(RatisCluster cluster, SiteId site) throws IOException {
+  private Path loseDisk(SiteId site) throws IOException {
     cluster.stop(site);
     return Files.move(cluster.storage(site), dir.resolve("lost-" + site));
   }
 
-  private static void replace(RatisCluster cluster, SiteId site) throws IOException {
+  private void replace(SiteId site) throws IOException {
     Agreement agreement = cluster.run(ONE).agreement;
     List<Agreement.Member> from = agreement.members();
     List<Agreement.Member> to = new ArrayList<>(from);
@@ -53,107 +55,95 @@ final class RatisMembershipTest {
 
   @Test
   void aLostDiskIsReplacedAndVotesAgain() throws Exception {
-    try (RatisCluster cluster = cluster()) {
-      loseDisk(cluster, THREE);
-      LedgerStartException refused =
-          assertThrows(LedgerStartException.class, () -> cluster.start(THREE, false));
-      assertTrue(refused.getMessage().contains("mpp member replace"), refused.getMessage());
-      cluster.join(THREE);
-      String id = cluster.run(THREE).agreement.ownMember();
-      assertNotEquals("site3", id);
-      replace(cluster, THREE);
-      cluster.beat(ONE);
-      cluster.awaitSame();
-      assertEquals(
-          List.of("site1", "site2", id),
-          cluster.run(ONE).agreement.members().stream().map(Agreement.Member::id).toList());
+    loseDisk(THREE);
+    LedgerStartException refused =
+        assertThrows(LedgerStartException.class, () -> cluster.start(THREE, false));
+    assertTrue(refused.getMessage().contains("mpp member replace"), refused.getMessage());
+    cluster.join(THREE);
+    String id = cluster.run(THREE).agreement.ownMember();
+    assertNotEquals("site3", id);
+    replace(THREE);
+    cluster.beat(ONE);
+    cluster.awaitSame();
+    assertEquals(
+        List.of("site1", "site2", id),
+        cluster.run(ONE).agreement.members().stream().map(Agreement.Member::id).toList());
 
-      cluster.stop(THREE);
-      cluster.start(THREE, false);
-      assertEquals(id, cluster.run(THREE).agreement.ownMember());
-      cluster.stop(TWO);
-      cluster.beat(THREE);
-      cluster.beat(ONE);
-    }
+    cluster.stop(THREE);
+    cluster.start(THREE, false);
+    assertEquals(id, cluster.run(THREE).agreement.ownMember());
+    cluster.stop(TWO);
+    cluster.beat(THREE);
+    cluster.beat(ONE);
   }
 
   /** With one founder down the joiner would make the majority, if it voted. */
   @Test
   void aJoinerDoesNotVoteBeforeItIsAdded() throws Exception {
-    try (RatisCluster cluster = cluster()) {
-      loseDisk(cluster, THREE);
-      cluster.join(THREE);
-      cluster.stop(TWO);
-      var proposal =
-          cluster.run(ONE).agreement.propose(new LedgerCommand.NoOp(cluster.origin(ONE)));
-      assertThrows(ExecutionException.class, () -> proposal.get(10, TimeUnit.SECONDS));
-      var health = cluster.run(THREE).agreement.health();
-      assertEquals("", health.leader());
-      assertEquals(0, health.term(), "it took part in no election");
-      cluster.start(TWO, false);
-      cluster.beat(ONE);
-    }
+    loseDisk(THREE);
+    cluster.join(THREE);
+    cluster.stop(TWO);
+    var proposal = cluster.proposeBeat(ONE);
+    assertThrows(ExecutionException.class, () -> proposal.get(10, TimeUnit.SECONDS));
+    var health = cluster.run(THREE).agreement.health();
+    assertEquals("", health.leader());
+    assertEquals(0, health.term(), "it took part in no election");
+    cluster.start(TWO, false);
+    cluster.beat(ONE);
   }
 
   @Test
   void theLostDiskThatComesBackIsNobody() throws Exception {
-    try (RatisCluster cluster = cluster()) {
-      Path lost = loseDisk(cluster, THREE);
-      cluster.join(THREE);
-      replace(cluster, THREE);
-      cluster.beat(ONE);
-      cluster.stop(THREE);
-      Files.move(cluster.storage(THREE), dir.resolve("new-site3"));
-      Files.move(lost, cluster.storage(THREE));
-      cluster.start(THREE, false);
-      await(
-          LIMIT,
-          "the news that it was removed",
-          () ->
-              cluster.run(THREE).fatal().stream().anyMatch(f -> f.contains("was removed"))
-                  || cluster.run(THREE).agreement.health().role().equals("CANDIDATE"));
-      cluster.stop(TWO);
-      var proposal =
-          cluster.run(ONE).agreement.propose(new LedgerCommand.NoOp(cluster.origin(ONE)));
-      assertThrows(ExecutionException.class, () -> proposal.get(10, TimeUnit.SECONDS));
-      cluster.start(TWO, false);
-      cluster.beat(ONE);
-    }
+    Path lost = loseDisk(THREE);
+    cluster.join(THREE);
+    replace(THREE);
+    cluster.beat(ONE);
+    cluster.stop(THREE);
+    Files.move(cluster.storage(THREE), dir.resolve("new-site3"));
+    Files.move(lost, cluster.storage(THREE));
+    cluster.start(THREE, false);
+    await(
+        LIMIT,
+        "the news that it was removed",
+        () ->
+            cluster.run(THREE).fatal().stream().anyMatch(f -> f.contains("was removed"))
+                || cluster.run(THREE).agreement.health().role().equals("CANDIDATE"));
+    cluster.stop(TWO);
+    var proposal = cluster.proposeBeat(ONE);
+    assertThrows(ExecutionException.class, () -> proposal.get(10, TimeUnit.SECONDS));
+    cluster.start(TWO, false);
+    cluster.beat(ONE);
   }
 
   @Test
   void oneMoreAndOneLess() throws Exception {
-    try (RatisCluster cluster = cluster()) {
-      SiteId four = cluster.another();
-      cluster.join(four);
-      replace(cluster, four);
-      cluster.beat(four);
-      cluster.awaitSame();
-      Agreement agreement = cluster.run(ONE).agreement;
-      List<Agreement.Member> all = agreement.members();
-      assertEquals(4, all.size());
-      await(LIMIT, "the news", () -> cluster.run(TWO).changes().contains("3 to 4"));
-      agreement.changeMembers(all, all.stream().filter(m -> !m.site().equals(TWO)).toList());
-      await(LIMIT, "the farewell", () -> !cluster.run(TWO).fatal().isEmpty());
-      assertTrue(
-          cluster.run(TWO).fatal().getFirst().contains("was removed from the ledger"),
-          () -> cluster.run(TWO).fatal().toString());
-      cluster.stop(TWO);
-      cluster.beat(four);
-      cluster.awaitSame();
-    }
+    SiteId four = cluster.another();
+    cluster.join(four);
+    replace(four);
+    cluster.beat(four);
+    cluster.awaitSame();
+    Agreement agreement = cluster.run(ONE).agreement;
+    List<Agreement.Member> all = agreement.members();
+    assertEquals(4, all.size());
+    await(LIMIT, "the news", () -> cluster.run(TWO).changes().contains("3 to 4"));
+    agreement.changeMembers(all, all.stream().filter(m -> !m.site().equals(TWO)).toList());
+    await(LIMIT, "the farewell", () -> !cluster.run(TWO).fatal().isEmpty());
+    assertTrue(
+        cluster.run(TWO).fatal().getFirst().contains("was removed from the ledger"),
+        () -> cluster.run(TWO).fatal().toString());
+    cluster.stop(TWO);
+    cluster.beat(four);
+    cluster.awaitSame();
   }
 
   @Test
   void whoeverSawAnotherMembershipIsRefused() throws Exception {
-    try (RatisCluster cluster = cluster()) {
-      Agreement agreement = cluster.run(ONE).agreement;
-      List<Agreement.Member> old = agreement.members();
-      List<Agreement.Member> two = old.subList(0, 2);
-      agreement.changeMembers(old, two);
-      assertThrows(IOException.class, () -> agreement.changeMembers(old, old));
-      cluster.stop(THREE);
-      cluster.beat(ONE);
-    }
+    Agreement agreement = cluster.run(ONE).agreement;
+    List<Agreement.Member> old = agreement.members();
+    List<Agreement.Member> two = old.subList(0, 2);
+    agreement.changeMembers(old, two);
+    assertThrows(IOException.class, () -> agreement.changeMembers(old, old));
+    cluster.stop(THREE);
+    cluster.beat(ONE);
   }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.ledger.LedgerConfig;
 import dev.mpp.node.ledger.LedgerMember;
@@ -14,8 +15,13 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,116 +29,103 @@ class RatisStorageTest {
   private static final SiteId SITE = new SiteId("site1");
 
   @TempDir Path directory;
+  @AutoClose private RatisCluster cluster;
 
-  @Test
-  void anEmptyDiskIsRefusedWithoutBootstrap() {
-    try (RatisCluster cluster = new RatisCluster(directory, 1, 2000)) {
-      assertRefused(cluster, false, "--bootstrap");
-      assertFalse(Files.exists(storage().resolve("member")));
-    }
+  @BeforeEach
+  void members() {
+    cluster = new RatisCluster(directory, 1, 2000);
   }
 
   @Test
-  void bootstrapOfAnExistingStorageRecovers() {
-    try (RatisCluster cluster = new RatisCluster(directory, 1, 2000)) {
-      cluster.start(SITE, true);
-      cluster.beat(SITE);
+  void anEmptyDiskIsRefusedWithoutBootstrap() {
+    assertRefused(false, "--bootstrap");
+    assertFalse(Files.exists(storage().resolve("member")));
+  }
+
+  @Test
+  void bootstrapOfAnExistingStorageRecovers() throws Exception {
+    // Each is proposed once: one that is proposed again after a late answer is in the log twice.
+    cluster.propose = Duration.ofSeconds(30);
+    List<String> agreed = new ArrayList<>();
+    for (int run = 1; run <= 2; run++) {
       cluster.stop(SITE);
-      cluster.start(SITE, true);
-      cluster.beat(SITE);
-      RatisCluster.await(
-          java.time.Duration.ofSeconds(5),
-          "both commands",
-          // One whose answer was late is proposed again.
-          () ->
-              cluster.run(SITE).applied().stream()
-                      .map(a -> a.split(" -> ", 2)[0])
-                      .distinct()
-                      .count()
-                  == 2);
+      RatisCluster.Run replica = cluster.start(SITE, true);
+      LedgerCommand beat = new LedgerCommand.NoOp(cluster.origin(SITE));
+      agreed.add(beat + " -> " + replica.agreement.propose(beat).get(30, TimeUnit.SECONDS));
+      assertEquals(agreed, replica.applied());
     }
   }
 
   @Test
   void aPartialFormatIsRedoneByBootstrapOnly() throws IOException {
-    try (RatisCluster cluster = new RatisCluster(directory, 1, 2000)) {
-      cluster.start(SITE, true);
-      cluster.beat(SITE);
-      cluster.stop(SITE);
-      Files.delete(storage().resolve("member"));
-      assertRefused(cluster, true, "holds a log but");
-      delete("log_");
-      assertRefused(cluster, true, "holds a log but");
+    cluster.start(SITE, true);
+    cluster.beat(SITE);
+    cluster.stop(SITE);
+    Files.delete(storage().resolve("member"));
+    assertRefused(true, "holds a log but");
+    delete("log_");
+    assertRefused(true, "holds a log but");
 
-      // As after a crash while formatting: no log, no vote.
-      delete("raft-meta");
-      assertRefused(cluster, false, "--bootstrap");
-      cluster.start(SITE, true);
-      cluster.beat(SITE);
-    }
+    // As after a crash while formatting: no log, no vote.
+    delete("raft-meta");
+    assertRefused(false, "--bootstrap");
+    cluster.start(SITE, true);
+    cluster.beat(SITE);
   }
 
   @Test
   void aLostLogIsRefusedEvenWithBootstrap() throws IOException {
-    try (RatisCluster cluster = new RatisCluster(directory, 1, 2000)) {
-      cluster.start(SITE, true);
-      cluster.stop(SITE);
-      Files.move(storage().resolve("raft"), directory.resolve("lost"));
-      assertRefused(cluster, true, "is gone");
-    }
+    cluster.start(SITE, true);
+    cluster.stop(SITE);
+    Files.move(storage().resolve("raft"), directory.resolve("lost"));
+    assertRefused(true, "is gone");
   }
 
   @Test
   void anotherDeploymentsStorageIsRefused() {
-    try (RatisCluster cluster = new RatisCluster(directory, 1, 2000)) {
-      cluster.start(SITE, true);
-      cluster.stop(SITE);
-      LedgerConfig own = cluster.config(SITE, true);
-      LedgerConfig other = RatisCluster.config("other", SITE, own.members(), own.storage(), true);
-      String message =
-          assertThrows(
-                  LedgerStartException.class, () -> new RatisCluster.Run(other).agreement.start())
-              .getMessage();
-      assertTrue(message.contains("another deployment"), message);
-    }
+    cluster.start(SITE, true);
+    cluster.stop(SITE);
+    LedgerConfig own = cluster.config(SITE, true);
+    LedgerConfig other = RatisCluster.config("other", SITE, own.members(), own.storage(), true);
+    String message =
+        assertThrows(
+                LedgerStartException.class, () -> new RatisCluster.Run(other).agreement.start())
+            .getMessage();
+    assertTrue(message.contains("another deployment"), message);
   }
 
   @Test
   void damageInTheLogIsRefusedWithTheRemedy() throws IOException {
-    try (RatisCluster cluster = new RatisCluster(directory, 1, 2000)) {
-      cluster.start(SITE, true);
-      for (int i = 0; i < 5; i++) {
-        cluster.beat(SITE);
-      }
-      cluster.stop(SITE);
-      Path log = files("log_").getFirst();
-      byte[] bytes = Files.readAllBytes(log);
-      bytes[bytes.length / 2] ^= 0x40;
-      Files.write(log, bytes);
-      assertRefused(cluster, false, "is damaged");
-      assertRefused(cluster, true, "mpp member replace");
+    cluster.start(SITE, true);
+    for (int i = 0; i < 5; i++) {
+      cluster.beat(SITE);
     }
+    cluster.stop(SITE);
+    Path log = files("log_").getFirst();
+    byte[] bytes = Files.readAllBytes(log);
+    bytes[bytes.length / 2] ^= 0x40;
+    Files.write(log, bytes);
+    assertRefused(false, "is damaged");
+    assertRefused(true, "mpp member replace");
   }
 
   @Test
   void aTakenPortIsRefusedAndTheProcessLives() throws IOException {
-    try (RatisCluster cluster = new RatisCluster(directory, 1, 2000)) {
-      LedgerMember own = cluster.config(SITE, true).own();
-      try (ServerSocket taken =
-          new ServerSocket(own.port(), 1, InetAddress.getByName(own.address()))) {
-        assertEquals(own.port(), taken.getLocalPort());
-        assertRefused(cluster, true, "cannot listen on port " + own.port());
-      }
-      cluster.start(SITE, false);
-      cluster.beat(SITE);
+    LedgerMember own = cluster.config(SITE, true).own();
+    try (ServerSocket taken =
+        new ServerSocket(own.port(), 1, InetAddress.getByName(own.address()))) {
+      assertEquals(own.port(), taken.getLocalPort());
+      assertRefused(true, "cannot listen on port " + own.port());
     }
+    cluster.start(SITE, false);
+    cluster.beat(SITE);
   }
 
   private Path storage() {
     return directory.resolve("site1");
   }
 
-  private static void assertRefused(RatisCluster cluster, boolean bootstrap, String expected) {
+  private void assertRefused(boolean bootstrap, String expected) {
     String message =
         assertThrows(LedgerStartException.class, () -> cluster.start(SITE, bootstrap)).getMessage();
     assertTrue(message.contains(expected), message);

@@ -19,12 +19,12 @@ import dev.mpp.tls.Turned;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,7 +37,8 @@ final class RatisTlsTest {
   @TempDir private Path dir;
   private Certificates ca;
   private final Turned turned = new Turned();
-  private final Map<SiteId, TlsFiles> files = new HashMap<>();
+  private Map<SiteId, TlsFiles> files;
+  @AutoClose private RatisCluster cluster;
 
   /** Kept: what gRPC logs of every stranger with a stack trace is what these tests are about. */
   private final Logger grpc = Logger.getLogger("org.apache.ratis");
@@ -46,48 +47,36 @@ final class RatisTlsTest {
   void authority() {
     grpc.setLevel(Level.OFF);
     ca = new Certificates(dir.resolve("ca"), "test");
+    cluster = new RatisCluster(dir.resolve("ledger"), 3, 1000);
+    files = cluster.secure(ca, turned);
   }
 
-  private RatisCluster cluster() {
-    RatisCluster cluster = new RatisCluster(dir.resolve("ledger"), 3, 1000);
-    for (SiteId site : cluster.sites()) {
-      TlsFiles own = ca.site(site.name());
-      files.put(site, own);
-      cluster.tls.put(
-          site, new MutualTls(Certificates.open(own, Identity.site("test", site.name())), turned));
-    }
-    return cluster;
-  }
-
-  private static void commits(RatisCluster cluster, SiteId from) {
+  private void commits(SiteId from) {
     assertInstanceOf(LedgerOutcome.Accepted.class, cluster.beat(from));
   }
 
   @Test
   void membersWithCertificatesAgree() {
-    try (RatisCluster cluster = cluster().startAll(true)) {
-      cluster.sites().forEach(site -> commits(cluster, site));
-      cluster.awaitSame();
-      assertTrue(turned.all().isEmpty(), () -> turned.all().toString());
-    }
+    cluster.startAll(true);
+    cluster.sites().forEach(this::commits);
+    cluster.awaitSame();
+    assertTrue(turned.all().isEmpty(), () -> turned.all().toString());
   }
 
   /** The other two go on; the third never learns or says anything. */
   private void outsider(MutualTls third, String expected) {
-    try (RatisCluster cluster = cluster()) {
-      if (third == null) {
-        cluster.tls.remove(SITE3);
-      } else {
-        cluster.tls.put(SITE3, third);
-      }
-      cluster.startAll(true);
-      commits(cluster, new SiteId("site1"));
-      commits(cluster, new SiteId("site2"));
-      await(LIMIT, "a rejection with: " + expected, () -> turned.says(expected));
-      assertEquals(0, cluster.run(SITE3).applied().size());
-      assertEquals("", cluster.run(SITE3).agreement.health().leader());
-      commits(cluster, new SiteId("site1"));
+    if (third == null) {
+      cluster.tls.remove(SITE3);
+    } else {
+      cluster.tls.put(SITE3, third);
     }
+    cluster.startAll(true);
+    commits(new SiteId("site1"));
+    commits(new SiteId("site2"));
+    await(LIMIT, "a rejection with: " + expected, () -> turned.says(expected));
+    assertEquals(0, cluster.run(SITE3).applied().size());
+    assertEquals("", cluster.run(SITE3).agreement.health().leader());
+    commits(new SiteId("site1"));
   }
 
   @Test
@@ -123,44 +112,40 @@ final class RatisTlsTest {
 
   @Test
   void aMemberCannotProposeForAnother() throws Exception {
-    try (RatisCluster cluster = cluster().startAll(true)) {
-      SiteId follower = cluster.follower();
-      SiteId other =
-          cluster.sites().stream().filter(s -> !s.equals(follower)).findFirst().orElseThrow();
-      commits(cluster, follower);
-      var forged =
-          cluster
-              .run(follower)
-              .agreement
-              .propose(new LedgerCommand.NoOp(new Origin(other, "run-1", 999)));
-      assertThrows(ExecutionException.class, () -> forged.get(10, TimeUnit.SECONDS));
-      assertTrue(turned.says("it speaks for site " + other), () -> turned.all().toString());
-      commits(cluster, follower);
-      assertTrue(cluster.run(follower).applied().stream().noneMatch(line -> line.contains("999")));
-    }
+    cluster.startAll(true);
+    SiteId follower = cluster.follower();
+    SiteId other =
+        cluster.sites().stream().filter(s -> !s.equals(follower)).findFirst().orElseThrow();
+    commits(follower);
+    var forged =
+        cluster
+            .run(follower)
+            .agreement
+            .propose(new LedgerCommand.NoOp(new Origin(other, "run-1", 999)));
+    assertThrows(ExecutionException.class, () -> forged.get(10, TimeUnit.SECONDS));
+    assertTrue(turned.says("it speaks for site " + other), () -> turned.all().toString());
+    commits(follower);
+    assertTrue(cluster.run(follower).applied().stream().noneMatch(line -> line.contains("999")));
   }
 
   @Test
   void certificatesAreReplacedWithoutARestart() throws Exception {
-    try (RatisCluster cluster = cluster().startAll(true)) {
-      cluster.sites().forEach(site -> commits(cluster, site));
-      for (SiteId site : cluster.sites()) {
-        Identity identity = Identity.site("test", site.name());
-        Certificates.replace(
-            files.get(site), ca.issue(identity, Duration.ofDays(90), Instant.now()));
-      }
-      Instant late = Instant.now().plus(Duration.ofDays(80));
-      for (SiteId site : cluster.sites()) {
-        SiteTls tls = cluster.tls.get(site).site();
-        await(
-            LIMIT, "the new certificate of " + site, () -> tls.material().expires().isAfter(late));
-      }
-      SiteId follower = cluster.follower();
-      cluster.stop(follower);
-      cluster.start(follower, false);
-      cluster.sites().forEach(site -> commits(cluster, site));
-      cluster.awaitSame();
-      assertTrue(turned.all().isEmpty(), () -> turned.all().toString());
+    cluster.startAll(true);
+    cluster.sites().forEach(this::commits);
+    for (SiteId site : cluster.sites()) {
+      Identity identity = Identity.site("test", site.name());
+      Certificates.replace(files.get(site), ca.issue(identity, Duration.ofDays(90), Instant.now()));
     }
+    Instant late = Instant.now().plus(Duration.ofDays(80));
+    for (SiteId site : cluster.sites()) {
+      SiteTls tls = cluster.tls.get(site).site();
+      await(LIMIT, "the new certificate of " + site, () -> tls.material().expires().isAfter(late));
+    }
+    SiteId follower = cluster.follower();
+    cluster.stop(follower);
+    cluster.start(follower, false);
+    cluster.sites().forEach(this::commits);
+    cluster.awaitSame();
+    assertTrue(turned.all().isEmpty(), () -> turned.all().toString());
   }
 }

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.tls.Identity;
 import dev.mpp.tls.Material;
 import dev.mpp.tls.TlsFiles;
@@ -23,23 +22,14 @@ final class CertsCommandsTest {
 
   private Path authority() {
     Path ca = dir.resolve("ca");
-    assertEquals(0, mpp("certs", "init", ca.toString(), "--deployment", "shop").exit());
+    mpp("certs init %s --deployment shop", ca).exits(0);
     return ca;
   }
 
   @Test
   void whatIsIssuedIsUsableAndSaysWhoItIs() throws Exception {
     Path ca = authority();
-    Result issued =
-        mpp(
-            "certs",
-            "issue",
-            ca.toString(),
-            "--site",
-            "site1",
-            "--address",
-            "10.1.0.10,db1.example.com,2001:db8::1");
-    assertEquals(0, issued.exit(), issued.err());
+    mpp("certs issue %s --site site1 --address 10.1.0.10,db1.example.com,2001:db8::1", ca).exits(0);
     Material site = Material.load(TlsFiles.in(ca, "site1"), Instant.now());
     assertEquals(Identity.site("shop", "site1"), site.identity());
     List<String> names =
@@ -50,19 +40,19 @@ final class CertsCommandsTest {
         names.containsAll(List.of("10.1.0.10", "db1.example.com", "mpp://shop/site/site1")),
         names.toString());
 
-    assertEquals(
-        0, mpp("certs", "issue", ca.toString(), "--operator", "ann", "--days", "20").exit());
-    Result checked = mpp("certs", "check", ca.toString());
-    assertEquals(0, checked.exit(), checked.out());
-    assertTrue(checked.out().contains("authority.crt: authority, until"), checked.out());
-    assertTrue(checked.out().contains("operator ann of shop, until"), checked.out());
-    assertTrue(checked.out().contains("WARNING: 19 days left"), checked.out());
+    mpp("certs issue %s --operator ann --days 20", ca).exits(0);
+    mpp("certs check %s", ca)
+        .exits(0)
+        .says(
+            "authority.crt: authority, until",
+            "operator ann of shop, until",
+            "WARNING: 19 days left");
   }
 
   @Test
   void keysAreForTheirOwnerOnly() throws Exception {
     Path ca = authority();
-    assertEquals(0, mpp("certs", "issue", ca.toString(), "--site", "site1").exit());
+    mpp("certs issue %s --site site1", ca).exits(0);
     for (String key : List.of("authority.key", "site1.key")) {
       assertEquals(
           "rw-------",
@@ -70,66 +60,48 @@ final class CertsCommandsTest {
     }
     Files.setPosixFilePermissions(
         ca.resolve("site1.key"), PosixFilePermissions.fromString("rw-r--r--"));
-    Result checked = mpp("certs", "check", ca.resolve("site1.crt").toString());
-    assertEquals(1, checked.exit());
-    assertTrue(checked.out().contains("chmod 0600"), checked.out());
+    mpp("certs check %s", ca.resolve("site1.crt")).exits(1).says("chmod 0600");
   }
 
   @Test
   void nothingIsOverwritten() throws Exception {
     Path ca = authority();
     byte[] before = Files.readAllBytes(ca.resolve("authority.key"));
-    Result again = mpp("certs", "init", ca.toString(), "--deployment", "shop");
-    assertEquals(1, again.exit());
-    assertTrue(again.err().contains("never overwritten"), again.err());
+    mpp("certs init %s --deployment shop", ca).exits(1).complains("never overwritten");
     assertArrayEquals(before, Files.readAllBytes(ca.resolve("authority.key")));
 
-    assertEquals(0, mpp("certs", "issue", ca.toString(), "--site", "site1").exit());
-    assertEquals(1, mpp("certs", "issue", ca.toString(), "--site", "site1").exit());
+    mpp("certs issue %s --site site1", ca).exits(0);
+    mpp("certs issue %s --site site1", ca).exits(1);
     Path next = dir.resolve("next");
-    assertEquals(
-        0,
-        mpp("certs", "issue", ca.toString(), "--site", "site1", "--out", next.toString()).exit());
-    assertEquals(0, mpp("certs", "check", next.toString()).exit());
+    mpp("certs issue %s --site site1 --out %s", ca, next).exits(0);
+    mpp("certs check %s", next).exits(0);
   }
 
   @Test
   void whatDoesNotFitTogetherIsSaid() throws Exception {
     Path ca = authority();
-    assertEquals(0, mpp("certs", "issue", ca.toString(), "--site", "site1").exit());
-    assertEquals(0, mpp("certs", "issue", ca.toString(), "--site", "site2").exit());
+    mpp("certs issue %s --site site1", ca).exits(0);
+    mpp("certs issue %s --site site2", ca).exits(0);
     Files.copy(
         ca.resolve("site2.key"), ca.resolve("site1.key"), StandardCopyOption.REPLACE_EXISTING);
-    Result mixed = mpp("certs", "check", ca.resolve("site1.crt").toString());
-    assertEquals(1, mixed.exit());
-    assertTrue(mixed.out().contains("is not that of the certificate"), mixed.out());
+    mpp("certs check %s", ca.resolve("site1.crt")).exits(1).says("is not that of the certificate");
 
     Path other = dir.resolve("other");
-    assertEquals(0, mpp("certs", "init", other.toString(), "--deployment", "shop").exit());
-    Result foreign =
-        mpp(
-            "certs",
-            "check",
-            ca.resolve("site2.crt").toString(),
-            "--authority",
-            other.resolve("authority.crt").toString());
-    assertEquals(1, foreign.exit());
-    assertTrue(foreign.out().contains("is not signed by the authority"), foreign.out());
+    mpp("certs init %s --deployment shop", other).exits(0);
+    mpp("certs check %s --authority %s", ca.resolve("site2.crt"), other.resolve("authority.crt"))
+        .exits(1)
+        .says("is not signed by the authority");
   }
 
   @Test
   void wrongWordsAreRefusedWithARemedy() {
-    Result name = mpp("certs", "init", dir.toString(), "--deployment", "a/b");
-    assertEquals(1, name.exit());
-    assertTrue(name.err().contains("no mpp.yml can name a deployment"), name.err());
-    Result none = mpp("certs", "issue", dir.toString(), "--site", "site1");
-    assertEquals(1, none.exit());
-    assertTrue(none.err().contains("mpp certs init"), none.err());
+    mpp("certs init %s --deployment a/b", dir)
+        .exits(1)
+        .complains("no mpp.yml can name a deployment");
+    mpp("certs issue %s --site site1", dir).exits(1).complains("mpp certs init");
     Path ca = authority();
-    Result clash = mpp("certs", "issue", ca.toString(), "--site", "authority");
-    assertEquals(1, clash.exit());
-    Result late = mpp("certs", "issue", ca.toString(), "--site", "site1", "--days", "9999");
-    assertTrue(late.err().contains("the authority itself expires"), late.err());
-    assertEquals(2, mpp("certs", "issue", ca.toString()).exit());
+    mpp("certs issue %s --site authority", ca).exits(1);
+    mpp("certs issue %s --site site1 --days 9999", ca).complains("the authority itself expires");
+    mpp("certs issue %s", ca).exits(2);
   }
 }

@@ -28,7 +28,9 @@ public final class OperatorBench implements AutoCloseable {
 
     /** On standard output. */
     public Result says(String... parts) {
-      assertContains(out, parts);
+      for (String part : parts) {
+        assertTrue(out.contains(part), () -> "\"" + part + "\" is not in the output of " + this);
+      }
       return this;
     }
 

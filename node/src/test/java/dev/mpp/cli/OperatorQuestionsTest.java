@@ -1,6 +1,9 @@
 package dev.mpp.cli;
 
 import static dev.mpp.Records.with;
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertLacks;
+import static dev.mpp.Texts.assertStartsWith;
 import static dev.mpp.Texts.flat;
 import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -8,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalReport;
@@ -70,18 +72,18 @@ public final class OperatorQuestionsTest extends AtBench {
   @Test
   void everyGuardIsPrintedWithItsRemedyAndTheAgeOfTheView() throws Exception {
     control.snapshot = guarded(control.snapshot, HELD, DOWN);
-    Result result = mpp("why-not", SERVICE, "site2");
-    assertEquals(1, result.exit());
-    assertTrue(
-        result.out().contains("site2 for " + SERVICE + ": not ACTIVE; site1 is, in epoch 7"),
-        result.out());
-    assertTrue(result.out().contains("(said 0.2 s ago)"), result.out());
-    assertTrue(result.out().contains("  LEASE_HELD  site1 holds the lease of epoch 7\n"));
-    assertTrue(result.out().contains("-> mpp recover 10.2.0.1:3306"), result.out());
-    assertFalse(result.out().contains("\u001b"), result.out());
-    assertTrue(result.out().lines().allMatch(l -> l.length() <= 100), result.out());
-    assertTrue(flat(result.out()).contains("x x end"), result.out());
-    var json = new ObjectMapper().readTree(mpp("why-not", SERVICE, "SITE2", "--json").out());
+    Result result = mpp("why-not %s site2", SERVICE);
+    result
+        .exits(1)
+        .says(
+            "site2 for " + SERVICE + ": not ACTIVE; site1 is, in epoch 7",
+            "(said 0.2 s ago)",
+            "  LEASE_HELD  site1 holds the lease of epoch 7\n")
+        .says("-> mpp recover 10.2.0.1:3306")
+        .saysNot("\u001b")
+        .fits(100);
+    result.flat().says("x x end");
+    var json = mpp("why-not %s SITE2 --json", SERVICE).json();
     assertEquals("NODE", json.at("/guards/1/kind").asText());
     assertEquals(200, json.path("age_millis").asInt());
     assertFalse(json.path("stale").asBoolean(true));
@@ -104,80 +106,72 @@ public final class OperatorQuestionsTest extends AtBench {
             true);
     Guard behind = new Guard(Guard.Kind.NOT_IN_SYNC, "writes may be missing", "let it catch up");
     control.snapshot = guarded(s, HELD, behind);
-    String out = flat(mpp("why-not", SERVICE, "site2").out());
-    assertFalse(out.contains("let it catch up"), out);
-    assertTrue(out.contains("at ACTIVE 10.1.0.1:3306: 1 replica too many acknowledges"), out);
-    assertTrue(out.contains("SHOW PROCESSLIST here names its host"), out);
-    assertTrue(out.contains("SET GLOBAL rpl_semi_sync_"), out);
+    String out = flat(mpp("why-not %s site2", SERVICE).out());
+    assertLacks(out, "let it catch up");
+    assertContains(
+        out,
+        "at ACTIVE 10.1.0.1:3306: 1 replica too many acknowledges",
+        "SHOW PROCESSLIST here names its host",
+        "SET GLOBAL rpl_semi_sync_");
   }
 
   @Test
   void theActiveSiteIsActiveAndAnEligibleOneIsKeptByNothing() {
-    Result active = mpp("why-not", SERVICE, "site1");
-    assertEquals(0, active.exit());
-    assertTrue(active.out().contains("it is ACTIVE in epoch 7, serving"), active.out());
+    mpp("why-not %s site1", SERVICE).exits(0).says("it is ACTIVE in epoch 7, serving");
     control.snapshot = Snapshots.lease(control.snapshot, Snapshots.NOW - 1_000_000_000L);
-    Result free = mpp("why-not", SERVICE, "site2");
-    assertEquals(0, free.exit());
-    assertTrue(
-        free.out().contains("nothing keeps it from being ACTIVE; nobody is ACTIVE"), free.out());
+    mpp("why-not %s site2", SERVICE)
+        .exits(0)
+        .says("nothing keeps it from being ACTIVE; nobody is ACTIVE");
   }
 
   @Test
   void aSilentSiteAWitnessAndAnUnknownOneAreSaidSo() {
-    Result witness = mpp("why-not", SERVICE, "site3");
-    assertEquals(1, witness.exit());
-    assertTrue(flat(witness.out()).contains("SILENT site1 has never heard site3"), witness.out());
-    assertTrue(witness.out().contains("NO_POOL  site3 is a witness"), witness.out());
+    Result witness = mpp("why-not %s site3", SERVICE).exits(1);
+    witness.flat().says("SILENT site1 has never heard site3");
+    witness.says("NO_POOL  site3 is a witness");
     control.snapshot = Snapshots.silent(control.snapshot);
     control.snapshot = guarded(control.snapshot, HELD);
-    Result silent = mpp("why-not", SERVICE, "site2");
-    assertTrue(silent.out().contains("SILENT  site1 has not heard site2 for 13.0 s"), silent.out());
-    assertTrue(silent.out().contains("(said 13 s ago)"), silent.out());
+    Result silent = mpp("why-not %s site2", SERVICE);
+    silent.says("SILENT  site1 has not heard site2 for 13.0 s", "(said 13 s ago)");
     assertEquals(3, silent.out().lines().filter(l -> !l.startsWith("!")).count(), silent.out());
     control.snapshot = Snapshots.standard();
-    Result unknown = mpp("why-not", SERVICE, "site9");
-    assertEquals(1, unknown.exit());
+    Result unknown = mpp("why-not %s site9", SERVICE).exits(1);
     assertEquals(
         "mpp: refused: there is no site site9; there is site1, site2, site3\n", unknown.err());
-    assertEquals(1, mpp("why-not", "no.such.service", "site1").exit());
-    for (Result own : List.of(mpp("why-not"), mpp("why-not", SERVICE))) {
-      assertTrue(own.out().contains("site1 for " + SERVICE + ": it is ACTIVE"), own.out());
+    mpp("why-not no.such.service site1").exits(1);
+    for (Result own : List.of(mpp("why-not"), mpp("why-not %s", SERVICE))) {
+      own.says("site1 for " + SERVICE + ": it is ACTIVE");
     }
     bench.close();
-    assertEquals(3, mpp("why-not", SERVICE, "site1").exit());
+    mpp("why-not %s site1", SERVICE).exits(3);
   }
 
   // ---- plan failover ------------------------------------------------------------------------
 
   @Test
   void theForecastSaysWhoAndHowLongAndWhatIsMissing() throws Exception {
-    Result nobody = mpp("plan", "failover", "--site-lost", "site1");
+    Result nobody = mpp("plan failover --site-lost site1");
     assertEquals(1, nobody.exit(), "the witness is silent: no majority");
-    assertTrue(nobody.out().contains("1 of 3 would be left"), nobody.out());
+    nobody.says("1 of 3 would be left");
     control.snapshot = whole(control.snapshot);
-    Result taken = mpp("plan", "failover", SERVICE, "--site-lost", "site1");
-    assertEquals(0, taken.exit(), taken.out());
-    assertTrue(
-        taken.out().contains("  site2 takes over in epoch 8, within 9.5 s at worst"), taken.out());
-    assertTrue(
-        taken.out().contains("  lease expiry    6.0 s  lease.duration x (1 + drift)"), taken.out());
-    assertTrue(taken.out().contains("  site1        LOST\n"), taken.out());
-    assertTrue(taken.out().contains("  site2        NEXT      0 transactions behind"), taken.out());
-    assertTrue(taken.out().contains("no acknowledged write is missing"), taken.out());
-    assertTrue(taken.out().contains("! 2 of 3 voters are left"), taken.out());
-    assertTrue(taken.out().lines().allMatch(l -> l.length() <= 100), taken.out());
-    var json =
-        new ObjectMapper()
-            .readTree(mpp("plan", "failover", "--site-lost", "site1", "--json").out());
+    mpp("plan failover %s --site-lost site1", SERVICE)
+        .exits(0)
+        .says(
+            "  site2 takes over in epoch 8, within 9.5 s at worst",
+            "  lease expiry    6.0 s  lease.duration x (1 + drift)",
+            "  site1        LOST\n")
+        .says("  site2        NEXT      0 transactions behind", "no acknowledged write is missing")
+        .says("! 2 of 3 voters are left")
+        .fits(100);
+    var json = mpp("plan failover --site-lost site1 --json").json();
     assertEquals("TAKEN", json.path("outcome").asText());
     assertEquals(9_506, json.path("worst_millis").asInt());
-    Result both = mpp("plan", "failover", "--site-lost", "site1", "--site-lost", "site3");
-    assertEquals(1, both.exit());
-    assertTrue(both.out().contains("Nobody can be granted the role"), both.out());
-    assertEquals(0, mpp("plan", "failover", "--site-lost", "site2").exit());
-    assertEquals(1, mpp("plan", "failover", "--site-lost", "nowhere").exit());
-    assertEquals(2, mpp("plan", "failover").exit());
+    mpp("plan failover --site-lost site1 --site-lost site3")
+        .exits(1)
+        .says("Nobody can be granted the role");
+    mpp("plan failover --site-lost site2").exits(0);
+    mpp("plan failover --site-lost nowhere").exits(1);
+    mpp("plan failover").exits(2);
   }
 
   /** Everybody hears everybody, and site2 is an eligible standby. */
@@ -241,15 +235,17 @@ public final class OperatorQuestionsTest extends AtBench {
                 "site2", Set.of("site1"),
                 "site3", Set.of("site1", "site2")));
     String out = flat(mpp("list").out());
-    assertTrue(out.contains("site2 site site2 HEARD GLOBAL"), out);
-    assertTrue(out.contains("hears site1 in 1.23 ms, does NOT hear site3 for 12 s"), out);
-    assertTrue(out.contains("site3 site site3 HEARD"), out);
-    assertTrue(out.contains("hears site1 in 1.23 ms, hears site2 in 1.23 ms"), out);
-    var json = new ObjectMapper().readTree(mpp("list", "site2", "site", "--json").out());
+    assertContains(
+        out,
+        "site2 site site2 HEARD GLOBAL",
+        "hears site1 in 1.23 ms, does NOT hear site3 for 12 s",
+        "site3 site site3 HEARD",
+        "hears site1 in 1.23 ms, hears site2 in 1.23 ms");
+    var json = mpp("list site2 site --json").json();
     assertEquals(FakeControl.HASH, json.at("/0/facts/journal/hash").asText());
     control.snapshot = Snapshots.standard();
-    out = flat(mpp("list", "site3").out());
-    assertTrue(out.contains("SILENT - last heard 12 s ago"), out);
+    out = flat(mpp("list site3").out());
+    assertContains(out, "SILENT - last heard 12 s ago");
   }
 
   // ---- journal ------------------------------------------------------------------------------
@@ -259,21 +255,17 @@ public final class OperatorQuestionsTest extends AtBench {
     for (int i = 1; i <= 2_500; i++) {
       control.log(i % 2 == 0 ? "pool" : "fence", "entry " + i, "");
     }
-    assertEquals(2_500, mpp("journal", "--since", "1").out().lines().count());
-    assertEquals(1_250, mpp("journal", "--since", "1h", "--kind", "pool").out().lines().count());
-    assertEquals(0, mpp("journal", "--since", "2007-11-20T15:33:05").out().lines().count());
-    assertEquals(
-        2_500, mpp("journal", "--since", "2007-11-20T16:33:04+01:00").out().lines().count());
-    assertEquals(2, mpp("journal", "--since", "2007-11-20", "-n", "2").out().lines().count());
-    assertEquals(0, mpp("journal", "--service", "other.test").out().lines().count());
+    assertEquals(2_500, mpp("journal --since 1").out().lines().count());
+    assertEquals(1_250, mpp("journal --since 1h --kind pool").out().lines().count());
+    assertEquals(0, mpp("journal --since 2007-11-20T15:33:05").out().lines().count());
+    assertEquals(2_500, mpp("journal --since 2007-11-20T16:33:04+01:00").out().lines().count());
+    assertEquals(2, mpp("journal --since 2007-11-20 -n 2").out().lines().count());
+    assertEquals(0, mpp("journal --service other.test").out().lines().count());
     assertEquals(20, mpp("journal").out().lines().count());
-    assertTrue(mpp("journal", "--after", "2499").out().contains("#2500 pool"));
-    assertTrue(
-        mpp("journal", "--json", "-n", "1").out().contains("\"hash\":\"" + FakeControl.HASH));
-    Result wrong = mpp("journal", "--since", "yesterday");
-    assertEquals(2, wrong.exit());
-    assertTrue(wrong.err().contains("--since yesterday is none of: 10m"), wrong.err());
-    assertEquals(2, mpp("journal", "--since", "1", "--after", "1").exit());
+    mpp("journal --after 2499").says("#2500 pool");
+    mpp("journal --json -n 1").says("\"hash\":\"" + FakeControl.HASH);
+    mpp("journal --since yesterday").exits(2).complains("--since yesterday is none of: 10m");
+    mpp("journal --since 1 --after 1").exits(2);
   }
 
   @Test
@@ -320,7 +312,7 @@ public final class OperatorQuestionsTest extends AtBench {
     control.log("pool", 1, 700);
     control.log("fence", "this one", "");
     await(out, 1);
-    assertTrue(out.toString().contains("#701 fence"), out.toString());
+    assertContains(out.toString(), "#701 fence");
     bench.close();
     assertTrue(following.isAlive(), "it goes on asking");
     following.interrupt();
@@ -329,10 +321,9 @@ public final class OperatorQuestionsTest extends AtBench {
 
   @Test
   void verifySaysWholeOrNamesTheFirstBrokenEntry() throws Exception {
-    Result whole = mpp("journal", "verify", "--head", "11:" + FakeControl.HASH);
-    assertEquals(0, whole.exit(), whole.err());
-    assertTrue(whole.out().startsWith("site1: the journal is whole, 12 entries checked\n"));
-    assertTrue(whole.out().contains("head 12:" + FakeControl.HASH), whole.out());
+    Result whole = mpp("journal verify --head %s", "11:" + FakeControl.HASH).exits(0);
+    assertStartsWith(whole.out(), "site1: the journal is whole, 12 entries checked\n");
+    whole.says("head 12:" + FakeControl.HASH);
     assertEquals(List.of(new JournalHead(11, FakeControl.HASH)), control.verified);
     control.report =
         new JournalReport(
@@ -343,12 +334,10 @@ public final class OperatorQuestionsTest extends AtBench {
                 new JournalReport.Fault(
                     JournalReport.Kind.MISSING, 5, "entries #5 to #6 are missing")),
             2);
-    Result broken = mpp("journal", "verify");
-    assertEquals(1, broken.exit());
-    assertTrue(broken.out().contains("  MISSING  entries #5 to #6 are missing\n  and 2 more\n"));
-    var json = new ObjectMapper().readTree(mpp("journal", "verify", "--json").out());
+    mpp("journal verify").exits(1).says("  MISSING  entries #5 to #6 are missing\n  and 2 more\n");
+    var json = mpp("journal verify --json").json();
     assertEquals(5, json.at("/faults/0/sequence").asInt());
-    assertEquals(2, mpp("journal", "verify", "--head", "nonsense").exit());
-    assertEquals(1, mpp("journal", "verify", "--file", "/no/such/mpp.db").exit());
+    mpp("journal verify --head nonsense").exits(2);
+    mpp("journal verify --file /no/such/mpp.db").exits(1);
   }
 }

@@ -1,7 +1,6 @@
 package dev.mpp.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.cli.client.CliFailure;
@@ -91,20 +90,13 @@ final class OperatorTlsTest {
   @Test
   void theNameOfTheCertificateIsWhoAsked() {
     TlsFiles ann = ca.operator("ann");
-    Result done =
-        mpp(
-            "--tls",
-            ann.authority().getParent().toString(),
-            "recover",
-            Snapshots.S1.toString(),
-            "--user",
-            "somebody-else",
-            "--reason",
-            "disk replaced");
-    assertEquals(0, done.exit(), done.err());
+    mpp(
+            "--tls %s recover %s --user somebody-else --reason %s",
+            ann.authority().getParent(), Snapshots.S1, "disk replaced")
+        .exits(0);
     SiteEvent.OperatorRecover order = (SiteEvent.OperatorRecover) control.orders.getFirst();
     assertEquals("ann", order.by());
-    assertTrue(turned.all().isEmpty(), () -> turned.all().toString());
+    turned.assertNobody();
   }
 
   @Test
@@ -130,18 +122,14 @@ final class OperatorTlsTest {
   @Test
   void aNodeOfAnotherDeploymentIsNotBelieved() {
     Certificates other = new Certificates(dir.resolve("other"), "else");
-    Result asked = mppAs(other.operator("ann"), "status");
-    assertEquals(CliFailure.UNREACHABLE, asked.exit());
-    assertTrue(asked.err().contains("is not signed by this deployment's"), asked.err());
+    mppAs(other.operator("ann"), "status")
+        .exits(CliFailure.UNREACHABLE)
+        .complains("is not signed by this deployment's");
   }
 
   @Test
   void halfOfTheFilesIsWrongUsage() {
-    Result asked = mpp("--tls-cert", "/nowhere.crt", "status");
-    assertEquals(CliFailure.USAGE, asked.exit(), asked.toString());
-    assertTrue(asked.err().contains("--tls-key is missing"), asked.err());
-    Result empty = mpp("--tls", dir.toString(), "status");
-    assertEquals(CliFailure.USAGE, empty.exit());
-    assertTrue(empty.err().contains("holds no operator-NAME.crt"), empty.err());
+    mpp("--tls-cert /nowhere.crt status").exits(CliFailure.USAGE).complains("--tls-key is missing");
+    mpp("--tls %s status", dir).exits(CliFailure.USAGE).complains("holds no operator-NAME.crt");
   }
 }

@@ -1,8 +1,8 @@
 package dev.mpp.cli;
 
+import static dev.mpp.Texts.assertLacks;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.Programs;
@@ -68,9 +68,7 @@ final class QuickStatusTest {
       assertEquals("", result.err());
       assertTrue(result.out().lines().count() > 5, result.out());
       String loaded = Files.readString(folder.resolve("loaded"));
-      for (String heavy : List.of("picocli", "com.fasterxml", "org.slf4j")) {
-        assertFalse(loaded.contains(heavy), heavy);
-      }
+      assertLacks(loaded, "picocli", "com.fasterxml", "org.slf4j");
     } finally {
       node.shutdownNow();
     }
@@ -78,8 +76,7 @@ final class QuickStatusTest {
 
   @Test
   void itSaysThatNobodyAnswers() throws Exception {
-    Result result = status("127.0.0.1:1", Map.of());
-    assertEquals(3, result.exit());
+    Result result = status("127.0.0.1:1", Map.of()).exits(3);
     assertEquals(
         "mpp: cannot reach 127.0.0.1:1 (connection refused) (set --node or MPP_NODE)\n",
         result.err());

@@ -1,9 +1,9 @@
 package dev.mpp.cli;
 
+import static dev.mpp.Texts.assertFails;
+import static dev.mpp.Texts.assertLacks;
 import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.access.Role;
@@ -36,37 +36,31 @@ final class TokenCommandsTest {
   void aTokenIsShownOnceAndItsHashIsKept() throws Exception {
     Path config = ConfigFixtures.write(dir, ConfigFixtures.resource("minimal.yml"));
     Files.setPosixFilePermissions(config, PosixFilePermissions.fromString("rw-rw----"));
-    Result added = token("add alice --role operator");
-    assertEquals(0, added.exit(), added.err());
+    Result added = token("add alice --role operator").exits(0);
     String secret = added.out().strip();
     assertTrue(secret.matches("mpp_[A-Za-z0-9_-]{43}"), "nothing else, for scripts");
-    assertFalse(added.err().contains(secret), added.err());
-    assertEquals(0, token("add grafana --role viewer --days 2").exit());
+    assertLacks(added.err(), secret);
+    token("add grafana --role viewer --days 2").exits(0);
 
     Path file = dir.resolve("tokens");
     assertEquals("rw-r-----", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
-    assertFalse(Files.readString(file).contains(secret));
+    assertLacks(Files.readString(file), secret);
     Token kept = new TokenFile(file).read().getFirst();
     assertEquals(Token.hash(secret), kept.hash());
     assertEquals(Role.OPERATOR, kept.role());
 
-    Result again = token("add alice --role admin");
-    assertEquals(1, again.exit());
-    assertTrue(again.err().contains("first mpp token remove alice"), again.err());
-    assertEquals(2, token("add bob --role root").exit());
-    assertEquals(
-        2, mpp("token add %s --role viewer --config %s", "bob the builder", config).exit());
+    token("add alice --role admin").exits(1).complains("first mpp token remove alice");
+    token("add bob --role root").exits(2);
+    mpp("token add %s --role viewer --config %s", "bob the builder", config).exits(2);
     Result list = token("list");
     assertTrue(
         list.out().matches("(?s)NAME .*alice +operator +never\ngrafana +viewer +2.*Z\n"),
         list.out());
-    assertEquals(0, token("remove alice").exit());
-    assertEquals(1, token("remove alice").exit());
+    token("remove alice").exits(0);
+    token("remove alice").exits(1);
 
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-rw-r--"));
-    Result exposed = token("list");
-    assertEquals(1, exposed.exit());
-    assertTrue(exposed.err().contains("chmod go-w"), exposed.err());
+    token("list").exits(1).complains("chmod go-w");
   }
 
   /** Else a token that was just taken away might come back. */
@@ -101,7 +95,6 @@ final class TokenCommandsTest {
   void whatAKilledChangeLeftIsNamed() throws Exception {
     Path left = Files.createFile(dir.resolve("tokens.part"));
     TokenFile file = new TokenFile(dir.resolve("tokens"));
-    IOException e = assertThrows(IOException.class, () -> file.change(dir, before -> before));
-    assertTrue(String.valueOf(e.getMessage()).contains("remove " + left), e.getMessage());
+    assertFails(IOException.class, () -> file.change(dir, before -> before), "remove " + left);
   }
 }

@@ -1,12 +1,12 @@
 package dev.mpp.cli;
 
+import static dev.mpp.Texts.assertContains;
 import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.node.api.FakeControl;
@@ -25,58 +25,51 @@ final class TwinCommandsTest extends AtBench {
 
   @Test
   void statusSaysWhichInstanceThisIsAndWhoActs() {
-    Result passive = mpp("status", "--all");
-    assertTrue(passive.out().contains("\nMPP 0.1.0 at site1 instance b, "), passive.out());
-    assertTrue(passive.out().contains("\nTWIN " + Snapshots.TWIN + "\n"), passive.out());
-    assertTrue(
-        passive.out().contains("\n     a: acts, version 0.1.0, heard 0.2 s ago\n"), passive.out());
-    assertFalse(passive.out().contains("nobody of this site takes over"), passive.out());
+    mpp("status --all")
+        .says("\nMPP 0.1.0 at site1 instance b, ", "\nTWIN " + Snapshots.TWIN + "\n")
+        .says("\n     a: acts, version 0.1.0, heard 0.2 s ago\n")
+        .saysNot("nobody of this site takes over");
     control.snapshot = Snapshots.twin(false, false);
-    String alone = mpp("status", "--all").out();
-    assertTrue(
-        alone.contains("the other instance is not there: nobody of this site takes over"), alone);
+    mpp("status --all").says("the other instance is not there: nobody of this site takes over");
   }
 
   @Test
   void statusAsJsonHasBoth() throws Exception {
-    JsonNode status = new ObjectMapper().readTree(mpp("status", "--json").out());
+    JsonNode status = mpp("status --json").json();
     assertEquals("b", status.at("/local/instance").asText());
     assertTrue(status.at("/local/passive").asBoolean(false));
     assertTrue(status.at("/twin/up").asBoolean(false));
     assertEquals(210, status.at("/twin/heard_age_millis").asLong());
     assertFalse(status.at("/twin/view/passive").asBoolean(true));
     control.snapshot = Snapshots.standard();
-    assertTrue(
-        new ObjectMapper().readTree(mpp("status", "--json").out()).path("twin").isMissingNode());
+    assertTrue(mpp("status --json").json().path("twin").isMissingNode());
   }
 
   @Test
   void aHandoverGoesThroughAsWritten() {
-    Result wrong = mpp("twin", "handover", "b");
-    assertEquals(2, wrong.exit(), wrong.out());
+    mpp("twin handover b").exits(2);
     assertEquals(List.of(), control.orders);
 
     control.answer = FakeControl.done("b takes over from a");
-    Result done = mpp("twin", "handover", "--user", "ann", "--reason", "kernel\nof lvs1");
-    assertEquals(new Result(0, "OK: b takes over from a\n", ""), done);
+    mpp("twin handover --user ann --reason %s", "kernel\nof lvs1")
+        .is(0, "OK: b takes over from a\n", "");
     assertEquals(
         List.<SiteEvent>of(new SiteEvent.OperatorTwin("ann", "kernel of lvs1")), control.orders);
 
     control.answer = FakeControl.refused("b is passive: ask a, which acts", "");
-    Result refused = mpp("twin", "handover", "--user", "ann", "--reason", "x");
-    assertEquals(1, refused.exit(), refused.out());
-    assertTrue((refused.out() + refused.err()).contains("ask a, which acts"), refused.toString());
+    Result refused = mpp("twin handover --user ann --reason x").exits(1);
+    assertContains(refused.all(), "ask a, which acts");
   }
 
   @Test
   void theCommandsAreExplained() {
-    assertTrue(mpp("twin", "--help").out().contains("handover"));
-    assertTrue(mpp("twin", "handover", "--help").out().contains("3 unreachable"));
+    mpp("twin --help").says("handover");
+    mpp("twin handover --help").says("3 unreachable");
   }
 
   @Test
   void aSiteWithOneInstanceSaysNothingOfTwins() {
     control.snapshot = Snapshots.standard();
-    assertFalse(mpp("status", "--all").out().contains("TWIN"));
+    mpp("status --all").saysNot("TWIN");
   }
 }

@@ -1,5 +1,7 @@
 package dev.mpp.node;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -86,9 +88,9 @@ final class ClassArchiveTest {
   @Test
   void theSecondStartHasWhatTheFirstMade() throws Exception {
 
-    assertTrue(start(cache).startsWith("-XX:DumpLoadedClassList=" + cache + "/node-"));
+    assertStartsWith(start(cache), "-XX:DumpLoadedClassList=" + cache + "/node-");
     String second = start(cache);
-    assertTrue(second.startsWith("-XX:SharedArchiveFile=" + cache + "/node-"), second);
+    assertStartsWith(second, "-XX:SharedArchiveFile=" + cache + "/node-");
     assertTrue(Files.exists(Path.of(second.replaceFirst(".*=", ""))));
   }
 
@@ -97,7 +99,7 @@ final class ClassArchiveTest {
 
     start(cache);
     Path archive = Path.of(start(cache).replaceFirst(".*=", ""));
-    assertTrue(Files.readString(archive).contains("@cp"));
+    assertContains(Files.readString(archive), "@cp");
     assertEquals("-XX:SharedArchiveFile=" + archive, start(cache));
     try (Stream<Path> left = Files.list(archive.getParent())) {
       assertEquals(List.of(archive), left.toList());
@@ -109,10 +111,10 @@ final class ClassArchiveTest {
 
     String running = loaded;
     loaded = "dev/mpp/node/config/yaml/ConfigException";
-    assertTrue(start(cache).startsWith("-XX:DumpLoadedClassList="));
+    assertStartsWith(start(cache), "-XX:DumpLoadedClassList=");
     loaded = running;
-    assertTrue(start(cache).startsWith("-XX:DumpLoadedClassList="));
-    assertTrue(start(cache).startsWith("-XX:SharedArchiveFile="));
+    assertStartsWith(start(cache), "-XX:DumpLoadedClassList=");
+    assertStartsWith(start(cache), "-XX:SharedArchiveFile=");
   }
 
   @Test
@@ -121,9 +123,9 @@ final class ClassArchiveTest {
     start(cache);
     String before = start(cache);
     Files.writeString(folder.resolve("mpp.jar"), "another one");
-    assertTrue(start(cache).startsWith("-XX:DumpLoadedClassList="));
+    assertStartsWith(start(cache), "-XX:DumpLoadedClassList=");
     String after = start(cache);
-    assertTrue(after.startsWith("-XX:SharedArchiveFile="), after);
+    assertStartsWith(after, "-XX:SharedArchiveFile=");
     assertNotEquals(before, after);
   }
 

@@ -1,8 +1,9 @@
 package dev.mpp.node;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertStartsWith;
 import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.OperatorBench.Result;
@@ -22,36 +23,35 @@ class HelpTest {
 
   @Test
   void theExampleInTheHelpPrintsWhatTheHelpSays() throws Exception {
-    String help = mpp("simulate", "pool", "--help").out();
+    String help = mpp("simulate pool --help").out();
     String[] parts =
         help.split("A COMPLETE EXAMPLE, failover.txt:\n|mpp simulate pool failover.txt prints:\n");
     assertEquals(3, parts.length, help);
     Path script = Files.writeString(dir.resolve("failover.txt"), parts[1].stripIndent());
-    Result played = mpp("simulate", "pool", script.toString());
-    assertEquals(0, played.exit(), played.err());
+    Result played = mpp("simulate pool %s", script).exits(0);
     assertEquals(parts[2].stripTrailing().stripIndent().strip(), played.out().strip());
   }
 
   @Test
   void theHelpHasEveryCommand() {
     String first = mpp("--help").out();
-    String help = mpp("help", "all").out();
+    String help = mpp("help all").out();
     for (CommandLine command : Main.commandLine(Terminal.system()).getSubcommands().values()) {
       String name = command.getCommandName();
       boolean own = command.getCommandSpec().usageMessage().hidden() || name.equals("help");
       assertEquals(!own, help.lines().anyMatch(l -> l.startsWith("  " + name + "  ")), name);
     }
     assertEquals(12, help.lines().filter(l -> l.startsWith("  ")).filter(first::contains).count());
-    assertEquals(mpp("site", "drain", "--help").out(), mpp("help", "site", "drain").out());
-    assertTrue(mpp("help", "drian").err().contains("there is no command drian"));
+    assertEquals(mpp("site drain --help").out(), mpp("help site drain").out());
+    mpp("help drian").complains("there is no command drian");
   }
 
   /** Every step and setting that the logic knows is in the help, or a stranger cannot find it. */
   @Test
   void theHelpHasTheWholeGrammar() throws Exception {
-    String help = mpp("simulate", "pool", "--help").out();
+    String help = mpp("simulate pool --help").out();
     Path script = Files.writeString(dir.resolve("x"), "pool name:p;primary:1.1.1.1\n?\n");
-    String steps = mpp("simulate", "pool", script.toString()).err();
+    String steps = mpp("simulate pool %s", script).err();
     String known = steps.substring(steps.lastIndexOf('(') + 1, steps.lastIndexOf(')'));
     assertTrue(known.split(", ").length > 15, steps);
     for (String step : known.split(", ")) {
@@ -59,38 +59,33 @@ class HelpTest {
           help.lines().anyMatch(l -> l.strip().startsWith(step) || l.contains(", " + step)), step);
     }
     Files.writeString(script, "pool name:p;primary:1.1.1.1\nset ? 1\n");
-    String settings = mpp("simulate", "pool", script.toString()).err();
+    String settings = mpp("simulate pool %s", script).err();
     known = settings.substring(settings.lastIndexOf('(') + 1, settings.lastIndexOf(')'));
     for (String setting : known.split(", ")) {
-      assertTrue(help.contains("set " + setting + " "), setting);
+      assertContains(help, "set " + setting + " ");
     }
   }
 
   @Test
   void aWrongLineIsNamedAsCompilersDo() throws Exception {
     Path script = Files.writeString(dir.resolve("bad.txt"), "pool name:p;primary:1.1.1.1\npol\n");
-    Result bad = mpp("simulate", "pool", script.toString());
-    assertEquals(2, bad.exit());
+    Result bad = mpp("simulate pool %s", script).exits(2);
     assertEquals(script + ":2: unknown step \"pol\"; did you mean poll?\n", bad.err());
     assertTrue(bad.out().contains("1.1.1.1:3306"), "the lines before it stand");
-    Result none = mpp("simulate", "pool", dir.resolve("none.txt").toString());
-    assertEquals(2, none.exit());
+    Result none = mpp("simulate pool %s", dir.resolve("none.txt")).exits(2);
     assertEquals("mpp: " + dir.resolve("none.txt") + ": there is no such file\n", none.err());
     Path empty = Files.writeString(dir.resolve("empty.txt"), "# nothing\n");
-    assertTrue(
-        mpp("simulate", "pool", empty.toString()).err().startsWith(empty + ": the script has"));
-    assertEquals(2, mpp("simulate").exit());
+    assertStartsWith(mpp("simulate pool %s", empty).err(), empty + ": the script has");
+    mpp("simulate").exits(2);
   }
 
   @Test
   void textFromOtherEditors() throws Exception {
     Path windows =
         Files.writeString(dir.resolve("w.txt"), "\uFEFFpool name:p;primary:1.1.1.1\r\npoll");
-    Result played = mpp("simulate", "pool", windows.toString());
-    assertEquals(0, played.exit(), played.err());
+    mpp("simulate pool %s", windows).exits(0);
     Path binary = Files.write(dir.resolve("b.txt"), new byte[] {(byte) 0xC3, 0x28, '\n'});
-    Result refused = mpp("simulate", "pool", binary.toString());
-    assertEquals(2, refused.exit());
+    Result refused = mpp("simulate pool %s", binary).exits(2);
     assertEquals("mpp: " + binary + " cannot be read: it is not UTF-8 text\n", refused.err());
   }
 
@@ -100,12 +95,9 @@ class HelpTest {
         Files.writeString(
             dir.resolve("p.txt"),
             "pool name:p;primary:1.1.1.1\npoll 1.1.1.1=connect:\"a\u001b[31mb\"\n");
-    Result played = mpp("simulate", "pool", painted.toString());
-    assertEquals(0, played.exit(), played.err());
-    assertFalse(played.out().contains("\u001b"), played.out());
+    mpp("simulate pool %s", painted).exits(0).saysNot("\u001b");
     Path wide = Files.writeString(dir.resolve("l.txt"), "# ok\n" + "x".repeat(1_000_000));
-    Result refused = mpp("simulate", "pool", wide.toString());
-    assertEquals(2, refused.exit());
+    Result refused = mpp("simulate pool %s", wide).exits(2);
     assertTrue(refused.err().length() < 3_000, refused.err());
   }
 
@@ -116,8 +108,7 @@ class HelpTest {
         new ByteArrayInputStream(
             "pool name:p;primary:1.1.1.1\npoll\n".getBytes(StandardCharsets.UTF_8)));
     try {
-      Result played = mpp("simulate", "pool", "-");
-      assertEquals(0, played.exit(), played.err());
+      Result played = mpp("simulate pool -").exits(0);
       assertEquals(3, played.out().lines().count());
     } finally {
       System.setIn(before);

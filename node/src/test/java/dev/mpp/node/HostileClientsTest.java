@@ -1,8 +1,8 @@
 package dev.mpp.node;
 
+import static dev.mpp.Texts.assertLacks;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.OperatorBench.Result;
@@ -270,7 +270,7 @@ class HostileClientsTest extends LoopbackSites {
     System.out.println("rounds until the node hung up: " + rounds);
     within(Duration.ofSeconds(10), "it answers afterwards", () -> answers(ports));
     String log = log("a");
-    assertFalse(log.contains("OutOfMemory"), log);
+    assertLacks(log, "OutOfMemory");
     assertTrue(log.length() < 100_000, () -> "who knocks fills the disk: " + log.length());
     assertEquals(targets.size() * ATTACKS.size(), rounds.size());
     rounds.forEach((name, n) -> assertTrue(n > 0, () -> name + " goes on: " + rounds));

@@ -54,7 +54,7 @@ class MostAdvancedServerTest {
           });
     } catch (AssertionError e) {
       throw new AssertionError(
-          e.getMessage() + "\n" + site.mpp("status", "--wide").out() + site.violations, e);
+          e.getMessage() + "\n" + site.mpp("status --wide").out() + site.violations, e);
     }
   }
 

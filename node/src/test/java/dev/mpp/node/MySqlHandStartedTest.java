@@ -1,8 +1,8 @@
 package dev.mpp.node;
 
+import static dev.mpp.Texts.assertLacks;
 import static dev.mpp.node.ReturningContract.receives;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.model.SiteView.NodeView;
@@ -58,7 +58,7 @@ class MySqlHandStartedTest {
         assertEquals(State.ACTIVE, site.node(primary.address()).state());
       }
       assertEquals("0", primary.ask("SELECT COUNT(*) FROM app.locks WHERE v = 7"));
-      assertFalse(primary.ask(EXECUTED).contains(errant.substring(0, errant.indexOf(':'))));
+      assertLacks(primary.ask(EXECUTED), errant.substring(0, errant.indexOf(':')));
     }
   }
 

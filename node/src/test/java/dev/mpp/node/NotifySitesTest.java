@@ -1,5 +1,6 @@
 package dev.mpp.node;
 
+import static dev.mpp.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -102,12 +103,12 @@ class NotifySitesTest extends LoopbackSites {
     // Whoever else would have told has had his turn when these have come.
     for (String site : List.of("b", "w")) {
       String said = at(site).run("notify test").all();
-      assertTrue(said.contains("OK: hook took it: 204"), said);
+      assertContains(said, "OK: hook took it: 204");
     }
     List<Heard> told = heard.stream().filter(h -> !h.is("test")).toList();
     assertEquals(1, told.size(), told::toString);
     JsonNode event = told.getFirst().event();
-    assertTrue(event.get("headline").asText().contains("b took over from a"), event::toString);
+    assertContains(event.get("headline").asText(), "b took over from a");
     assertTrue(event.get("interruption_ms").asLong() > 1_000, event::toString);
     System.out.printf(
         "%s%ntold %d ms after the server was opened%n",

@@ -1,5 +1,6 @@
 package dev.mpp.node;
 
+import static dev.mpp.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -96,32 +97,29 @@ class ObservedSitesTest extends LoopbackSites {
     within(
         LONG,
         "it watches",
-        () -> mpp("status", "--all").all().contains(primary.address() + " of a takes the writes"));
-    String status = mpp("status", "--all").all();
-    assertTrue(status.contains(", OBSERVING"), status);
-    Result refused = mpp("observe", "end", "--dry-run");
-    assertEquals(1, refused.exit(), refused.all());
-    assertTrue(refused.all().contains(replica.address().toString()), refused.all());
+        () -> mpp("status --all").all().contains(primary.address() + " of a takes the writes"));
+    String status = mpp("status --all").all();
+    assertContains(status, ", OBSERVING");
+    Result refused = mpp("observe end --dry-run").exits(1);
+    assertContains(refused.all(), replica.address().toString());
     awaitWrites();
 
     replica.run("SET GLOBAL event_scheduler = ON");
-    within(LONG, "nothing is missing", () -> mpp("observe", "end", "--dry-run").exit() == 0);
-    Result ended = mpp("observe", "end", SERVICE, "--reason", "test");
-    assertEquals(0, ended.exit(), ended.all());
-    within(LONG, "a serves", () -> mpp("status", "--all").all().contains("ACTIVE at a, serving"));
+    within(LONG, "nothing is missing", () -> mpp("observe end --dry-run").exit() == 0);
+    mpp("observe end %s --reason test", SERVICE).exits(0);
+    within(LONG, "a serves", () -> mpp("status --all").all().contains("ACTIVE at a, serving"));
     awaitWrites();
 
     Path own = Files.writeString(dir.resolve("a.yml"), "site: a\n" + Files.readString(file));
     String release = "release --config %s --admin-password-file /dev/null --reason x";
-    Result released = mpp(release, own);
-    assertEquals(0, released.exit(), released.all());
+    mpp(release, own).exits(0);
     assertEquals(0, mpp(release, own).exit(), "again");
     awaitWrites();
     a.destroyForcibly().waitFor();
     b.destroyForcibly().waitFor();
     Process again = node("a", file);
     Process other = node("b", file);
-    within(LONG, "it watches again", () -> mpp("status", "--all").all().contains("OBSERVING"));
+    within(LONG, "it watches again", () -> mpp("status --all").all().contains("OBSERVING"));
     awaitWrites();
     assertTrue(again.isAlive() && other.isAlive());
     assertEquals("1", replica.ask("SELECT @@global.read_only"));

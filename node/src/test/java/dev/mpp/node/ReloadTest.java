@@ -1,5 +1,7 @@
 package dev.mpp.node;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertLacks;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -128,7 +130,7 @@ final class ReloadTest {
   }
 
   private void edit(String from, String to) throws IOException {
-    assertTrue(text.contains(from), from);
+    assertContains(text, from);
     text = text.replace(from, to);
     write(text);
   }
@@ -167,21 +169,17 @@ final class ReloadTest {
   @Test
   void aRunningNodeGoesOnWithAnotherConfiguration() throws Exception {
     int fenced = fences();
-    String epoch =
-        mpp("status", "-o", "json").out().replaceAll("(?s).*?(\"epoch\" : \\d+).*", "$1");
+    String epoch = mpp("status -o json").out().replaceAll("(?s).*?(\"epoch\" : \\d+).*", "$1");
 
     edit("hold-down: 60s", "hold-down: 30s");
     edit("ttl: 3s", "ttl: 1s");
     edit("addresses: [192.0.2.1]", "addresses: [192.0.2.7]");
     edit("interval: 200ms", "interval: 100ms");
     edit("mode: solo", "mode: solo\nlease: {profile: wan}");
-    Result trial = mpp("reload", "--dry-run");
-    assertEquals(0, trial.exit(), trial::out);
-    assertTrue(trial.out().contains("hold-down: 1m -> 30s"), trial::out);
+    mpp("reload --dry-run").exits(0).says("hold-down: 1m -> 30s");
     assertEquals("192.0.2.1", address(), "a trial changes nothing");
 
-    Result done = mpp("reload", "--reason", "shorter");
-    assertEquals(0, done.exit(), done::err);
+    Result done = mpp("reload --reason shorter").exits(0);
     assertEquals(
         """
         Changed:
@@ -192,30 +190,25 @@ final class ReloadTest {
           dns.ttl: 3s -> 1s
         """,
         done.out().replaceAll("(?s)^.*(Changed:.*)Needs a restart.*", "$1"));
-    assertTrue(done.out().contains("  lease.duration: 6s -> 12s\n"), done::out);
+    done.says("  lease.duration: 6s -> 12s\n");
     soon("DNS has it", () -> address().equals("192.0.2.7") && ttl() <= 1);
     assertTrue(mpp("status").out().contains("restart MPP for lease.profile"), "an alarm");
 
     edit("hold-down: 30s", "hold-dwon: 10s");
     edit("ttl: 1s", "ttl: 90s");
-    Result refused = mpp("reload");
-    assertEquals(1, refused.exit());
-    assertTrue(refused.out().contains("mpp.yml:"), refused::out);
-    assertTrue(refused.out().contains("hold-down"), refused::out);
-    assertTrue(refused.out().contains("dns.ttl <= lease.duration"), refused::out);
+    mpp("reload").exits(1).says("mpp.yml:", "hold-down", "dns.ttl <= lease.duration");
 
     edit("hold-dwon: 10s", "hold-down: 10s");
     edit("ttl: 90s", "ttl: 2s");
     node.reload("SIGHUP");
     soon("the journal has it", () -> mpp("journal").out().contains("hold-down 30s -> 10s"));
-    String journal = mpp("journal").out();
-    assertTrue(journal.contains("not used, nothing has changed"), journal);
+    mpp("journal").says("not used, nothing has changed");
 
     assertEquals(fenced, fences(), "nothing was fenced");
     assertFalse(servers.get(P).readOnly);
     assertEquals(List.of(), violations);
     assertEquals(
-        epoch, mpp("status", "-o", "json").out().replaceAll("(?s).*?(\"epoch\" : \\d+).*", "$1"));
+        epoch, mpp("status -o json").out().replaceAll("(?s).*?(\"epoch\" : \\d+).*", "$1"));
   }
 
   @Test
@@ -225,30 +218,28 @@ final class ReloadTest {
     Watched added = servers.get(NEW);
     added.readOnly = false;
     edit(pool, pool + ";secondary:" + NEW);
-    mpp("reload", "--dry-run").says("Would change at once:");
-    assertFalse(mpp("status", "--all").out().contains(NEW.toString()), "a trial changes nothing");
+    mpp("reload --dry-run").says("Would change at once:");
+    assertFalse(mpp("status --all").out().contains(NEW.toString()), "a trial changes nothing");
     Result done = mpp("reload");
     assertEquals(0, done.exit(), () -> done.out() + done.err());
-    assertFalse(done.out().contains("Needs a restart"), done::out);
+    done.saysNot("Needs a restart");
     soon("the new one takes no writes any more", () -> added.readOnly);
     soon(
         "it stands by",
-        () -> mpp("status", "--all").out().matches("(?s).*" + NEW + "[^\n]*STANDBY.*"));
+        () -> mpp("status --all").out().matches("(?s).*" + NEW + "[^\n]*STANDBY.*"));
 
     edit(pool + ";secondary:" + NEW, "name:p;primary:%s;secondary:%s".formatted(NEW, S));
     for (String command : List.of("reload --dry-run", "reload")) {
-      Result refused = mpp(command);
-      assertEquals(1, refused.exit(), refused::out);
-      assertTrue(refused.out().contains(P + " is ACTIVE and cannot be taken out"), refused::out);
+      mpp(command).exits(1).says(P + " is ACTIVE and cannot be taken out");
     }
-    assertTrue(mpp("status", "--all").out().contains(P.toString()), "nothing has changed");
+    assertTrue(mpp("status --all").out().contains(P.toString()), "nothing has changed");
 
     edit(
         "name:p;primary:%s;secondary:%s".formatted(NEW, S),
         "name:p;primary:%s;secondary:%s".formatted(NEW, P));
-    assertEquals(0, mpp("reload").exit());
-    String status = mpp("status", "--all").out();
-    assertFalse(status.contains(S.toString()), status);
+    mpp("reload").exits(0);
+    String status = mpp("status --all").out();
+    assertLacks(status, S.toString());
     assertTrue(status.matches("(?s).*" + P + "[^\n]*ACTIVE.*"), "it keeps the role: " + status);
     assertEquals(fenced, servers.get(P).fences.get(), "the ACTIVE one was left alone");
     assertFalse(servers.get(P).readOnly);
@@ -290,19 +281,16 @@ final class ReloadTest {
             .replace("primary:" + LOG, "primary:" + LOG + ";secondary:" + S));
     mpp("reload").says(S + " is a server of db.shop.test and cannot become");
     write(first);
-    Result refused = mpp("reload");
-    assertEquals(1, refused.exit(), refused::out);
-    assertTrue(refused.out().contains(LOG + " is ACTIVE and cannot be taken out"), refused::out);
+    mpp("reload").exits(1).says(LOG + " is ACTIVE and cannot be taken out");
     mpp("status").says("mpp.yml was read anew and not used");
     write(both);
-    assertEquals(0, mpp("reload").exit());
+    mpp("reload").exits(0);
 
-    assertEquals(
-        0, mpp("server", "set", LOG.toString(), "--state", "STANDBY", "--reason", "x").exit());
+    mpp("server set %s --state STANDBY --reason x", LOG).exits(0);
     write(first);
     Eventually.within(Duration.ofSeconds(60), "it is taken out", () -> mpp("reload").exit() == 0);
     assertTrue(own.readOnly);
-    assertFalse(mpp("status", "--all").out().contains("log.shop.test"));
+    mpp("status --all").saysNot("log.shop.test");
     soon("DNS has it no more", () -> address("log.shop.test").isEmpty());
     assertFalse(servers.get(P).readOnly);
     assertEquals(List.of(), violations);

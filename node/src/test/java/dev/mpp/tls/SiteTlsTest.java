@@ -1,7 +1,9 @@
 package dev.mpp.tls;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertFails;
+import static dev.mpp.Texts.assertLacks;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -109,24 +111,23 @@ final class SiteTlsTest {
     SSLContext stranger = ca.trustingClient(other.opened("site2").keys());
     Met met = meet(ca.opened("site1"), SITES, stranger);
     assertTrue(met.byServer().isEmpty());
-    assertTrue(met.refusal().contains("site site2 of " + DEPLOYMENT), met.refusal());
-    assertTrue(
-        met.refusal().contains("is not signed by this deployment's authority"), met.refusal());
+    assertContains(
+        met.refusal(),
+        "site site2 of " + DEPLOYMENT,
+        "is not signed by this deployment's authority");
   }
 
   @Test
   void anOperatorIsNoSiteAndASiteIsNoOperator() throws Exception {
     SiteTls operator = ca.openedOperator("ann");
     Met asSite = meet(ca.opened("site1"), SITES, operator.context(SITES));
-    assertTrue(
-        asSite.refusal().contains("its certificate is of operator ann of " + DEPLOYMENT),
-        asSite.refusal());
+    assertContains(asSite.refusal(), "its certificate is of operator ann of " + DEPLOYMENT);
     Met asOperator =
         meet(
             ca.opened("site1"),
             PeerRule.anyOperator(DEPLOYMENT),
             ca.opened("site2").context(SITES));
-    assertTrue(asOperator.refusal().contains("wanted is an operator"), asOperator.refusal());
+    assertContains(asOperator.refusal(), "wanted is an operator");
   }
 
   /** A PKI may issue ahead, and a clock may lag: nobody touches the file again. */
@@ -165,7 +166,7 @@ final class SiteTlsTest {
     TlsFiles old = ca.issue(Identity.site(DEPLOYMENT, "site2"), Duration.ofDays(3), then);
     SiteTls late = SiteTls.open(old, Identity.site(DEPLOYMENT, "site2"), InstantSource.fixed(then));
     Met met = meet(ca.opened("site1"), SITES, late.context(SITES));
-    assertTrue(met.refusal().contains("expired on"), met.refusal());
+    assertContains(met.refusal(), "expired on");
   }
 
   @Test
@@ -200,7 +201,7 @@ final class SiteTlsTest {
 
     Certificates.replace(files.certificate(), next.certificate());
     await(() -> tls.problem().isPresent());
-    assertTrue(tls.problem().orElse("").contains("is not that of the certificate"));
+    assertContains(tls.problem().orElse(""), "is not that of the certificate");
 
     byte[] whole = Files.readAllBytes(next.key());
     Files.write(files.key(), java.util.Arrays.copyOf(whole, whole.length / 2));
@@ -226,11 +227,11 @@ final class SiteTlsTest {
     TlsFiles files = ca.site("site1");
     String key = Files.readString(files.key());
     String middle = key.lines().skip(1).findFirst().orElseThrow();
-    assertFalse(Material.load(files, Instant.now()).toString().contains(middle));
+    assertLacks(Material.load(files, Instant.now()).toString(), middle);
     Files.writeString(files.key(), key.replace("PRIVATE KEY", "EC PRIVATE KEY"));
-    TlsProblem refused = assertThrows(TlsProblem.class, () -> Material.load(files, Instant.now()));
-    assertTrue(refused.getMessage().contains("openssl pkcs8"), refused.getMessage());
-    assertFalse(refused.getMessage().contains(middle));
+    TlsProblem refused =
+        assertFails(TlsProblem.class, () -> Material.load(files, Instant.now()), "openssl pkcs8");
+    assertLacks(refused.getMessage(), middle);
   }
 
   private static TlsFiles mixed(TlsFiles own, TlsFiles authority) {

@@ -1,6 +1,9 @@
 package dev.mpp.cli.client;
 
+import static dev.mpp.Texts.assertContains;
 import static dev.mpp.Texts.assertLacks;
+import static dev.mpp.Texts.assertStartsWith;
+import static dev.mpp.Texts.flat;
 import static dev.mpp.cli.Shell.mpp;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -8,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.mpp.cli.AtBench;
 import dev.mpp.cli.OperatorBench;
 import dev.mpp.cli.OperatorBench.Result;
@@ -47,12 +49,10 @@ final class CliTest extends AtBench {
 
   @Test
   void wideLinesAreNotCut() {
-    assertTrue(
-        mpp("status", "--wide")
-            .out()
-            .contains(
-                "[skipped 2 polls] Could not connect to mysql host 10.1.0.2:3306: Too many"
-                    + " connections\n"));
+    mpp("status --wide")
+        .says(
+            "[skipped 2 polls] Could not connect to mysql host 10.1.0.2:3306: Too many"
+                + " connections\n");
   }
 
   @Test
@@ -61,7 +61,7 @@ final class CliTest extends AtBench {
       String plain = mpp(status).out();
       assertLacks(plain, "\u001b");
       String painted = Shell.of().inColour().run(status + " --node %s", bench.address()).out();
-      assertTrue(painted.contains("\u001b[32mACTIVE"), painted);
+      assertContains(painted, "\u001b[32mACTIVE");
       assertEquals(plain, painted.replaceAll("\u001b\\[\\d+m", "").replaceAll(" +\n", "\n"));
     }
   }
@@ -69,32 +69,30 @@ final class CliTest extends AtBench {
   @Test
   void aListingHasThreeWidths() throws Exception {
     Recorded.assertScreen("list", mpp("list").out());
-    Recorded.assertScreen("list-wide", mpp("list", "--wide").out());
-    Recorded.assertScreen("list-all", mpp("list", "10.1.0.2", "--all").out());
+    Recorded.assertScreen("list-wide", mpp("list --wide").out());
+    Recorded.assertScreen("list-all", mpp("list 10.1.0.2 --all").out());
   }
 
   @Test
   void aListingHasWhatIsNamed() throws Exception {
-    assertEquals(2, mpp("list", "site2", "checkpoint").out().lines().skip(1).count());
-    var rows = new ObjectMapper().readTree(mpp("list", "PRIMARY", "active", "-o", "json").out());
+    assertEquals(2, mpp("list site2 checkpoint").out().lines().skip(1).count());
+    var rows = mpp("list PRIMARY active -o json").json();
     assertEquals(1, rows.size());
     assertEquals("10.1.0.1:3306", rows.at("/0/name").asText());
     assertEquals("ACTIVE", rows.at("/0/facts/state").asText());
-    Result none = mpp("list", "site7");
-    assertEquals(1, none.exit());
-    assertTrue(none.err().contains("nothing has all of [site7]"), none.err());
+    mpp("list site7").exits(1).complains("nothing has all of [site7]");
   }
 
   @Test
   void aShellIsToldWhatAWordMayBe() {
-    assertEquals("mysql.eraser.com\n", mpp("names", "SERVICE").out());
-    assertEquals("site1\nsite2\n", mpp("names", "SITE").out());
-    assertEquals("10.1.0.1\n10.1.0.2\n10.2.0.1\n", mpp("names", "HOST:PORT").out());
+    assertEquals("mysql.eraser.com\n", mpp("names SERVICE").out());
+    assertEquals("site1\nsite2\n", mpp("names SITE").out());
+    assertEquals("10.1.0.1\n10.1.0.2\n10.2.0.1\n", mpp("names HOST:PORT").out());
   }
 
   @Test
   void json() throws Exception {
-    var root = new ObjectMapper().readTree(mpp("status", "--json").out());
+    var root = mpp("status --json").json();
     assertEquals("site1", root.at("/services/0/active").asText());
     assertEquals(4_900, root.at("/services/0/own_left_millis").asInt());
     assertEquals("ACTIVE", root.at("/local/pools/0/nodes/0/state").asText());
@@ -107,27 +105,25 @@ final class CliTest extends AtBench {
 
   @Test
   void recover() {
-    Result done = mpp("recover", "10.1.0.2:3306", "--reason", "disk replaced", "--user", "ann");
+    Result done = mpp("recover 10.1.0.2:3306 --reason %s --user ann", "disk replaced");
     assertEquals(
         "OK: Cached level reset from OK/0 (FAILED_OFFLINE) to OK_WARN/0 (UNKNOWN) for"
             + " 10.1.0.2:3306\n",
         done.out());
-    assertEquals(0, done.exit());
+    done.exits(0);
     assertEquals(
         new SiteEvent.OperatorRecover(
             Snapshots.SERVICE, Optional.of(Snapshots.S1), false, false, "ann", "disk replaced"),
         control.orders.getFirst());
     control.answer =
         CompletableFuture.failedFuture(new IllegalArgumentException("it has not failed"));
-    assertEquals(
-        new Result(1, "", "mpp: refused: it has not failed\n"), mpp("recover", "10.1.0.2"));
-    assertEquals(
-        new Result(
+    mpp("recover 10.1.0.2").is(1, "", "mpp: refused: it has not failed\n");
+    mpp("recover 10.2.0.1")
+        .is(
             1,
             "",
             "mpp: refused: 10.2.0.1:3306 is not a server of site1; it is a server of site2: run this"
-                + " on the MPP host of that site, or ask its node (--node)\n"),
-        mpp("recover", "10.2.0.1"));
+                + " on the MPP host of that site, or ask its node (--node)\n");
   }
 
   /** On a thread of its own: the common pool may be one thread, and taken. */
@@ -138,11 +134,10 @@ final class CliTest extends AtBench {
   @Test
   void watch() throws Exception {
     control.log("failover", "site1 takes over", "");
-    CompletableFuture<Result> watching = aside("watch", "--after", "0", "-n", "3");
+    CompletableFuture<Result> watching = aside("watch --after 0 -n 3");
     control.awaitWatcher();
     control.log("recover", "10.1.0.2:3306 reset", "ann");
-    Result result = watching.get(10, TimeUnit.SECONDS);
-    assertEquals(0, result.exit());
+    Result result = watching.get(10, TimeUnit.SECONDS).exits(0);
     List<String> lines = result.out().lines().sorted().toList();
     assertEquals(
         List.of(
@@ -156,7 +151,7 @@ final class CliTest extends AtBench {
   @Test
   void journal() {
     control.log("test", 1, 12);
-    Result result = mpp("journal", "-n", "2");
+    Result result = mpp("journal -n 2");
     assertEquals(
         """
         2007-11-20 15:33:04  #11 test mysql.eraser.com epoch 7: entry 11
@@ -169,14 +164,12 @@ final class CliTest extends AtBench {
   void nodesAreTriedInTurn() {
     String dead = "127.0.0.1:1";
     String alive = bench.address();
-    assertEquals(0, Shell.mpp("list", "--node", dead + "," + alive).exit());
-    assertEquals(
-        new Result(
-            3, "", "mpp: cannot reach 127.0.0.1:1 (connection refused) (set --node or MPP_NODE)\n"),
-        Shell.mpp("--node", dead, "status"));
+    Shell.mpp("list --node %s", dead + "," + alive).exits(0);
+    Shell.mpp("--node %s status", dead)
+        .is(3, "", "mpp: cannot reach 127.0.0.1:1 (connection refused) (set --node or MPP_NODE)\n");
     assertEquals(
         "mpp: 127.0.0.1:1 (connection refused); " + alive + " answers instead\n",
-        Shell.mpp("status", "--node", dead + "," + alive).err());
+        Shell.mpp("status --node %s", dead + "," + alive).err());
   }
 
   /** A line of somebody else would scroll what is drawn. */
@@ -197,23 +190,21 @@ final class CliTest extends AtBench {
       String hangs = "127.0.0.1:" + frozen.getLocalPort();
       String alive = bench.address();
       long begin = System.nanoTime();
-      Result result = Shell.mpp("list", "--node", hangs + "," + alive);
+      Result result = Shell.mpp("list --node %s", hangs + "," + alive);
       assertTrue(System.nanoTime() - begin < 3_500_000_000L);
-      assertEquals(
-          new Result(
-              0,
-              mpp("list").out(),
-              "mpp: "
-                  + hangs
-                  + " (no answer yet); "
-                  + alive
-                  + " answers instead\nmpp: "
-                  + Cli.INSECURE
-                  + "\n"),
-          result);
-      Result alone = Shell.mpp("status", "--timeout", "1", "--node", hangs);
-      assertEquals(3, alone.exit());
-      assertTrue(alone.err().contains(hangs + " (no answer within 1 s) (set"), alone.err());
+      result.is(
+          0,
+          mpp("list").out(),
+          "mpp: "
+              + hangs
+              + " (no answer yet); "
+              + alive
+              + " answers instead\nmpp: "
+              + Cli.INSECURE
+              + "\n");
+      Shell.mpp("status --timeout 1 --node %s", hangs)
+          .exits(3)
+          .complains(hangs + " (no answer within 1 s) (set");
     }
   }
 
@@ -229,7 +220,7 @@ final class CliTest extends AtBench {
         Duration.ofSeconds(20),
         "it says that it tries again",
         () -> err.toString().contains("cannot reach 127.0.0.1:" + port));
-    assertTrue(err.toString().contains("; trying again until Ctrl-C\n"), err.toString());
+    assertContains(err.toString(), "; trying again until Ctrl-C\n");
     control.log("failover", "site1 takes over", "");
     try (var _ = new OperatorBench(control, port)) {
       watching.get(20, TimeUnit.SECONDS).exits(0);
@@ -239,23 +230,18 @@ final class CliTest extends AtBench {
   @Test
   void recoverGoesOnToTheSiteThatHasTheNode() throws Exception {
     FakeControl other = new FakeControl();
-    other.snapshot =
-        Snapshots.snapshot(
-            List.of(Snapshots.node(S9, NodeType.PRIMARY, 0, Status.OK, State.STANDBY, "")), false);
+    other.snapshot = Snapshots.snapshot(List.of(Snapshots.healthy(S9, State.STANDBY)), false);
     try (OperatorBench second = new OperatorBench(other, 0)) {
       String both = bench.address() + "," + second.address();
-      Result done = Shell.mpp("--node", both, "recover", "10.9.0.9:3306");
-      assertEquals(0, done.exit(), done.err());
+      Shell.mpp("--node %s recover 10.9.0.9:3306", both).exits(0);
       assertEquals(1, other.orders.size());
       assertEquals(List.of(), control.orders);
-      Result nobody = Shell.mpp("--node", both + ",127.0.0.1:1", "recover", "10.8.0.8:3306");
-      assertEquals(
-          new Result(
+      Shell.mpp("--node %s recover 10.8.0.8:3306", both + ",127.0.0.1:1")
+          .is(
               1,
               "",
               "mpp: refused: 10.8.0.8:3306 is not a server of site1; no site lists it (mpp list)"
-                  + "; cannot reach 127.0.0.1:1 (connection refused)\n"),
-          nobody);
+                  + "; cannot reach 127.0.0.1:1 (connection refused)\n");
     }
   }
 
@@ -266,14 +252,14 @@ final class CliTest extends AtBench {
     control.answer = new CompletableFuture<>();
     try (OperatorBench second = new OperatorBench(other, 0)) {
       String first = bench.address();
-      CompletableFuture<Result> order =
-          aside("--node", second.address(), "recover", "10.1.0.2:3306");
+      CompletableFuture<Result> order = aside("--node %s recover 10.1.0.2:3306", second.address());
       Eventually.within(
           Duration.ofSeconds(20), "it has the order", () -> !control.orders.isEmpty());
       bench.close();
-      Result lost = order.get(20, TimeUnit.SECONDS);
-      assertEquals(3, lost.exit());
-      assertTrue(lost.err().contains(first + " got the order and did not answer"), lost.err());
+      order
+          .get(20, TimeUnit.SECONDS)
+          .exits(3)
+          .complains(first + " got the order and did not answer");
       assertEquals(List.of(), other.orders);
     }
   }
@@ -292,80 +278,70 @@ final class CliTest extends AtBench {
                   // The test is over.
                 }
               });
-      Result result = Shell.mpp("--node", "127.0.0.1:" + mysql.getLocalPort(), "status");
-      assertEquals(3, result.exit());
-      assertTrue(result.err().contains("(not an MPP node, or an older one)"), result.err());
+      Result result = Shell.mpp("--node %s status", "127.0.0.1:" + mysql.getLocalPort());
+      result.exits(3).complains("(not an MPP node, or an older one)");
       assertEquals(1, result.err().lines().count());
       greeter.interrupt();
     }
-    Result unknown = Shell.mpp("--node", "no-such-host.invalid", "status");
-    assertEquals(3, unknown.exit());
-    assertTrue(unknown.err().contains("no-such-host.invalid:7402 (unknown host)"), unknown.err());
+    Shell.mpp("--node no-such-host.invalid status")
+        .exits(3)
+        .complains("no-such-host.invalid:7402 (unknown host)");
   }
 
   @Test
   void aLapsedLeaseMeansNobody() throws Exception {
     control.snapshot = LAPSED;
-    String screen = mpp("status", "--all").out();
-    assertTrue(
-        screen.contains(
-            "SERVICE mysql.eraser.com   NOBODY ACTIVE (last: site1)   epoch 7   lease lapsed 1.0 s"
-                + " ago\n"),
-        screen);
-    assertFalse(screen.contains("serving"), screen);
-    assertFalse(screen.contains("SERVES"), screen);
-    String painted = bench.shell().inColour().run("status --all").out();
-    assertTrue(painted.contains("\u001b[31mNOBODY ACTIVE (last: site1)"), painted);
-    var root = new ObjectMapper().readTree(mpp("status", "--json").out());
+    String screen = mpp("status --all").out();
+    assertContains(
+        screen,
+        "SERVICE mysql.eraser.com   NOBODY ACTIVE (last: site1)   epoch 7   lease lapsed 1.0 s"
+            + " ago\n");
+    assertLacks(screen, "serving", "SERVES");
+    bench.shell().inColour().run("status --all").says("\u001b[31mNOBODY ACTIVE (last: site1)");
+    var root = mpp("status --json").json();
     assertEquals("", root.at("/services/0/active").asText());
     assertEquals("site1", root.at("/services/0/holder").asText());
     control.snapshot = Snapshots.standard();
-    root = new ObjectMapper().readTree(mpp("status", "--json").out());
+    root = mpp("status --json").json();
     assertEquals("site1", root.at("/services/0/active").asText());
     control.snapshot = Snapshots.lease(LAPSED, Long.MIN_VALUE);
-    assertTrue(mpp("status", "--all").out().contains("NOBODY ACTIVE (last: site1)"));
+    mpp("status --all").says("NOBODY ACTIVE (last: site1)");
   }
 
   /** Every replica of these pictures has 10.1.0.1:3306 as its source. */
   @Test
   void aServerThatFollowsAnotherThanTheActiveSaysWhom() {
-    assertFalse(mpp("status", "--all").out().contains("follows"));
+    mpp("status --all").saysNot("follows");
     control.snapshot =
         Snapshots.snapshot(
             List.of(
                 Snapshots.node(Snapshots.S1, NodeType.SECONDARY, 0, Status.OK, State.ACTIVE, "")),
             true);
-    String screen = mpp("status", "--all").out();
-    assertTrue(screen.contains("[follows 10.1.0.1:3306]"), screen);
+    mpp("status --all").says("[follows 10.1.0.1:3306]");
   }
 
   @Test
   void aFollowerIsToldOfTheLapse() throws Exception {
-    CompletableFuture<Result> watching = aside("watch", "-n", "2");
+    CompletableFuture<Result> watching = aside("watch -n 2");
     control.awaitWatcher();
     control.publish(Snapshots.standard());
     control.publish(LAPSED);
-    assertTrue(
-        watching
-            .get(10, TimeUnit.SECONDS)
-            .out()
-            .contains("mysql.eraser.com: NOBODY ACTIVE, epoch 7. The lease of site1 has lapsed. "));
+    watching
+        .get(10, TimeUnit.SECONDS)
+        .says("mysql.eraser.com: NOBODY ACTIVE, epoch 7. The lease of site1 has lapsed. ");
   }
 
   @Test
   void whatASilentSiteSaidIsMarked() throws Exception {
     control.snapshot = Snapshots.silent(Snapshots.standard());
-    String screen = mpp("status", "--all").out();
-    assertTrue(screen.replaceAll(" +", " ").contains("10.2.0.1:3306 ACTIVE? OK"), screen);
-    assertTrue(screen.contains("13 s old: [skipped 2 polls] it was so"), screen);
+    String screen = mpp("status --all").out();
+    assertContains(screen.replaceAll(" +", " "), "10.2.0.1:3306 ACTIVE? OK");
+    assertContains(screen, "13 s old: [skipped 2 polls] it was so");
     assertEquals(1, screen.split(" ACTIVE  ", -1).length - 1, screen);
-    String painted = bench.shell().inColour().run("status --all").out();
-    assertFalse(painted.contains("\u001b[32mACTIVE?"), painted);
-    assertTrue(mpp("status").out().contains(" was ACTIVE "));
-    String list = mpp("list").out();
-    assertTrue(list.contains("  ACTIVE?  "), list);
-    assertTrue(list.contains("13 s old: [skipped 2 polls] it was so"), list);
-    var root = new ObjectMapper().readTree(mpp("status", "--json").out());
+    bench.shell().inColour().run("status --all").saysNot("\u001b[32mACTIVE?");
+    mpp("status").says(" was ACTIVE ");
+    mpp("list").says("  ACTIVE?  ", "13 s old: [skipped 2 polls] it was so");
+    var root = mpp("status --json").json();
     assertTrue(root.at("/peers/0/stale").asBoolean());
     assertFalse(root.path("stale").asBoolean(true));
   }
@@ -380,10 +356,10 @@ final class CliTest extends AtBench {
   void longSentencesAreWrappedNotCut() {
     String sentence = "the decisive word comes late ".repeat(6) + "here: FENCED";
     control.snapshot = Snapshots.sentence(Snapshots.standard(), sentence);
-    String screen = mpp("status", "--all").out();
+    String screen = mpp("status --all").out();
     assertTrue(screen.lines().allMatch(l -> l.length() <= 100), screen);
-    assertTrue(screen.replaceAll("\\s+", " ").contains(sentence), screen);
-    assertTrue(mpp("status", "--wide").out().contains("\n  " + sentence + "\n"));
+    assertContains(flat(screen), sentence);
+    mpp("status --wide").says("\n  " + sentence + "\n");
   }
 
   @Test
@@ -394,36 +370,32 @@ final class CliTest extends AtBench {
 
   @Test
   void numbersMustBePositive() {
-    assertEquals(
-        new Result(2, "", "mpp: --timeout 0 is less than 1\n"), mpp("--timeout", "0", "status"));
-    assertEquals(2, mpp("journal", "-n", "0").exit());
-    assertEquals(2, mpp("watch", "-n", "-1").exit());
-    assertTrue(Shell.mpp("--version").out().startsWith("MPP "));
+    mpp("--timeout 0 status").is(2, "", "mpp: --timeout 0 is less than 1\n");
+    mpp("journal -n 0").exits(2);
+    mpp("watch -n -1").exits(2);
+    assertStartsWith(Shell.mpp("--version").out(), "MPP ");
   }
 
   @Test
   void wrongUsage() {
-    assertEquals(
-        new Result(
+    Shell.mpp("status --jsn")
+        .is(
             2,
             "",
-            "mpp status: Unknown option: '--jsn' (did you mean --json?); see mpp status --help\n"),
-        Shell.mpp("status", "--jsn"));
-    assertEquals(2, Shell.mpp("").exit());
-    assertEquals(2, Shell.mpp("recover").exit());
+            "mpp status: Unknown option: '--jsn' (did you mean --json?); see mpp status --help\n");
+    Shell.mpp("").exits(2);
+    Shell.mpp("recover").exits(2);
     assertEquals(
         "mpp: --node 2001:db8::1 is not HOST:PORT ([ADDRESS]:PORT for IPv6)\n",
-        Shell.mpp("--node", "2001:db8::1", "status").err());
+        Shell.mpp("--node 2001:db8::1 status").err());
   }
 
   @Test
   void helpIsForStrangers() {
-    Result help = Shell.mpp("--help");
-    assertEquals(0, help.exit());
-    for (String word : List.of("status", "list", "watch", "recover", "MPP_NODE", "Exit status")) {
-      assertTrue(help.out().contains(word), help.out());
-    }
-    assertTrue(help.out().lines().allMatch(l -> l.length() <= 100));
-    assertEquals(0, Shell.mpp("recover", "--help").exit());
+    Shell.mpp("--help")
+        .exits(0)
+        .says("status", "list", "watch", "recover", "MPP_NODE", "Exit status")
+        .fits(100);
+    Shell.mpp("recover --help").exits(0);
   }
 }

@@ -1,5 +1,6 @@
 package dev.mpp.cli.client;
 
+import static dev.mpp.Texts.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -34,30 +35,24 @@ final class ContextsTest {
               """
                   .formatted(bench.address()));
       assertEquals(3, mpp("list").exit(), "the current one answers to nobody");
-      Result named = mpp("--context", "shop", "list");
-      assertEquals(0, named.exit(), named.err());
-      assertTrue(named.err().contains("; " + bench.address() + " answers instead"), named.err());
-      Result used = mpp("context", "shop");
-      assertTrue(used.out().contains("shop  *        127.0.0.1:1,"), used.out() + used.err());
-      assertEquals(0, mpp("list").exit());
-      assertTrue(Files.readString(file).startsWith("# mine\ncurrent: shop\n"));
-      Result none = mpp("--context", "shp", "list");
-      assertEquals(2, none.exit());
-      assertTrue(none.err().contains("there is no context shp"), none.err());
-      assertTrue(none.err().contains("there is gone, shop"), none.err());
+      mpp("--context shop list").exits(0).complains("; " + bench.address() + " answers instead");
+      mpp("context shop").says("shop  *        127.0.0.1:1,");
+      mpp("list").exits(0);
+      assertStartsWith(Files.readString(file), "# mine\ncurrent: shop\n");
+      mpp("--context shp list")
+          .exits(2)
+          .complains("there is no context shp", "there is gone, shop");
     }
   }
 
   @Test
   void aWrongFileSaysWhat() throws Exception {
     Path file = dir.resolve("contexts.yml");
-    assertEquals(0, mpp("context").exit());
+    mpp("context").exits(0);
     Files.writeString(file, "contexts: {shop: {node: [a]}}");
-    Result wrong = mpp("context");
-    assertEquals(2, wrong.exit());
-    assertTrue(wrong.err().contains("shop: node is unknown; there is nodes, tls"), wrong.err());
+    mpp("context").exits(2).complains("shop: node is unknown; there is nodes, tls");
     Files.writeString(file, "contexts: {shop: [}");
-    assertEquals(2, mpp("context").exit());
+    mpp("context").exits(2);
   }
 
   @Test

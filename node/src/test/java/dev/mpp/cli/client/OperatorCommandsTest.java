@@ -1,11 +1,11 @@
 package dev.mpp.cli.client;
 
 import static dev.mpp.Records.with;
+import static dev.mpp.Texts.assertStartsWith;
 import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.AtBench;
 import dev.mpp.cli.OperatorBench.Result;
@@ -13,7 +13,6 @@ import dev.mpp.cli.Screen;
 import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.NodeOverride;
-import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
@@ -44,26 +43,10 @@ final class OperatorCommandsTest extends AtBench {
 
   @Test
   void anOverrideGoesThroughAsWritten() {
-    Result done =
-        mpp(
-            "server",
-            "set",
-            "10.1.0.2",
-            "--state",
-            "fail_online",
-            "--status",
-            "ok_warn",
-            "--type",
-            "primary",
-            "--weight",
-            "7",
-            "--for",
-            "90s",
-            "--user",
-            "ann",
-            "--reason",
-            "disk\nis slow");
-    assertEquals(new Result(0, "OK: done\n", ""), done);
+    mpp(
+            "server set 10.1.0.2 --state fail_online --status ok_warn --type primary --weight 7 --for 90s --user ann --reason %s",
+            "disk\nis slow")
+        .is(0, "OK: done\n", "");
     NodeOverride what =
         NodeOverride.parse("state", "FAILED_ONLINE")
             .with(NodeOverride.parse("status", "OK_WARN"))
@@ -79,7 +62,7 @@ final class OperatorCommandsTest extends AtBench {
             "ann",
             "disk is slow"),
         control.orders.getFirst());
-    assertEquals(0, mpp("server", "unset", "10.1.0.2:3306", "--user", "ann").exit());
+    mpp("server unset 10.1.0.2:3306 --user ann").exits(0);
     assertEquals(
         new SiteEvent.OperatorLift(Snapshots.SERVICE, Snapshots.S1, "ann", ""),
         control.orders.get(1));
@@ -96,8 +79,7 @@ final class OperatorCommandsTest extends AtBench {
           node restrat --help | mpp node: there is no command restrat (did you mean restart?); see mpp node --help
           """)
   void helpForACommandThatThereIsNot(String args, String message) {
-    Result wrong = mpp(args);
-    assertEquals(new Result(2, "", message + "\n"), wrong);
+    mpp(args).is(2, "", message + "\n");
   }
 
   @ParameterizedTest
@@ -118,39 +100,30 @@ final class OperatorCommandsTest extends AtBench {
           --weight 1 --for 0s --reason x | --for 0s is outside 1s to 30d
           """)
   void wrongInputNamesTheFlagTheValueAndTheRemedy(String args, String message) {
-    Result wrong = mpp("server set 10.1.0.2 " + args);
-    assertEquals(2, wrong.exit());
-    assertTrue(wrong.err().startsWith("mpp: " + message), wrong.err());
+    Result wrong = mpp("server set 10.1.0.2 " + args).exits(2);
+    assertStartsWith(wrong.err(), "mpp: " + message);
     assertEquals(List.of(), control.orders);
   }
 
   @Test
   void anotherSitesNodeIsRefusedSayingWhomToAsk() {
-    assertEquals(
-        new Result(
+    mpp("server set 10.2.0.1 --weight 0 --reason x")
+        .is(
             1,
             "",
             "mpp: refused: 10.2.0.1:3306 is not a server of site1; it is a server of site2: run this"
-                + " on the MPP host of that site, or ask its node (--node)\n"),
-        mpp("server", "set", "10.2.0.1", "--weight", "0", "--reason", "x"));
-    assertTrue(
-        mpp("recover", "--pool", "nowhere").err().contains("nowhere is not a pool or service of"));
-    assertEquals(2, mpp("recover").exit());
-    assertTrue(mpp("recover", "--pool", "x", "--copied").err().contains("said of one server"));
+                + " on the MPP host of that site, or ask its node (--node)\n");
+    mpp("recover --pool nowhere").complains("nowhere is not a pool or service of");
+    mpp("recover").exits(2);
+    mpp("recover --pool x --copied").complains("said of one server");
     assertEquals(List.of(), control.orders);
   }
 
   @Test
   void theDaemonsCommandStaysWhatItWas() {
-    Result missing = mpp("node");
-    assertEquals(2, missing.exit());
-    assertTrue(missing.err().contains("Missing required option: '--config=FILE'"), missing.err());
-    Result none = mpp("node", "--config", "/nonexistent/mpp.yml", "--check");
-    assertEquals(2, none.exit());
-    String help = mpp("node", "--help").out();
-    for (String word : List.of("--bootstrap", "restart", "stop", "SIGTERM")) {
-      assertTrue(help.contains(word), help);
-    }
+    mpp("node").exits(2).complains("Missing required option: '--config=FILE'");
+    mpp("node --config /nonexistent/mpp.yml --check").exits(2);
+    mpp("node --help").says("--bootstrap", "restart", "stop", "SIGTERM");
   }
 
   @Test
@@ -169,12 +142,11 @@ final class OperatorCommandsTest extends AtBench {
             "plan timing")) {
       Result help = mpp(command + " --help");
       assertEquals(0, help.exit(), command);
-      assertTrue(help.out().contains("Exit status"), help.out());
-      assertTrue(help.out().lines().allMatch(l -> l.length() <= 100), help.out());
+      help.says("Exit status").fits(100);
     }
     for (String group : List.of("server", "site", "simulate", "plan")) {
-      assertEquals(2, mpp(group).exit());
-      assertEquals(0, mpp(group, "--help").exit());
+      mpp(group).exits(2);
+      mpp(group, "--help").exits(0);
     }
   }
 
@@ -195,68 +167,53 @@ final class OperatorCommandsTest extends AtBench {
 
   @Test
   void aPauseOfOneOfSeveralServicesNamesIt() {
-    assertEquals(2, mpp("pause").exit());
+    mpp("pause").exits(2);
     control.snapshot = twoServices();
-    assertEquals(
-        new Result(
+    mpp("pause --reason x")
+        .is(
             1,
             "",
             "mpp: refused: there are several services; name one: mysql.eraser.com,"
-                + " shop.eraser.com\n"),
-        mpp("pause", "--reason", "x"));
-    assertTrue(
-        mpp("pause", "shop.eraser.org", "--reason", "x")
-            .err()
-            .contains("there is no service shop.eraser.org; there is mysql.eraser.com, shop"));
+                + " shop.eraser.com\n");
+    mpp("pause shop.eraser.org --reason x")
+        .complains("there is no service shop.eraser.org; there is mysql.eraser.com, shop");
     control.answer = FakeControl.done("mysql.eraser.com is not paused");
-    assertEquals(
-        new Result(0, "OK: mysql.eraser.com is not paused\n", ""),
-        mpp("resume", "MYSQL.eraser.com"));
-    assertEquals(0, mpp("resume", "--all").exit());
+    mpp("resume MYSQL.eraser.com").is(0, "OK: mysql.eraser.com is not paused\n", "");
+    mpp("resume --all").exits(0);
     assertEquals(3, control.orders.size());
     assertEquals(List.of(), control.watchers);
   }
 
   @Test
   void onlyTheHolderSaysYes() {
-    assertEquals(new Result(0, "10.1.0.1:3306 is ACTIVE\n", ""), mpp("is-active", "10.1.0.1"));
-    assertEquals(new Result(0, "", ""), mpp("is-active", "10.1.0.1", "--quiet"));
-    assertEquals(
-        new Result(1, "10.1.0.2:3306 is not ACTIVE: it is FAILED_OFFLINE\n", ""),
-        mpp("is-active", "10.1.0.2"));
-    Result foreign = mpp("is-active", "10.2.0.1");
-    assertEquals(1, foreign.exit());
-    assertTrue(foreign.err().contains("ask a node of its own site"), foreign.err());
+    mpp("is-active 10.1.0.1").is(0, "10.1.0.1:3306 is ACTIVE\n", "");
+    mpp("is-active 10.1.0.1 --quiet").is(0, "", "");
+    mpp("is-active 10.1.0.2").is(1, "10.1.0.2:3306 is not ACTIVE: it is FAILED_OFFLINE\n", "");
+    mpp("is-active 10.2.0.1").exits(1).complains("ask a node of its own site");
     control.snapshot = Snapshots.lease(Snapshots.standard(), Snapshots.NOW + 1_000_000_000L);
     assertEquals(
         "10.1.0.1:3306 is not ACTIVE: site1 does not hold the lease\n",
-        mpp("is-active", "10.1.0.1").out());
+        mpp("is-active 10.1.0.1").out());
     control.snapshot =
         Snapshots.snapshot(
-            List.of(Snapshots.node(Snapshots.P1, NodeType.PRIMARY, 0, Status.OK, State.ACTIVE, "")),
+            List.of(Snapshots.healthy(Snapshots.P1, State.ACTIVE)),
             true,
             Status.OK,
             Snapshots.NOW - 3_500_000_000L);
-    assertEquals(
-        new Result(
-            1, "10.1.0.1:3306 is not ACTIVE: the asked node decided nothing for 3.5 s\n", ""),
-        mpp("is-active", "10.1.0.1"));
-    assertEquals(1, mpp("is-active", "10.1.0.1", "-q").exit());
-    assertEquals(2, mpp("is-active", "2001:db8::1").exit());
+    mpp("is-active 10.1.0.1")
+        .is(1, "10.1.0.1:3306 is not ACTIVE: the asked node decided nothing for 3.5 s\n", "");
+    mpp("is-active 10.1.0.1 -q").exits(1);
+    mpp("is-active 2001:db8::1").exits(2);
   }
 
   @Test
   void aCheckpointIsProbed() {
-    assertEquals(
-        new Result(0, "OK external:http:www.google.com:default after 12.3 ms: HTTP 200\n", ""),
-        mpp("checkpoint", "external:http:www.google.com:default"));
-    Result fail = mpp("checkpoint", "edge:simple:router.site1.eraser.com:default");
-    assertEquals(1, fail.exit());
-    assertTrue(fail.out().startsWith("FAIL edge:simple:router"), fail.out());
-    Result nonsense = mpp("checkpoint", "nonsense");
-    assertEquals(
-        new Result(1, "", "mpp: refused: \"nonsense\" is not class:method:target:profile\n"),
-        nonsense);
+    mpp("checkpoint external:http:www.google.com:default")
+        .is(0, "OK external:http:www.google.com:default after 12.3 ms: HTTP 200\n", "");
+    Result fail = mpp("checkpoint edge:simple:router.site1.eraser.com:default").exits(1);
+    assertStartsWith(fail.out(), "FAIL edge:simple:router");
+    mpp("checkpoint nonsense")
+        .is(1, "", "mpp: refused: \"nonsense\" is not class:method:target:profile\n");
   }
 
   @Test
@@ -292,26 +249,24 @@ final class OperatorCommandsTest extends AtBench {
               .build());
     }
     control.snapshot = Snapshots.silent(Snapshots.standard());
-    String all = mpp("list", "pool", "site1", "--all").out();
-    assertTrue(all.contains("line: name:pool_site1;primary:10.1.0.1\n"), all);
-    assertTrue(all.contains("fail-at: FAIL\n"), all);
+    mpp("list pool site1 --all")
+        .says("line: name:pool_site1;primary:10.1.0.1\n", "fail-at: FAIL\n");
   }
 
   @Test
   void aRefusalSaysWhy() {
-    assertFalse(mpp("activate-primary", "mysql.eraser.com", "--user", "ann").out().isEmpty());
+    assertFalse(mpp("activate-primary mysql.eraser.com --user ann").out().isEmpty());
     assertEquals(
         new SiteEvent.OperatorActivate(Snapshots.SERVICE, Optional.empty(), "ann", ""),
         control.orders.getFirst());
     control.answer =
         FakeControl.refused(
             "the PRIMARY is not STANDBY but FAILED_OFFLINE", "recover it first: mpp recover H");
-    assertEquals(
-        new Result(
+    mpp("activate-primary")
+        .is(
             1,
             "",
             "mpp: refused: the PRIMARY is not STANDBY but FAILED_OFFLINE\n"
-                + "  -> recover it first: mpp recover H\n"),
-        mpp("activate-primary"));
+                + "  -> recover it first: mpp recover H\n");
   }
 }

@@ -1,8 +1,9 @@
 package dev.mpp.cli.client;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertFails;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.terminal.Terminal;
 import java.io.BufferedReader;
@@ -32,14 +33,13 @@ final class OperatorOptionsTest {
   @Test
   void whoSitsAtATerminalIsAskedForIt() {
     assertEquals("firmware", reason(true, " firmware \n"));
-    assertTrue(out.toString().contains("Reason, for the journal: "), out.toString());
+    assertContains(out.toString(), "Reason, for the journal: ");
     assertThrows(CliFailure.class, () -> reason(true, "\n"));
     assertThrows(CliFailure.class, () -> reason(true, ""));
   }
 
   @Test
   void aScriptHasToSayIt() {
-    CliFailure e = assertThrows(CliFailure.class, () -> reason(false, "firmware\n"));
-    assertTrue(String.valueOf(e.getMessage()).contains("--reason"), e.getMessage());
+    assertFails(CliFailure.class, () -> reason(false, "firmware\n"), "--reason");
   }
 }

@@ -2,7 +2,6 @@ package dev.mpp.cli.config;
 
 import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.OperatorBench.Result;
 import org.junit.jupiter.api.Test;
@@ -29,14 +28,12 @@ class ConfigExplainTest {
 
   @Test
   void aBlockAndTheWholeFileAreLists() {
-    assertTrue(explain("lease").out().contains("lease.restart-grace"));
-    assertTrue(explain().out().contains("services[].mysql.password-file"));
+    explain("lease").says("lease.restart-grace");
+    explain().says("services[].mysql.password-file");
   }
 
   @Test
   void whatIsNoKeyIsSaid() {
-    Result result = explain("holddown");
-    assertEquals(2, result.exit());
-    assertTrue(result.err().contains("did you mean \"hold-down\"?"), result.err());
+    explain("holddown").exits(2).complains("did you mean \"hold-down\"?");
   }
 }

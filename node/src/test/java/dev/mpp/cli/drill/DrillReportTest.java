@@ -1,5 +1,6 @@
 package dev.mpp.cli.drill;
 
+import static dev.mpp.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -79,8 +80,8 @@ class DrillReportTest {
             .newDocumentBuilder()
             .parse(new InputSource(new StringReader(xml)));
     String text = page.getDocumentElement().getTextContent();
-    assertTrue(text.contains("audit \"2027\" & more"), text);
-    assertTrue(text.contains("site1 would <take> over; writes paused for about 180 ms"), text);
+    assertContains(
+        text, "audit \"2027\" & more", "site1 would <take> over; writes paused for about 180 ms");
     assertEquals(3, page.getElementsByTagName("i").getLength());
   }
 }

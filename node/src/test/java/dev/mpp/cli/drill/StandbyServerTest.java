@@ -1,8 +1,8 @@
 package dev.mpp.cli.drill;
 
+import static dev.mpp.Texts.assertFails;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.client.CliFailure;
 import java.nio.file.Files;
@@ -45,8 +45,7 @@ class StandbyServerTest {
   @Test
   void aServerIsStartedAlsoWhenItsStopFailed() throws Exception {
     StandbyServer server = server("echo no such unit; exit 5");
-    CliFailure failure = assertThrows(CliFailure.class, server::stop);
-    assertTrue(String.valueOf(failure.getMessage()).contains("(exit status 5): no such unit"));
+    assertFails(CliFailure.class, server::stop, "(exit status 5): no such unit");
     server.start();
     assertEquals(List.of("started"), Files.readAllLines(log()));
   }

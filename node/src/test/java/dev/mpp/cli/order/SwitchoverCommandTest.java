@@ -85,30 +85,25 @@ final class SwitchoverCommandTest extends AtBench {
 
   @Test
   void aDryRunNamesEveryConditionAndOrdersNothing() {
-    Result refused = mpp("switchover", "--to", "site2", "--dry-run");
-    assertEquals(1, refused.exit());
-    assertTrue(refused.out().contains("ok   role      site1 is ACTIVE in epoch 7"), refused.out());
-    assertTrue(refused.out().contains("NO   answers   [site3] is not heard"), refused.out());
-    assertTrue(
-        refused.out().contains("ok   ready     site2: ready to take over with 10.2.0.1:3306"),
-        refused.out());
-    assertTrue(refused.err().contains("--ignore-silent leaves it out"), refused.err());
-    Result possible = mpp("switchover", "--to", "site2", "--dry-run", "--ignore-silent");
-    assertEquals(0, possible.exit());
-    assertTrue(possible.out().contains("possible: "), possible.out());
+    mpp("switchover --to site2 --dry-run")
+        .exits(1)
+        .says(
+            "ok   role      site1 is ACTIVE in epoch 7",
+            "NO   answers   [site3] is not heard",
+            "ok   ready     site2: ready to take over with 10.2.0.1:3306")
+        .complains("--ignore-silent leaves it out");
+    mpp("switchover --to site2 --dry-run --ignore-silent").exits(0).says("possible: ");
     assertTrue(control.orders.isEmpty());
   }
 
   @Test
   void afterAPlannedMoveTheFormerActiveCanFollow() {
     control.serversHave("11.4.5-MariaDB", "server_id", server -> "7");
-    Result refused = mpp("switchover", "--to", "site2", "--ignore-silent", "--reason", "x");
-    assertEquals(1, refused.exit());
-    assertTrue(refused.err().contains("it has the server_id of the ACTIVE (7)"), refused.err());
-    assertTrue(refused.err().contains("--force goes on without it"), refused.err());
+    mpp("switchover --to site2 --ignore-silent --reason x")
+        .exits(1)
+        .complains("it has the server_id of the ACTIVE (7)", "--force goes on without it");
     assertTrue(control.orders.isEmpty());
-    Result forced = mpp("switchover", "--to", "site2", "--ignore-silent", "--force", "--dry-run");
-    assertEquals(0, forced.exit(), forced.err());
+    mpp("switchover --to site2 --ignore-silent --force --dry-run").exits(0);
   }
 
   @Test
@@ -125,18 +120,7 @@ final class SwitchoverCommandTest extends AtBench {
           moved(o.id(), 8);
         });
     Result r =
-        mpp(
-            "switchover",
-            "--to",
-            "site2",
-            "--ignore-silent",
-            "--timeout",
-            "7",
-            "--reason",
-            "racks",
-            "--user",
-            "ann");
-    assertEquals(0, r.exit(), r.err());
+        mpp("switchover --to site2 --ignore-silent --timeout 7 --reason racks --user ann").exits(0);
     SiteEvent.OperatorSwitchover o = ordered();
     assertEquals(TWO, o.target());
     assertEquals(7_000_000_000L, o.budget());
@@ -157,22 +141,19 @@ final class SwitchoverCommandTest extends AtBench {
           var failed = new SwitchoverEntry.Outcome(o.id(), TWO, false, "site2 is not heard");
           control.publish(snapshot(entry(ONE, 7, Optional.empty(), Optional.of(failed)), "", 0));
         });
-    Result r = mpp("switchover", "--to", "site2", "--ignore-silent", "--reason", "x");
-    assertEquals(1, r.exit());
-    assertTrue(
-        r.err().contains("rolled back: site2 is not heard; site1 has the role, epoch 7"), r.err());
+    mpp("switchover --to site2 --ignore-silent --reason x")
+        .exits(1)
+        .complains("rolled back: site2 is not heard; site1 has the role, epoch 7");
   }
 
   @Test
   void theSameOrderJoinsWhatIsUnderWayAndNothingHappensAtTheTarget() {
     SwitchoverEntry other = new SwitchoverEntry("other", TWO, 1, "bob", "before", Optional.empty());
     control.snapshot = snapshot(entry(ONE, 7, Optional.of(other), Optional.empty()), "CATCH_UP", 0);
-    Result refused = mpp("switchover", "--to", "site2", "--dry-run", "--ignore-silent");
-    assertTrue(refused.err().contains("a switchover to site2 is under way"), refused.err());
+    mpp("switchover --to site2 --dry-run --ignore-silent")
+        .complains("a switchover to site2 is under way");
     control.snapshot = snapshot(entry(TWO, 8, Optional.empty(), Optional.empty()), "", 0);
-    Result nothing = mpp("switchover", "--to", "site2", "--reason", "x");
-    assertEquals(0, nothing.exit());
-    assertTrue(nothing.out().contains("nothing to do: site2 is ACTIVE already"), nothing.out());
+    mpp("switchover --to site2 --reason x").exits(0).says("nothing to do: site2 is ACTIVE already");
     assertTrue(control.orders.isEmpty());
   }
 
@@ -188,9 +169,9 @@ final class SwitchoverCommandTest extends AtBench {
               snapshot(entry(ONE, 7, Optional.of(other), Optional.empty()), "CATCH_UP", 0));
           moved("other", 8);
         });
-    Result r = mpp("switchover", "--to", "site2", "--ignore-silent", "--reason", "x");
-    assertEquals(0, r.exit(), r.err());
-    assertTrue(r.out().contains("done: site2 is ACTIVE in epoch 8"), r.out());
+    mpp("switchover --to site2 --ignore-silent --reason x")
+        .exits(0)
+        .says("done: site2 is ACTIVE in epoch 8");
   }
 
   /** The other one was over before this one's watcher saw it. */
@@ -198,34 +179,31 @@ final class SwitchoverCommandTest extends AtBench {
   void anEarlierOrderThatIsOverAlreadyIsTheEndToo() {
     control.answer = FakeControl.done("moving");
     play(o -> moved("other", 8));
-    Result r = mpp("switchover", "--to", "site2", "--ignore-silent", "--reason", "x");
-    assertEquals(0, r.exit(), r.err());
-    assertTrue(r.out().contains("done: site2 is ACTIVE in epoch 8"), r.out());
+    mpp("switchover --to site2 --ignore-silent --reason x")
+        .exits(0)
+        .says("done: site2 is ACTIVE in epoch 8");
   }
 
   @Test
   void whatIsMissingOnTheCommandLineIsNamed() {
-    assertEquals(2, mpp("switchover", "--reason", "x").exit());
-    assertTrue(mpp("switchover", "--reason", "x").err().contains("needs --to SITE"));
-    assertTrue(mpp("switchover", "--to", "site2").err().contains("needs --reason"));
-    Result unknown = mpp("switchover", "--to", "nowhere", "--reason", "x");
-    assertEquals(1, unknown.exit());
-    assertTrue(
-        unknown.err().contains("there is no site nowhere; there is site1, site2, site3"),
-        unknown.err());
-    assertTrue(mpp("prefer", "mysql.eraser.com").err().contains("needs a SITE, or --none"));
-    assertTrue(mpp("site", "drain", "site1").err().contains("needs --reason"));
+    mpp("switchover --reason x").exits(2);
+    mpp("switchover --reason x").complains("needs --to SITE");
+    mpp("switchover --to site2").complains("needs --reason");
+    mpp("switchover --to nowhere --reason x")
+        .exits(1)
+        .complains("there is no site nowhere; there is site1, site2, site3");
+    mpp("prefer mysql.eraser.com").complains("needs a SITE, or --none");
+    mpp("site drain site1").complains("needs --reason");
   }
 
   @Test
   void anOrderAboutASiteIsInForceWhenTheLedgerSaysSo() {
     control.answer = FakeControl.begun("ordering site2");
-    Result late = mpp("--timeout", "1", "site", "drain", "site2", "--reason", "power");
-    assertEquals(1, late.exit());
-    assertTrue(late.err().contains("the ledger did not confirm it"), late.err());
+    mpp("--timeout 1 site drain site2 --reason power")
+        .exits(1)
+        .complains("the ledger did not confirm it");
     control.snapshot = snapshot(entry(ONE, 7, Optional.empty(), Optional.empty()), "", 0);
-    Result none = mpp("site", "return", "site2");
-    assertEquals(new Result(0, "OK: ordering site2\n", ""), none);
+    mpp("site return site2").is(0, "OK: ordering site2\n", "");
     assertEquals(
         new SiteEvent.OperatorSite(TWO, Optional.empty(), System.getProperty("user.name", ""), ""),
         control.orders.getLast());
@@ -248,14 +226,13 @@ final class SwitchoverCommandTest extends AtBench {
             "takeover mysql.eraser.com --force")) {
       Result r = mpp(command + " --dry-run");
       assertEquals(0, r.exit(), () -> command + ": " + r.err());
-      assertTrue(r.out().contains("Dry run. This would happen:\n  "), r.out());
+      r.says("Dry run. This would happen:\n  ");
       assertInstanceOf(SiteEvent.DryRun.class, control.orders.getLast(), command);
     }
     assertTrue(control.orders.stream().allMatch(SiteEvent.DryRun.class::isInstance));
     control.answer = FakeControl.refused("not now", "wait");
-    Result refused = mpp("pause", "--dry-run");
-    assertEquals(new Result(1, "", "mpp: refused: not now\n  -> wait\n"), refused);
-    Result none = mpp("notify", "test", "--dry-run");
-    assertEquals(new Result(2, "", "mpp notify test: it has no dry run; nothing was done\n"), none);
+    mpp("pause --dry-run").is(1, "", "mpp: refused: not now\n  -> wait\n");
+    mpp("notify test --dry-run")
+        .is(2, "", "mpp notify test: it has no dry run; nothing was done\n");
   }
 }

@@ -1,9 +1,9 @@
 package dev.mpp.cli.order;
 
 import static dev.mpp.Records.with;
+import static dev.mpp.Texts.assertContains;
 import static dev.mpp.Texts.flat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.AtBench;
 import dev.mpp.cli.OperatorBench.Result;
@@ -41,12 +41,13 @@ final class TakeoverCommandTest extends AtBench {
 
   @Test
   void whatIsKnownIsShownAndTheNameIsTyped() {
-    Result r = takeover(SERVICE + "\n");
-    assertEquals(0, r.exit(), r.err());
-    assertTrue(r.out().contains("site1 would take " + SERVICE + " over"), r.out());
-    assertTrue(r.out().contains("site2 was heard"), r.out());
-    assertTrue(r.out().contains("acknowledged write"), r.out());
-    assertTrue(r.out().contains("Type the service's name to go on:"), r.out());
+    takeover(SERVICE + "\n")
+        .exits(0)
+        .says(
+            "site1 would take " + SERVICE + " over",
+            "site2 was heard",
+            "acknowledged write",
+            "Type the service's name to go on:");
     assertEquals(List.of(TRIED, ORDER), control.orders);
   }
 
@@ -63,30 +64,28 @@ final class TakeoverCommandTest extends AtBench {
 
   @Test
   void withoutForceOrReasonItIsWrongUsage() {
-    Result r = typing(SERVICE + "\n").run("takeover", SERVICE, "--reason", "x");
-    assertEquals(2, r.exit());
-    assertTrue(r.err().contains("--force"), r.err());
-    r = typing(SERVICE + "\n").run("takeover", SERVICE, "--force");
-    assertEquals(2, r.exit());
-    assertTrue(r.err().contains("--reason"), r.err());
+    Result r = typing(SERVICE + "\n").run("takeover %s --reason x", SERVICE);
+    r.exits(2).complains("--force");
+    r = typing(SERVICE + "\n").run("takeover %s --force", SERVICE);
+    r.exits(2).complains("--reason");
     assertEquals(List.of(), control.orders);
   }
 
   @Test
   void anUnknownServiceIsRefusedBeforeAnythingIsAsked() {
-    Result r = typing("x\n").run("takeover", "mysql.eraser.org", "--force", "--reason", "gone");
-    assertEquals(1, r.exit());
-    assertTrue(r.err().contains("mysql.eraser.org"), r.err());
-    assertTrue(!r.out().contains("Type the"), r.out());
+    typing("x\n")
+        .run("takeover mysql.eraser.org --force --reason gone")
+        .exits(1)
+        .complains("mysql.eraser.org")
+        .saysNot("Type the");
     assertEquals(List.of(), control.orders);
   }
 
   @Test
   void theSitesRefusalIsTheAnswer() {
     control.answer = FakeControl.refused("the other site is heard, so it is asked", "");
-    Result r = takeover(SERVICE + "\n");
-    assertEquals(1, r.exit());
-    assertTrue((r.out() + r.err()).contains("the other site is heard"), r.out() + r.err());
+    Result r = takeover(SERVICE + "\n").exits(1);
+    assertContains(r.all(), "the other site is heard");
     r.saysNot("Type the");
     assertEquals(List.of(TRIED), control.orders);
   }
@@ -96,11 +95,9 @@ final class TakeoverCommandTest extends AtBench {
   void withoutAMajorityTheOrderIsRefusedWithAWayOut() {
 
     control.snapshot = with(control.snapshot, "ledgerFreshAt", Long.MIN_VALUE);
-    Result r = takeover(SERVICE + "\n");
-    assertEquals(1, r.exit());
+    Result r = takeover(SERVICE + "\n").exits(1);
     String said = flat(r.all());
-    assertTrue(said.contains("hears no majority of the sites and witnesses"), said);
-    assertTrue(said.contains("A ledger founded anew"), said);
+    assertContains(said, "hears no majority of the sites and witnesses", "A ledger founded anew");
     assertEquals(List.of(), control.orders);
   }
 }

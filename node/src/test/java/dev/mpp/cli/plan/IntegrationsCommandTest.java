@@ -1,12 +1,12 @@
 package dev.mpp.cli.plan;
 
+import static dev.mpp.Texts.assertLacks;
 import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.Programs;
-import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.cli.Shell;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.read.ConfigFile;
@@ -96,8 +96,7 @@ final class IntegrationsCommandTest {
   @Test
   void everySiteServerAndServiceIsInTheFiles() throws IOException {
     Path out = folder.resolve("out");
-    Result written = mpp("integrations", "--config", large.toString(), "--out", out.toString());
-    assertEquals(0, written.exit(), written.err());
+    mpp("integrations --config %s --out %s", large, out).exits(0);
     String proxy = Files.readString(out.resolve("haproxy.cfg"));
     for (String line :
         List.of(
@@ -125,24 +124,20 @@ final class IntegrationsCommandTest {
   void nothingIsReplacedUnasked() throws IOException {
     Shell shell =
         Shell.of("integrations", "--config", large.toString(), "--out", folder.toString());
-    assertEquals(0, shell.run("").exit());
+    shell.run("").exits(0);
     assertEquals(0, shell.run("").exit(), "they are as they would be written");
     Path changed = folder.resolve("unbound.conf");
     Files.writeString(changed, "mine\n");
     Files.delete(folder.resolve("haproxy.cfg"));
-    Result refused = shell.run("");
-    assertEquals(1, refused.exit());
-    assertTrue(
-        refused.err().contains(changed + " would be replaced; add --overwrite"), refused.err());
+    shell.run("").exits(1).complains(changed + " would be replaced; add --overwrite");
     assertEquals("mine\n", Files.readString(changed));
     assertFalse(Files.exists(folder.resolve("haproxy.cfg")), "all or nothing");
     shell.run("--overwrite --service users.sql.shop.test").exits(0);
-    assertFalse(Files.readString(folder.resolve("haproxy.cfg")).contains("orders"));
-    Result unknown = shell.run("--overwrite --service user.sql.shop.test");
-    assertEquals(2, unknown.exit());
-    assertTrue(
-        unknown.err().contains("has no service user.sql.shop.test; it has orders.sql.shop.test"),
-        unknown.err());
+    assertLacks(Files.readString(folder.resolve("haproxy.cfg")), "orders");
+    shell
+        .run("--overwrite --service user.sql.shop.test")
+        .exits(2)
+        .complains("has no service user.sql.shop.test; it has orders.sql.shop.test");
   }
 
   /** With Debian's programs, of what was written for the example and for the large deployment. */
@@ -170,8 +165,7 @@ final class IntegrationsCommandTest {
     }
     for (Path config : List.of(example, large)) {
       Path out = folder.resolve(config.getFileName() + ".out");
-      assertEquals(
-          0, mpp("integrations", "--config", config.toString(), "--out", out.toString()).exit());
+      mpp("integrations --config %s --out %s", config, out).exits(0);
       words.set(
           words.size() - 1, out.resolve(command.substring(command.lastIndexOf(' ') + 1)) + "");
       Path said = folder.resolve("said");

@@ -1,9 +1,10 @@
 package dev.mpp.cli.terminal;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertStartsWith;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.ByteArrayOutputStream;
 import java.util.List;
@@ -23,7 +24,7 @@ final class LiveScreenTest {
   @Test
   void onlyWhatChangedIsSent() {
     try (LiveScreen screen = new LiveScreen(sent, false, restored::incrementAndGet)) {
-      assertTrue(sent().startsWith("^[?1049h"));
+      assertStartsWith(sent(), "^[?1049h");
       screen.draw(List.of("one", "two", "three"));
       assertEquals("^[1;1Hone^[K^[2;1Htwo^[K^[3;1Hthree^[K", sent());
       screen.draw(List.of("one", "2", "three"));
@@ -46,7 +47,7 @@ final class LiveScreenTest {
       sent.reset();
       screen.draw(List.of("\u001b[31mred\u001b[0m \u001b[2J\u001b[5;5H gone"));
       String line = sent();
-      assertTrue(line.contains("^[31mred^[0m"), line);
+      assertContains(line, "^[31mred^[0m");
       assertFalse(line.contains("^[2J") || line.contains("^[5;5H"), line);
     }
   }

@@ -1,8 +1,8 @@
 package dev.mpp.node.api;
 
 import static dev.mpp.Records.with;
+import static dev.mpp.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.lease.SiteOrder;
 import dev.mpp.core.model.SiteId;
@@ -31,14 +31,13 @@ final class FailoverTargetsTest {
   @Test
   void oneOfTwoDataSitesAside() {
     String said = warning("site2").orElseThrow();
-    assertTrue(said.contains("only site1 may take roles (ordered aside: site2)"), said);
+    assertContains(said, "only site1 may take roles (ordered aside: site2)");
   }
 
   @Test
   void bothAside() {
     String said = warning("site1", "site2").orElseThrow();
-    assertTrue(said.contains("no site may take any role"), said);
-    assertTrue(said.contains("mpp site return"), said);
+    assertContains(said, "no site may take any role", "mpp site return");
   }
 
   @Test

@@ -1,5 +1,8 @@
 package dev.mpp.node.api;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertFails;
+import static dev.mpp.Texts.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -75,11 +78,10 @@ final class OperatorServiceTest {
                     .setConfirm(Snapshots.SERVICE.name())
                     .setSite("site2"))
             .setReason("gone");
-    StatusRuntimeException refused =
-        assertThrows(StatusRuntimeException.class, () -> stub().give(request.build()));
-    assertTrue(
-        String.valueOf(refused.getMessage()).contains("this is site1, and the takeover was"),
-        refused.getMessage());
+    assertFails(
+        StatusRuntimeException.class,
+        () -> stub().give(request.build()),
+        "this is site1, and the takeover was");
     assertTrue(control.orders.isEmpty());
     request.getTakeoverBuilder().setSite("site1");
     var taken = stub().give(request.build());
@@ -89,7 +91,7 @@ final class OperatorServiceTest {
   @Test
   void recoverGoesThroughOrIsRefusedWithTheReason() {
     Order request = recover("10.1.0.2");
-    assertTrue(stub().give(request).getAnswers(0).getText().startsWith("Cached level reset"));
+    assertStartsWith(stub().give(request).getAnswers(0).getText(), "Cached level reset");
     assertEquals(
         new SiteEvent.OperatorRecover(
             Snapshots.SERVICE, Optional.of(Snapshots.S1), false, false, "ann", ""),
@@ -98,8 +100,8 @@ final class OperatorServiceTest {
     var refused = assertThrows(StatusRuntimeException.class, () -> stub().give(request));
     assertEquals("FAILED_PRECONDITION: it has not failed", refused.getMessage());
     Order foreign = recover("10.2.0.1:3306");
-    var elsewhere = assertThrows(StatusRuntimeException.class, () -> stub().give(foreign));
-    assertTrue(elsewhere.getMessage().contains("it is a server of site2"), elsewhere.getMessage());
+    assertFails(
+        StatusRuntimeException.class, () -> stub().give(foreign), "it is a server of site2");
     Order nonsense = recover("2001:db8::1");
     var malformed = assertThrows(StatusRuntimeException.class, () -> stub().give(nonsense));
     assertEquals(io.grpc.Status.Code.INVALID_ARGUMENT, malformed.getStatus().getCode());
@@ -116,9 +118,8 @@ final class OperatorServiceTest {
       OrderAnswer refused = reply.getAnswers(0);
       assertEquals(OrderAnswer.Outcome.REFUSED, refused.getOutcome());
       String why = refused.getText();
-      assertTrue(why.contains("would move to site2, which site1 could not follow"), why);
-      assertTrue(why.contains("server_id"), why);
-      assertTrue(refused.getRemedy().contains("--force"), refused.getRemedy());
+      assertContains(why, "would move to site2, which site1 could not follow", "server_id");
+      assertContains(refused.getRemedy(), "--force");
     }
     assertTrue(control.orders.isEmpty());
     order.getDrainBuilder().setForce(true);
@@ -185,7 +186,7 @@ final class OperatorServiceTest {
     assertTrue(lifted.getOverrideChanged());
     assertFalse(lifted.hasOverride());
     control.publish(Snapshots.paused(Snapshots.standard()));
-    assertTrue(events.next().getRole().getSentence().startsWith("PAUSED by ann (firmware). "));
+    assertStartsWith(events.next().getRole().getSentence(), "PAUSED by ann (firmware). ");
   }
 
   @Test

@@ -1,7 +1,7 @@
 package dev.mpp.node.config;
 
+import static dev.mpp.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.Programs;
 import dev.mpp.node.config.read.ConfigFile;
@@ -69,7 +69,7 @@ public final class ConfigFixtures {
 
   /** Replaces a part that has to be there. */
   public static String edit(String text, String from, String to) {
-    assertTrue(text.contains(from), from);
+    assertContains(text, from);
     return text.replace(from, to);
   }
 

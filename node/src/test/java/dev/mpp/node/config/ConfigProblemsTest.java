@@ -1,9 +1,11 @@
 package dev.mpp.node.config;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertFails;
+import static dev.mpp.Texts.assertLacks;
 import static dev.mpp.node.config.ConfigFixtures.edit;
 import static dev.mpp.node.config.ConfigFixtures.minimal;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -132,7 +134,7 @@ class ConfigProblemsTest {
     assertTrue(
         problems.stream().anyMatch(p -> (p.what() + "; " + p.remedy()).contains(expected)),
         problems.toString());
-    assertFalse(problems.toString().contains("hunter2"), problems.toString());
+    assertLacks(problems.toString(), "hunter2");
   }
 
   @ParameterizedTest(name = "{0}")
@@ -192,7 +194,7 @@ class ConfigProblemsTest {
     var problems =
         ConfigFixtures.problems(dir, "    mysql: ", "    poll: {" + poll + "}\n    mysql: ");
     assertEquals(1, problems.size(), problems.toString());
-    assertTrue(problems.getFirst().what().contains(expected), problems.toString());
+    assertContains(problems.getFirst().what(), expected);
   }
 
   @ParameterizedTest(name = "{0} {1}")
@@ -218,7 +220,7 @@ class ConfigProblemsTest {
             "external:" + probe + "\"]}\n  - {site: b");
     String with = text + "\nprofiles: {p: {" + keys + "}}\n";
     var problems = assertThrows(ConfigException.class, () -> ConfigFixtures.load(dir, with));
-    assertTrue(problems.problems().toString().contains(expected), problems.problems().toString());
+    assertContains(problems.problems().toString(), expected);
   }
 
   /** What only another site's probes use need not exist here. */
@@ -247,25 +249,26 @@ class ConfigProblemsTest {
                 file, Optional.empty(), Optional.empty(), spec -> Optional.of("no capability"))
             .warnings();
     assertEquals(1, warnings.size(), warnings.toString());
-    assertTrue(warnings.getFirst().what().contains("which would always fail: no capability"));
+    assertContains(warnings.getFirst().what(), "which would always fail: no capability");
   }
 
   @Test
   void oneSiteAndAWitness() throws Exception {
-    assertTrue(
-        ConfigFixtures.problems(dir, ", " + SITE_B, "")
-            .toString()
-            .contains("sites has one site and a witness"));
+    assertContains(
+        ConfigFixtures.problems(dir, ", " + SITE_B, "").toString(),
+        "sites has one site and a witness");
   }
 
   @Test
   void twoSitesAreAPairAndAreToldWhatThatCannotPromise() throws Exception {
     String witness = ", {name: w, address: 127.0.3.1, witness: true}";
     String warned = ConfigFixtures.warnings(dir, witness, "").toString();
-    assertTrue(warned.contains("has two voters, which is pair mode: if both can see"), warned);
-    assertTrue(warned.contains("site b has no edge checkpoint"), warned);
+    assertContains(
+        warned,
+        "has two voters, which is pair mode: if both can see",
+        "site b has no edge checkpoint");
     String accepted = ConfigFixtures.warnings(dir, witness + "]", "]\nmode: pair").toString();
-    assertFalse(accepted.contains("has two voters"), accepted);
+    assertLacks(accepted, "has two voters");
   }
 
   @Test
@@ -310,8 +313,8 @@ class ConfigProblemsTest {
   void aPasswordFileThatEverybodyReads() throws Exception {
     ConfigFixtures.secret(dir, "hunter2", "rw-r--r--");
     var warnings = ConfigFixtures.warnings(dir, "password-env: PATH", "password-file: secrets/mpp");
-    assertTrue(warnings.toString().contains("which everybody can read"), warnings.toString());
-    assertFalse(warnings.toString().contains("hunter2"), warnings.toString());
+    assertContains(warnings.toString(), "which everybody can read");
+    assertLacks(warnings.toString(), "hunter2");
   }
 
   @Test
@@ -340,21 +343,19 @@ class ConfigProblemsTest {
       ConfigException refused =
           assertThrows(ConfigException.class, () -> ConfigFile.load(file, Optional.empty()));
       assertEquals(1, refused.problems().size(), refused.toString());
-      assertFalse(refused.getMessage().contains("hunter2"), refused.getMessage());
+      assertLacks(refused.getMessage(), "hunter2");
     }
   }
 
   @Test
   void aMissingFileAndABinaryOne() throws Exception {
     Path missing = dir.resolve("none.yml");
-    assertTrue(
-        assertThrows(ConfigException.class, () -> ConfigFile.load(missing, Optional.empty()))
-            .getMessage()
-            .contains("there is no such file"));
+    assertFails(
+        ConfigException.class,
+        () -> ConfigFile.load(missing, Optional.empty()),
+        "there is no such file");
     Path binary = Files.write(dir.resolve("b.yml"), new byte[] {(byte) 0xff, (byte) 0xfe, 0});
-    assertTrue(
-        assertThrows(ConfigException.class, () -> ConfigFile.load(binary, Optional.empty()))
-            .getMessage()
-            .contains("not UTF-8"));
+    assertFails(
+        ConfigException.class, () -> ConfigFile.load(binary, Optional.empty()), "not UTF-8");
   }
 }

@@ -1,5 +1,6 @@
 package dev.mpp.node.config;
 
+import static dev.mpp.Texts.assertContains;
 import static dev.mpp.node.config.ConfigFixtures.edit;
 import static dev.mpp.node.config.ConfigFixtures.minimal;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -79,7 +80,7 @@ final class ConfigTlsTest {
         assertThrows(
             ConfigException.class,
             () -> ConfigFixtures.load(dir, with(TLS + "\nhttps: {port: 7480}")));
-    assertTrue(taken.problems().toString().contains("https and http listen on one port"));
+    assertContains(taken.problems().toString(), "https and http listen on one port");
   }
 
   /** The documentation's example, and what may be wrong with it. */
@@ -105,7 +106,7 @@ final class ConfigTlsTest {
         }) {
       String text = with(TLS + openid.formatted(wrong[0], wrong[1], wrong[2]));
       String said = problems(text).toString();
-      assertTrue(said.contains(wrong[3]), said);
+      assertContains(said, wrong[3]);
     }
   }
 
@@ -129,10 +130,9 @@ final class ConfigTlsTest {
 
   @Test
   void missingFilesAndKeysAreNamed() throws Exception {
-    assertTrue(
-        problems(with(TLS))
-            .getFirst()
-            .contains("tls.certificate names " + dir.toAbsolutePath().resolve("tls/a.crt")));
+    assertContains(
+        problems(with(TLS)).getFirst(),
+        "tls.certificate names " + dir.toAbsolutePath().resolve("tls/a.crt"));
     files();
     assertEquals(
         List.of(
@@ -144,7 +144,7 @@ final class ConfigTlsTest {
   @Test
   void itIsTlsOrPlaintextNotBoth() throws Exception {
     files();
-    assertTrue(
-        problems(with(TLS + "\ninsecure: true")).getFirst().contains("insecure is true although"));
+    assertContains(
+        problems(with(TLS + "\ninsecure: true")).getFirst(), "insecure is true although");
   }
 }

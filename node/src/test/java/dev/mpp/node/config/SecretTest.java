@@ -1,5 +1,6 @@
 package dev.mpp.node.config;
 
+import static dev.mpp.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -52,7 +53,7 @@ final class SecretTest {
     assertEquals("first", secret.reveal());
     Files.writeString(file, "");
     assertEquals("first", secret.reveal());
-    assertTrue(secret.review().contains("is empty"), secret.review());
+    assertContains(secret.review(), "is empty");
     Files.delete(file);
     assertEquals("first", secret.reveal());
     assertFalse(secret.review().isEmpty());

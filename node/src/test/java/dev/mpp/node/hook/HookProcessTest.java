@@ -1,5 +1,6 @@
 package dev.mpp.node.hook;
 
+import static dev.mpp.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -85,7 +86,7 @@ final class HookProcessTest {
   void aProgramThatIsNotThereIsNamed() throws Exception {
     HookProcess.Result r = HookProcess.run(List.of("/no/such/program"), Map.of(), LONG);
     assertTrue(r.exit().orElseThrow() != 0);
-    assertTrue(r.output().contains("/no/such/program"), r.output());
+    assertContains(r.output(), "/no/such/program");
   }
 
   /** A killed child of somebody else may be a zombie for a while. */

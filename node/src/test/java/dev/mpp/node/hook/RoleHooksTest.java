@@ -1,18 +1,17 @@
 package dev.mpp.node.hook;
 
 import static dev.mpp.Records.with;
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.Origin;
 import dev.mpp.core.lease.SwitchoverEntry;
-import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.State;
-import dev.mpp.core.model.Status;
 import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.config.HookConfig;
 import dev.mpp.node.config.HookConfig.When;
@@ -41,8 +40,7 @@ class RoleHooksTest {
   private volatile NodeSnapshot snapshot = snapshot(State.STANDBY, false);
 
   private static NodeSnapshot snapshot(State state, boolean holding) {
-    return Snapshots.snapshot(
-        List.of(Snapshots.node(Snapshots.P1, NodeType.PRIMARY, 0, Status.OK, state, "")), holding);
+    return Snapshots.snapshot(List.of(Snapshots.healthy(Snapshots.P1, state)), holding);
   }
 
   private static HookConfig hook(When when, String script) {
@@ -107,7 +105,7 @@ class RoleHooksTest {
                 "echo x >> %s; [ $MPP_TO = site2 ] || { echo batch runs; exit 1; }"
                     .formatted(calls)))) {
       Optional<String> why = hooks.veto(Snapshots.SERVICE, "1", SITE1, "anna", "racks");
-      assertTrue(why.orElseThrow().contains("status 1: batch runs"), why::toString);
+      assertContains(why.orElseThrow(), "status 1: batch runs");
       assertEquals(Optional.empty(), hooks.veto(Snapshots.SERVICE, "2", SITE2, "anna", "racks"));
       assertEquals(Optional.empty(), hooks.veto(Snapshots.SERVICE, "2", SITE2, "anna", "racks"));
       assertEquals(2, Files.readAllLines(calls).size(), "each is asked about once");
@@ -125,7 +123,7 @@ class RoleHooksTest {
       hooks.before(planned("1"), () -> begun.add("1"), 0);
       hooks.before(planned("2"), () -> begun.add("2"), 0);
       Files.createFile(idle);
-      assertTrue(said().startsWith("before-switchover DONE"));
+      assertStartsWith(said(), "before-switchover DONE");
       AtomicInteger plan = new AtomicInteger(3);
       Eventually.within(
           Duration.ofSeconds(20),

@@ -1,5 +1,7 @@
 package dev.mpp.node.http;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -113,8 +115,7 @@ final class ApiControllerTest {
   void answersAreThoseOfTheOperatorApi(String path, String pointer, String value)
       throws IOException {
     Answer answer = get(path);
-    answer.is(200);
-    answer.hasInHead("application/json");
+    answer.is(200).hasInHead("application/json");
     assertEquals(value, answer.json().at(pointer).asText(), answer.body());
   }
 
@@ -134,10 +135,9 @@ final class ApiControllerTest {
   })
   void refusalsAreProblemsWithASentence(String path, int status, String said) throws IOException {
     Answer answer = get(path);
-    answer.is(status);
-    answer.hasInHead("application/problem+json");
+    answer.is(status).hasInHead("application/problem+json");
     assertEquals(status, answer.json().get("status").asInt());
-    assertTrue(answer.body().contains(said), answer.body());
+    assertContains(answer.body(), said);
   }
 
   /** A page from elsewhere that has its own name lead to this host (DNS rebinding). */
@@ -168,7 +168,7 @@ final class ApiControllerTest {
       var lines =
           new BufferedReader(new InputStreamReader(s.getInputStream(), StandardCharsets.UTF_8));
       String line = lines.readLine();
-      assertTrue(line.startsWith("HTTP/1.1 200 "), line);
+      assertStartsWith(line, "HTTP/1.1 200 ");
       int statuses = 0;
       while (statuses < 2) { // the first, and one that came by itself
         line = lines.readLine();
@@ -232,8 +232,7 @@ final class ApiControllerTest {
   void aNodeThatStartsSaysSo() throws IOException {
     OperatorService service = SERVICE.getAndSet(null);
     try {
-      Answer answer = get("/api/v1/status");
-      answer.is(503, "this node is starting");
+      get("/api/v1/status").is(503, "this node is starting");
     } finally {
       SERVICE.set(service);
     }

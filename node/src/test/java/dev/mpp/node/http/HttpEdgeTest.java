@@ -1,6 +1,7 @@
 package dev.mpp.node.http;
 
 import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertLacks;
 import static dev.mpp.Texts.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -182,7 +183,7 @@ final class HttpEdgeTest {
     NOW.set(Snapshots.NOW + LEASE.toNanos());
     HttpResponse<String> stuck = get("/check/local/10.1.0.1:3306");
     assertEquals(503, stuck.statusCode());
-    assertTrue(stuck.body().contains("the loop is stuck"), stuck.body());
+    assertContains(stuck.body(), "the loop is stuck");
   }
 
   /** What scripts and load balancers of 2007 ask, in the words that they look for. */
@@ -191,14 +192,12 @@ final class HttpEdgeTest {
     String pool = "/default/mysql.eraser.com_pool?";
     assertEquals("OK\n", get(pool + "is-active=10.1.0.1:3306").body());
     assertEquals("NO\n", get(pool + "is-active=10.1.0.2:3306").body());
-    assertTrue(get(pool + "report=10.1.0.1:3306").body().startsWith("OK/0: (OK/ACTIVE) "));
-    assertTrue(
-        get("/default/mysql.eraser.com?report=10.1.0.2")
-            .body()
-            .startsWith("FAIL/45: (FAIL/FAILED_OFFLINE) "));
+    assertStartsWith(get(pool + "report=10.1.0.1:3306").body(), "OK/0: (OK/ACTIVE) ");
+    assertStartsWith(
+        get("/default/mysql.eraser.com?report=10.1.0.2").body(), "FAIL/45: (FAIL/FAILED_OFFLINE) ");
     String list = get(pool + "list").body();
-    assertTrue(list.startsWith("T Server Name  "), list);
-    assertTrue(list.contains("\nP 10.1.0.1:3306                   0    "), list);
+    assertStartsWith(list, "T Server Name  ");
+    assertContains(list, "\nP 10.1.0.1:3306                   0    ");
     for (String path :
         List.of(
             "/default/other?list", pool + "is-active=10.9.9.9", pool + "recover=10.1.0.2:3306")) {
@@ -309,7 +308,7 @@ final class HttpEdgeTest {
     CONTROL.snapshot = Snapshots.twin(true, true);
     String passive =
         health(200, "\"site\":\"site1\",\"instance\":\"b\",\"acts\":false,"); // it is well
-    assertFalse(passive.contains("other instance is not there"), passive);
+    assertLacks(passive, "other instance is not there");
     CONTROL.snapshot = Snapshots.twin(false, false);
     health(200, "\"instance\":\"b\",\"acts\":true,", "the site's other instance is not there");
   }
@@ -322,10 +321,9 @@ final class HttpEdgeTest {
         "\"problems\":[\"mysql.eraser.com: nobody is ACTIVE: no lease of site1 is known to"
             + " be left\"]",
         "\"lapsed\":true");
-    assertTrue(
-        get("/metrics")
-            .body()
-            .contains("\nmpp_service_active{service=\"mysql.eraser.com\",site=\"site1\"} 0.0\n"));
+    assertContains(
+        get("/metrics").body(),
+        "\nmpp_service_active{service=\"mysql.eraser.com\",site=\"site1\"} 0.0\n");
   }
 
   @Test
@@ -356,12 +354,12 @@ final class HttpEdgeTest {
     CONTROL.snapshot = Snapshots.overridden(Snapshots.paused(Snapshots.standard()));
     health(200, "paused by ann (firmware): nobody takes over");
     String text = get("/metrics").body();
-    assertTrue(text.contains("\nmpp_service_paused{service=\"mysql.eraser.com\"} 1.0\n"), text);
+    assertContains(text, "\nmpp_service_paused{service=\"mysql.eraser.com\"} 1.0\n");
     for (String part : List.of("state.* 0", "weight.* 1")) {
       String line = "mpp_node_override\\{node=\"10.1.0.2:3306\",part=\"" + part + "\\.0";
       assertTrue(text.lines().anyMatch(l -> l.matches(line)), text);
     }
-    assertTrue(get("/check/rw/10.1.0.1:3306").body().startsWith("UP"));
+    assertStartsWith(get("/check/rw/10.1.0.1:3306").body(), "UP");
   }
 
   @Test
@@ -395,7 +393,7 @@ final class HttpEdgeTest {
       assertTrue(text.contains("\n" + line + "\n"), line + " is not in\n" + text);
     }
     QUERIES.incrementAndGet();
-    assertTrue(get("/metrics").body().contains("mpp_dns_queries_total{rcode=\"NOERROR\"} 42.0"));
+    assertContains(get("/metrics").body(), "mpp_dns_queries_total{rcode=\"NOERROR\"} 42.0");
   }
 
   @Test

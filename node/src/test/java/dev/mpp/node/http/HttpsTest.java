@@ -1,6 +1,7 @@
 package dev.mpp.node.http;
 
 import static dev.mpp.Texts.assertLacks;
+import static dev.mpp.Texts.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -133,7 +134,7 @@ final class HttpsTest {
       assertEquals('H', s.getInputStream().read());
       tokens.change(dir, before -> List.of(kept));
       String rest = Http.rest(s);
-      assertTrue(rest.startsWith("TTP/1.1 200 "), rest);
+      assertStartsWith(rest, "TTP/1.1 200 ");
     }
   }
 

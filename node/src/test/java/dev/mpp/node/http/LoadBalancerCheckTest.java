@@ -1,6 +1,7 @@
 package dev.mpp.node.http;
 
 import static dev.mpp.Records.with;
+import static dev.mpp.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -168,7 +169,7 @@ final class LoadBalancerCheckTest {
         CHECK.judge(Kind.RW, Snapshots.P1, otherService, s, Snapshots.NOW).answer());
     var ours = CHECK.judge(Kind.RW, Snapshots.P1, Optional.of(Snapshots.SERVICE), s, Snapshots.NOW);
     assertEquals("UP 10.1.0.1:3306 ACTIVE/OK, epoch 7", ours.line());
-    assertTrue(verdict.line().contains("not a server of any site"));
+    assertContains(verdict.line(), "not a server of any site");
   }
 
   private static final SiteId SITE1 = new SiteId("site1");

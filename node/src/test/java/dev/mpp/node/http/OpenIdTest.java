@@ -1,7 +1,9 @@
 package dev.mpp.node.http;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertLacks;
+import static dev.mpp.Texts.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.nimbusds.jose.jwk.Curve;
@@ -117,7 +119,7 @@ final class OpenIdTest {
     assertEquals(303, begun.status(), begun.body());
     assertTrue(begun.cookies().getFirst().endsWith("HttpOnly; SameSite=Lax"), begun.toString());
     String back = ask(begun.to(), "").to();
-    assertTrue(back.startsWith(here(BEGIN + "/back?")), back);
+    assertStartsWith(back, here(BEGIN + "/back?"));
     return ask(back, "", "Cookie", begun.cookie("mpp-login"), "Sec-Fetch-Site", "cross-site");
   }
 
@@ -127,14 +129,14 @@ final class OpenIdTest {
     assertEquals("303 /", back.status() + " " + back.to(), back.body());
     String cookie = back.cookie("mpp-session");
     Answer who = ask(here("/api/v1/session"), "", "Cookie", cookie);
-    assertTrue(who.body().contains("\"openid:ann\""), who.body());
+    assertContains(who.body(), "\"openid:ann\"");
     String csrf = who.body().replaceFirst(".*\"csrf\":\"([^\"]+)\".*", "$1");
     control.answer = FakeControl.done("done");
     String order = "{\"reason\":\"x\"}";
     assertEquals(403, ask(here(PAUSE), order, "Cookie", cookie).status());
     Answer paused = ask(here(PAUSE), order, "Cookie", cookie, "X-CSRF-Token", csrf);
     assertEquals(200, paused.status(), paused.body());
-    assertTrue(control.orders.getFirst().toString().contains("by=openid:ann"));
+    assertContains(control.orders.getFirst().toString(), "by=openid:ann");
   }
 
   @Test
@@ -164,7 +166,7 @@ final class OpenIdTest {
     server.claims = c -> c.claim("groups", List.of("sales"));
     Answer nobody = loggedIn();
     assertEquals(403, nobody.status());
-    assertTrue(nobody.body().contains("none of https.openid"), nobody.body());
+    assertContains(nobody.body(), "none of https.openid");
   }
 
   private static String challenge(String secret) throws Exception {
@@ -192,7 +194,7 @@ final class OpenIdTest {
       String bad = server.signed(server.key, "any");
       Answer answer = pause(dryRun, bad);
       assertEquals(401, answer.status(), claims.getKey());
-      assertFalse(answer.body().contains(bad), answer.body());
+      assertLacks(answer.body(), bad);
     }
     server.claims = c -> c;
     var stranger = new ECKeyGenerator(Curve.P_256).keyID("first").generate();
@@ -212,7 +214,7 @@ final class OpenIdTest {
     server.close();
     Answer begun = ask(here(BEGIN), "");
     assertEquals(503, begun.status(), begun.body());
-    assertTrue(begun.body().contains("mpp token"), begun.body());
+    assertContains(begun.body(), "mpp token");
     String login = "{\"token\":\"" + token + "\"}";
     assertEquals(200, ask(here("/api/v1/session"), login).status());
     assertEquals(403, pause("{}", token).status(), "a viewer");

@@ -1,5 +1,7 @@
 package dev.mpp.node.http;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertLacks;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -99,7 +101,7 @@ final class OrderControllerTest {
     Matcher cookie =
         Pattern.compile("(?i)set-cookie: (mpp-session=[^;]+); (.*)").matcher(answer.head());
     assertTrue(cookie.find(), answer.head());
-    assertTrue(cookie.group(2).contains("HttpOnly; SameSite=Strict"), cookie.group(2));
+    assertContains(cookie.group(2), "HttpOnly; SameSite=Strict");
     return new String[] {
       "Cookie: " + cookie.group(1) + "\r\n",
       "X-CSRF-Token: " + answer.json().get("csrf").asText() + "\r\n"
@@ -182,12 +184,12 @@ final class OrderControllerTest {
     CONTROL.answer = FakeControl.refused("not now", "wait");
     Answer answer = order(name, body.replace('\'', '"'));
     answer.is(409);
-    assertTrue(answer.json().get("detail").asText().contains("not now"), answer.body());
+    assertContains(answer.json().get("detail").asText(), "not now");
     assertEquals("wait", answer.json().get("remedy").asText());
     assertEquals(1, CONTROL.orders.size());
     SiteEvent given = CONTROL.orders.getFirst();
     assertEquals(event, given.getClass().getSimpleName());
-    assertTrue(given.toString().contains("by=a-admin"), given::toString);
+    assertContains(given.toString(), "by=a-admin");
   }
 
   @Test
@@ -223,8 +225,7 @@ final class OrderControllerTest {
     String asked =
         body.replace('\'', '"').replaceFirst("\\{", "{\"dry_run\":true,").replace(",}", "}");
     CONTROL.answer = FakeControl.begun("as judged");
-    Answer answer = order(name, asked);
-    answer.is(200, said);
+    order(name, asked).is(200, said);
     if (!name.equals("switchover")) {
       CONTROL.answer = FakeControl.refused("not now", "wait");
       Answer refused = order(name, asked);
@@ -241,8 +242,7 @@ final class OrderControllerTest {
   void aDryRunThatIsAskedForInAnotherWayOrdersNothing() throws IOException {
     String server = "\"server\":\"10.1.0.2:3306\"";
     for (String dryRun : List.of("\"true\"", "1", "\"\"")) {
-      Answer answer = order("recover", "{%s,\"dry_run\":%s}".formatted(server, dryRun));
-      answer.is(400);
+      order("recover", "{%s,\"dry_run\":%s}".formatted(server, dryRun)).is(400);
     }
     order("recover?dry_run=true", "{" + server + "}").is(400);
     assertEquals(List.of(), CONTROL.orders);
@@ -256,21 +256,18 @@ final class OrderControllerTest {
     assertTrue(page[1].contains(known.json().get("csrf").asText()), "the same after a reload");
     JsonNode described =
         ask("GET", "openapi.json", "", "").json().at("/components/schemas/Session");
-    described.get("required").forEach(name -> assertTrue(known.body().contains(name.toString())));
+    described.get("required").forEach(name -> assertContains(known.body(), name.toString()));
     CONTROL.answer = FakeControl.done("judged anew");
     String recover = "{\"server\":\"10.1.0.2:3306\"}";
-    Answer ordered =
-        ask(
+    ask(
             "POST",
             "orders/recover",
             JSON_BODY + page[0] + page[1] + "Origin: http://LOCALHOST:1\r\n",
-            recover);
-    ordered.is(200);
+            recover)
+        .is(200);
     assertInstanceOf(SiteEvent.OperatorRecover.class, CONTROL.orders.getFirst());
     ask("DELETE", "session", page[0], "").is(403);
-    Answer out = ask("DELETE", "session", page[0] + page[1], "");
-    out.is(204);
-    out.hasInHead("Max-Age=0");
+    ask("DELETE", "session", page[0] + page[1], "").is(204).hasInHead("Max-Age=0");
     ask("GET", "session", page[0], "").is(401);
 
     String[] other = login(Role.VIEWER);
@@ -281,7 +278,7 @@ final class OrderControllerTest {
     Files.writeString(file, "a-viewer viewer -\n");
     Answer broken = ask("GET", "session", other[0], "");
     assertEquals(503, broken.status(), "a file that cannot be read lets nobody in");
-    assertFalse(broken.body().contains("viewer"), broken.body());
+    assertLacks(broken.body(), "viewer");
     Files.writeString(file, all);
     ask("GET", "session", other[0], "").is(200);
   }
@@ -320,7 +317,7 @@ final class OrderControllerTest {
       assertEquals("HTTP/1.1 100 Continue", interim);
       Http.send(s, "{\"dry_run\":true}");
       String rest = Http.rest(s);
-      assertTrue(rest.contains("HTTP/1.1 200 OK"), rest);
+      assertContains(rest, "HTTP/1.1 200 OK");
     }
   }
 
@@ -349,7 +346,7 @@ final class OrderControllerTest {
               .map(field -> "`" + field.getName() + "`")
               .collect(Collectors.joining(" "));
       String row = "| `%s` | %s | %s |".formatted(order, arguments, order.role().orElseThrow());
-      assertTrue(document.contains(row), row);
+      assertContains(document, row);
     }
     CONTROL.answer = FakeControl.refused("seen", "");
     Matcher example =

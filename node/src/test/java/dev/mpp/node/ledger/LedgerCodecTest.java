@@ -1,9 +1,9 @@
 package dev.mpp.node.ledger;
 
+import static dev.mpp.Texts.assertFails;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
@@ -185,10 +185,7 @@ public class LedgerCodecTest {
   }
 
   private static void refused(String expected, LedgerEntry entry) {
-    String message =
-        assertThrows(
-                UnreadableLedgerException.class, () -> LedgerCodec.command(entry.toByteArray()))
-            .getMessage();
-    assertTrue(message.contains(expected), message);
+    assertFails(
+        UnreadableLedgerException.class, () -> LedgerCodec.command(entry.toByteArray()), expected);
   }
 }

@@ -1,8 +1,8 @@
 package dev.mpp.node.ledger;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertFails;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.model.SiteId;
@@ -29,11 +29,11 @@ final class LedgerFormatTest {
       Agreement agreement = cluster.run(ONE).agreement;
       agreement.reads(THREE, "", LedgerCodec.FORMAT - 1);
       var refused = agreement.propose(pause(cluster));
-      var thrown = assertThrows(ExecutionException.class, () -> refused.get(10, TimeUnit.SECONDS));
-      assertTrue(
-          thrown.getMessage().contains("site3 reads ledger format 4, this version writes 5"),
-          thrown.getMessage());
-      assertTrue(agreement.alarms().getFirst().contains("wait for an upgrade"));
+      assertFails(
+          ExecutionException.class,
+          () -> refused.get(10, TimeUnit.SECONDS),
+          "site3 reads ledger format 4, this version writes 5");
+      assertContains(agreement.alarms().getFirst(), "wait for an upgrade");
       cluster.beat(ONE);
 
       agreement.reads(THREE, "", LedgerCodec.FORMAT + 1);

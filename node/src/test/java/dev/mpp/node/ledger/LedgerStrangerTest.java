@@ -1,9 +1,9 @@
 package dev.mpp.node.ledger;
 
+import static dev.mpp.Texts.assertContains;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.ledger.ratis.RatisCluster;
@@ -74,7 +74,7 @@ final class LedgerStrangerTest {
                     .build())) {
           Exception refused =
               assertThrows(Exception.class, () -> rpc.sendRequest(request), request::toString);
-          assertTrue(refused.toString().contains("no member asks"), refused::toString);
+          assertContains(refused.toString(), "no member asks");
         }
       }
       assertEquals(before, cluster.run(site).agreement.members());

@@ -1,5 +1,6 @@
 package dev.mpp.node.loop;
 
+import static dev.mpp.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -103,8 +104,8 @@ public abstract class FenceHooksContract {
     freeze();
     SiteEvent.HookDone done = run(hook("echo cutting power; kill -9 " + db.pid(), LONG));
     assertTrue(done.verified(), done.detail());
-    assertTrue(done.detail().contains("nothing listens at the address"), done.detail());
-    assertTrue(done.detail().contains("its last lines: cutting power"), done.detail());
+    assertContains(
+        done.detail(), "nothing listens at the address", "its last lines: cutting power");
   }
 
   @Test
@@ -131,12 +132,10 @@ public abstract class FenceHooksContract {
             hook("kill -9 " + db.pid(), LONG),
             hook("touch " + dir.resolve("never"), LONG));
     assertTrue(done.verified(), done.detail());
-    assertTrue(
-        done.detail().contains("ran longer than 2s and was killed with its children"),
-        done.detail());
-    assertTrue(
-        done.detail().contains("ended with status 4, its last lines: no credentials"),
-        done.detail());
+    assertContains(
+        done.detail(),
+        "ran longer than 2s and was killed with its children",
+        "ended with status 4, its last lines: no credentials");
     assertFalse(Files.exists(dir.resolve("never")), "one was enough");
     String child = Files.readString(pids).strip();
     Eventually.within(
@@ -149,7 +148,7 @@ public abstract class FenceHooksContract {
   void aServerThatIsReadOnlyAfterTheHookIsFenced() throws Exception {
     SiteEvent.HookDone done = run(hook("exit 0", LONG));
     assertTrue(done.verified(), done.detail());
-    assertTrue(done.detail().contains("read back"), done.detail());
+    assertContains(done.detail(), "read back");
   }
 
   @Test

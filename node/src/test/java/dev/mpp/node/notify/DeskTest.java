@@ -1,6 +1,7 @@
 package dev.mpp.node.notify;
 
 import static dev.mpp.Records.with;
+import static dev.mpp.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -259,12 +260,8 @@ class DeskTest {
     pass(120);
     assertEquals(4, told.size(), () -> String.join("\n", headlines()));
     assertEquals(47, told.getLast().notice().times());
-    assertTrue(
-        told.getLast()
-            .notice()
-            .headline()
-            .contains("changed its ACTIVE server 47 times within 55 s"),
-        told.getLast().notice().headline());
+    assertContains(
+        told.getLast().notice().headline(), "changed its ACTIVE server 47 times within 55 s");
   }
 
   @Test

@@ -1,5 +1,8 @@
 package dev.mpp.node.notify;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertLacks;
+import static dev.mpp.Texts.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -172,7 +175,7 @@ class TargetsTest {
             .test("", "<anna>");
     assertEquals(6, answers.size());
     assertTrue(answers.stream().allMatch(a -> a instanceof Answer.Done), answers::toString);
-    assertTrue(answers.toString().contains("thanks from /hook"), answers::toString);
+    assertContains(answers.toString(), "thanks from /hook");
 
     assertEquals(
         "5bdcc146bf60754e6a042426089575c75a003f089d2739839dec58b964ec3843",
@@ -214,7 +217,7 @@ class TargetsTest {
 
     String sent = String.join("\n", mail.lines);
     assertTrue(sent.indexOf("STARTTLS") < sent.indexOf("AUTH PLAIN"), sent);
-    assertTrue(sent.contains("RCPT TO:<boss@example.com>"), sent);
+    assertContains(sent, "RCPT TO:<boss@example.com>");
     String body =
         mail.lines.stream()
             .dropWhile(l -> !l.isEmpty())
@@ -222,7 +225,7 @@ class TargetsTest {
             .takeWhile(l -> !l.equals("."))
             .collect(Collectors.joining());
     String text = new String(Base64.getDecoder().decode(body), StandardCharsets.UTF_8);
-    assertTrue(text.startsWith("Test of MPP's messages: nothing happened\n"), text);
+    assertStartsWith(text, "Test of MPP's messages: nothing happened\n");
   }
 
   /** What the receivers of chats and pages are known to understand. */
@@ -256,9 +259,9 @@ class TargetsTest {
                 .replace("PORT", Integer.toString(silent.getLocalPort())));
     List<Answer> answers = notifier.test("", "anna");
     assertTrue(answers.stream().allMatch(a -> a instanceof Answer.Refused), answers::toString);
-    assertFalse(answers.toString().contains("s3cret"), answers::toString);
-    assertTrue(answers.toString().contains("answered 410 thanks from /gone/…"), answers::toString);
-    assertTrue(notifier.test("goner", "anna").toString().contains("there is no target goner"));
+    assertLacks(answers.toString(), "s3cret");
+    assertContains(answers.toString(), "answered 410 thanks from /gone/…");
+    assertContains(notifier.test("goner", "anna").toString(), "there is no target goner");
   }
 
   @Test

@@ -1,7 +1,9 @@
 package dev.mpp.node.operator;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertFails;
+import static dev.mpp.Texts.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.event.SiteCommand;
@@ -91,8 +93,7 @@ final class MembershipTest {
 
   private void refused(Kind kind, SiteId site, String why) {
     List<Agreement.Member> before = List.copyOf(agreed);
-    var e = assertThrows(IllegalStateException.class, () -> order(kind, site, false));
-    assertTrue(String.valueOf(e.getMessage()).contains(why), e.getMessage());
+    assertFails(IllegalStateException.class, () -> order(kind, site, false), why);
     assertEquals(before, agreed);
     assertTrue(journal.isEmpty());
   }
@@ -109,7 +110,7 @@ final class MembershipTest {
         "OK: site4 votes; voters: site1, site2, site3, site4", order(Kind.ADD, FOUR, false));
     assertEquals("site4~00000001", agreed.getLast().id());
     assertEquals("ann", journal.getFirst().by());
-    assertTrue(journal.getFirst().reason().startsWith("because — "));
+    assertStartsWith(journal.getFirst().reason(), "because — ");
   }
 
   /** Nobody is led to move the ledger of a pair away. */
@@ -134,8 +135,7 @@ final class MembershipTest {
     assertTrue(
         membership.voters().stream()
             .anyMatch(v -> v.getSite().equals(THREE.name()) && v.getNote().contains("replace it")));
-    assertTrue(
-        order(Kind.REPLACE, THREE, false).startsWith("OK: site3 votes with its new storage"));
+    assertStartsWith(order(Kind.REPLACE, THREE, false), "OK: site3 votes with its new storage");
     assertEquals(
         List.of("site1", "site2", "site3~00000001"),
         agreed.stream().map(Agreement.Member::id).toList());
@@ -155,17 +155,15 @@ final class MembershipTest {
         membership.alarms());
     versions.greeted(TWO, "site2", "h", "site2~00000002");
     String most = membership.alarms().getFirst();
-    assertTrue(most.startsWith("site2 and site3 came back without their ledger."), most);
-    assertTrue(most.contains("docs/repair.md, A ledger founded anew"), most);
+    assertStartsWith(most, "site2 and site3 came back without their ledger.");
+    assertContains(most, "docs/repair.md, A ledger founded anew");
   }
 
   @Test
   void aLedgerThatDoesNotVoteYetSaysSo() {
     agreed.clear();
     own = "site1~00000001";
-    assertTrue(
-        membership.alarms().getFirst().contains("mpp member replace site1 --reason"),
-        membership.alarms().toString());
+    assertContains(membership.alarms().getFirst(), "mpp member replace site1 --reason");
     refused(Kind.REPLACE, ONE, "ask the ACTIVE site's node");
     assertTrue(
         membership.voters().stream().allMatch(v -> v.getNote().contains("does not vote yet")),
@@ -177,7 +175,7 @@ final class MembershipTest {
     refused(Kind.REMOVE, FOUR, "does not vote");
     refused(Kind.REMOVE, ONE, "site1 holds mysql.eraser.com: drain it first");
     refused(Kind.REMOVE, TWO, "only 1 are connected to site1: no majority");
-    assertTrue(order(Kind.REMOVE, THREE, false).contains("voters: site1, site2"));
+    assertContains(order(Kind.REMOVE, THREE, false), "voters: site1, site2");
     journal.clear();
     refused(Kind.REMOVE, TWO, "two voters at least");
   }

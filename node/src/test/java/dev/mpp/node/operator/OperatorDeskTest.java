@@ -1,9 +1,11 @@
 package dev.mpp.node.operator;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertStartsWith;
+import static dev.mpp.Texts.flat;
 import static dev.mpp.node.loop.PaperSite.P;
 import static dev.mpp.node.loop.PaperSite.S;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.OperatorBench.Result;
@@ -55,22 +57,20 @@ class OperatorDeskTest {
     site.await(State.ACTIVE, P);
     site.await(State.STANDBY, S);
     for (int round = 0; round < 3; round++) {
-      Result set =
-          ok("server", "set", S.toString(), "--state", "active", "--reason", "PRIMARY is drained");
-      assertTrue(set.out().startsWith("OK: " + S + " state=ACTIVE"), set.out());
+      Result set = ok("server set %s --state active --reason %s", S, "PRIMARY is drained");
+      assertStartsWith(set.out(), "OK: " + S + " state=ACTIVE");
       site.await(State.ACTIVE, S);
       assertTrue(site.servers.get(P).readOnly, "the former ACTIVE is fenced");
-      assertEquals(0, site.mpp("is-active", S.toString()).exit());
-      assertEquals(1, site.mpp("is-active", P.toString()).exit());
-      Result both =
-          site.mpp("server", "set", P.toString(), "--state", "ACTIVE", "--reason", "both");
-      assertEquals(1, both.exit());
-      assertTrue(both.err().contains(S + " is ACTIVE by an override"), both.err());
-      ok("server", "unset", S.toString());
-      ok("server", "set", P.toString(), "--state", "ACTIVE", "--reason", "and back");
+      site.mpp("is-active %s", S).exits(0);
+      site.mpp("is-active %s", P).exits(1);
+      site.mpp("server set %s --state ACTIVE --reason both", P)
+          .exits(1)
+          .complains(S + " is ACTIVE by an override");
+      ok("server unset %s", S);
+      ok("server set %s --state ACTIVE --reason %s", P, "and back");
       site.await(State.ACTIVE, P);
       assertTrue(site.servers.get(S).readOnly);
-      ok("server", "unset", P.toString());
+      ok("server unset %s", P);
       site.await(State.STANDBY, S);
     }
   }
@@ -79,32 +79,17 @@ class OperatorDeskTest {
   void anOverrideIsShownEverywhere() {
     site.await(State.STANDBY, S);
     ok(
-        "server",
-        "set",
-        S.toString(),
-        "--status",
-        "FAIL",
-        "--weight",
-        "7",
-        "--for",
-        "1h",
-        "--user",
-        "ann",
-        "--reason",
-        "slow\u001b[31m disk");
+        "server set %s --status FAIL --weight 7 --for 1h --user ann --reason %s",
+        S, "slow\u001b[31m disk");
     NodeView n = site.await("FAIL", v -> v.status() == Status.FAIL, S);
     assertEquals(Status.OK, n.measured());
-    String status = site.mpp("status", "--all").out();
-    assertTrue(status.contains("[override status=FAIL weight=7 until "), status);
-    assertTrue(
-        status.replaceAll("\\s+", " ").contains("by ann: slow [31m disk; measured OK"), status);
-    String list = ok("list").out();
-    assertTrue(list.contains("[override status=FAIL weight=7 until"), list);
-    String json = ok("status", "--json").out();
-    assertTrue(json.contains("\"weight\" : 7"), json);
-    assertTrue(json.contains("\"measured\" : \"OK\""), json);
-    assertTrue(ok("journal", "-n", "50").out().contains("(by ann)"));
-    assertTrue(ok("journal", "--json", "-n", "50").out().contains("\"user\":\"ann\""));
+    String status = site.mpp("status --all").out();
+    assertContains(status, "[override status=FAIL weight=7 until ");
+    assertContains(flat(status), "by ann: slow [31m disk; measured OK");
+    ok("list").says("[override status=FAIL weight=7 until");
+    ok("status --json").says("\"weight\" : 7", "\"measured\" : \"OK\"");
+    ok("journal -n 50").says("(by ann)");
+    ok("journal --json -n 50").says("\"user\":\"ann\"");
   }
 
   /** The controller's own guards, the store's own chain, the configuration's own numbers. */
@@ -113,26 +98,24 @@ class OperatorDeskTest {
     site.await(State.ACTIVE, P);
     site.await(State.STANDBY, S);
     String service = "mysql.eraser.test";
-    Result active = ok("why-not", service, "site1");
-    assertTrue(active.out().contains("it is ACTIVE in epoch "), active.out());
-    assertEquals(1, site.mpp("why-not", service, "witness").exit());
-    Result verified = ok("journal", "verify");
-    assertTrue(verified.out().startsWith("site1: the journal is whole, "), verified.out());
+    ok("why-not %s site1", service).says("it is ACTIVE in epoch ");
+    site.mpp("why-not %s witness", service).exits(1);
+    Result verified = ok("journal verify");
+    assertStartsWith(verified.out(), "site1: the journal is whole, ");
     String head =
         verified.out().lines().filter(l -> l.startsWith("head ")).findFirst().orElseThrow();
-    ok("journal", "verify", "--head", head.substring("head ".length()));
-    Result other = site.mpp("journal", "verify", "--head", "1:" + "0".repeat(64));
-    assertEquals(1, other.exit());
-    assertTrue(other.out().contains("REWRITTEN  entry #1 has another hash"), other.out());
+    ok("journal verify --head %s", head.substring("head ".length()));
+    site.mpp("journal verify --head %s", "1:" + "0".repeat(64))
+        .exits(1)
+        .says("REWRITTEN  entry #1 has another hash");
     String file = dir.resolve("data").resolve("mpp.db").toString();
-    assertTrue(ok("journal", "verify", "--file", file).out().contains("is whole"));
-    String states = ok("journal", "--since", "1", "--kind", "state", "--json").out();
+    ok("journal verify --file %s", file).says("is whole");
+    String states = ok("journal --since 1 --kind state --json").out();
     assertTrue(states.lines().allMatch(l -> l.contains("\"service\":\"" + service)), states);
-    assertTrue(states.contains("STANDBY -> ACTIVE"), states);
-    Result plan = site.mpp("plan", "failover", "--site-lost", "witness");
-    assertEquals(1, plan.exit(), plan.out());
+    assertContains(states, "STANDBY -> ACTIVE");
+    Result plan = site.mpp("plan failover --site-lost witness").exits(1);
     assertTrue(plan.out().contains("1 of 3 would be left"), "nobody else is there: " + plan.out());
-    assertTrue(ok("list", "site").out().contains("never heard"));
+    ok("list site").says("never heard");
   }
 
   @Test
@@ -140,30 +123,29 @@ class OperatorDeskTest {
     site.await(State.ACTIVE, P);
     site.await(State.STANDBY, S);
     assertEquals(
-        "OK: mysql.eraser.test is paused\n",
-        ok("pause", "--user", "ann", "--reason", "firmware").out());
-    String status = site.mpp("status", "--all").out();
-    assertTrue(status.contains("! PAUSED by ann: firmware"), status);
+        "OK: mysql.eraser.test is paused\n", ok("pause --user ann --reason firmware").out());
+    String status = site.mpp("status --all").out();
+    assertContains(status, "! PAUSED by ann: firmware");
     assertEquals(2, status.split("PAUSED", -1).length, "once is enough: " + status);
-    assertTrue(
-        ok("pause", "--reason", "again").out().contains("is paused already, by ann: firmware"));
+    ok("pause --reason again").says("is paused already, by ann: firmware");
     site.servers.get(P).kill();
     site.await("seen to fail for long", n -> n.req() >= 8, P);
     assertEquals(State.STANDBY, site.node(S).state());
-    assertEquals("OK: mysql.eraser.test is not paused any more\n", ok("resume", "--all").out());
+    assertEquals("OK: mysql.eraser.test is not paused any more\n", ok("resume --all").out());
     site.await(State.ACTIVE, S);
-    assertFalse(site.mpp("status", "--all").out().contains("PAUSED"));
-    var times = ok("plan", "timing", "--config", dir.resolve("mpp.yml").toString()).out();
-    assertTrue(times.contains("first failed poll of " + P + " to FAILED_OFFLINE"), times);
-    assertTrue(times.contains("ACTIVE server FAILED to ACTIVE at " + S), times);
+    site.mpp("status --all").saysNot("PAUSED");
+    var times = ok("plan timing --config %s", dir.resolve("mpp.yml")).out();
+    assertContains(
+        times,
+        "first failed poll of " + P + " to FAILED_OFFLINE",
+        "ACTIVE server FAILED to ACTIVE at " + S);
   }
 
   @Test
   void aPauseThatNobodyConfirmsIsNotCalledDone() {
     site.await(State.ACTIVE, P);
     site.ledger.stalled = true;
-    Result result = site.mpp("--timeout", "5", "pause", "--reason", "x");
-    assertEquals(1, result.exit());
+    Result result = site.mpp("--timeout 5 pause --reason x").exits(1);
     assertTrue(
         result
             .err()
@@ -174,8 +156,8 @@ class OperatorDeskTest {
   @Test
   void anOverrideSurvivesARestart() throws Exception {
     site.await(State.STANDBY, S);
-    ok("server", "set", P.toString(), "--weight", "5", "--reason", "slow", "--user", "ann");
-    ok("server", "set", S.toString(), "--state", "STANDBY", "--for", "2h", "--reason", "backup");
+    ok("server set %s --weight 5 --reason slow --user ann", P);
+    ok("server set %s --state STANDBY --for 2h --reason backup", S);
     var kept = site.await("overridden", n -> n.override().isPresent(), S).override().orElseThrow();
     restart();
     NodeView held = site.await("overridden", n -> n.override().isPresent(), S);
@@ -184,7 +166,7 @@ class OperatorDeskTest {
     site.servers.get(P).kill();
     site.await(State.FAILED_OFFLINE, P);
     assertEquals(State.STANDBY, site.node(S).state(), "held there");
-    ok("server", "unset", S.toString());
+    ok("server unset %s", S);
     site.await(State.ACTIVE, S);
     restart();
     assertEquals(List.of("weight=5"), overrides());
@@ -193,7 +175,7 @@ class OperatorDeskTest {
   @Test
   void anOverrideEndsByItself() throws Exception {
     site.await(State.STANDBY, S);
-    ok("server", "set", S.toString(), "--weight", "0", "--for", "1s", "--reason", "a moment");
+    ok("server set %s --weight 0 --for 1s --reason %s", S, "a moment");
     site.await("overridden", n -> n.override().isPresent(), S);
     site.await("without an override", n -> n.override().isEmpty(), S);
     assertEquals(List.of(), overrides());
@@ -226,19 +208,16 @@ class OperatorDeskTest {
             service, "closed", old, 4, Status.FAIL, Status.OK, State.FAILED_OFFLINE, "", 1));
     site.store.save(new OverrideRecord(service, old, "weight=0", 0, "ann", "slow"));
     site.store.flush();
-    String list = ok("list").out();
-    assertTrue(list.contains("not in mpp.yml any more: mpp forget closed"), list);
-    Result refused = site.mpp("forget", "eraser");
-    assertEquals(1, refused.exit());
-    assertTrue(refused.err().contains("take it out of mpp.yml first"), refused.err());
-    assertEquals("OK: forgot 127.0.1.9:3306\n", ok("forget", "closed").out());
+    ok("list").says("not in mpp.yml any more: mpp forget closed");
+    site.mpp("forget eraser").exits(1).complains("take it out of mpp.yml first");
+    assertEquals("OK: forgot 127.0.1.9:3306\n", ok("forget closed").out());
     assertEquals(List.of(), overrides());
-    assertFalse(ok("list").out().contains("closed"));
-    assertEquals(1, site.mpp("forget", "closed").exit());
-    String show = ok("list", "pool", "--all").out();
-    assertTrue(
-        show.contains("name:eraser;primary:127.0.1.1:13306;secondary:127.0.1.1:13307"), show);
-    assertTrue(show.contains(" poll.interval: 200ms\n"), show);
+    ok("list").saysNot("closed");
+    site.mpp("forget closed").exits(1);
+    ok("list pool --all")
+        .says(
+            "name:eraser;primary:127.0.1.1:13306;secondary:127.0.1.1:13307",
+            " poll.interval: 200ms\n");
   }
 
   @Test
@@ -246,7 +225,7 @@ class OperatorDeskTest {
     site.await(State.ACTIVE, P);
     site.servers.get(P).kill();
     site.await(State.ACTIVE, S);
-    Result recovered = ok("recover", "--pool", "eraser", "--reason", "power is back");
+    Result recovered = ok("recover --pool eraser --reason %s", "power is back");
     assertTrue(
         recovered
             .out()
@@ -261,11 +240,10 @@ class OperatorDeskTest {
     Eventually.within(
         Duration.ofSeconds(10),
         "it has caught up, and the order is accepted",
-        () -> site.mpp("activate-primary", "--reason", "it is the better machine").exit() == 0);
+        () -> site.mpp("activate-primary --reason %s", "it is the better machine").exit() == 0);
     site.await(State.ACTIVE, P);
     assertTrue(site.servers.get(S).readOnly);
-    assertEquals(
-        "OK: no server of pool eraser is FAILED\n", ok("recover", "--pool", "eraser").out());
+    assertEquals("OK: no server of pool eraser is FAILED\n", ok("recover --pool eraser").out());
   }
 
   /** What is kept once everything written before is on disk. */

@@ -79,7 +79,7 @@ final class ExchangeTlsTest {
     ExchangeSite site2 = site2(GrpcTransport.secured(ca.opened("site2"), turned));
     site2.say("hello");
     await("the view", LIMIT, () -> site1.hears("site2", "hello") && site2.sees("site1"));
-    assertTrue(turned.all().isEmpty(), () -> turned.all().toString());
+    turned.assertNobody();
   }
 
   @Test
@@ -129,7 +129,7 @@ final class ExchangeTlsTest {
     site2.close();
     ExchangeSite again = site2(GrpcTransport.secured(ca.opened("site2"), turned));
     await("a new stream", LIMIT, () -> again.sees("site1"));
-    assertTrue(turned.all().isEmpty(), () -> turned.all().toString());
+    turned.assertNobody();
   }
 
   /** As after a theft: nobody restarts anything, and the old certificates are worth nothing. */

@@ -1,8 +1,8 @@
 package dev.mpp.node.reload;
 
+import static dev.mpp.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.node.config.ConfigFixtures;
 import dev.mpp.node.config.ConfigKeys;
@@ -82,7 +82,7 @@ final class RunningConfigTest {
   }
 
   private List<String> changes(String from, String to) throws IOException, ConfigException {
-    assertTrue(FILE.contains(from), from);
+    assertContains(FILE, from);
     MppConfig runs = read(FILE);
     MppConfig read = read(FILE.replace(from, to));
     return ConfigReload.changes(runs, RunningConfig.after(runs, read), read).stream()

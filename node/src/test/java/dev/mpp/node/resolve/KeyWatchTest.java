@@ -1,7 +1,8 @@
 package dev.mpp.node.resolve;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.dns.dnssec.DnssecAlgorithm;
 import dev.mpp.dns.dnssec.KeyDirectory;
@@ -67,8 +68,8 @@ final class KeyWatchTest {
       pass(1);
     }
     assertEquals(2, journal.size(), journal.toString());
-    assertTrue(journal.getFirst().contains("series of ZSKs of example.org. ends on"));
-    assertTrue(journal.getLast().contains("ended on"), journal.toString());
+    assertContains(journal.getFirst(), "series of ZSKs of example.org. ends on");
+    assertContains(journal.getLast(), "ended on");
   }
 
   @Test
@@ -86,7 +87,7 @@ final class KeyWatchTest {
     pass(1);
     watch.tell();
     assertEquals(1, journal.size(), journal.toString());
-    assertTrue(watch.alarms().getFirst().contains("clock of this host"));
+    assertContains(watch.alarms().getFirst(), "clock of this host");
   }
 
   /** Files are copied from site to site: only what lasts is an alarm. */
@@ -103,7 +104,7 @@ final class KeyWatchTest {
     watch.compare();
     assertEquals(List.of(), watch.alarms());
     watch.compare();
-    assertTrue(watch.alarms().getFirst().startsWith("ns2 publishes the DNSSEC keys [1]"));
+    assertStartsWith(watch.alarms().getFirst(), "ns2 publishes the DNSSEC keys [1]");
     others.put("ns3", Set.of(2));
     watch.checkAgain();
     assertEquals(1, watch.alarms().size(), "ns3 may be about to get its files");

@@ -1,5 +1,6 @@
 package dev.mpp.node.store;
 
+import static dev.mpp.Texts.assertContains;
 import static dev.mpp.node.store.StoreFixtures.sql;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -68,7 +69,7 @@ class JournalChainTest {
     var first = report.faults().getFirst();
     assertEquals(kind, first.kind(), first.text());
     assertEquals(sequence, first.sequence(), first.text());
-    assertTrue(first.text().contains(text), first.text());
+    assertContains(first.text(), text);
   }
 
   @Test

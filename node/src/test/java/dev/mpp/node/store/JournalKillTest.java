@@ -1,8 +1,8 @@
 package dev.mpp.node.store;
 
+import static dev.mpp.Texts.assertFails;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.Programs;
@@ -85,11 +85,10 @@ class JournalKillTest {
   }
 
   private void assertThrowsInUse(Process child) {
-    StoreException refused =
-        assertThrows(
-            StoreException.class, () -> NodeStore.open(dir, new StoreFixtures.Heard()).close());
-    assertTrue(
-        refused.getMessage().contains("is in use by process " + child.pid()), refused.getMessage());
+    assertFails(
+        StoreException.class,
+        () -> NodeStore.open(dir, new StoreFixtures.Heard()).close(),
+        "is in use by process " + child.pid());
   }
 
   /** A line that the kill cut short is no acknowledgement. */

@@ -1,5 +1,7 @@
 package dev.mpp.node.store;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertStartsWith;
 import static dev.mpp.node.store.StoreFixtures.sql;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -63,8 +65,8 @@ class RetentionTest {
       assertFalse(store.prune(QUARTER, NOW), "nothing is left to remove");
       assertEquals(1_501, store.journal(0, 1).getFirst().sequence());
       String said = newest(store).event().reason();
-      assertTrue(said.startsWith("entries #1 to #1500, the last one of 2026-"), said);
-      assertTrue(said.contains("(older than 90 days); they were checked and whole"), said);
+      assertStartsWith(said, "entries #1 to #1500, the last one of 2026-");
+      assertContains(said, "(older than 90 days); they were checked and whole");
       assertTrue(store.verify(List.of()).whole());
     }
     try (NodeStore store = open()) {
@@ -88,9 +90,7 @@ class RetentionTest {
     sql(file, "DELETE FROM journal WHERE sequence <= 40");
     JournalReport report = NodeStore.verify(file, List.of());
     assertEquals(Kind.MISSING, report.faults().getFirst().kind());
-    assertTrue(
-        report.faults().getFirst().text().contains("no entry says that MPP removed them"),
-        report.faults().toString());
+    assertContains(report.faults().getFirst().text(), "no entry says that MPP removed them");
   }
 
   @Test
@@ -99,7 +99,7 @@ class RetentionTest {
     try (NodeStore store = open()) {
       store.prune(QUARTER, NOW);
       String said = newest(store).event().reason();
-      assertTrue(said.contains("they were NOT whole: entry #700"), said);
+      assertContains(said, "they were NOT whole: entry #700");
       assertTrue(store.verify(List.of()).whole());
     }
   }
@@ -110,7 +110,7 @@ class RetentionTest {
       store.prune(new Retention(Duration.ofDays(36_500), 300_000), NOW);
       long oldest = store.journal(0, 1).getFirst().sequence();
       assertTrue(oldest > 100 && oldest <= 1_701, "the newest 1,000 stay: " + oldest);
-      assertTrue(newest(store).event().reason().contains("more than"));
+      assertContains(newest(store).event().reason(), "more than");
       assertTrue(store.verify(List.of()).whole());
     }
   }

@@ -1,5 +1,8 @@
 package dev.mpp.node.store;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertFails;
+import static dev.mpp.Texts.assertStartsWith;
 import static dev.mpp.node.store.StoreFixtures.sql;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
@@ -162,8 +165,7 @@ class StoreTest {
   @Test
   void aSecondOwnerIsRefused() throws Exception {
     try (NodeStore first = open()) {
-      StoreException refused = assertThrows(StoreException.class, this::open);
-      assertTrue(refused.getMessage().contains("is in use by this process"), refused.getMessage());
+      assertFails(StoreException.class, this::open, "is in use by this process");
       first.put("still", "works").get(10, SECONDS);
     }
     open().close();
@@ -174,9 +176,7 @@ class StoreTest {
     Path file = dir.resolve(NodeStore.FILE);
     byte[] rubbish = "this was a database once, more or less".repeat(200).getBytes(UTF_8);
     Files.write(file, rubbish);
-    StoreException refused = assertThrows(StoreException.class, this::open);
-    assertTrue(refused.getMessage().contains("is damaged"), refused.getMessage());
-    assertTrue(refused.getMessage().contains("move it away"), refused.getMessage());
+    assertFails(StoreException.class, this::open, "is damaged", "move it away");
     assertArrayEquals(rubbish, Files.readAllBytes(file));
     Files.delete(file);
     open().close();
@@ -196,8 +196,7 @@ class StoreTest {
       bytes[i] = (byte) (bytes[i] ^ 0x5a);
     }
     Files.write(file, bytes);
-    StoreException refused = assertThrows(StoreException.class, this::open);
-    assertTrue(refused.getMessage().contains("is damaged"), refused.getMessage());
+    assertFails(StoreException.class, this::open, "is damaged");
     assertArrayEquals(bytes, Files.readAllBytes(file));
   }
 
@@ -205,17 +204,12 @@ class StoreTest {
   void aNewerSchemaAndAnotherProgramAreRefused() throws Exception {
     open().close();
     sql(dir.resolve(NodeStore.FILE), "PRAGMA user_version = 4");
-    StoreException refused = assertThrows(StoreException.class, this::open);
-    assertTrue(
-        refused.getMessage().contains("schema version 4 and this version of MPP knows 3"),
-        refused.getMessage());
+    assertFails(
+        StoreException.class, this::open, "schema version 4 and this version of MPP knows 3");
 
     Path other = Files.createDirectories(dir.resolve("other"));
     sql(other.resolve(NodeStore.FILE), "PRAGMA application_id = 42");
-    assertTrue(
-        assertThrows(StoreException.class, () -> NodeStore.open(other, heard))
-            .getMessage()
-            .contains("is not a store of MPP"));
+    assertFails(StoreException.class, () -> NodeStore.open(other, heard), "is not a store of MPP");
   }
 
   @Test
@@ -230,8 +224,8 @@ class StoreTest {
 
     String said = assertThrows(StoreException.class, this::open).getMessage();
 
-    assertTrue(said.startsWith(file + " has the layout of an earlier build"), said);
-    assertTrue(said.contains("move the file away"), said);
+    assertStartsWith(said, file + " has the layout of an earlier build");
+    assertContains(said, "move the file away");
     assertEquals(
         said,
         assertThrows(StoreException.class, () -> NodeStore.verify(file, List.of())).getMessage());

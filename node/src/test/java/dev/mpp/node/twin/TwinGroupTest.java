@@ -1,9 +1,8 @@
 package dev.mpp.node.twin;
 
+import static dev.mpp.Texts.assertFails;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.node.wire.TwinCodec;
 import java.io.IOException;
@@ -67,10 +66,9 @@ class TwinGroupTest {
   void aStateSurvivesTheWireAndAForeignOneIsRefused() {
     byte[] bytes = TwinCodec.encode("test", Pair.state("a", 4));
     assertEquals(Pair.state("a", 4), TwinCodec.decode("test", bytes, 0, bytes.length));
-    IllegalArgumentException e =
-        assertThrows(
-            IllegalArgumentException.class,
-            () -> TwinCodec.decode("other", bytes, 0, bytes.length));
-    assertTrue(e.getMessage().contains("deployment \"test\""), e.getMessage());
+    assertFails(
+        IllegalArgumentException.class,
+        () -> TwinCodec.decode("other", bytes, 0, bytes.length),
+        "deployment \"test\"");
   }
 }

@@ -1,7 +1,7 @@
 package dev.mpp.node.wiring;
 
+import static dev.mpp.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.tls.Certificates;
@@ -37,10 +37,10 @@ final class CertificateWatchTest {
       watch.look();
     }
     assertEquals(3, said.size(), said.toString());
-    assertTrue(said.get(0).contains("in 29 days"), said.get(0));
-    assertTrue(said.get(1).contains("in 6 days"), said.get(1));
-    assertTrue(said.get(2).contains("hours"), said.get(2));
+    assertContains(said.get(0), "in 29 days");
+    assertContains(said.get(1), "in 6 days");
+    assertContains(said.get(2), "hours");
     String screen = CertificateWatch.warning(tls, () -> wall[0]).orElse("");
-    assertTrue(screen.contains("expired on"), screen);
+    assertContains(screen, "expired on");
   }
 }

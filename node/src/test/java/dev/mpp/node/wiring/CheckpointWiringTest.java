@@ -1,5 +1,7 @@
 package dev.mpp.node.wiring;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertFails;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -90,14 +92,12 @@ class CheckpointWiringTest {
       target.close();
       Verdict refused = desk.test(text);
       assertFalse(refused.ok());
-      assertTrue(refused.message().contains("refused"), refused.message());
+      assertContains(refused.message(), "refused");
       assertFalse(desk.test("internal:mysql:127.0.0.1:db").ok());
-      String said =
-          String.valueOf(
-              assertThrows(
-                      IllegalArgumentException.class, () -> desk.test("edge:mysql:127.0.0.9:db"))
-                  .getMessage());
-      assertTrue(said.contains("logs in with a password"), said);
+      assertFails(
+          IllegalArgumentException.class,
+          () -> desk.test("edge:mysql:127.0.0.9:db"),
+          "logs in with a password");
     }
   }
 

@@ -1,5 +1,8 @@
 package dev.mpp.node.wiring;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertFails;
+import static dev.mpp.Texts.assertLacks;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -139,8 +142,8 @@ final class DnsOutboundSettingsTest {
         e.problems().stream()
             .map(p -> p.what() + "; " + p.remedy())
             .collect(Collectors.joining("\n"));
-    assertTrue(all.contains(told), all);
-    assertFalse(all.contains(SECRET), all);
+    assertContains(all, told);
+    assertLacks(all, SECRET);
     assertTrue(e.problems().stream().map(Problem::line).allMatch(n -> n == 12), "at its line");
   }
 
@@ -150,8 +153,8 @@ final class DnsOutboundSettingsTest {
         config("secondaries: {servers: [{key-file: xfr.key}, {key-file: other.key}]}")
             .dns()
             .orElseThrow();
-    IOException e = assertThrows(IOException.class, () -> DnsSettings.transfers(dns));
-    assertTrue(String.valueOf(e.getMessage()).contains("two different keys are called xfr."));
+    assertFails(
+        IOException.class, () -> DnsSettings.transfers(dns), "two different keys are called xfr.");
   }
 
   /** The name of a key's place is a part of the configuration's hash, its value is not. */

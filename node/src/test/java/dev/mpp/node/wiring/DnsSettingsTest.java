@@ -1,5 +1,6 @@
 package dev.mpp.node.wiring;
 
+import static dev.mpp.Texts.assertFails;
 import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -98,11 +99,7 @@ final class DnsSettingsTest {
       })
   void recordsThatContradictTheServicesStopTheStart(String record, String why) throws Exception {
     MppConfig config = config("", record + "\n");
-    String message =
-        String.valueOf(
-            assertThrows(IOException.class, () -> DnsSettings.verified(config, () -> 0))
-                .getMessage());
-    assertTrue(message.contains(why), message);
+    assertFails(IOException.class, () -> DnsSettings.verified(config, () -> 0), why);
   }
 
   @Test
@@ -118,13 +115,10 @@ final class DnsSettingsTest {
     assertTrue(missing.contains("dns.dnssec") && missing.contains("no such directory"), missing);
     mpp("dns keygen example.org --dir %s", dir.resolve("keys")).exits(0);
     assertTrue(DnsSettings.verified(config(signed, ""), () -> 0) != null);
-    String lasting =
-        String.valueOf(
-            assertThrows(
-                    IOException.class,
-                    () -> DnsSettings.verified(config(signed, "www 90000 A 192.0.2.1\n"), () -> 0))
-                .getMessage());
-    assertTrue(lasting.contains("shorten it"), lasting);
+    assertFails(
+        IOException.class,
+        () -> DnsSettings.verified(config(signed, "www 90000 A 192.0.2.1\n"), () -> 0),
+        "shorten it");
   }
 
   @Test
@@ -132,10 +126,11 @@ final class DnsSettingsTest {
     String both =
         "dnssec: {keys: keys, validity: 2d}\n"
             + "secondaries: {expire: 13h, servers: [{networks: [192.0.2.53]}]}\n";
-    String message =
-        String.valueOf(assertThrows(ConfigException.class, () -> config(both, "")).getMessage());
-    assertTrue(message.contains("dns.secondaries has an expire time of 13 h"), message);
-    assertTrue(message.contains("only good for 12 h"), message);
+    assertFails(
+        ConfigException.class,
+        () -> config(both, ""),
+        "dns.secondaries has an expire time of 13 h",
+        "only good for 12 h");
     assertEquals(
         Duration.ofHours(12),
         config(both.replace("13h", "12h"), "")
@@ -148,12 +143,9 @@ final class DnsSettingsTest {
   @ParameterizedTest
   @CsvSource({"12h, outside 1d to 30d", "31d, outside 1d to 30d", "soon, not a duration"})
   void validityHasARange(String validity, String told) {
-    String message =
-        String.valueOf(
-            assertThrows(
-                    ConfigException.class,
-                    () -> config("dnssec: {keys: keys, validity: " + validity + "}\n", ""))
-                .getMessage());
-    assertTrue(message.contains(told), message);
+    assertFails(
+        ConfigException.class,
+        () -> config("dnssec: {keys: keys, validity: " + validity + "}\n", ""),
+        told);
   }
 }

@@ -1,7 +1,7 @@
 package dev.mpp.node.wiring;
 
+import static dev.mpp.Texts.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.event.SiteCommand;
 import java.time.Duration;
@@ -61,6 +61,6 @@ final class RejectedAttemptsTest {
     assertEquals(RejectedAttempts.SOURCES + 1, journal.size());
     later(RejectedAttempts.WINDOW);
     assertEquals(RejectedAttempts.SOURCES + 2, journal.size());
-    assertTrue(texts().getLast().startsWith("many others operator: 4935 more"), texts().getLast());
+    assertStartsWith(texts().getLast(), "many others operator: 4935 more");
   }
 }

@@ -1,5 +1,8 @@
 package dev.mpp.node.config.read;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertFails;
+import static dev.mpp.Texts.assertLacks;
 import static dev.mpp.node.config.ConfigFixtures.edit;
 import static dev.mpp.node.config.ConfigFixtures.minimal;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -152,13 +155,9 @@ class ConfigFileTest {
         service.fence().hooks());
     assertEquals(new dev.mpp.core.event.HookPolicy(true, true), service.fence().policy());
     assertEquals(1, loaded.warnings().size(), loaded.warnings().toString());
-    assertTrue(
-        loaded
-            .warnings()
-            .getFirst()
-            .toString()
-            .contains("less than lease.duration + poll.interval + 1s = 8s"),
-        loaded.warnings().toString());
+    assertContains(
+        loaded.warnings().getFirst().toString(),
+        "less than lease.duration + poll.interval + 1s = 8s");
   }
 
   @Test
@@ -200,9 +199,8 @@ class ConfigFileTest {
     assertEquals(dir.resolve("data/b"), b.dataDir());
     assertEquals(ConfigFile.load(file, Optional.empty()).config().configHash(), b.configHash());
 
-    ConfigException refused =
-        assertThrows(ConfigException.class, () -> ConfigFile.load(file, Optional.of("c")));
-    assertTrue(refused.getMessage().contains("command line"), refused.getMessage());
+    assertFails(
+        ConfigException.class, () -> ConfigFile.load(file, Optional.of("c")), "command line");
   }
 
   @Test
@@ -224,7 +222,7 @@ class ConfigFileTest {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ConfigReport.print(new PrintStream(out, true, StandardCharsets.UTF_8), refused);
     String report = out.toString(StandardCharsets.UTF_8).replace(file.toString(), "mpp.yml");
-    assertFalse(report.contains("hunter2"), report);
+    assertLacks(report, "hunter2");
     assertTrue(refused.problems().size() >= 15, report);
     if (Boolean.getBoolean("mpp.record")) {
       Files.writeString(Path.of("src/test/resources/config/horrible.report.txt"), report);
@@ -255,7 +253,7 @@ class ConfigFileTest {
   void secretsDoNotShow() throws Exception {
     MppConfig config = good();
     config.services().getFirst().mysql().password().reveal();
-    assertFalse(config.toString().contains("s3cret"), config.toString());
-    assertTrue(config.toString().contains("(secret from file secrets/mpp)"), config.toString());
+    assertLacks(config.toString(), "s3cret");
+    assertContains(config.toString(), "(secret from file secrets/mpp)");
   }
 }

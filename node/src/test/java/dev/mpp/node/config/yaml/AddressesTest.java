@@ -1,5 +1,6 @@
 package dev.mpp.node.config.yaml;
 
+import static dev.mpp.Texts.assertContains;
 import static dev.mpp.node.config.ConfigFixtures.edit;
 import static dev.mpp.node.config.ConfigFixtures.minimal;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -45,8 +46,8 @@ class AddressesTest {
   @Test
   void oneFixedAddressOfSeveralServersMayBeReadOnly() throws Exception {
     String warned = warnings("[127.0.1.1]", TWO);
-    assertTrue(warned.contains("has 127.0.1.1, one of several servers of this pool"), warned);
-    assertTrue(warned.contains("addresses: servers"), warned);
+    assertContains(
+        warned, "has 127.0.1.1, one of several servers of this pool", "addresses: servers");
     assertEquals("[]", warnings("[127.0.1.9]", TWO), "a virtual address follows the role");
     assertEquals("[]", warnings("[127.0.1.1]", ONE));
   }
@@ -56,14 +57,14 @@ class AddressesTest {
     String text = edit(minimal(), A, "{site: a, addresses: [127.0.2.7]");
     String other = edit(text, "primary:127.0.2.1:13306", "primary:127.0.2.7:13306");
     String warned = ConfigFixtures.load(dir, other).warnings().toString();
-    assertTrue(warned.contains("has 127.0.2.7, a server of b: it is read-only while a"), warned);
+    assertContains(warned, "has 127.0.2.7, a server of b: it is read-only while a");
   }
 
   @Test
   void theWordStandsAloneAndNeedsAddresses() {
     var both = assertThrows(ConfigException.class, () -> load("[servers, 127.0.1.1]", TWO));
-    assertTrue(both.problems().toString().contains("beside other addresses"));
+    assertContains(both.problems().toString(), "beside other addresses");
     var named = assertThrows(ConfigException.class, () -> load("servers", "primary:db.a.test"));
-    assertTrue(named.problems().toString().contains("the pool has host names: db.a.test"));
+    assertContains(named.problems().toString(), "the pool has host names: db.a.test");
   }
 }

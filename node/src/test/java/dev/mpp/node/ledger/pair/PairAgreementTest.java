@@ -1,5 +1,7 @@
 package dev.mpp.node.ledger.pair;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertFails;
 import static dev.mpp.node.ledger.pair.PairSite.A;
 import static dev.mpp.node.ledger.pair.PairSite.B;
 import static dev.mpp.node.ledger.pair.PairSite.SERVICE;
@@ -104,7 +106,7 @@ class PairAgreementTest {
     assertEquals("drill", a.state().entry(SERVICE).paused().orElseThrow().reason());
     LedgerOutcome again =
         get(b.propose(o -> new LedgerCommand.Pause(o, SERVICE, true, "bob", "again")));
-    assertTrue(((LedgerOutcome.Refused) again).reason().contains("paused already, by ann"));
+    assertContains(((LedgerOutcome.Refused) again).reason(), "paused already, by ann");
   }
 
   @Test
@@ -135,7 +137,7 @@ class PairAgreementTest {
     assertTrue(a.state().entry(SERVICE).renewal() > before);
     ExecutionException held =
         assertThrows(ExecutionException.class, () -> get(b.claim()), "no proof that a is gone");
-    assertTrue(held.getMessage().contains("did not agree in time"), held.getMessage());
+    assertContains(held.getMessage(), "did not agree in time");
     within(
         10,
         "b says what it sees",
@@ -198,8 +200,7 @@ class PairAgreementTest {
 
   @Test
   void storageThatIsMissingForeignOrDamagedIsRefusedWithARemedy() throws Exception {
-    LedgerStartException missing = assertThrows(LedgerStartException.class, () -> start(A, false));
-    assertTrue(missing.getMessage().contains("--bootstrap"), missing.getMessage());
+    assertFails(LedgerStartException.class, () -> start(A, false), "--bootstrap");
     start(A, true).close();
     Path file = dir.resolve("a").resolve(PairStorage.FILE);
 
@@ -207,13 +208,11 @@ class PairAgreementTest {
     byte[] bad = good.clone();
     bad[bad.length - 1] ^= 1;
     Files.write(file, bad);
-    LedgerStartException damaged = assertThrows(LedgerStartException.class, () -> start(A, false));
-    assertTrue(damaged.getMessage().contains("checksum is wrong"), damaged.getMessage());
+    assertFails(LedgerStartException.class, () -> start(A, false), "checksum is wrong");
 
     Files.createDirectories(dir.resolve("b"));
     Files.write(dir.resolve("b").resolve(PairStorage.FILE), good);
-    LedgerStartException foreign = assertThrows(LedgerStartException.class, () -> start(B, false));
-    assertTrue(foreign.getMessage().contains("belongs to another member"), foreign.getMessage());
+    assertFails(LedgerStartException.class, () -> start(B, false), "belongs to another member");
   }
 
   @Test
@@ -231,8 +230,7 @@ class PairAgreementTest {
     within(10, "b learns what a had", () -> b.holder().equals(Optional.of(A)));
     sites.forEach(PairSite::close);
     PairSite shrunk = PairSite.alone(dir.resolve("a"), false);
-    LedgerStartException pair = assertThrows(LedgerStartException.class, shrunk.agreement::start);
-    assertTrue(pair.getMessage().contains("one of a pair with b"), pair.getMessage());
+    assertFails(LedgerStartException.class, shrunk.agreement::start, "one of a pair with b");
     shrunk.close();
   }
 }

@@ -1,8 +1,8 @@
 package dev.mpp.node.ledger.ratis;
 
+import static dev.mpp.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerOutcome;
@@ -63,8 +63,7 @@ class LedgerStateMachineTest implements Agreement.Listener {
     assertEquals(1, replica.getLastAppliedTermIndex().getIndex());
     assertEquals(1, applied.size());
     assertEquals(1, fatal.size());
-    assertTrue(fatal.getFirst().contains("entry 2"), fatal.getFirst());
-    assertTrue(fatal.getFirst().contains("Upgrade"), fatal.getFirst());
+    assertContains(fatal.getFirst(), "entry 2", "Upgrade");
   }
 
   @Test
@@ -75,14 +74,14 @@ class LedgerStateMachineTest implements Agreement.Listener {
         () ->
             replica.applyTransaction(
                 entry(1, LedgerCodec.encode(LedgerCodecTest.COMMANDS.get(1)))));
-    assertTrue(fatal.getFirst().contains("broken listener"), fatal.getFirst());
+    assertContains(fatal.getFirst(), "broken listener");
   }
 
   /** Ratis lets such a replica live, and it acknowledges nothing ever after. */
   @Test
   void aLogThatCannotBeWrittenStopsTheReplica() {
     replica.notifyLogFailed(new IOException("No space left on device"), null);
-    assertTrue(fatal.getFirst().contains("No space left on device. Make room"), fatal.getFirst());
+    assertContains(fatal.getFirst(), "No space left on device. Make room");
   }
 
   private TransactionContext entry(long index, byte[] data) {

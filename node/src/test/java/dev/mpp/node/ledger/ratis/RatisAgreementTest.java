@@ -1,9 +1,9 @@
 package dev.mpp.node.ledger.ratis;
 
+import static dev.mpp.Texts.assertFails;
 import static dev.mpp.node.ledger.ratis.RatisCluster.SERVICE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.lease.LeaseEntry;
@@ -195,9 +195,8 @@ class RatisAgreementTest {
     long before = System.nanoTime();
     CompletableFuture<LedgerOutcome> proposal = cluster.proposeBeat(alone);
     assertTrue(System.nanoTime() - before < 100_000_000, "propose blocked");
-    ExecutionException failure =
-        assertThrows(ExecutionException.class, () -> proposal.get(3, TimeUnit.SECONDS));
-    assertTrue(failure.getMessage().contains("not committed within"), failure.getMessage());
+    assertFails(
+        ExecutionException.class, () -> proposal.get(3, TimeUnit.SECONDS), "not committed within");
     assertEquals("", cluster.run(alone).agreement.health().leader());
   }
 }

@@ -1,10 +1,11 @@
 package dev.mpp.node.ledger.ratis;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertFails;
 import static dev.mpp.node.ledger.ratis.RatisCluster.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.ledger.Agreement;
@@ -56,9 +57,8 @@ final class RatisMembershipTest {
   @Test
   void aLostDiskIsReplacedAndVotesAgain() throws Exception {
     loseDisk(THREE);
-    LedgerStartException refused =
-        assertThrows(LedgerStartException.class, () -> cluster.start(THREE, false));
-    assertTrue(refused.getMessage().contains("mpp member replace"), refused.getMessage());
+    assertFails(
+        LedgerStartException.class, () -> cluster.start(THREE, false), "mpp member replace");
     cluster.join(THREE);
     String id = cluster.run(THREE).agreement.ownMember();
     assertNotEquals("site3", id);
@@ -128,9 +128,7 @@ final class RatisMembershipTest {
     await(LIMIT, "the news", () -> cluster.run(TWO).changes().contains("3 to 4"));
     agreement.changeMembers(all, all.stream().filter(m -> !m.site().equals(TWO)).toList());
     await(LIMIT, "the farewell", () -> !cluster.run(TWO).fatal().isEmpty());
-    assertTrue(
-        cluster.run(TWO).fatal().getFirst().contains("was removed from the ledger"),
-        () -> cluster.run(TWO).fatal().toString());
+    assertContains(cluster.run(TWO).fatal().getFirst(), "was removed from the ledger");
     cluster.stop(TWO);
     cluster.beat(four);
     cluster.awaitSame();

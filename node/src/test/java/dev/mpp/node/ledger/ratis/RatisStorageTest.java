@@ -1,9 +1,8 @@
 package dev.mpp.node.ledger.ratis;
 
+import static dev.mpp.Texts.assertFails;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.model.SiteId;
@@ -87,11 +86,10 @@ class RatisStorageTest {
     cluster.stop(SITE);
     LedgerConfig own = cluster.config(SITE, true);
     LedgerConfig other = RatisCluster.config("other", SITE, own.members(), own.storage(), true);
-    String message =
-        assertThrows(
-                LedgerStartException.class, () -> new RatisCluster.Run(other).agreement.start())
-            .getMessage();
-    assertTrue(message.contains("another deployment"), message);
+    assertFails(
+        LedgerStartException.class,
+        () -> new RatisCluster.Run(other).agreement.start(),
+        "another deployment");
   }
 
   @Test
@@ -126,9 +124,7 @@ class RatisStorageTest {
   }
 
   private void assertRefused(boolean bootstrap, String expected) {
-    String message =
-        assertThrows(LedgerStartException.class, () -> cluster.start(SITE, bootstrap)).getMessage();
-    assertTrue(message.contains(expected), message);
+    assertFails(LedgerStartException.class, () -> cluster.start(SITE, bootstrap), expected);
   }
 
   private List<Path> files(String prefix) throws IOException {

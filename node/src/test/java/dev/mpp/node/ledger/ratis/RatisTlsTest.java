@@ -60,7 +60,7 @@ final class RatisTlsTest {
     cluster.startAll(true);
     cluster.sites().forEach(this::commits);
     cluster.awaitSame();
-    assertTrue(turned.all().isEmpty(), () -> turned.all().toString());
+    turned.assertNobody();
   }
 
   /** The other two go on; the third never learns or says anything. */
@@ -146,6 +146,6 @@ final class RatisTlsTest {
     cluster.start(follower, false);
     cluster.sites().forEach(this::commits);
     cluster.awaitSame();
-    assertTrue(turned.all().isEmpty(), () -> turned.all().toString());
+    turned.assertNobody();
   }
 }

@@ -78,8 +78,8 @@ public final class OperatorQuestionsTest extends AtBench {
         .says(
             "site2 for " + SERVICE + ": not ACTIVE; site1 is, in epoch 7",
             "(said 0.2 s ago)",
-            "  LEASE_HELD  site1 holds the lease of epoch 7\n")
-        .says("-> mpp recover 10.2.0.1:3306")
+            "  LEASE_HELD  site1 holds the lease of epoch 7\n",
+            "-> mpp recover 10.2.0.1:3306")
         .saysNot("\u001b")
         .fits(100);
     result.flat().says("x x end");
@@ -159,9 +159,10 @@ public final class OperatorQuestionsTest extends AtBench {
         .says(
             "  site2 takes over in epoch 8, within 9.5 s at worst",
             "  lease expiry    6.0 s  lease.duration x (1 + drift)",
-            "  site1        LOST\n")
-        .says("  site2        NEXT      0 transactions behind", "no acknowledged write is missing")
-        .says("! 2 of 3 voters are left")
+            "  site1        LOST\n",
+            "  site2        NEXT      0 transactions behind",
+            "no acknowledged write is missing",
+            "! 2 of 3 voters are left")
         .fits(100);
     var json = mpp("plan failover --site-lost site1 --json").json();
     assertEquals("TAKEN", json.path("outcome").asText());

@@ -89,11 +89,8 @@ final class OperatorTlsTest {
 
   @Test
   void theNameOfTheCertificateIsWhoAsked() {
-    TlsFiles ann = ca.operator("ann");
-    mpp(
-            "--tls %s recover %s --user somebody-else --reason %s",
-            ann.authority().getParent(), Snapshots.S1, "disk replaced")
-        .exits(0);
+    Path files = ca.operator("ann").authority().getParent();
+    mpp("--tls %s " + ORDER + " --user somebody-else", files).exits(0);
     SiteEvent.OperatorRecover order = (SiteEvent.OperatorRecover) control.orders.getFirst();
     assertEquals("ann", order.by());
     turned.assertNobody();

@@ -18,9 +18,11 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -68,27 +70,20 @@ final class TokenCommandsTest {
   void changesAtTheSameTimeAreAllKept() throws Exception {
     TokenFile file = new TokenFile(dir.resolve("tokens"));
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      List<Future<?>> all = new ArrayList<>();
+      List<Callable<Void>> changes = new ArrayList<>();
       for (int i = 0; i < 20; i++) {
         Token own = new Token("t" + i, Role.VIEWER, Optional.empty(), Token.hash("s" + i));
-        all.add(threads.submit(() -> add(file, own)));
+        changes.add(
+            () -> {
+              file.change(dir, before -> Stream.concat(before.stream(), Stream.of(own)).toList());
+              return null;
+            });
       }
-      for (Future<?> one : all) {
-        Object unused = one.get();
+      for (Future<Void> change : threads.invokeAll(changes)) {
+        change.get();
       }
     }
     assertEquals(20, file.read().size());
-  }
-
-  private Void add(TokenFile file, Token token) throws IOException {
-    file.change(
-        dir,
-        before -> {
-          List<Token> next = new ArrayList<>(before);
-          next.add(token);
-          return next;
-        });
-    return null;
   }
 
   @Test

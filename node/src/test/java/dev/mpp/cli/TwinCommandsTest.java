@@ -26,8 +26,10 @@ final class TwinCommandsTest extends AtBench {
   @Test
   void statusSaysWhichInstanceThisIsAndWhoActs() {
     mpp("status --all")
-        .says("\nMPP 0.1.0 at site1 instance b, ", "\nTWIN " + Snapshots.TWIN + "\n")
-        .says("\n     a: acts, version 0.1.0, heard 0.2 s ago\n")
+        .says(
+            "\nMPP 0.1.0 at site1 instance b, ",
+            "\nTWIN " + Snapshots.TWIN + "\n",
+            "\n     a: acts, version 0.1.0, heard 0.2 s ago\n")
         .saysNot("nobody of this site takes over");
     control.snapshot = Snapshots.twin(false, false);
     mpp("status --all").says("the other instance is not there: nobody of this site takes over");

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.State;
 import dev.mpp.node.loop.PaperSite;
-import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.MariaDbProcess;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.ReplicationAccount;
@@ -14,12 +13,10 @@ import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Path;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
  * its connection to the ACTIVE when that dies, the third has everything.
  */
 class MostAdvancedServerTest {
-  private static final Duration BUDGET = Duration.ofSeconds(90);
   private static final Duration POLL = Duration.ofMillis(2000);
 
   private final List<ServerProcess> servers = new ArrayList<>();
@@ -37,25 +33,6 @@ class MostAdvancedServerTest {
   @AfterEach
   void stop() {
     servers.forEach(ServerProcess::close);
-  }
-
-  private static void within(String what, PaperSite site, Callable<Boolean> condition)
-      throws Exception {
-    try {
-      Eventually.within(
-          BUDGET,
-          what,
-          () -> {
-            try {
-              return condition.call();
-            } catch (SQLException slow) {
-              return false; // a loaded machine does not let everybody log in within 2 s
-            }
-          });
-    } catch (AssertionError e) {
-      throw new AssertionError(
-          e.getMessage() + "\n" + site.mpp("status --wide").out() + site.violations, e);
-    }
   }
 
   @Test
@@ -88,24 +65,23 @@ class MostAdvancedServerTest {
       ServerProcess upper = others.getFirst();
       ServerProcess lower = others.getLast();
       active.run(ReturningContract.row(1));
-      within("both follow", site, () -> BothServers.has(upper, 1) && BothServers.has(lower, 1));
+      site.within("both follow", () -> BothServers.has(upper, 1) && BothServers.has(lower, 1));
       active.run(
           "SET SESSION sql_log_bin = 0; ALTER USER "
               + account(upper.address())
               + "@'%' ACCOUNT LOCK");
       ReturningContract.endStreams(active);
       active.run(ReturningContract.row(2));
-      within("one follows", site, () -> BothServers.has(lower, 2));
+      site.within("one follows", () -> BothServers.has(lower, 2));
       assertFalse(BothServers.has(upper, 2), "cut off");
       active.kill();
-      within(
+      site.within(
           "one that has everything is ACTIVE",
-          site,
           () ->
               site.node(lower.address()).state() == State.ACTIVE
                   || site.node(upper.address()).state() == State.ACTIVE);
       assertEquals(State.ACTIVE, site.node(lower.address()).state());
-      within("the other one follows it", site, () -> BothServers.has(upper, 2));
+      site.within("the other one follows it", () -> BothServers.has(upper, 2));
       assertEquals(State.ACTIVE, site.node(lower.address()).state());
     }
   }
@@ -117,9 +93,8 @@ class MostAdvancedServerTest {
 
   private ServerProcess serving(PaperSite site) throws Exception {
     List<ServerProcess> active = new ArrayList<>();
-    within(
+    site.within(
         "one is ACTIVE",
-        site,
         () -> {
           servers.stream()
               .filter(s -> site.node(s.address()).state() == State.ACTIVE)

@@ -8,15 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.State;
 import dev.mpp.node.loop.PaperSite;
-import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.MySqlProcess;
 import dev.mpp.node.mysql.WithMySql;
-import dev.mpp.node.mysql.account.ServerOptions;
-import dev.mpp.node.mysql.server.MySqlServers;
-import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @WithMySql
 class MySqlHandStartedTest {
-  private static final Duration BUDGET = Duration.ofSeconds(90);
   private static final Duration POLL = Duration.ofMillis(1000);
   private static final String EXECUTED = "SELECT @@global.gtid_executed";
 
@@ -38,22 +32,12 @@ class MySqlHandStartedTest {
       String errant = diverge(secondary);
       follow(secondary, primary);
       secondary.run("START REPLICA");
-      try (PaperSite site =
-          new PaperSite(
-              dir,
-              primary.address(),
-              secondary.address(),
-              Optional.of(
-                  a ->
-                      MySqlServers.open(
-                          ServerOptions.of(a, "orders", ServerProcess.MANAGER, POLL))))) {
-        Eventually.within(
-            BUDGET,
-            "the primary is ACTIVE",
-            () -> site.node(primary.address()).state() == State.ACTIVE);
+      try (PaperSite site = PaperSite.of(dir, POLL, primary, secondary)) {
+        site.within(
+            "the primary is ACTIVE", () -> site.node(primary.address()).state() == State.ACTIVE);
         foundAndStopped(site, secondary, errant);
         secondary.run("START REPLICA");
-        Eventually.within(BUDGET, "it runs", () -> receives(site.node(secondary.address())));
+        site.within("it runs", () -> receives(site.node(secondary.address())));
         foundAndStopped(site, secondary, errant);
         assertEquals(State.ACTIVE, site.node(primary.address()).state());
       }
@@ -80,8 +64,7 @@ class MySqlHandStartedTest {
 
   private static void foundAndStopped(PaperSite site, MySqlProcess server, String errant)
       throws Exception {
-    Eventually.within(
-        BUDGET,
+    site.within(
         "it is FAILED_ONLINE and receives nothing",
         () -> {
           NodeView node = site.node(server.address());

@@ -102,8 +102,7 @@ class NotifySitesTest extends LoopbackSites {
     within(LONG, "somebody is told", () -> heard.stream().anyMatch(h -> h.is("failover")));
     // Whoever else would have told has had his turn when these have come.
     for (String site : List.of("b", "w")) {
-      String said = at(site).run("notify test").all();
-      assertContains(said, "OK: hook took it: 204");
+      assertContains(at(site).run("notify test").all(), "OK: hook took it: 204");
     }
     List<Heard> told = heard.stream().filter(h -> !h.is("test")).toList();
     assertEquals(1, told.size(), told::toString);

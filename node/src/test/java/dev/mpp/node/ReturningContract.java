@@ -9,8 +9,6 @@ import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.State;
 import dev.mpp.node.loop.PaperSite;
 import dev.mpp.node.mysql.Eventually;
-import dev.mpp.node.mysql.account.ServerOptions;
-import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -19,8 +17,6 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -58,15 +54,8 @@ abstract class ReturningContract {
     second = start(2);
     first.replicateFrom(second);
     second.replicateFrom(first);
-    site =
-        new PaperSite(
-            dir,
-            first.address(),
-            second.address(),
-            Optional.of(
-                a ->
-                    MySqlServers.open(ServerOptions.of(a, "orders", ServerProcess.MANAGER, POLL))));
-    within(
+    site = PaperSite.of(dir, POLL, first, second);
+    site.within(
         "one is ACTIVE",
         () -> node(first).state() == State.ACTIVE || node(second).state() == State.ACTIVE);
     if (node(second).state() == State.ACTIVE) { // it answered its first poll earlier
@@ -76,7 +65,7 @@ abstract class ReturningContract {
     }
     both = new BothServers(first, second);
     first.run(row(1));
-    within("the second follows", () -> BothServers.has(second, 1));
+    site.within("the second follows", () -> BothServers.has(second, 1));
   }
 
   @AfterEach
@@ -88,23 +77,6 @@ abstract class ReturningContract {
 
   private NodeView node(ServerProcess server) {
     return site.node(server.address());
-  }
-
-  private void within(String what, Callable<Boolean> condition) throws Exception {
-    try {
-      Eventually.within(
-          BUDGET,
-          what,
-          () -> {
-            try {
-              return condition.call();
-            } catch (SQLException slow) {
-              return false; // a loaded machine does not let everybody log in within 2 s
-            }
-          });
-    } catch (AssertionError e) {
-      throw new AssertionError(e.getMessage() + "\n" + node(first) + "\n" + node(second), e);
-    }
   }
 
   static String row(int id) {
@@ -135,7 +107,7 @@ abstract class ReturningContract {
   }
 
   private void successor() throws Exception {
-    within("the second is ACTIVE", () -> node(second).state() == State.ACTIVE);
+    site.within("the second is ACTIVE", () -> node(second).state() == State.ACTIVE);
     second.run(row(LATER));
   }
 
@@ -171,7 +143,7 @@ abstract class ReturningContract {
   }
 
   private void foundAndApart(String errant) throws Exception {
-    within(
+    site.within(
         "found, and it receives nothing",
         () -> {
           assertFalse(BothServers.has(second, LOST.getFirst()), "merged into the ACTIVE");
@@ -194,7 +166,7 @@ abstract class ReturningContract {
     first.restart();
     String errant = both.onlyAtFormer();
     assertFalse(errant.isEmpty());
-    within(
+    site.within(
         "found",
         () -> {
           assertFalse(BothServers.has(first, LATER), "given the ACTIVE's on top of its own");
@@ -227,10 +199,10 @@ abstract class ReturningContract {
     first.kill();
     successor();
     first.restart();
-    within("it follows again", () -> BothServers.has(first, LATER));
+    site.within("it follows again", () -> BothServers.has(first, LATER));
     assertEquals("", both.onlyAtFormer());
     int own = LOST.getFirst();
-    within(
+    site.within(
         "an administrator wrote there",
         () -> {
           try {

@@ -192,16 +192,8 @@ final class CliTest extends AtBench {
       long begin = System.nanoTime();
       Result result = Shell.mpp("list --node %s", hangs + "," + alive);
       assertTrue(System.nanoTime() - begin < 3_500_000_000L);
-      result.is(
-          0,
-          mpp("list").out(),
-          "mpp: "
-              + hangs
-              + " (no answer yet); "
-              + alive
-              + " answers instead\nmpp: "
-              + Cli.INSECURE
-              + "\n");
+      String said = "mpp: %s (no answer yet); %s answers instead\nmpp: %s\n";
+      result.is(0, mpp("list").out(), said.formatted(hangs, alive, Cli.INSECURE));
       Shell.mpp("status --timeout 1 --node %s", hangs)
           .exits(3)
           .complains(hangs + " (no answer within 1 s) (set");
@@ -291,12 +283,11 @@ final class CliTest extends AtBench {
   @Test
   void aLapsedLeaseMeansNobody() throws Exception {
     control.snapshot = LAPSED;
-    String screen = mpp("status --all").out();
-    assertContains(
-        screen,
-        "SERVICE mysql.eraser.com   NOBODY ACTIVE (last: site1)   epoch 7   lease lapsed 1.0 s"
-            + " ago\n");
-    assertLacks(screen, "serving", "SERVES");
+    mpp("status --all")
+        .says(
+            "SERVICE mysql.eraser.com   NOBODY ACTIVE (last: site1)   epoch 7   lease lapsed 1.0 s"
+                + " ago\n")
+        .saysNot("serving", "SERVES");
     bench.shell().inColour().run("status --all").says("\u001b[31mNOBODY ACTIVE (last: site1)");
     var root = mpp("status --json").json();
     assertEquals("", root.at("/services/0/active").asText());

@@ -43,9 +43,8 @@ final class OperatorCommandsTest extends AtBench {
 
   @Test
   void anOverrideGoesThroughAsWritten() {
-    mpp(
-            "server set 10.1.0.2 --state fail_online --status ok_warn --type primary --weight 7 --for 90s --user ann --reason %s",
-            "disk\nis slow")
+    String parts = "--state fail_online --status ok_warn --type primary --weight 7";
+    mpp("server set 10.1.0.2 " + parts + " --for 90s --user ann --reason %s", "disk\nis slow")
         .is(0, "OK: done\n", "");
     NodeOverride what =
         NodeOverride.parse("state", "FAILED_ONLINE")

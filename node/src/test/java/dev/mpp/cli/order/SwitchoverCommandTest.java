@@ -186,8 +186,7 @@ final class SwitchoverCommandTest extends AtBench {
 
   @Test
   void whatIsMissingOnTheCommandLineIsNamed() {
-    mpp("switchover --reason x").exits(2);
-    mpp("switchover --reason x").complains("needs --to SITE");
+    mpp("switchover --reason x").exits(2).complains("needs --to SITE");
     mpp("switchover --to site2").complains("needs --reason");
     mpp("switchover --to nowhere --reason x")
         .exits(1)

@@ -64,10 +64,9 @@ final class TakeoverCommandTest extends AtBench {
 
   @Test
   void withoutForceOrReasonItIsWrongUsage() {
-    Result r = typing(SERVICE + "\n").run("takeover %s --reason x", SERVICE);
-    r.exits(2).complains("--force");
-    r = typing(SERVICE + "\n").run("takeover %s --force", SERVICE);
-    r.exits(2).complains("--reason");
+    Shell confirming = typing(SERVICE + "\n");
+    confirming.run("takeover %s --reason x", SERVICE).exits(2).complains("--force");
+    confirming.run("takeover %s --force", SERVICE).exits(2).complains("--reason");
     assertEquals(List.of(), control.orders);
   }
 

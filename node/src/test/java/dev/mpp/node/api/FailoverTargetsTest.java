@@ -30,14 +30,14 @@ final class FailoverTargetsTest {
 
   @Test
   void oneOfTwoDataSitesAside() {
-    String said = warning("site2").orElseThrow();
-    assertContains(said, "only site1 may take roles (ordered aside: site2)");
+    assertContains(
+        warning("site2").orElseThrow(), "only site1 may take roles (ordered aside: site2)");
   }
 
   @Test
   void bothAside() {
-    String said = warning("site1", "site2").orElseThrow();
-    assertContains(said, "no site may take any role", "mpp site return");
+    assertContains(
+        warning("site1", "site2").orElseThrow(), "no site may take any role", "mpp site return");
   }
 
   @Test

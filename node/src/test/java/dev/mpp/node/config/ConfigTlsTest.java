@@ -105,8 +105,7 @@ final class ConfigTlsTest {
           {"https://id.test", "secrets/mpp", "admins", "nobody could log in"}
         }) {
       String text = with(TLS + openid.formatted(wrong[0], wrong[1], wrong[2]));
-      String said = problems(text).toString();
-      assertContains(said, wrong[3]);
+      assertContains(problems(text).toString(), wrong[3]);
     }
   }
 

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.Opened;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
@@ -77,9 +78,9 @@ final class HttpEdgeTest {
   /** From one address, and not one of them asks for anything. */
   @Test
   void connectionsThatAreHeldKeepNobodyOut() throws Exception {
-    List<Socket> held = new ArrayList<>();
-    try {
-      for (int i = 0; i < 300; i++) {
+    try (Opened held = new Opened()) {
+      Socket oldest = held.add(Http.connect(edge.port()));
+      for (int i = 1; i < 300; i++) {
         held.add(Http.connect(edge.port()));
       }
       HttpRequest health =
@@ -89,12 +90,8 @@ final class HttpEdgeTest {
       try (HttpClient anew = HttpClient.newHttpClient()) {
         assertEquals(200, anew.send(health, BodyHandlers.ofString()).statusCode());
       }
-      held.getFirst().setSoTimeout(10_000);
-      assertEquals(-1, held.getFirst().getInputStream().read(), "the oldest made room");
-    } finally {
-      for (Socket s : held) {
-        s.close();
-      }
+      oldest.setSoTimeout(10_000);
+      assertEquals(-1, oldest.getInputStream().read(), "the oldest made room");
     }
   }
 
@@ -365,32 +362,28 @@ final class HttpEdgeTest {
   @Test
   void metrics() throws Exception {
     String text = get("/metrics").body();
-    for (String line :
-        List.of(
-            "mpp_node_state{node=\"10.1.0.1:3306\",pool=\"mysql.eraser.com_pool\","
-                + "service=\"mysql.eraser.com\",state=\"ACTIVE\"} 1.0",
-            "mpp_node_req{node=\"10.1.0.2:3306\",pool=\"mysql.eraser.com_pool\","
-                + "service=\"mysql.eraser.com\"} 45.0",
-            "mpp_node_lag_seconds{node=\"10.1.0.2:3306\",pool=\"mysql.eraser.com_pool\","
-                + "service=\"mysql.eraser.com\"} 1.0",
-            "mpp_service_lease_left_seconds{service=\"mysql.eraser.com\"} 4.9",
-            "mpp_service_epoch{service=\"mysql.eraser.com\"} 7.0",
-            "mpp_service_active{service=\"mysql.eraser.com\",site=\"site1\"} 1.0",
-            "mpp_service_active{service=\"mysql.eraser.com\",site=\"site2\"} 0.0",
-            "mpp_service_paused{service=\"mysql.eraser.com\"} 0.0",
-            "mpp_service_without_standby{service=\"mysql.eraser.com\"} 1.0",
-            "mpp_node_override{node=\"10.1.0.2:3306\",part=\"weight\","
-                + "pool=\"mysql.eraser.com_pool\",service=\"mysql.eraser.com\"} 0.0",
-            "mpp_peer_up{peer=\"site3\"} 0.0",
-            "mpp_peer_rtt_seconds{peer=\"site2\"} 2.1E-4",
-            "mpp_checkpoint_status{checkpoint=\"edge:simple:router.site1.eraser.com:default\","
-                + "class=\"EDGE\"} 2.0",
-            "mpp_node_polls_skipped_total{node=\"10.1.0.1:3306\","
-                + "service=\"mysql.eraser.com\"} 2.0",
-            "mpp_dns_queries_total{rcode=\"NOERROR\"} 41.0",
-            "mpp_loop_age_seconds 0.1",
-            "mpp_insecure 1.0")) {
-      assertTrue(text.contains("\n" + line + "\n"), line + " is not in\n" + text);
+    String lines =
+        """
+        mpp_node_state{node="10.1.0.1:3306",pool="mysql.eraser.com_pool",service="mysql.eraser.com",state="ACTIVE"} 1.0
+        mpp_node_req{node="10.1.0.2:3306",pool="mysql.eraser.com_pool",service="mysql.eraser.com"} 45.0
+        mpp_node_lag_seconds{node="10.1.0.2:3306",pool="mysql.eraser.com_pool",service="mysql.eraser.com"} 1.0
+        mpp_service_lease_left_seconds{service="mysql.eraser.com"} 4.9
+        mpp_service_epoch{service="mysql.eraser.com"} 7.0
+        mpp_service_active{service="mysql.eraser.com",site="site1"} 1.0
+        mpp_service_active{service="mysql.eraser.com",site="site2"} 0.0
+        mpp_service_paused{service="mysql.eraser.com"} 0.0
+        mpp_service_without_standby{service="mysql.eraser.com"} 1.0
+        mpp_node_override{node="10.1.0.2:3306",part="weight",pool="mysql.eraser.com_pool",service="mysql.eraser.com"} 0.0
+        mpp_peer_up{peer="site3"} 0.0
+        mpp_peer_rtt_seconds{peer="site2"} 2.1E-4
+        mpp_checkpoint_status{checkpoint="edge:simple:router.site1.eraser.com:default",class="EDGE"} 2.0
+        mpp_node_polls_skipped_total{node="10.1.0.1:3306",service="mysql.eraser.com"} 2.0
+        mpp_dns_queries_total{rcode="NOERROR"} 41.0
+        mpp_loop_age_seconds 0.1
+        mpp_insecure 1.0
+        """;
+    for (String line : lines.split("\n")) {
+      assertContains(text, "\n" + line + "\n");
     }
     QUERIES.incrementAndGet();
     assertContains(get("/metrics").body(), "mpp_dns_queries_total{rcode=\"NOERROR\"} 42.0");

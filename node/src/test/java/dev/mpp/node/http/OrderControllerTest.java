@@ -259,12 +259,8 @@ final class OrderControllerTest {
     described.get("required").forEach(name -> assertContains(known.body(), name.toString()));
     CONTROL.answer = FakeControl.done("judged anew");
     String recover = "{\"server\":\"10.1.0.2:3306\"}";
-    ask(
-            "POST",
-            "orders/recover",
-            JSON_BODY + page[0] + page[1] + "Origin: http://LOCALHOST:1\r\n",
-            recover)
-        .is(200);
+    String headers = JSON_BODY + page[0] + page[1] + "Origin: http://LOCALHOST:1\r\n";
+    ask("POST", "orders/recover", headers, recover).is(200);
     assertInstanceOf(SiteEvent.OperatorRecover.class, CONTROL.orders.getFirst());
     ask("DELETE", "session", page[0], "").is(403);
     ask("DELETE", "session", page[0] + page[1], "").is(204).hasInHead("Max-Age=0");
@@ -316,8 +312,7 @@ final class OrderControllerTest {
       String interim = new String(s.getInputStream().readNBytes(21), StandardCharsets.US_ASCII);
       assertEquals("HTTP/1.1 100 Continue", interim);
       Http.send(s, "{\"dry_run\":true}");
-      String rest = Http.rest(s);
-      assertContains(rest, "HTTP/1.1 200 OK");
+      assertContains(Http.rest(s), "HTTP/1.1 200 OK");
     }
   }
 
@@ -369,17 +364,14 @@ final class OrderControllerTest {
             ask("GET", "nothing", "", ""),
             ask("POST", "orders/pause", "", ""),
             ask("TRACE", "status", "", ""))) {
-      String head = answer.head().toLowerCase(Locale.ROOT);
-      for (String line :
-          List.of(
-              "x-content-type-options: nosniff",
-              "frame-ancestors 'none'",
-              "cache-control: no-store",
-              "cross-origin-embedder-policy: require-corp",
-              "permissions-policy: camera=()",
-              "referrer-policy: no-referrer")) {
-        assertTrue(head.contains(line), line + " is missing in " + answer.head());
-      }
+      assertContains(
+          answer.head().toLowerCase(Locale.ROOT),
+          "x-content-type-options: nosniff",
+          "frame-ancestors 'none'",
+          "cache-control: no-store",
+          "cross-origin-embedder-policy: require-corp",
+          "permissions-policy: camera=()",
+          "referrer-policy: no-referrer");
     }
   }
 }

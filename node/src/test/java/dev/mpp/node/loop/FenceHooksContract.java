@@ -113,10 +113,7 @@ public abstract class FenceHooksContract {
     freeze();
     SiteEvent.HookDone done = run(hook("echo fenced it, honestly; exit 0", LONG));
     assertFalse(done.verified(), done.detail());
-    assertTrue(
-        done.detail().contains("ended with status 0")
-            && done.detail().contains("but the server is not fenced (FAILED"),
-        done.detail());
+    assertContains(done.detail(), "ended with status 0", "but the server is not fenced (FAILED");
     db.thaw();
     assertTrue(db.isAlive());
   }

@@ -22,7 +22,11 @@ import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.hook.RoleHooks;
 import dev.mpp.node.ledger.Agreement;
+import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.MySqlServer;
+import dev.mpp.node.mysql.account.ServerOptions;
+import dev.mpp.node.mysql.server.MySqlServers;
+import dev.mpp.node.mysql.sql.ServerProcess;
 import dev.mpp.node.notify.Notifier;
 import dev.mpp.node.operator.Membership;
 import dev.mpp.node.operator.OperatorDesk;
@@ -43,6 +47,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -52,11 +57,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A site with the production controller, loop, pollers, store, operator API and CLI; only the
@@ -101,16 +108,16 @@ public final class PaperSite implements AutoCloseable {
   private final OperatorServer api;
 
   public PaperSite(Path dir) throws Exception {
-    this(dir, P, S, Optional.empty());
+    this(dir, List.of(P, S), "", Optional.empty());
   }
 
-  public PaperSite(
-      Path dir,
-      NodeAddress primary,
-      NodeAddress secondary,
-      Optional<Function<NodeAddress, MySqlServer>> open)
+  /** With real servers, the PRIMARY first. */
+  public static PaperSite of(Path dir, Duration pollTimeout, ServerProcess... pool)
       throws Exception {
-    this(dir, List.of(primary, secondary), "", open);
+    Function<NodeAddress, MySqlServer> open =
+        a -> MySqlServers.open(ServerOptions.of(a, "orders", ServerProcess.MANAGER, pollTimeout));
+    return new PaperSite(
+        dir, Stream.of(pool).map(ServerProcess::address).toList(), "", Optional.of(open));
   }
 
   /**
@@ -255,6 +262,24 @@ public final class PaperSite implements AutoCloseable {
   /** Runs a command of the operator. */
   public Result mpp(String line, Object... values) {
     return Shell.at("127.0.0.1:" + api.port()).run(line, values);
+  }
+
+  /** Waits for what real servers do; a failure shows the status. */
+  public void within(String what, Callable<Boolean> condition) throws Exception {
+    try {
+      Eventually.within(
+          Duration.ofSeconds(90),
+          what,
+          () -> {
+            try {
+              return condition.call();
+            } catch (SQLException slow) {
+              return false; // a loaded machine does not let everybody log in within 2 s
+            }
+          });
+    } catch (AssertionError e) {
+      throw new AssertionError(e.getMessage() + "\n" + mpp("status --wide").out() + violations, e);
+    }
   }
 
   public NodeView node(NodeAddress address) {

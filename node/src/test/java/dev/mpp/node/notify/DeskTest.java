@@ -7,15 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.OperatorSettings;
-import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.NodeAddress;
-import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.State;
-import dev.mpp.core.model.Status;
 import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.config.NotifyConfig;
 import dev.mpp.node.config.NotifyConfig.Event;
@@ -158,22 +155,10 @@ class DeskTest {
   }
 
   private SiteView view(SiteId site) {
-    SiteView.NodeView node =
-        new SiteView.NodeView(
-            new NodeAddress("10.0.0." + (SITES.indexOf(site) + 1), 3306),
-            NodeType.PRIMARY,
-            0,
-            Status.OK,
-            Status.OK,
-            site.equals(active) ? State.ACTIVE : server,
-            "",
-            now / 1_000_000,
-            0,
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            Cause.NONE,
-            SiteView.Name.NONE);
+    NodeAddress address = new NodeAddress("10.0.0." + (SITES.indexOf(site) + 1), 3306);
+    var healthy = Snapshots.healthy(address, site.equals(active) ? State.ACTIVE : server);
+    var node =
+        with(healthy, "lastWallMillis", now / 1_000_000, "skipped", 0, "facts", Optional.empty());
     var pool = with(Snapshots.pool(SERVICE, List.of(node)), "reason", "ready");
     var links =
         SITES.stream()

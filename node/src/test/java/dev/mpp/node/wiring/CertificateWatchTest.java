@@ -40,7 +40,6 @@ final class CertificateWatchTest {
     assertContains(said.get(0), "in 29 days");
     assertContains(said.get(1), "in 6 days");
     assertContains(said.get(2), "hours");
-    String screen = CertificateWatch.warning(tls, () -> wall[0]).orElse("");
-    assertContains(screen, "expired on");
+    assertContains(CertificateWatch.warning(tls, () -> wall[0]).orElse(""), "expired on");
   }
 }

@@ -3,7 +3,6 @@ package dev.mpp.node.wiring;
 import static dev.mpp.Texts.assertFails;
 import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.dns.DnsResponderConfig;
@@ -14,6 +13,7 @@ import dev.mpp.node.config.ConfigFixtures;
 import dev.mpp.node.config.DnsConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.yaml.ConfigException;
+import dev.mpp.node.dns.DnsTables;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -34,6 +34,10 @@ final class DnsSettingsTest {
   private MppConfig config(String more, String records) throws Exception {
     Files.writeString(dir.resolve("extra.zone"), records);
     return ConfigFixtures.withDns(dir, "records: extra.zone\n" + more);
+  }
+
+  private static DnsTables verified(MppConfig config) throws IOException {
+    return DnsSettings.verified(config, () -> 0);
   }
 
   @Test
@@ -77,7 +81,7 @@ final class DnsSettingsTest {
     assertEquals(3, tables.maxLagSeconds());
     assertEquals(List.of("10.0.0.0/8"), tables.near().get(config.site()));
     assertEquals(List.of("10.0.0.0/8"), tables.stateReaders());
-    assertTrue(DnsSettings.verified(config, () -> 0) != null);
+    assertTrue(verified(config) != null);
   }
 
   @Test
@@ -99,7 +103,7 @@ final class DnsSettingsTest {
       })
   void recordsThatContradictTheServicesStopTheStart(String record, String why) throws Exception {
     MppConfig config = config("", record + "\n");
-    assertFails(IOException.class, () -> DnsSettings.verified(config, () -> 0), why);
+    assertFails(IOException.class, () -> verified(config), why);
   }
 
   @Test
@@ -108,17 +112,12 @@ final class DnsSettingsTest {
     DnsConfig.Dnssec dnssec = config(signed, "").dns().orElseThrow().dnssec().orElseThrow();
     assertEquals(dir.resolve("keys"), dnssec.keys());
     assertEquals(Duration.ofDays(10), dnssec.validity());
-    String missing =
-        String.valueOf(
-            assertThrows(IOException.class, () -> DnsSettings.verified(config(signed, ""), () -> 0))
-                .getMessage());
-    assertTrue(missing.contains("dns.dnssec") && missing.contains("no such directory"), missing);
-    mpp("dns keygen example.org --dir %s", dir.resolve("keys")).exits(0);
-    assertTrue(DnsSettings.verified(config(signed, ""), () -> 0) != null);
     assertFails(
-        IOException.class,
-        () -> DnsSettings.verified(config(signed, "www 90000 A 192.0.2.1\n"), () -> 0),
-        "shorten it");
+        IOException.class, () -> verified(config(signed, "")), "dns.dnssec", "no such directory");
+    mpp("dns keygen example.org --dir %s", dir.resolve("keys")).exits(0);
+    assertTrue(verified(config(signed, "")) != null);
+    assertFails(
+        IOException.class, () -> verified(config(signed, "www 90000 A 192.0.2.1\n")), "shorten it");
   }
 
   @Test

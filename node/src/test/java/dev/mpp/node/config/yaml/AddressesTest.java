@@ -56,8 +56,9 @@ class AddressesTest {
   void aServerOfAnotherSiteIsReadOnlyWhileThisOneIsActive() throws Exception {
     String text = edit(minimal(), A, "{site: a, addresses: [127.0.2.7]");
     String other = edit(text, "primary:127.0.2.1:13306", "primary:127.0.2.7:13306");
-    String warned = ConfigFixtures.load(dir, other).warnings().toString();
-    assertContains(warned, "has 127.0.2.7, a server of b: it is read-only while a");
+    assertContains(
+        ConfigFixtures.load(dir, other).warnings().toString(),
+        "has 127.0.2.7, a server of b: it is read-only while a");
   }
 
   @Test

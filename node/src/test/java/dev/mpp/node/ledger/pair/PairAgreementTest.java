@@ -47,6 +47,8 @@ class PairAgreementTest {
   private final List<StallingProxy> toA = new ArrayList<>();
   private final List<StallingProxy> toB = new ArrayList<>();
   private final List<PairSite> sites = new ArrayList<>();
+  private PairSite a;
+  private PairSite b;
 
   @BeforeEach
   void ways() throws Exception {
@@ -67,10 +69,14 @@ class PairAgreementTest {
   }
 
   private PairSite start(SiteId site, boolean bootstrap) {
-    boolean a = site.equals(A);
+    boolean first = site.equals(A);
     PairSite s =
         new PairSite(
-            site, a ? portA : portB, addresses(a ? toB : toA), dir.resolve(site.name()), bootstrap);
+            site,
+            first ? portA : portB,
+            addresses(first ? toB : toA),
+            dir.resolve(site.name()),
+            bootstrap);
     sites.add(opened.add(s));
     s.agreement.reaches(
         Map.of(SERVICE, PairInput.Reaches.ALWAYS)); // the loop runs before the ledger does
@@ -86,6 +92,12 @@ class PairAgreementTest {
     return f.get(10, TimeUnit.SECONDS);
   }
 
+  private void bothBegin() throws Exception {
+    a = start(A, true);
+    b = start(B, true);
+    heard(a, b);
+  }
+
   private static void heard(PairSite... both) throws Exception {
     for (PairSite s : both) {
       within(15, s.site + " has the other's word", () -> s.snapshot().acknowledged());
@@ -94,9 +106,7 @@ class PairAgreementTest {
 
   @Test
   void whatOneProposesBothApply() throws Exception {
-    PairSite a = start(A, true);
-    PairSite b = start(B, true);
-    heard(a, b);
+    bothBegin();
     assertInstanceOf(LedgerOutcome.Accepted.class, get(a.claim()));
     within(5, "b knows the holder", () -> b.holder().equals(Optional.of(A)));
     LedgerOutcome paused =
@@ -111,9 +121,7 @@ class PairAgreementTest {
 
   @Test
   void oneOfTwoWaysIsEnough() throws Exception {
-    PairSite a = start(A, true);
-    PairSite b = start(B, true);
-    heard(a, b);
+    bothBegin();
     get(a.claim());
     toB.getFirst().stall();
     toA.getLast().stall();
@@ -126,9 +134,7 @@ class PairAgreementTest {
 
   @Test
   void cutOffTheHolderGoesOnAloneAndTheyMeetAgain() throws Exception {
-    PairSite a = start(A, true);
-    PairSite b = start(B, true);
-    heard(a, b);
+    bothBegin();
     get(a.claim());
     all().forEach(StallingProxy::stall);
     within(5, "a is alone", () -> !a.snapshot().acknowledged());
@@ -153,9 +159,7 @@ class PairAgreementTest {
 
   @Test
   void withProofTheOtherTakesOverAndTheFormerHolderLearnsOfTheOverlap() throws Exception {
-    PairSite a = start(A, true);
-    PairSite b = start(B, true);
-    heard(a, b);
+    bothBegin();
     get(a.claim());
     within(5, "b knows the holder", () -> b.holder().equals(Optional.of(A)));
     long epoch = a.state().entry(SERVICE).epoch();
@@ -181,9 +185,7 @@ class PairAgreementTest {
 
   @Test
   void aRestartFindsWhatWasAgreed() throws Exception {
-    PairSite a = start(A, true);
-    PairSite b = start(B, true);
-    heard(a, b);
+    bothBegin();
     get(a.claim());
     within(5, "b knows the holder", () -> b.holder().equals(Optional.of(A)));
     long epoch = b.state().entry(SERVICE).epoch();
@@ -224,9 +226,9 @@ class PairAgreementTest {
     assertEquals(List.of("Claim of a", "Renew of a"), solo.applied());
     solo.close();
 
-    PairSite a = start(A, false);
+    a = start(A, false);
     assertEquals(1, a.state().entry(SERVICE).epoch());
-    PairSite b = start(B, true);
+    b = start(B, true);
     within(10, "b learns what a had", () -> b.holder().equals(Optional.of(A)));
     sites.forEach(PairSite::close);
     PairSite shrunk = PairSite.alone(dir.resolve("a"), false);

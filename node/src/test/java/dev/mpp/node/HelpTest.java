@@ -29,7 +29,8 @@ class HelpTest {
     assertEquals(3, parts.length, help);
     Path script = Files.writeString(dir.resolve("failover.txt"), parts[1].stripIndent());
     Result played = mpp("simulate pool %s", script).exits(0);
-    assertEquals(parts[2].stripTrailing().stripIndent().strip(), played.out().strip());
+    String promised = parts[2].substring(0, parts[2].indexOf("Whom it asks")); // the footer
+    assertEquals(promised.stripTrailing().stripIndent().strip(), played.out().strip());
   }
 
   @Test

@@ -1,22 +1,17 @@
 package dev.mpp.node;
 
+import static dev.mpp.Texts.assertLacks;
+import static dev.mpp.node.ReturningContract.receives;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.State;
 import dev.mpp.node.loop.PaperSite;
-import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.MySqlProcess;
 import dev.mpp.node.mysql.WithMySql;
-import dev.mpp.node.mysql.account.ServerOptions;
-import dev.mpp.node.mysql.server.MySqlServers;
-import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @WithMySql
 class MySqlHandStartedTest {
-  private static final Duration BUDGET = Duration.ofSeconds(90);
   private static final Duration POLL = Duration.ofMillis(1000);
   private static final String EXECUTED = "SELECT @@global.gtid_executed";
 
@@ -38,27 +32,17 @@ class MySqlHandStartedTest {
       String errant = diverge(secondary);
       follow(secondary, primary);
       secondary.run("START REPLICA");
-      try (PaperSite site =
-          new PaperSite(
-              dir,
-              primary.address(),
-              secondary.address(),
-              Optional.of(
-                  a ->
-                      MySqlServers.open(
-                          ServerOptions.of(a, "orders", ServerProcess.MANAGER, POLL))))) {
-        Eventually.within(
-            BUDGET,
-            "the primary is ACTIVE",
-            () -> site.node(primary.address()).state() == State.ACTIVE);
+      try (PaperSite site = PaperSite.of(dir, POLL, primary, secondary)) {
+        site.within(
+            "the primary is ACTIVE", () -> site.node(primary.address()).state() == State.ACTIVE);
         foundAndStopped(site, secondary, errant);
         secondary.run("START REPLICA");
-        Eventually.within(BUDGET, "it runs", () -> receives(site.node(secondary.address())));
+        site.within("it runs", () -> receives(site.node(secondary.address())));
         foundAndStopped(site, secondary, errant);
         assertEquals(State.ACTIVE, site.node(primary.address()).state());
       }
       assertEquals("0", primary.ask("SELECT COUNT(*) FROM app.locks WHERE v = 7"));
-      assertFalse(primary.ask(EXECUTED).contains(errant.substring(0, errant.indexOf(':'))));
+      assertLacks(primary.ask(EXECUTED), errant.substring(0, errant.indexOf(':')));
     }
   }
 
@@ -80,8 +64,7 @@ class MySqlHandStartedTest {
 
   private static void foundAndStopped(PaperSite site, MySqlProcess server, String errant)
       throws Exception {
-    Eventually.within(
-        BUDGET,
+    site.within(
         "it is FAILED_ONLINE and receives nothing",
         () -> {
           NodeView node = site.node(server.address());
@@ -89,12 +72,5 @@ class MySqlHandStartedTest {
         });
     String message = site.node(server.address()).message();
     assertTrue(message.contains("errant") && message.contains(errant), message);
-  }
-
-  private static boolean receives(NodeView node) {
-    return node.facts()
-        .flatMap(ServerFacts::replication)
-        .map(ServerFacts.Replication::receiverStarted)
-        .orElse(false);
   }
 }

@@ -1,7 +1,9 @@
 package dev.mpp.tls;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertFails;
+import static dev.mpp.Texts.assertLacks;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -105,31 +108,26 @@ final class SiteTlsTest {
   @Test
   void aForeignCertificateIsNamedInTheRefusal() throws Exception {
     var other = new Certificates(dir.resolve("other"), DEPLOYMENT);
-    SSLContext stranger = SSLContext.getInstance("TLSv1.3");
-    stranger.init(
-        new javax.net.ssl.KeyManager[] {other.opened("site2").keys()},
-        new javax.net.ssl.TrustManager[] {ca.opened("site2").trust(SITES)},
-        null);
+    SSLContext stranger = ca.trustingClient(other.opened("site2").keys());
     Met met = meet(ca.opened("site1"), SITES, stranger);
     assertTrue(met.byServer().isEmpty());
-    assertTrue(met.refusal().contains("site site2 of " + DEPLOYMENT), met.refusal());
-    assertTrue(
-        met.refusal().contains("is not signed by this deployment's authority"), met.refusal());
+    assertContains(
+        met.refusal(),
+        "site site2 of " + DEPLOYMENT,
+        "is not signed by this deployment's authority");
   }
 
   @Test
   void anOperatorIsNoSiteAndASiteIsNoOperator() throws Exception {
     SiteTls operator = ca.openedOperator("ann");
     Met asSite = meet(ca.opened("site1"), SITES, operator.context(SITES));
-    assertTrue(
-        asSite.refusal().contains("its certificate is of operator ann of " + DEPLOYMENT),
-        asSite.refusal());
+    assertContains(asSite.refusal(), "its certificate is of operator ann of " + DEPLOYMENT);
     Met asOperator =
         meet(
             ca.opened("site1"),
             PeerRule.anyOperator(DEPLOYMENT),
             ca.opened("site2").context(SITES));
-    assertTrue(asOperator.refusal().contains("wanted is an operator"), asOperator.refusal());
+    assertContains(asOperator.refusal(), "wanted is an operator");
   }
 
   /** A PKI may issue ahead, and a clock may lag: nobody touches the file again. */
@@ -168,14 +166,12 @@ final class SiteTlsTest {
     TlsFiles old = ca.issue(Identity.site(DEPLOYMENT, "site2"), Duration.ofDays(3), then);
     SiteTls late = SiteTls.open(old, Identity.site(DEPLOYMENT, "site2"), InstantSource.fixed(then));
     Met met = meet(ca.opened("site1"), SITES, late.context(SITES));
-    assertTrue(met.refusal().contains("expired on"), met.refusal());
+    assertContains(met.refusal(), "expired on");
   }
 
   @Test
   void nobodyIsRefused() throws Exception {
-    SSLContext nobody = SSLContext.getInstance("TLSv1.3");
-    nobody.init(null, new javax.net.ssl.TrustManager[] {ca.opened("site2").trust(SITES)}, null);
-    Met met = meet(ca.opened("site1"), SITES, nobody);
+    Met met = meet(ca.opened("site1"), SITES, ca.trustingClient());
     assertTrue(met.byServer().isEmpty());
   }
 
@@ -205,7 +201,7 @@ final class SiteTlsTest {
 
     Certificates.replace(files.certificate(), next.certificate());
     await(() -> tls.problem().isPresent());
-    assertTrue(tls.problem().orElse("").contains("is not that of the certificate"));
+    assertContains(tls.problem().orElse(""), "is not that of the certificate");
 
     byte[] whole = Files.readAllBytes(next.key());
     Files.write(files.key(), java.util.Arrays.copyOf(whole, whole.length / 2));
@@ -231,26 +227,18 @@ final class SiteTlsTest {
     TlsFiles files = ca.site("site1");
     String key = Files.readString(files.key());
     String middle = key.lines().skip(1).findFirst().orElseThrow();
-    assertFalse(Material.load(files, Instant.now()).toString().contains(middle));
+    assertLacks(Material.load(files, Instant.now()).toString(), middle);
     Files.writeString(files.key(), key.replace("PRIVATE KEY", "EC PRIVATE KEY"));
-    TlsProblem refused = assertThrows(TlsProblem.class, () -> Material.load(files, Instant.now()));
-    assertTrue(refused.getMessage().contains("openssl pkcs8"), refused.getMessage());
-    assertFalse(refused.getMessage().contains(middle));
+    TlsProblem refused =
+        assertFails(TlsProblem.class, () -> Material.load(files, Instant.now()), "openssl pkcs8");
+    assertLacks(refused.getMessage(), middle);
   }
 
   private static TlsFiles mixed(TlsFiles own, TlsFiles authority) {
     return new TlsFiles(own.certificate(), own.key(), authority.authority());
   }
 
-  private interface Condition {
-    boolean holds();
-  }
-
-  private static void await(Condition condition) throws InterruptedException {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(15);
-    while (!condition.holds()) {
-      assertTrue(System.nanoTime() - end < 0, "did not happen within 15 s");
-      Thread.sleep(50);
-    }
+  private static void await(Callable<Boolean> condition) throws Exception {
+    Eventually.within(Duration.ofSeconds(15), "the files are read anew", condition);
   }
 }

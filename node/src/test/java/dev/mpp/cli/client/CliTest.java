@@ -1,14 +1,22 @@
 package dev.mpp.cli.client;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertLacks;
+import static dev.mpp.Texts.assertStartsWith;
+import static dev.mpp.Texts.flat;
+import static dev.mpp.cli.Shell.mpp;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.mpp.cli.AtBench;
+import dev.mpp.cli.OperatorBench;
+import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.cli.Recorded;
 import dev.mpp.cli.Screen;
+import dev.mpp.cli.Shell;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
@@ -16,93 +24,44 @@ import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.node.FreePorts;
 import dev.mpp.node.api.FakeControl;
-import dev.mpp.node.api.OperatorServer;
 import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.snapshot.NodeSnapshot;
-import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.proto.v1.StatusReply;
 import dev.mpp.proto.v1.StatusRequest;
-import dev.mpp.tls.PeerRule;
 import java.io.StringWriter;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
 /** The commands against a real server on loopback. */
-final class CliTest {
+final class CliTest extends AtBench {
   private static final NodeAddress S9 = new NodeAddress("10.9.0.9", 3306);
   private static final NodeSnapshot LAPSED =
       Snapshots.lease(Snapshots.standard(), Snapshots.NOW - 1_000_000_000L);
 
-  private final FakeControl control = new FakeControl();
-  private OperatorServer server;
-
-  private record Result(int exit, String out, String err) {}
-
-  @BeforeEach
-  void start() throws Exception {
-    server =
-        new OperatorServer(
-            GrpcTransport.plaintext()
-                .server(
-                    new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                    "operator",
-                    PeerRule.anyOperator("test")),
-            control,
-            () -> Snapshots.NOW,
-            () -> Snapshots.WALL);
-    server.start();
-  }
-
-  @AfterEach
-  void stop() {
-    server.close();
-  }
-
-  private static Result plain(boolean colour, String... args) {
-    StringWriter out = new StringWriter();
-    StringWriter err = new StringWriter();
-    int exit = Screen.run(Screen.of(out, err, colour), args);
-    return new Result(exit, out.toString(), err.toString());
-  }
-
-  private Result mpp(String... args) {
-    List<String> all = new ArrayList<>(List.of("--node", "127.0.0.1:" + server.port()));
-    all.addAll(List.of(args));
-    return plain(false, all.toArray(String[]::new));
-  }
-
   @Test
   void wideLinesAreNotCut() {
-    assertTrue(
-        mpp("status", "--wide")
-            .out()
-            .contains(
-                "[skipped 2 polls] Could not connect to mysql host 10.1.0.2:3306: Too many"
-                    + " connections\n"));
+    mpp("status --wide")
+        .says(
+            "[skipped 2 polls] Could not connect to mysql host 10.1.0.2:3306: Too many"
+                + " connections\n");
   }
 
   @Test
   void colourOnlyWhereItIsWanted() {
-    for (String[] status : new String[][] {{"status"}, {"status", "--all"}}) {
+    for (String status : List.of("status", "status --all")) {
       String plain = mpp(status).out();
-      assertFalse(plain.contains("\u001b"));
-      List<String> args = new ArrayList<>(List.of(status));
-      args.addAll(List.of("--node", "127.0.0.1:" + server.port()));
-      String painted = plain(true, args.toArray(String[]::new)).out();
-      assertTrue(painted.contains("\u001b[32mACTIVE"), painted);
+      assertLacks(plain, "\u001b");
+      String painted = Shell.of().inColour().run(status + " --node %s", bench.address()).out();
+      assertContains(painted, "\u001b[32mACTIVE");
       assertEquals(plain, painted.replaceAll("\u001b\\[\\d+m", "").replaceAll(" +\n", "\n"));
     }
   }
@@ -110,32 +69,30 @@ final class CliTest {
   @Test
   void aListingHasThreeWidths() throws Exception {
     Recorded.assertScreen("list", mpp("list").out());
-    Recorded.assertScreen("list-wide", mpp("list", "--wide").out());
-    Recorded.assertScreen("list-all", mpp("list", "10.1.0.2", "--all").out());
+    Recorded.assertScreen("list-wide", mpp("list --wide").out());
+    Recorded.assertScreen("list-all", mpp("list 10.1.0.2 --all").out());
   }
 
   @Test
   void aListingHasWhatIsNamed() throws Exception {
-    assertEquals(2, mpp("list", "site2", "checkpoint").out().lines().skip(1).count());
-    var rows = new ObjectMapper().readTree(mpp("list", "PRIMARY", "active", "-o", "json").out());
+    assertEquals(2, mpp("list site2 checkpoint").out().lines().skip(1).count());
+    var rows = mpp("list PRIMARY active -o json").json();
     assertEquals(1, rows.size());
     assertEquals("10.1.0.1:3306", rows.at("/0/name").asText());
     assertEquals("ACTIVE", rows.at("/0/facts/state").asText());
-    Result none = mpp("list", "site7");
-    assertEquals(1, none.exit());
-    assertTrue(none.err().contains("nothing has all of [site7]"), none.err());
+    mpp("list site7").exits(1).complains("nothing has all of [site7]");
   }
 
   @Test
   void aShellIsToldWhatAWordMayBe() {
-    assertEquals("mysql.eraser.com\n", mpp("names", "SERVICE").out());
-    assertEquals("site1\nsite2\n", mpp("names", "SITE").out());
-    assertEquals("10.1.0.1\n10.1.0.2\n10.2.0.1\n", mpp("names", "HOST:PORT").out());
+    assertEquals("mysql.eraser.com\n", mpp("names SERVICE").out());
+    assertEquals("site1\nsite2\n", mpp("names SITE").out());
+    assertEquals("10.1.0.1\n10.1.0.2\n10.2.0.1\n", mpp("names HOST:PORT").out());
   }
 
   @Test
   void json() throws Exception {
-    var root = new ObjectMapper().readTree(mpp("status", "--json").out());
+    var root = mpp("status --json").json();
     assertEquals("site1", root.at("/services/0/active").asText());
     assertEquals(4_900, root.at("/services/0/own_left_millis").asInt());
     assertEquals("ACTIVE", root.at("/local/pools/0/nodes/0/state").asText());
@@ -148,45 +105,39 @@ final class CliTest {
 
   @Test
   void recover() {
-    Result done = mpp("recover", "10.1.0.2:3306", "--reason", "disk replaced", "--user", "ann");
+    Result done = mpp("recover 10.1.0.2:3306 --reason %s --user ann", "disk replaced");
     assertEquals(
         "OK: Cached level reset from OK/0 (FAILED_OFFLINE) to OK_WARN/0 (UNKNOWN) for"
             + " 10.1.0.2:3306\n",
         done.out());
-    assertEquals(0, done.exit());
+    done.exits(0);
     assertEquals(
         new SiteEvent.OperatorRecover(
             Snapshots.SERVICE, Optional.of(Snapshots.S1), false, false, "ann", "disk replaced"),
         control.orders.getFirst());
     control.answer =
         CompletableFuture.failedFuture(new IllegalArgumentException("it has not failed"));
-    assertEquals(
-        new Result(1, "", "mpp: refused: it has not failed\n"), mpp("recover", "10.1.0.2"));
-    assertEquals(
-        new Result(
+    mpp("recover 10.1.0.2").is(1, "", "mpp: refused: it has not failed\n");
+    mpp("recover 10.2.0.1")
+        .is(
             1,
             "",
             "mpp: refused: 10.2.0.1:3306 is not a server of site1; it is a server of site2: run this"
-                + " on the MPP host of that site, or ask its node (--node)\n"),
-        mpp("recover", "10.2.0.1"));
+                + " on the MPP host of that site, or ask its node (--node)\n");
   }
 
   /** On a thread of its own: the common pool may be one thread, and taken. */
-  private CompletableFuture<Result> aside(String... arguments) {
-    return CompletableFuture.supplyAsync(() -> mpp(arguments), r -> Thread.ofVirtual().start(r));
+  private CompletableFuture<Result> aside(String line, Object... values) {
+    return CompletableFuture.supplyAsync(() -> mpp(line, values), r -> Thread.ofVirtual().start(r));
   }
 
   @Test
   void watch() throws Exception {
     control.log("failover", "site1 takes over", "");
-    CompletableFuture<Result> watching = aside("watch", "--after", "0", "-n", "3");
-    long limit = System.nanoTime() + 10_000_000_000L;
-    while (control.watchers.isEmpty() && System.nanoTime() < limit) {
-      Thread.sleep(5);
-    }
+    CompletableFuture<Result> watching = aside("watch --after 0 -n 3");
+    control.awaitWatcher();
     control.log("recover", "10.1.0.2:3306 reset", "ann");
-    Result result = watching.get(10, TimeUnit.SECONDS);
-    assertEquals(0, result.exit());
+    Result result = watching.get(10, TimeUnit.SECONDS).exits(0);
     List<String> lines = result.out().lines().sorted().toList();
     assertEquals(
         List.of(
@@ -199,10 +150,8 @@ final class CliTest {
 
   @Test
   void journal() {
-    for (int i = 1; i <= 12; i++) {
-      control.log("test", "entry " + i, "");
-    }
-    Result result = mpp("journal", "-n", "2");
+    control.log("test", 1, 12);
+    Result result = mpp("journal -n 2");
     assertEquals(
         """
         2007-11-20 15:33:04  #11 test mysql.eraser.com epoch 7: entry 11
@@ -214,15 +163,13 @@ final class CliTest {
   @Test
   void nodesAreTriedInTurn() {
     String dead = "127.0.0.1:1";
-    String alive = "127.0.0.1:" + server.port();
-    assertEquals(0, plain(false, "list", "--node", dead + "," + alive).exit());
-    assertEquals(
-        new Result(
-            3, "", "mpp: cannot reach 127.0.0.1:1 (connection refused) (set --node or MPP_NODE)\n"),
-        plain(false, "--node", dead, "status"));
+    String alive = bench.address();
+    Shell.mpp("list --node %s", dead + "," + alive).exits(0);
+    Shell.mpp("--node %s status", dead)
+        .is(3, "", "mpp: cannot reach 127.0.0.1:1 (connection refused) (set --node or MPP_NODE)\n");
     assertEquals(
         "mpp: 127.0.0.1:1 (connection refused); " + alive + " answers instead\n",
-        plain(false, "status", "--node", dead + "," + alive).err());
+        Shell.mpp("status --node %s", dead + "," + alive).err());
   }
 
   /** A line of somebody else would scroll what is drawn. */
@@ -230,7 +177,7 @@ final class CliTest {
   void aScreenThatIsDrawnHearsOfNoNodeThatIsPassedOver() {
     StringWriter err = new StringWriter();
     Cli cli = new Cli(Screen.of(new StringWriter(), err));
-    new CommandLine(cli).parseArgs("--node", "127.0.0.1:1,127.0.0.1:" + server.port());
+    new CommandLine(cli).parseArgs("--node", "127.0.0.1:1," + bench.address());
     StatusReply status =
         cli.quietNodes().ask(stub -> stub.status(StatusRequest.getDefaultInstance()));
     assertEquals("site1", status.getLocal().getSite());
@@ -241,88 +188,52 @@ final class CliTest {
   void aFrozenNodeCostsNothingAmongSeveralAndTheTimeOutAlone() throws Exception {
     try (ServerSocket frozen = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
       String hangs = "127.0.0.1:" + frozen.getLocalPort();
-      String alive = "127.0.0.1:" + server.port();
+      String alive = bench.address();
       long begin = System.nanoTime();
-      Result result = plain(false, "list", "--node", hangs + "," + alive);
+      Result result = Shell.mpp("list --node %s", hangs + "," + alive);
       assertTrue(System.nanoTime() - begin < 3_500_000_000L);
-      assertEquals(
-          new Result(
-              0,
-              mpp("list").out(),
-              "mpp: "
-                  + hangs
-                  + " (no answer yet); "
-                  + alive
-                  + " answers instead\nmpp: "
-                  + Cli.INSECURE
-                  + "\n"),
-          result);
-      Result alone = plain(false, "status", "--timeout", "1", "--node", hangs);
-      assertEquals(3, alone.exit());
-      assertTrue(alone.err().contains(hangs + " (no answer within 1 s) (set"), alone.err());
+      String said = "mpp: %s (no answer yet); %s answers instead\nmpp: %s\n";
+      result.is(0, mpp("list").out(), said.formatted(hangs, alive, Cli.INSECURE));
+      Shell.mpp("status --timeout 1 --node %s", hangs)
+          .exits(3)
+          .complains(hangs + " (no answer within 1 s) (set");
     }
   }
 
   @Test
   void aWatcherWhomNobodyAnswersAtFirstTriesAgain() throws Exception {
     int port = FreePorts.next();
-    StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
-    String[] watch = {"watch", "--after", "0", "-n", "1", "--node", "127.0.0.1:" + port};
-    CompletableFuture<Integer> watching =
+    String watch = "watch --after 0 -n 1 --node 127.0.0.1:" + port;
+    CompletableFuture<Result> watching =
         CompletableFuture.supplyAsync(
-            () -> Screen.run(Screen.of(out, err, false), watch), r -> Thread.ofVirtual().start(r));
+            () -> Shell.of().run(new StringWriter(), err, watch), Thread::startVirtualThread);
     Eventually.within(
         Duration.ofSeconds(20),
         "it says that it tries again",
         () -> err.toString().contains("cannot reach 127.0.0.1:" + port));
-    assertTrue(err.toString().contains("; trying again until Ctrl-C\n"), err.toString());
+    assertContains(err.toString(), "; trying again until Ctrl-C\n");
     control.log("failover", "site1 takes over", "");
-    try (OperatorServer late =
-        new OperatorServer(
-            GrpcTransport.plaintext()
-                .server(
-                    new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
-                    "operator",
-                    PeerRule.anyOperator("test")),
-            control,
-            () -> Snapshots.NOW,
-            () -> Snapshots.WALL)) {
-      late.start();
-      assertEquals(0, watching.get(20, TimeUnit.SECONDS));
+    try (var _ = new OperatorBench(control, port)) {
+      watching.get(20, TimeUnit.SECONDS).exits(0);
     }
   }
 
   @Test
   void recoverGoesOnToTheSiteThatHasTheNode() throws Exception {
     FakeControl other = new FakeControl();
-    other.snapshot =
-        Snapshots.snapshot(
-            List.of(Snapshots.node(S9, NodeType.PRIMARY, 0, Status.OK, State.STANDBY, "")), false);
-    try (OperatorServer second =
-        new OperatorServer(
-            GrpcTransport.plaintext()
-                .server(
-                    new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                    "operator",
-                    PeerRule.anyOperator("test")),
-            other,
-            () -> Snapshots.NOW,
-            () -> Snapshots.WALL)) {
-      second.start();
-      String both = "127.0.0.1:" + server.port() + ",127.0.0.1:" + second.port();
-      Result done = plain(false, "--node", both, "recover", "10.9.0.9:3306");
-      assertEquals(0, done.exit(), done.err());
+    other.snapshot = Snapshots.snapshot(List.of(Snapshots.healthy(S9, State.STANDBY)), false);
+    try (OperatorBench second = new OperatorBench(other, 0)) {
+      String both = bench.address() + "," + second.address();
+      Shell.mpp("--node %s recover 10.9.0.9:3306", both).exits(0);
       assertEquals(1, other.orders.size());
       assertEquals(List.of(), control.orders);
-      Result nobody = plain(false, "--node", both + ",127.0.0.1:1", "recover", "10.8.0.8:3306");
-      assertEquals(
-          new Result(
+      Shell.mpp("--node %s recover 10.8.0.8:3306", both + ",127.0.0.1:1")
+          .is(
               1,
               "",
               "mpp: refused: 10.8.0.8:3306 is not a server of site1; no site lists it (mpp list)"
-                  + "; cannot reach 127.0.0.1:1 (connection refused)\n"),
-          nobody);
+                  + "; cannot reach 127.0.0.1:1 (connection refused)\n");
     }
   }
 
@@ -331,26 +242,16 @@ final class CliTest {
   void anOrderWhoseAnswerIsLostIsNotGivenToTheNextNode() throws Exception {
     FakeControl other = new FakeControl();
     control.answer = new CompletableFuture<>();
-    try (OperatorServer second =
-        new OperatorServer(
-            GrpcTransport.plaintext()
-                .server(
-                    new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                    "operator",
-                    PeerRule.anyOperator("test")),
-            other,
-            () -> Snapshots.NOW,
-            () -> Snapshots.WALL)) {
-      second.start();
-      String first = "127.0.0.1:" + server.port();
-      CompletableFuture<Result> order =
-          aside("--node", "127.0.0.1:" + second.port(), "recover", "10.1.0.2:3306");
+    try (OperatorBench second = new OperatorBench(other, 0)) {
+      String first = bench.address();
+      CompletableFuture<Result> order = aside("--node %s recover 10.1.0.2:3306", second.address());
       Eventually.within(
           Duration.ofSeconds(20), "it has the order", () -> !control.orders.isEmpty());
-      server.close();
-      Result lost = order.get(20, TimeUnit.SECONDS);
-      assertEquals(3, lost.exit());
-      assertTrue(lost.err().contains(first + " got the order and did not answer"), lost.err());
+      bench.close();
+      order
+          .get(20, TimeUnit.SECONDS)
+          .exits(3)
+          .complains(first + " got the order and did not answer");
       assertEquals(List.of(), other.orders);
     }
   }
@@ -369,83 +270,69 @@ final class CliTest {
                   // The test is over.
                 }
               });
-      Result result = plain(false, "--node", "127.0.0.1:" + mysql.getLocalPort(), "status");
-      assertEquals(3, result.exit());
-      assertTrue(result.err().contains("(not an MPP node, or an older one)"), result.err());
+      Result result = Shell.mpp("--node %s status", "127.0.0.1:" + mysql.getLocalPort());
+      result.exits(3).complains("(not an MPP node, or an older one)");
       assertEquals(1, result.err().lines().count());
       greeter.interrupt();
     }
-    Result unknown = plain(false, "--node", "no-such-host.invalid", "status");
-    assertEquals(3, unknown.exit());
-    assertTrue(unknown.err().contains("no-such-host.invalid:7402 (unknown host)"), unknown.err());
+    Shell.mpp("--node no-such-host.invalid status")
+        .exits(3)
+        .complains("no-such-host.invalid:7402 (unknown host)");
   }
 
   @Test
   void aLapsedLeaseMeansNobody() throws Exception {
     control.snapshot = LAPSED;
-    String screen = mpp("status", "--all").out();
-    assertTrue(
-        screen.contains(
+    mpp("status --all")
+        .says(
             "SERVICE mysql.eraser.com   NOBODY ACTIVE (last: site1)   epoch 7   lease lapsed 1.0 s"
-                + " ago\n"),
-        screen);
-    assertFalse(screen.contains("serving"), screen);
-    assertFalse(screen.contains("SERVES"), screen);
-    String painted = plain(true, "status", "--all", "--node", "127.0.0.1:" + server.port()).out();
-    assertTrue(painted.contains("\u001b[31mNOBODY ACTIVE (last: site1)"), painted);
-    var root = new ObjectMapper().readTree(mpp("status", "--json").out());
+                + " ago\n")
+        .saysNot("serving", "SERVES");
+    bench.shell().inColour().run("status --all").says("\u001b[31mNOBODY ACTIVE (last: site1)");
+    var root = mpp("status --json").json();
     assertEquals("", root.at("/services/0/active").asText());
     assertEquals("site1", root.at("/services/0/holder").asText());
     control.snapshot = Snapshots.standard();
-    root = new ObjectMapper().readTree(mpp("status", "--json").out());
+    root = mpp("status --json").json();
     assertEquals("site1", root.at("/services/0/active").asText());
     control.snapshot = Snapshots.lease(LAPSED, Long.MIN_VALUE);
-    assertTrue(mpp("status", "--all").out().contains("NOBODY ACTIVE (last: site1)"));
+    mpp("status --all").says("NOBODY ACTIVE (last: site1)");
   }
 
   /** Every replica of these pictures has 10.1.0.1:3306 as its source. */
   @Test
   void aServerThatFollowsAnotherThanTheActiveSaysWhom() {
-    assertFalse(mpp("status", "--all").out().contains("follows"));
+    mpp("status --all").saysNot("follows");
     control.snapshot =
         Snapshots.snapshot(
             List.of(
                 Snapshots.node(Snapshots.S1, NodeType.SECONDARY, 0, Status.OK, State.ACTIVE, "")),
             true);
-    String screen = mpp("status", "--all").out();
-    assertTrue(screen.contains("[follows 10.1.0.1:3306]"), screen);
+    mpp("status --all").says("[follows 10.1.0.1:3306]");
   }
 
   @Test
   void aFollowerIsToldOfTheLapse() throws Exception {
-    CompletableFuture<Result> watching = aside("watch", "-n", "2");
-    long limit = System.nanoTime() + 10_000_000_000L;
-    while (control.watchers.isEmpty() && System.nanoTime() < limit) {
-      Thread.sleep(5);
-    }
+    CompletableFuture<Result> watching = aside("watch -n 2");
+    control.awaitWatcher();
     control.publish(Snapshots.standard());
     control.publish(LAPSED);
-    assertTrue(
-        watching
-            .get(10, TimeUnit.SECONDS)
-            .out()
-            .contains("mysql.eraser.com: NOBODY ACTIVE, epoch 7. The lease of site1 has lapsed. "));
+    watching
+        .get(10, TimeUnit.SECONDS)
+        .says("mysql.eraser.com: NOBODY ACTIVE, epoch 7. The lease of site1 has lapsed. ");
   }
 
   @Test
   void whatASilentSiteSaidIsMarked() throws Exception {
     control.snapshot = Snapshots.silent(Snapshots.standard());
-    String screen = mpp("status", "--all").out();
-    assertTrue(screen.replaceAll(" +", " ").contains("10.2.0.1:3306 ACTIVE? OK"), screen);
-    assertTrue(screen.contains("13 s old: [skipped 2 polls] it was so"), screen);
+    String screen = mpp("status --all").out();
+    assertContains(screen.replaceAll(" +", " "), "10.2.0.1:3306 ACTIVE? OK");
+    assertContains(screen, "13 s old: [skipped 2 polls] it was so");
     assertEquals(1, screen.split(" ACTIVE  ", -1).length - 1, screen);
-    String painted = plain(true, "status", "--all", "--node", "127.0.0.1:" + server.port()).out();
-    assertFalse(painted.contains("\u001b[32mACTIVE?"), painted);
-    assertTrue(mpp("status").out().contains(" was ACTIVE "));
-    String list = mpp("list").out();
-    assertTrue(list.contains("  ACTIVE?  "), list);
-    assertTrue(list.contains("13 s old: [skipped 2 polls] it was so"), list);
-    var root = new ObjectMapper().readTree(mpp("status", "--json").out());
+    bench.shell().inColour().run("status --all").saysNot("\u001b[32mACTIVE?");
+    mpp("status").says(" was ACTIVE ");
+    mpp("list").says("  ACTIVE?  ", "13 s old: [skipped 2 polls] it was so");
+    var root = mpp("status --json").json();
     assertTrue(root.at("/peers/0/stale").asBoolean());
     assertFalse(root.path("stale").asBoolean(true));
   }
@@ -453,21 +340,17 @@ final class CliTest {
   @Test
   void lostRedundancyIsSaid() {
     control.snapshot = Snapshots.alone(Snapshots.standard());
-    assertTrue(
-        mpp("status")
-            .out()
-            .replaceAll("\\s+", " ")
-            .contains("; only site1 has every confirmed write"));
+    mpp("status").flat().says("; only site1 has every confirmed write");
   }
 
   @Test
   void longSentencesAreWrappedNotCut() {
     String sentence = "the decisive word comes late ".repeat(6) + "here: FENCED";
     control.snapshot = Snapshots.sentence(Snapshots.standard(), sentence);
-    String screen = mpp("status", "--all").out();
+    String screen = mpp("status --all").out();
     assertTrue(screen.lines().allMatch(l -> l.length() <= 100), screen);
-    assertTrue(screen.replaceAll("\\s+", " ").contains(sentence), screen);
-    assertTrue(mpp("status", "--wide").out().contains("\n  " + sentence + "\n"));
+    assertContains(flat(screen), sentence);
+    mpp("status --wide").says("\n  " + sentence + "\n");
   }
 
   @Test
@@ -478,36 +361,32 @@ final class CliTest {
 
   @Test
   void numbersMustBePositive() {
-    assertEquals(
-        new Result(2, "", "mpp: --timeout 0 is less than 1\n"), mpp("--timeout", "0", "status"));
-    assertEquals(2, mpp("journal", "-n", "0").exit());
-    assertEquals(2, mpp("watch", "-n", "-1").exit());
-    assertTrue(plain(false, "--version").out().startsWith("MPP "));
+    mpp("--timeout 0 status").is(2, "", "mpp: --timeout 0 is less than 1\n");
+    mpp("journal -n 0").exits(2);
+    mpp("watch -n -1").exits(2);
+    assertStartsWith(Shell.mpp("--version").out(), "MPP ");
   }
 
   @Test
   void wrongUsage() {
-    assertEquals(
-        new Result(
+    Shell.mpp("status --jsn")
+        .is(
             2,
             "",
-            "mpp status: Unknown option: '--jsn' (did you mean --json?); see mpp status --help\n"),
-        plain(false, "status", "--jsn"));
-    assertEquals(2, plain(false).exit());
-    assertEquals(2, plain(false, "recover").exit());
+            "mpp status: Unknown option: '--jsn' (did you mean --json?); see mpp status --help\n");
+    Shell.mpp("").exits(2);
+    Shell.mpp("recover").exits(2);
     assertEquals(
         "mpp: --node 2001:db8::1 is not HOST:PORT ([ADDRESS]:PORT for IPv6)\n",
-        plain(false, "--node", "2001:db8::1", "status").err());
+        Shell.mpp("--node 2001:db8::1 status").err());
   }
 
   @Test
   void helpIsForStrangers() {
-    Result help = plain(false, "--help");
-    assertEquals(0, help.exit());
-    for (String word : List.of("status", "list", "watch", "recover", "MPP_NODE", "Exit status")) {
-      assertTrue(help.out().contains(word), help.out());
-    }
-    assertTrue(help.out().lines().allMatch(l -> l.length() <= 100));
-    assertEquals(0, plain(false, "recover", "--help").exit());
+    Shell.mpp("--help")
+        .exits(0)
+        .says("status", "list", "watch", "recover", "MPP_NODE", "Exit status")
+        .fits(100);
+    Shell.mpp("recover --help").exits(0);
   }
 }

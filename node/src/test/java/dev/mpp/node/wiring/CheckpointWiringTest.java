@@ -1,5 +1,7 @@
 package dev.mpp.node.wiring;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertFails;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -9,11 +11,10 @@ import dev.mpp.checkpoints.CheckpointRunner;
 import dev.mpp.checkpoints.Pacer;
 import dev.mpp.core.reach.CheckpointSpec;
 import dev.mpp.core.reach.Verdict;
+import dev.mpp.node.config.ConfigFixtures;
 import dev.mpp.node.config.MppConfig;
-import dev.mpp.node.config.read.ConfigFile;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,8 +60,7 @@ class CheckpointWiringTest {
   }
 
   private MppConfig config(int port) throws Exception {
-    Path file = Files.writeString(dir.resolve("mpp.yml"), FILE.formatted(port));
-    return ConfigFile.load(file, Optional.empty()).config();
+    return ConfigFixtures.config(dir, FILE.formatted(port));
   }
 
   @Test
@@ -92,14 +92,12 @@ class CheckpointWiringTest {
       target.close();
       Verdict refused = desk.test(text);
       assertFalse(refused.ok());
-      assertTrue(refused.message().contains("refused"), refused.message());
+      assertContains(refused.message(), "refused");
       assertFalse(desk.test("internal:mysql:127.0.0.1:db").ok());
-      String said =
-          String.valueOf(
-              assertThrows(
-                      IllegalArgumentException.class, () -> desk.test("edge:mysql:127.0.0.9:db"))
-                  .getMessage());
-      assertTrue(said.contains("logs in with a password"), said);
+      assertFails(
+          IllegalArgumentException.class,
+          () -> desk.test("edge:mysql:127.0.0.9:db"),
+          "logs in with a password");
     }
   }
 

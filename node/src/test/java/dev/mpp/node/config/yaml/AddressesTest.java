@@ -1,5 +1,8 @@
 package dev.mpp.node.config.yaml;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.node.config.ConfigFixtures.edit;
+import static dev.mpp.node.config.ConfigFixtures.minimal;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -21,12 +24,11 @@ class AddressesTest {
   @TempDir private Path dir;
 
   private ConfigFile.Loaded load(String addresses, String pool) throws Exception {
-    String text = ConfigFixtures.resource("minimal.yml");
+    String text = minimal();
     text =
-        ConfigFixtures.edit(
-            text, "    mysql: ", "    rpo: availability\n    replication: circular\n    mysql: ");
-    text = ConfigFixtures.edit(text, A, "{site: a, addresses: " + addresses);
-    return ConfigFixtures.load(dir, ConfigFixtures.edit(text, ONE, pool));
+        edit(text, "    mysql: ", "    rpo: availability\n    replication: circular\n    mysql: ");
+    text = edit(text, A, "{site: a, addresses: " + addresses);
+    return ConfigFixtures.load(dir, edit(text, ONE, pool));
   }
 
   private String warnings(String addresses, String pool) throws Exception {
@@ -44,27 +46,26 @@ class AddressesTest {
   @Test
   void oneFixedAddressOfSeveralServersMayBeReadOnly() throws Exception {
     String warned = warnings("[127.0.1.1]", TWO);
-    assertTrue(warned.contains("has 127.0.1.1, one of several servers of this pool"), warned);
-    assertTrue(warned.contains("addresses: servers"), warned);
+    assertContains(
+        warned, "has 127.0.1.1, one of several servers of this pool", "addresses: servers");
     assertEquals("[]", warnings("[127.0.1.9]", TWO), "a virtual address follows the role");
     assertEquals("[]", warnings("[127.0.1.1]", ONE));
   }
 
   @Test
   void aServerOfAnotherSiteIsReadOnlyWhileThisOneIsActive() throws Exception {
-    String text =
-        ConfigFixtures.edit(
-            ConfigFixtures.resource("minimal.yml"), A, "{site: a, addresses: [127.0.2.7]");
-    String other = ConfigFixtures.edit(text, "primary:127.0.2.1:13306", "primary:127.0.2.7:13306");
-    String warned = ConfigFixtures.load(dir, other).warnings().toString();
-    assertTrue(warned.contains("has 127.0.2.7, a server of b: it is read-only while a"), warned);
+    String text = edit(minimal(), A, "{site: a, addresses: [127.0.2.7]");
+    String other = edit(text, "primary:127.0.2.1:13306", "primary:127.0.2.7:13306");
+    assertContains(
+        ConfigFixtures.load(dir, other).warnings().toString(),
+        "has 127.0.2.7, a server of b: it is read-only while a");
   }
 
   @Test
   void theWordStandsAloneAndNeedsAddresses() {
     var both = assertThrows(ConfigException.class, () -> load("[servers, 127.0.1.1]", TWO));
-    assertTrue(both.problems().toString().contains("beside other addresses"));
+    assertContains(both.problems().toString(), "beside other addresses");
     var named = assertThrows(ConfigException.class, () -> load("servers", "primary:db.a.test"));
-    assertTrue(named.problems().toString().contains("the pool has host names: db.a.test"));
+    assertContains(named.problems().toString(), "the pool has host names: db.a.test");
   }
 }

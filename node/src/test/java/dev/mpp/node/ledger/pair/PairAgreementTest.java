@@ -1,5 +1,7 @@
 package dev.mpp.node.ledger.pair;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertFails;
 import static dev.mpp.node.ledger.pair.PairSite.A;
 import static dev.mpp.node.ledger.pair.PairSite.B;
 import static dev.mpp.node.ledger.pair.PairSite.SERVICE;
@@ -8,8 +10,10 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.Opened;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerOutcome;
+import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pair.PairInput;
 import dev.mpp.node.FreePorts;
 import dev.mpp.node.ledger.LedgerStartException;
@@ -24,9 +28,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,23 +43,18 @@ class PairAgreementTest {
 
   private final int portA = FreePorts.next();
   private final int portB = FreePorts.next();
+  @AutoClose private final Opened opened = new Opened();
   private final List<StallingProxy> toA = new ArrayList<>();
   private final List<StallingProxy> toB = new ArrayList<>();
   private final List<PairSite> sites = new ArrayList<>();
+  private PairSite a;
+  private PairSite b;
 
   @BeforeEach
   void ways() throws Exception {
     for (int i = 0; i < 2; i++) {
-      toA.add(new StallingProxy(portA));
-      toB.add(new StallingProxy(portB));
-    }
-  }
-
-  @AfterEach
-  void close() throws Exception {
-    sites.forEach(PairSite::close);
-    for (StallingProxy p : all()) {
-      p.close();
+      toA.add(opened.add(new StallingProxy(portA)));
+      toB.add(opened.add(new StallingProxy(portB)));
     }
   }
 
@@ -67,26 +68,34 @@ class PairAgreementTest {
     return proxies.stream().map(StallingProxy::address).toList();
   }
 
-  private PairSite start(dev.mpp.core.model.SiteId site, boolean bootstrap) {
-    boolean a = site.equals(A);
+  private PairSite start(SiteId site, boolean bootstrap) {
+    boolean first = site.equals(A);
     PairSite s =
         new PairSite(
-            site, a ? portA : portB, addresses(a ? toB : toA), dir.resolve(site.name()), bootstrap);
-    sites.add(s);
+            site,
+            first ? portA : portB,
+            addresses(first ? toB : toA),
+            dir.resolve(site.name()),
+            bootstrap);
+    sites.add(opened.add(s));
     s.agreement.reaches(
         Map.of(SERVICE, PairInput.Reaches.ALWAYS)); // the loop runs before the ledger does
     s.agreement.start();
     return s;
   }
 
-  private static void within(int seconds, String what, java.util.concurrent.Callable<Boolean> c)
-      throws Exception {
+  private static void within(int seconds, String what, Callable<Boolean> c) throws Exception {
     Eventually.within(Duration.ofSeconds(seconds), what, c);
   }
 
-  private static LedgerOutcome get(java.util.concurrent.CompletableFuture<LedgerOutcome> f)
-      throws Exception {
+  private static LedgerOutcome get(CompletableFuture<LedgerOutcome> f) throws Exception {
     return f.get(10, TimeUnit.SECONDS);
+  }
+
+  private void bothBegin() throws Exception {
+    a = start(A, true);
+    b = start(B, true);
+    heard(a, b);
   }
 
   private static void heard(PairSite... both) throws Exception {
@@ -97,9 +106,7 @@ class PairAgreementTest {
 
   @Test
   void whatOneProposesBothApply() throws Exception {
-    PairSite a = start(A, true);
-    PairSite b = start(B, true);
-    heard(a, b);
+    bothBegin();
     assertInstanceOf(LedgerOutcome.Accepted.class, get(a.claim()));
     within(5, "b knows the holder", () -> b.holder().equals(Optional.of(A)));
     LedgerOutcome paused =
@@ -109,14 +116,12 @@ class PairAgreementTest {
     assertEquals("drill", a.state().entry(SERVICE).paused().orElseThrow().reason());
     LedgerOutcome again =
         get(b.propose(o -> new LedgerCommand.Pause(o, SERVICE, true, "bob", "again")));
-    assertTrue(((LedgerOutcome.Refused) again).reason().contains("paused already, by ann"));
+    assertContains(((LedgerOutcome.Refused) again).reason(), "paused already, by ann");
   }
 
   @Test
   void oneOfTwoWaysIsEnough() throws Exception {
-    PairSite a = start(A, true);
-    PairSite b = start(B, true);
-    heard(a, b);
+    bothBegin();
     get(a.claim());
     toB.getFirst().stall();
     toA.getLast().stall();
@@ -129,9 +134,7 @@ class PairAgreementTest {
 
   @Test
   void cutOffTheHolderGoesOnAloneAndTheyMeetAgain() throws Exception {
-    PairSite a = start(A, true);
-    PairSite b = start(B, true);
-    heard(a, b);
+    bothBegin();
     get(a.claim());
     all().forEach(StallingProxy::stall);
     within(5, "a is alone", () -> !a.snapshot().acknowledged());
@@ -140,7 +143,7 @@ class PairAgreementTest {
     assertTrue(a.state().entry(SERVICE).renewal() > before);
     ExecutionException held =
         assertThrows(ExecutionException.class, () -> get(b.claim()), "no proof that a is gone");
-    assertTrue(held.getMessage().contains("did not agree in time"), held.getMessage());
+    assertContains(held.getMessage(), "did not agree in time");
     within(
         10,
         "b says what it sees",
@@ -156,9 +159,7 @@ class PairAgreementTest {
 
   @Test
   void withProofTheOtherTakesOverAndTheFormerHolderLearnsOfTheOverlap() throws Exception {
-    PairSite a = start(A, true);
-    PairSite b = start(B, true);
-    heard(a, b);
+    bothBegin();
     get(a.claim());
     within(5, "b knows the holder", () -> b.holder().equals(Optional.of(A)));
     long epoch = a.state().entry(SERVICE).epoch();
@@ -184,9 +185,7 @@ class PairAgreementTest {
 
   @Test
   void aRestartFindsWhatWasAgreed() throws Exception {
-    PairSite a = start(A, true);
-    PairSite b = start(B, true);
-    heard(a, b);
+    bothBegin();
     get(a.claim());
     within(5, "b knows the holder", () -> b.holder().equals(Optional.of(A)));
     long epoch = b.state().entry(SERVICE).epoch();
@@ -203,8 +202,7 @@ class PairAgreementTest {
 
   @Test
   void storageThatIsMissingForeignOrDamagedIsRefusedWithARemedy() throws Exception {
-    LedgerStartException missing = assertThrows(LedgerStartException.class, () -> start(A, false));
-    assertTrue(missing.getMessage().contains("--bootstrap"), missing.getMessage());
+    assertFails(LedgerStartException.class, () -> start(A, false), "--bootstrap");
     start(A, true).close();
     Path file = dir.resolve("a").resolve(PairStorage.FILE);
 
@@ -212,13 +210,11 @@ class PairAgreementTest {
     byte[] bad = good.clone();
     bad[bad.length - 1] ^= 1;
     Files.write(file, bad);
-    LedgerStartException damaged = assertThrows(LedgerStartException.class, () -> start(A, false));
-    assertTrue(damaged.getMessage().contains("checksum is wrong"), damaged.getMessage());
+    assertFails(LedgerStartException.class, () -> start(A, false), "checksum is wrong");
 
     Files.createDirectories(dir.resolve("b"));
     Files.write(dir.resolve("b").resolve(PairStorage.FILE), good);
-    LedgerStartException foreign = assertThrows(LedgerStartException.class, () -> start(B, false));
-    assertTrue(foreign.getMessage().contains("belongs to another member"), foreign.getMessage());
+    assertFails(LedgerStartException.class, () -> start(B, false), "belongs to another member");
   }
 
   @Test
@@ -230,14 +226,13 @@ class PairAgreementTest {
     assertEquals(List.of("Claim of a", "Renew of a"), solo.applied());
     solo.close();
 
-    PairSite a = start(A, false);
+    a = start(A, false);
     assertEquals(1, a.state().entry(SERVICE).epoch());
-    PairSite b = start(B, true);
+    b = start(B, true);
     within(10, "b learns what a had", () -> b.holder().equals(Optional.of(A)));
     sites.forEach(PairSite::close);
     PairSite shrunk = PairSite.alone(dir.resolve("a"), false);
-    LedgerStartException pair = assertThrows(LedgerStartException.class, shrunk.agreement::start);
-    assertTrue(pair.getMessage().contains("one of a pair with b"), pair.getMessage());
+    assertFails(LedgerStartException.class, shrunk.agreement::start, "one of a pair with b");
     shrunk.close();
   }
 }

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.dns.answer.DnsCounters.Event;
 import dev.mpp.dns.limit.RateLimit;
 import dev.mpp.dns.record.AccessList;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.socket.TcpLimits;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -24,6 +23,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.xbill.DNS.Message;
+import org.xbill.DNS.Type;
 
 /**
  * A small slice of {@code bench/dns/abuse.py}: a flood from many addresses of a few networks and a
@@ -89,7 +89,7 @@ class AbuseTest {
   private void flood(List<DatagramSocket> floods) throws IOException {
     for (int i = 0; i < FLOOD_A_ROUND; i++) {
       String label = random.nextBoolean() ? "db" : "x" + random.nextInt();
-      byte[] query = Ask.query(label + ".vip.example.", RrType.A).toWire();
+      byte[] query = Ask.query(label + ".vip.example.", Type.A).toWire();
       floods.get(random.nextInt(floods.size())).send(new DatagramPacket(query, query.length));
     }
   }
@@ -103,7 +103,7 @@ class AbuseTest {
 
   /** As a resolver does: asks again, and over TCP when it is told to. */
   private static boolean overUdp(Loopback loopback) throws IOException {
-    Message query = Ask.query("db.vip.example.", RrType.A);
+    Message query = Ask.query("db.vip.example.", Type.A);
     byte[] wire = query.toWire();
     try (DatagramSocket socket = socket("127.9.9.9", loopback.address())) {
       socket.setSoTimeout(PATIENCE_MILLIS);
@@ -129,7 +129,7 @@ class AbuseTest {
         socket.setSoTimeout(PATIENCE_MILLIS);
         socket
             .getOutputStream()
-            .write(Loopback.framed(Ask.query("db.vip.example.", RrType.A).toWire()));
+            .write(Loopback.framed(Ask.query("db.vip.example.", Type.A).toWire()));
         return Ask.answers(Loopback.readFramed(socket)).size() == 1;
       } catch (IOException e) {
         // Refused, or closed to make room: once more, and later, as resolvers do. Half-sent queries

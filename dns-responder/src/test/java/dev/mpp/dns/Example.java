@@ -13,12 +13,12 @@ public final class Example {
   public static final long SECOND = 1_000_000_000L;
   public static final long LEASE_END = 10 * SECOND;
   public static final long STALE_AFTER = 16 * SECOND;
-  public static final Rdata.Soa SOA = soa(7);
+  public static final Rdata SOA = soa(7);
 
   private Example() {}
 
-  public static Rdata.Soa soa(long serial) {
-    return new Rdata.Soa(
+  public static Rdata soa(long serial) {
+    return Rdata.soa(
         DnsName.of("ns1.vip.example."),
         DnsName.of("hostmaster.elsewhere.test."),
         serial,
@@ -39,13 +39,13 @@ public final class Example {
     return emptyZone()
         .records("ns1.vip.example.", 3600, Rdata.address("2001:db8::53"))
         .live("db.vip.example.", 5, lease, Rdata.address("198.51.100.7"))
-        .live("db.vip.example.", 5, lease, new Rdata.Txt("epoch=7", "active=site2"))
-        .records("db.vip.example.", 900, new Rdata.Opaque(13, new byte[] {1, 'x', 1, 'y'}))
+        .live("db.vip.example.", 5, lease, Rdata.txt("epoch=7", "active=site2"))
+        .records("db.vip.example.", 900, Rdata.opaque(13, new byte[] {1, 'x', 1, 'y'}))
         .live(
             "_mysql._tcp.db.vip.example.",
             5,
             lease,
-            new Rdata.Srv(0, 10, 3306, DnsName.of("db.vip.example.")))
+            Rdata.srv(0, 10, 3306, DnsName.of("db.vip.example.")))
         .unknown("fresh.vip.example.")
         .live("empty.vip.example.", 5, lease, List.of())
         .records("alias.vip.example.", 120, cname("db.vip.example."))
@@ -56,7 +56,7 @@ public final class Example {
   }
 
   public static Rdata cname(String target) {
-    return new Rdata.Cname(DnsName.of(target));
+    return Rdata.cname(DnsName.of(target));
   }
 
   /** A zone inside the first one, whose names are two labels below its apex. */

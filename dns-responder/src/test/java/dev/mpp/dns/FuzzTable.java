@@ -7,7 +7,6 @@ import dev.mpp.dns.record.AccessList;
 import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.Near;
 import dev.mpp.dns.record.Rdata;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.transfer.TransferRule;
 import dev.mpp.dns.transfer.TransferZones;
 import dev.mpp.dns.transfer.TsigKey;
@@ -18,6 +17,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.xbill.DNS.Type;
 
 /** Zones with one of everything that an answer can be made of. */
 public final class FuzzTable {
@@ -44,20 +44,20 @@ public final class FuzzTable {
             "ro.vip.example.",
             List.of(
                 new Near("10.0.0.0/8", List.of(SITE1)), new Near("2001:db8::/32", List.of(SITE2))))
-        .records("s.vip.example.", 5, SITE1, new Rdata.Txt("epoch=7"))
-        .readers("s.vip.example.", RrType.TXT, AccessList.of(List.of("10.1.0.0/16", "::1")))
+        .records("s.vip.example.", 5, SITE1, Rdata.txt("epoch=7"))
+        .readers("s.vip.example.", Type.TXT, AccessList.of(List.of("10.1.0.0/16", "::1")))
         .records("m.vip.example.", 5, many)
         .records(
             "c.vip.example.",
             600,
-            new Rdata.Ns(DnsName.of("ns.c.vip.example.")),
-            new Rdata.Ns(DnsName.of("ns.elsewhere.test.")))
+            Rdata.ns(DnsName.of("ns.c.vip.example.")),
+            Rdata.ns(DnsName.of("ns.elsewhere.test.")))
         .records("ns.c.vip.example.", 600, SITE1, Rdata.address("2001:db8::77"))
         .records("i.vip.example.", 60, Example.cname("www.c.vip.example."))
         .records("*.w.vip.example.", 60, SITE1, SITE2)
         .records("*.a.w.vip.example.", 60, Example.cname("x.w.vip.example."))
-        .records("d.vip.example.", 60, new Rdata.Dname(DnsName.of(LONG + "w.vip.example.")))
-        .records("n.vip.example.", 60, new Rdata.Dname(DnsName.of("w.vip.example.")))
+        .records("d.vip.example.", 60, Rdata.dname(DnsName.of(LONG + "w.vip.example.")))
+        .records("n.vip.example.", 60, Rdata.dname(DnsName.of("w.vip.example.")))
         .build();
   }
 
@@ -79,7 +79,7 @@ public final class FuzzTable {
     }
     ZoneBuilder large = transferred("l.example.", 1);
     for (String name : List.of("a", "b", "c")) {
-      Rdata text = new Rdata.Txt(Collections.nCopies(40, name.repeat(250)));
+      Rdata text = Rdata.txt(Collections.nCopies(40, name.repeat(250)).toArray(String[]::new));
       large.records(name + ".l.example.", 60, text);
     }
     zones.publish(large.build(), OptionalLong.empty());

@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.mpp.dns.answer.Rcode;
 import dev.mpp.dns.answer.Transport;
-import dev.mpp.dns.record.RrType;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.xbill.DNS.Message;
+import org.xbill.DNS.Type;
 
 /** Headers, refusals and malformed queries. */
 class ProtocolTest {
@@ -24,7 +24,7 @@ class ProtocolTest {
   private final Ask ask = new Ask(Example.table());
 
   private static byte[] query() {
-    return Ask.query("ns1.vip.example.", RrType.A).toWire();
+    return Ask.query("ns1.vip.example.", Type.A).toWire();
   }
 
   private static byte[] with(int at, int value) {
@@ -42,7 +42,7 @@ class ProtocolTest {
 
   @Test
   void theQuestionComesBackInTheCaseItWasSent() {
-    byte[] query = Ask.query("nS1.ViP.exAMPle.", RrType.A).toWire();
+    byte[] query = Ask.query("nS1.ViP.exAMPle.", Type.A).toWire();
     byte[] response = ask.askRaw(query);
     assertArrayEquals(
         Arrays.copyOfRange(query, 12, query.length),

@@ -5,9 +5,7 @@ import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.EncodedRecord;
 import dev.mpp.dns.record.LookupName;
 import dev.mpp.dns.record.Nearness;
-import dev.mpp.dns.record.Rdata;
 import dev.mpp.dns.record.RecordSet;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.record.Wire;
 import dev.mpp.dns.transfer.SpecialQueries;
 import dev.mpp.dns.zone.AnswerTable;
@@ -17,6 +15,7 @@ import dev.mpp.dns.zone.Owner;
 import dev.mpp.dns.zone.Zone;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.xbill.DNS.Type;
 
 /**
  * Turns a query into a response. The same packet, table, time, client and transport give the same
@@ -237,7 +236,7 @@ public final class AnswerEngine {
   /** DS at the apex of a zone is its parent's (RFC 4035 section 3.1.4.1). */
   private @Nullable Zone zone(AnswerTable table, LookupName name) {
     Zone zone = table.zone(name);
-    if (zone != null && query.type() == RrType.DS && name.length() == zone.apex().length()) {
+    if (zone != null && query.type() == Type.DS && name.length() == zone.apex().length()) {
       Zone parent = table.parent(name);
       return parent == null ? zone : parent;
     }
@@ -249,15 +248,15 @@ public final class AnswerEngine {
       return Rcode.REFUSED;
     }
     return switch (query.type()) {
-      case RrType.AXFR, RrType.IXFR -> Rcode.REFUSED;
-      case RrType.OPT, RrType.TKEY, RrType.TSIG, RrType.NXNAME -> Rcode.FORMERR;
+      case Type.AXFR, Type.IXFR -> Rcode.REFUSED;
+      case Type.OPT, Type.TKEY, Type.TSIG, Type.NXNAME -> Rcode.FORMERR;
       default -> null;
     };
   }
 
   private void answerChaos(Response out) {
     EncodedRecord text =
-        query.type() == RrType.TXT || query.type() == RrType.ANY ? chaos.text(query.name()) : null;
+        query.type() == Type.TXT || query.type() == Type.ANY ? chaos.text(query.name()) : null;
     if (text == null || !out.answer(text, Wire.HEADER, 0, Wire.HEADER)) {
       out.close(Rcode.REFUSED, false);
     } else {
@@ -317,7 +316,7 @@ public final class AnswerEngine {
         }
         subject = subjectOfAnswer();
         targetAt = out.length() + 2 + EncodedRecord.RDATA;
-        if (!writeSet(client, owner, RrType.CNAME, nameAt, apexAt, out)) {
+        if (!writeSet(client, owner, Type.CNAME, nameAt, apexAt, out)) {
           unfinished(out);
           return;
         }
@@ -390,7 +389,7 @@ public final class AnswerEngine {
       unfinished(out);
       return 0;
     }
-    DnsName target = ((Rdata.Dname) dname.data().getFirst()).target();
+    DnsName target = dname.target();
     if (!aliasTarget.redirect(name, labels, target, nameScratch)) {
       out.close(Rcode.YXDOMAIN, true);
       return 0;
@@ -414,7 +413,7 @@ public final class AnswerEngine {
 
   /** DS at a cut is the parent's to answer (RFC 4035 section 3.1.4.1). */
   private boolean asksTheParent(Delegation delegation, LookupName name) {
-    return query.type() == RrType.DS && name.length() == delegation.cut().length();
+    return query.type() == Type.DS && name.length() == delegation.cut().length();
   }
 
   /** Without all of its glue a referral would lead nowhere: TC then (RFC 9471 section 3). */
@@ -462,7 +461,7 @@ public final class AnswerEngine {
   }
 
   private boolean asksForAlias() {
-    return query.type() == RrType.CNAME || query.type() == RrType.ANY;
+    return query.type() == Type.CNAME || query.type() == Type.ANY;
   }
 
   private boolean writeSet(
@@ -480,7 +479,7 @@ public final class AnswerEngine {
       int apexAt,
       long now,
       Response out) {
-    RecordSet set = query.type() == RrType.ANY ? owner.any(now, client) : owner.find(query.type());
+    RecordSet set = query.type() == Type.ANY ? owner.any(now, client) : owner.find(query.type());
     if (set == null && zone.signing() != null) {
       set = signed.made(zone, name);
     }

@@ -25,7 +25,7 @@ final class Chaos {
   private static void put(
       Map<DnsName, EncodedRecord> all, List<String> names, Optional<String> text) {
     for (String name : names) {
-      text.ifPresent(t -> all.put(DnsName.of(name), EncodedRecord.chaos(new Rdata.Txt(t))));
+      text.ifPresent(t -> all.put(DnsName.of(name), EncodedRecord.chaos(Rdata.txt(t))));
     }
   }
 

@@ -1,6 +1,5 @@
 package dev.mpp.dns.answer;
 
-import dev.mpp.dns.record.RrType;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
@@ -8,6 +7,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.xbill.DNS.Type;
 
 /** What the responder has done since it was created. Counts only grow; any thread may read. */
 public final class DnsCounters {
@@ -60,19 +60,19 @@ public final class DnsCounters {
 
   /** What is asked for, the types that tell something and the rest. */
   public enum Asked {
-    A(RrType.A),
-    AAAA(RrType.AAAA),
-    TXT(RrType.TXT),
-    SRV(RrType.SRV),
-    SOA(RrType.SOA),
-    NS(RrType.NS),
-    CNAME(RrType.CNAME),
-    PTR(RrType.PTR),
-    MX(RrType.MX),
-    DS(RrType.DS),
-    DNSKEY(RrType.DNSKEY),
-    HTTPS(RrType.HTTPS),
-    ANY(RrType.ANY),
+    A(Type.A),
+    AAAA(Type.AAAA),
+    TXT(Type.TXT),
+    SRV(Type.SRV),
+    SOA(Type.SOA),
+    NS(Type.NS),
+    CNAME(Type.CNAME),
+    PTR(Type.PTR),
+    MX(Type.MX),
+    DS(Type.DS),
+    DNSKEY(Type.DNSKEY),
+    HTTPS(Type.HTTPS),
+    ANY(Type.ANY),
     /** Any other type, and packets whose question could not be read. */
     OTHER(-1);
 

@@ -3,9 +3,9 @@ package dev.mpp.dns.answer;
 import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.EncodedRecord;
 import dev.mpp.dns.record.LookupName;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.record.Wire;
 import java.util.Arrays;
+import org.xbill.DNS.Type;
 
 /**
  * A reusable buffer that responses are written into. One thread at a time; what it holds is valid
@@ -177,7 +177,7 @@ public final class Response {
     }
     makeRoom(end);
     Wire.putU16(buffer, length, Wire.POINTER | ownerAt);
-    Wire.putU16(buffer, length + 2, RrType.CNAME);
+    Wire.putU16(buffer, length + 2, Type.CNAME);
     Wire.putU16(buffer, length + 4, Wire.CLASS_IN);
     Wire.putU32(buffer, length + 6, ttl);
     Wire.putU16(buffer, at - 2, target.length());
@@ -305,7 +305,7 @@ public final class Response {
   /** RFC 6891 section 6.1.2, version 0. */
   private void appendOpt(int extendedRcode) {
     Arrays.fill(buffer, length, length + OPT_LENGTH, (byte) 0);
-    Wire.putU16(buffer, length + 1, RrType.OPT);
+    Wire.putU16(buffer, length + 1, Type.OPT);
     Wire.putU16(buffer, length + 3, EDNS_PAYLOAD);
     buffer[length + 5] = (byte) extendedRcode;
     buffer[length + 7] = (byte) ((dnssecOk ? 0x80 : 0) | (compactOk ? 0x40 : 0));

@@ -4,11 +4,11 @@ import dev.mpp.dns.dnssec.SignedZone;
 import dev.mpp.dns.record.EncodedRecord;
 import dev.mpp.dns.record.LookupName;
 import dev.mpp.dns.record.RecordSet;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.zone.Owner;
 import dev.mpp.dns.zone.Zone;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.xbill.DNS.Type;
 
 /**
  * What DNSSEC adds to the answers of one engine. Everything here is skipped for who did not ask
@@ -100,7 +100,7 @@ final class SignedAnswers {
     if (signing == null) {
       return null;
     }
-    if (query.type() == RrType.NSEC) {
+    if (query.type() == Type.NSEC) {
       return denial(signing, name);
     }
     return name.length() == of.apex().length() ? signing.ofKeys(query.type()) : null;
@@ -108,7 +108,7 @@ final class SignedAnswers {
 
   /** The NSEC record of a name that does not exist, if that is what was asked for, or null. */
   @Nullable RecordSet absent(LookupName name) {
-    return zone == null || query.type() != RrType.NSEC
+    return zone == null || query.type() != Type.NSEC
         ? null
         : zone.signer().absent(name, zone.negativeTtl(), nowNanos);
   }
@@ -121,7 +121,7 @@ final class SignedAnswers {
   boolean onlySignatures(
       Zone of, @Nullable RecordSet shown, LookupName name, int nameAt, int apexAt, Response out) {
     SignedZone signing = SignedZone.of(of);
-    if (query.type() != RrType.RRSIG || signing == null || !ready(signing)) {
+    if (query.type() != Type.RRSIG || signing == null || !ready(signing)) {
       return false;
     }
     zone = signing;

@@ -3,8 +3,8 @@ package dev.mpp.dns.answer;
 import dev.mpp.dns.record.Client;
 import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.LookupName;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.record.Wire;
+import org.xbill.DNS.Type;
 
 /**
  * Reads a query strictly (RFC 1035 section 4, RFC 6891). Mutable scratch of one thread; what it
@@ -130,7 +130,7 @@ public final class WireQuery {
   private boolean readRecords() {
     int answers = Wire.u16(packet, 6);
     int authority = Wire.u16(packet, 8);
-    boolean sectionsAllowed = answers == 0 && (authority == 0 || type == RrType.IXFR);
+    boolean sectionsAllowed = answers == 0 && (authority == 0 || type == Type.IXFR);
     int at = skipRecords(questionEnd, answers + authority, false);
     at = at < 0 ? at : skipRecords(at, Wire.u16(packet, 10), true);
     return sectionsAllowed && at == length;
@@ -147,7 +147,7 @@ public final class WireQuery {
       if (next > length) {
         return -1;
       }
-      if (Wire.u16(packet, tail) == RrType.OPT
+      if (Wire.u16(packet, tail) == Type.OPT
           && !(additional && tail == at + 1 && readOpt(tail, next))) {
         return -1;
       }
@@ -164,9 +164,9 @@ public final class WireQuery {
    * whatever its names are; a TSIG must be the last record of all (RFC 8945 section 5.1).
    */
   private boolean readSpecial(int recordType, int at, int end, boolean additional, boolean last) {
-    if (recordType == RrType.SOA && !additional && end - at > SOA_TAIL) {
+    if (recordType == Type.SOA && !additional && end - at > SOA_TAIL) {
       soaSerial = Wire.u32(packet, end - SOA_TAIL);
-    } else if (recordType == RrType.TSIG) {
+    } else if (recordType == Type.TSIG) {
       tsigAt = at;
       return additional && last;
     }

@@ -3,14 +3,12 @@ package dev.mpp.dns.dnssec;
 import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.Rdata;
 import dev.mpp.dns.record.RecordSet;
-import dev.mpp.dns.record.RrType;
-import dev.mpp.dns.record.TypeBitmap;
-import java.io.ByteArrayOutputStream;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
+import org.xbill.DNS.DNSOutput;
+import org.xbill.DNS.Type;
 
 /**
  * Compact denial of existence (RFC 9824): for every name an NSEC record of its own, which says what
@@ -18,19 +16,17 @@ import java.util.Set;
  * who does not know it. Secondaries, which cannot sign, get a chain of the names that there are.
  */
 public final class Denial {
-  private static final byte[] NO_SUCH_NAME =
-      TypeBitmap.of(List.of(RrType.RRSIG, RrType.NSEC, RrType.NXNAME));
 
   private Denial() {}
 
   /** Of a name that exists, with these types or none. */
   static RecordSet existing(DnsName name, Collection<Integer> types, long ttl, DnsName apex) {
-    return set(name, successor(name, apex), bitmap(types), ttl, apex);
+    return between(name, successor(name, apex), types, ttl, apex);
   }
 
   /** Of a name that does not exist. */
   static RecordSet absent(DnsName name, long ttl, DnsName apex) {
-    return set(name, successor(name, apex), NO_SUCH_NAME, ttl, apex);
+    return existing(name, List.of(Type.NXNAME), ttl, apex);
   }
 
   /**
@@ -38,73 +34,51 @@ public final class Denial {
    * (RFC 9824 section 3.4).
    */
   static RecordSet cut(DnsName name, boolean signedChild, long ttl, DnsName apex) {
-    List<Integer> types = signedChild ? List.of(RrType.NS, RrType.DS) : List.of(RrType.NS);
-    return set(name, sibling(name, apex), bitmap(types), ttl, apex);
+    List<Integer> types = signedChild ? List.of(Type.NS, Type.DS) : List.of(Type.NS);
+    return between(name, sibling(name, apex), types, ttl, apex);
   }
 
   /** Of a name in a chain: between it and {@code next} there is none. */
   public static RecordSet between(
       DnsName name, DnsName next, Collection<Integer> types, long ttl, DnsName apex) {
-    return set(name, next.lowerWire(), bitmap(types), ttl, apex);
-  }
-
-  private static byte[] bitmap(Collection<Integer> types) {
-    Set<Integer> all = new HashSet<>(types);
-    all.add(RrType.RRSIG);
-    all.add(RrType.NSEC);
-    return TypeBitmap.of(all);
-  }
-
-  private static RecordSet set(DnsName name, byte[] next, byte[] bitmap, long ttl, DnsName apex) {
-    ByteArrayOutputStream data = new ByteArrayOutputStream();
-    data.writeBytes(next);
-    data.writeBytes(bitmap);
-    Rdata nsec = new Rdata.Opaque(RrType.NSEC, data.toByteArray());
-    return RecordSet.of(name, RrType.NSEC, ttl, List.of(nsec), apex);
+    List<Integer> all = new ArrayList<>(types);
+    all.addAll(List.of(Type.RRSIG, Type.NSEC));
+    return RecordSet.of(name, Type.NSEC, ttl, List.of(Rdata.nsec(next, all)), apex);
   }
 
   /** The name after it in canonical order: below it, or beside it where that would be too long. */
-  private static byte[] successor(DnsName name, DnsName apex) {
-    byte[] wire = name.lowerWire();
-    if (wire.length + 2 > DnsName.MAX_LENGTH) {
-      return sibling(name, apex);
-    }
-    byte[] next = new byte[wire.length + 2];
-    next[0] = 1; // one label of one octet 0
-    System.arraycopy(wire, 0, next, 2, wire.length);
-    return next;
+  private static DnsName successor(DnsName name, DnsName apex) {
+    return name.length() + 2 > DnsName.MAX_LENGTH ? sibling(name, apex) : below(name, new byte[1]);
+  }
+
+  private static DnsName below(DnsName parent, byte[] label) {
+    DNSOutput wire = new DNSOutput();
+    wire.writeCountedString(label);
+    wire.writeByteArray(parent.wire());
+    return DnsName.ofWire(wire.toByteArray());
   }
 
   /**
    * The first possible name behind everything below {@code name}: a zero octet more in its first
    * label, or without room for one the next higher octet (RFC 4471 section 3.1.2).
    */
-  private static byte[] sibling(DnsName name, DnsName apex) {
+  private static DnsName sibling(DnsName name, DnsName apex) {
+    DnsName parent = name.parent();
+    if (parent == null || name.equals(apex)) {
+      return apex; // behind the last name comes the first
+    }
     byte[] wire = name.lowerWire();
-    int label = wire[0];
-    if (!name.equals(apex) && label < DnsName.MAX_LABEL && wire.length < DnsName.MAX_LENGTH) {
-      byte[] next = new byte[wire.length + 1];
-      System.arraycopy(wire, 0, next, 0, label + 1);
-      next[0] = (byte) (label + 1);
-      System.arraycopy(wire, label + 1, next, label + 2, wire.length - label - 1);
-      return next;
+    byte[] label = Arrays.copyOfRange(wire, 1, 1 + wire[0]);
+    if (label.length < DnsName.MAX_LABEL && wire.length < DnsName.MAX_LENGTH) {
+      return below(parent, Arrays.copyOf(label, label.length + 1));
     }
-    if (name.equals(apex)) {
-      return apex.lowerWire(); // behind the last name comes the first
+    for (int last = label.length - 1; last >= 0; last--) {
+      if (label[last] != (byte) 0xff) {
+        // Capitals count as small letters in this order: the next one after @ is [.
+        label[last] = (byte) (label[last] == '@' ? '[' : label[last] + 1);
+        return below(parent, Arrays.copyOf(label, last + 1));
+      }
     }
-    int last = label;
-    while (last > 0 && wire[last] == (byte) 0xff) {
-      last--;
-    }
-    if (last == 0) { // nothing is behind such a label but what is behind its parent
-      return sibling(DnsName.ofWire(Arrays.copyOfRange(wire, label + 1, wire.length)), apex);
-    }
-    byte[] next = new byte[wire.length - (label - last)];
-    System.arraycopy(wire, 0, next, 0, last + 1);
-    next[0] = (byte) last;
-    // Capitals count as small letters in this order: the next one after @ is [.
-    next[last] = (byte) (wire[last] == '@' ? '[' : wire[last] + 1);
-    System.arraycopy(wire, label + 1, next, last + 1, wire.length - label - 1);
-    return next;
+    return sibling(parent, apex); // nothing is behind such a label but what is behind its parent
   }
 }

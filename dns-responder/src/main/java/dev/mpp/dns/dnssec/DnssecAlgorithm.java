@@ -13,12 +13,8 @@ import java.security.interfaces.ECPrivateKey;
 import java.security.interfaces.EdECPrivateKey;
 import java.security.spec.ECGenParameterSpec;
 import java.security.spec.ECParameterSpec;
-import java.security.spec.ECPoint;
 import java.security.spec.ECPrivateKeySpec;
-import java.security.spec.ECPublicKeySpec;
-import java.security.spec.EdECPoint;
 import java.security.spec.EdECPrivateKeySpec;
-import java.security.spec.EdECPublicKeySpec;
 import java.security.spec.NamedParameterSpec;
 import java.util.Arrays;
 import java.util.Locale;
@@ -45,18 +41,14 @@ public enum DnssecAlgorithm {
     this.signatures = signatures;
   }
 
+  /** Of the key in a DNSKEY. */
+  int publicOctets() {
+    return publicOctets;
+  }
+
   /** The number in DNSKEY, RRSIG and DS. */
   public int number() {
     return number;
-  }
-
-  /** As it is written in files: the mnemonic of the IANA registry. */
-  public String mnemonic() {
-    return name();
-  }
-
-  static Optional<DnssecAlgorithm> of(int number) {
-    return Arrays.stream(values()).filter(a -> a.number == number).findFirst();
   }
 
   /** By its mnemonic, in any case. */
@@ -71,12 +63,6 @@ public enum DnssecAlgorithm {
       generator.initialize(new ECGenParameterSpec("secp256r1"));
     }
     return generator.generateKeyPair();
-  }
-
-  /** The octets of a DNSKEY: {@code x | y}, or the encoded point. Both end an X.509 encoding. */
-  byte[] octets(PublicKey key) {
-    byte[] encoded = key.getEncoded();
-    return Arrays.copyOfRange(encoded, encoded.length - publicOctets, encoded.length);
   }
 
   /** The octets of a private key file, 32 of them. */
@@ -110,36 +96,6 @@ public enum DnssecAlgorithm {
       case ED25519 ->
           factory.generatePrivate(new EdECPrivateKeySpec(NamedParameterSpec.ED25519, octets));
     };
-  }
-
-  /**
-   * @throws GeneralSecurityException if the octets are no key
-   */
-  PublicKey publicKey(byte[] octets) throws GeneralSecurityException {
-    if (octets.length != publicOctets) {
-      throw new GeneralSecurityException("not " + publicOctets + " octets");
-    }
-    KeyFactory factory = KeyFactory.getInstance(keys);
-    return switch (this) {
-      case ECDSAP256SHA256 -> {
-        BigInteger x = new BigInteger(1, Arrays.copyOf(octets, 32));
-        BigInteger y = new BigInteger(1, Arrays.copyOfRange(octets, 32, 64));
-        yield factory.generatePublic(new ECPublicKeySpec(new ECPoint(x, y), p256()));
-      }
-      case ED25519 -> factory.generatePublic(edPoint(octets));
-    };
-  }
-
-  /** RFC 8032 section 5.1.2: little-endian, the parity of x in the highest bit. */
-  private static EdECPublicKeySpec edPoint(byte[] octets) {
-    byte[] bigEndian = new byte[octets.length];
-    for (int i = 0; i < octets.length; i++) {
-      bigEndian[i] = octets[octets.length - 1 - i];
-    }
-    boolean odd = bigEndian[0] < 0;
-    bigEndian[0] &= 0x7f;
-    return new EdECPublicKeySpec(
-        NamedParameterSpec.ED25519, new EdECPoint(odd, new BigInteger(1, bigEndian)));
   }
 
   private static ECParameterSpec p256() throws GeneralSecurityException {

@@ -2,7 +2,7 @@ package dev.mpp.dns.dnssec;
 
 import dev.mpp.dns.record.DnsName;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -13,19 +13,16 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /** A directory with the keys of zones. Every site has the same files; nothing else is a state. */
-public final class KeyDirectory {
+public record KeyDirectory(Path path) {
   /** Seconds before a further key signs by which every site needs its files. */
   public static final long COPIED_BEFORE = KeyRing.LEAD;
 
@@ -34,32 +31,10 @@ public final class KeyDirectory {
   private static final long USUAL_NOTICE = 7 * DAY;
   private static final String PRIVATE = ".private";
   private static final String PUBLIC = ".key";
-  private static final FileAttribute<Set<PosixFilePermission>> SECRET_MODE =
-      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
-  private static final FileAttribute<Set<PosixFilePermission>> DIRECTORY_MODE =
-      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
-  private static final Set<PosixFilePermission> OF_OTHERS =
-      EnumSet.of(
-          PosixFilePermission.GROUP_READ,
-          PosixFilePermission.GROUP_WRITE,
-          PosixFilePermission.OTHERS_READ,
-          PosixFilePermission.OTHERS_WRITE);
-  private static final Set<PosixFilePermission> WRITES_OF_OTHERS =
-      EnumSet.of(PosixFilePermission.GROUP_WRITE, PosixFilePermission.OTHERS_WRITE);
-
-  private final Path path;
 
   @Override
   public String toString() {
     return path.toString();
-  }
-
-  public KeyDirectory(Path path) {
-    this.path = path;
-  }
-
-  public Path path() {
-    return path;
   }
 
   /**
@@ -68,41 +43,35 @@ public final class KeyDirectory {
    * @throws KeyFileException with every problem of every file of that zone
    */
   public KeyRing read(DnsName zone) throws KeyFileException {
-    List<String> problems = new ArrayList<>();
-    List<SigningKey> keys = read(zone, problems);
-    if (problems.isEmpty() && keys.isEmpty()) {
-      problems.add(
-          path + ": no key of " + zone + "; make one: mpp dns keygen " + zone + " --dir " + path);
+    List<SigningKey> keys = present(zone);
+    if (keys.isEmpty()) {
+      throw refused("no key of " + zone + "; make one: mpp dns keygen " + zone + " --dir " + path);
     }
-    if (problems.isEmpty()) {
-      problems.addAll(KeyRing.contradictions(keys).stream().map(p -> path + ": " + p).toList());
-    }
+    List<String> problems = KeyRing.contradictions(keys);
     if (!problems.isEmpty()) {
-      throw new KeyFileException(problems);
+      throw new KeyFileException(problems.stream().map(p -> path + ": " + p).toList());
     }
     return new KeyRing(zone, keys);
   }
 
-  /** As {@link #read(DnsName)}, but a zone may have no key yet and the directory be missing. */
-  List<SigningKey> present(DnsName zone) throws KeyFileException {
-    List<String> problems = new ArrayList<>();
-    List<SigningKey> keys = Files.exists(path) ? read(zone, problems) : List.of();
-    if (!problems.isEmpty()) {
-      throw new KeyFileException(problems);
-    }
-    return keys;
-  }
-
-  private List<SigningKey> read(DnsName zone, List<String> problems) {
+  /** The keys that a zone has, which may be none. */
+  private List<SigningKey> present(DnsName zone) throws KeyFileException {
     List<SigningKey> keys = new ArrayList<>();
+    List<String> problems = new ArrayList<>();
     try {
-      if (!permits(path, WRITES_OF_OTHERS)) {
+      if (othersMay(path, "w")) {
         problems.add(path + ": others may write into it; chmod 700 " + path);
       }
       for (String name : names(zone)) {
-        SigningKey key = readOne(zone, name, problems);
-        if (key != null) {
-          keys.add(key);
+        Path secret = path.resolve(name + PRIVATE);
+        try {
+          keys.add(readOne(zone, name, secret));
+        } catch (NoSuchFileException e) {
+          problems.add(path.resolve(name + PUBLIC) + ": missing; copy both files of a key");
+        } catch (IOException e) {
+          problems.add(secret + ": cannot be read: " + e);
+        } catch (IllegalArgumentException e) {
+          problems.add(secret + ": " + e.getMessage());
         }
       }
     } catch (NoSuchFileException | NotDirectoryException e) {
@@ -110,11 +79,29 @@ public final class KeyDirectory {
     } catch (IOException e) {
       problems.add(path + ": cannot be read: " + e);
     }
+    if (!problems.isEmpty()) {
+      throw new KeyFileException(problems);
+    }
     return keys;
   }
 
+  private SigningKey readOne(DnsName zone, String name, Path secret) throws IOException {
+    if (othersMay(secret, "r") || othersMay(secret, "w")) {
+      throw new IllegalArgumentException(
+          "others than its owner can read it; chmod 600 "
+              + secret
+              + ", and consider the key stolen if others have been on this host");
+    }
+    String open = Files.readString(path.resolve(name + PUBLIC));
+    SigningKey key = SigningKey.parse(zone, open, Files.readString(secret));
+    if (!key.fileName().equals(name)) {
+      throw new IllegalArgumentException("holds the key " + key + "; restore or rename it");
+    }
+    return key;
+  }
+
   private Set<String> names(DnsName zone) throws IOException {
-    String prefix = KeyFile.prefix(zone);
+    String prefix = SigningKey.prefix(zone);
     Set<String> names = new TreeSet<>();
     try (DirectoryStream<Path> files = Files.newDirectoryStream(path)) {
       for (Path file : files) {
@@ -127,42 +114,21 @@ public final class KeyDirectory {
     return names;
   }
 
-  private @Nullable SigningKey readOne(DnsName zone, String name, List<String> problems) {
-    Path secret = path.resolve(name + PRIVATE);
-    Path open = path.resolve(name + PUBLIC);
+  /**
+   * Whether its group or others have a right, "r" or "w". Where files have no modes there is
+   * nothing to see.
+   */
+  private static boolean othersMay(Path file, String right) throws IOException {
     try {
-      if (!permits(secret, OF_OTHERS)) {
-        problems.add(
-            secret
-                + ": others than its owner can read it; chmod 600 "
-                + secret
-                + ", and consider the key stolen if others have been on this host");
-        return null;
-      }
-      SigningKey key = KeyFile.parse(zone, Files.readString(open), Files.readString(secret));
-      if (!key.fileName().equals(name)) {
-        problems.add(secret + ": holds the key " + key.fileName() + "; restore or rename it");
-        return null;
-      }
-      return key;
-    } catch (NoSuchFileException e) {
-      problems.add(open + ": missing; copy both files of a key");
-    } catch (IOException e) {
-      problems.add(secret + ": cannot be read: " + e);
-    } catch (IllegalArgumentException e) {
-      problems.add(secret + ": " + e.getMessage());
+      String mode = PosixFilePermissions.toString(Files.getPosixFilePermissions(file));
+      return mode.substring("rwx".length()).contains(right);
+    } catch (UnsupportedOperationException e) {
+      return false;
     }
-    return null;
   }
 
-  /** Whether nobody has any of these rights. Where files have no modes there is nothing to see. */
-  private static boolean permits(Path file, Set<PosixFilePermission> denied) throws IOException {
-    try {
-      Set<PosixFilePermission> has = Files.getPosixFilePermissions(file);
-      return denied.stream().noneMatch(has::contains);
-    } catch (UnsupportedOperationException e) {
-      return true;
-    }
+  private static FileAttribute<?> mode(String mode) {
+    return PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode));
   }
 
   /** Changes whenever a file of the zone does, or a file comes or goes. */
@@ -200,15 +166,15 @@ public final class KeyDirectory {
       OptionalLong from,
       int everyDays)
       throws KeyFileException, IOException {
-    if (now < BuildTime.SECONDS) {
+    if (now < KeyTimes.BUILT) {
       throw refused("the clock of this host says " + KeyTimes.text(now) + "; set it first");
     }
-    List<SigningKey> others = present(zone);
-    if (!secureEntryPoint && others.stream().noneMatch(k -> k.key().secureEntryPoint())) {
+    List<SigningKey> others = Files.exists(path) ? present(zone) : List.of();
+    if (!secureEntryPoint && others.stream().noneMatch(k -> k.secureEntryPoint())) {
       throw refused(
           "a ZSK needs a KSK; make that first: mpp dns keygen " + zone + " --ksk --dir " + path);
     }
-    if (others.stream().anyMatch(k -> k.key().algorithm() != algorithm)) {
+    if (others.stream().anyMatch(k -> k.algorithm() != algorithm)) {
       throw refused(
           "the zone has keys of another algorithm ("
               + others.getFirst()
@@ -217,7 +183,7 @@ public final class KeyDirectory {
     }
     OptionalLong last =
         others.stream()
-            .filter(k -> !secureEntryPoint && !k.key().secureEntryPoint())
+            .filter(k -> !secureEntryPoint && !k.secureEntryPoint())
             .mapToLong(k -> k.times().active())
             .max();
     long usual = others.isEmpty() ? now : now + USUAL_NOTICE;
@@ -229,32 +195,24 @@ public final class KeyDirectory {
               + " date from two days ahead on, after "
               + KeyTimes.text(now + NOTICE));
     }
-    return write(zone, secureEntryPoint, algorithm, KeyTimes.activeFrom(now, active), others);
+    KeyTimes times = KeyTimes.activeFrom(now, active);
+    List<Integer> taken = others.stream().map(SigningKey::tag).toList();
+    SigningKey key;
+    try {
+      do {
+        key = SigningKey.generate(zone, secureEntryPoint, algorithm, times);
+      } while (taken.contains(key.tag())); // validators tell keys apart by their tags
+    } catch (GeneralSecurityException e) {
+      throw new IOException("this JDK makes no keys of " + algorithm, e);
+    }
+    Files.createDirectories(path, mode("rwx------"));
+    write(path.resolve(key.fileName() + PUBLIC), key.publicText());
+    write(path.resolve(key.fileName() + PRIVATE), key.privateText());
+    return key;
   }
 
   private KeyFileException refused(String why) {
     return new KeyFileException(List.of(path + ": " + why));
-  }
-
-  private SigningKey write(
-      DnsName zone,
-      boolean secureEntryPoint,
-      DnssecAlgorithm algorithm,
-      KeyTimes times,
-      List<SigningKey> others)
-      throws IOException {
-    try {
-      SigningKey key;
-      do {
-        key = SigningKey.generate(zone, secureEntryPoint, algorithm, times);
-      } while (tagTaken(others, key)); // validators tell keys apart by their tags
-      Files.createDirectories(path, DIRECTORY_MODE);
-      write(path.resolve(key.fileName() + PUBLIC), KeyFile.publicText(key));
-      write(path.resolve(key.fileName() + PRIVATE), KeyFile.privateText(key));
-      return key;
-    } catch (GeneralSecurityException e) {
-      throw new IOException("this JDK makes no keys of " + algorithm.mnemonic(), e);
-    }
   }
 
   /**
@@ -269,38 +227,24 @@ public final class KeyDirectory {
     KeyRing ring = read(zone);
     SigningKey key =
         ring.keys().stream()
-            .filter(k -> k.key().tag() == tag)
+            .filter(k -> k.tag() == tag)
             .findFirst()
             .orElseThrow(() -> refused("no key " + tag + " of " + zone + "; see mpp dns keys"));
-    if (!key.key().secureEntryPoint()) {
+    if (!key.secureEntryPoint()) {
       throw refused(key + " is a ZSK; it goes by itself when the next one has taken over");
     }
-    SigningKey retired = timed(key, key.times().retired(now, now + goneAfter));
-    List<SigningKey> after =
-        ring.keys().stream().map(k -> k.key().tag() == tag ? retired : k).toList();
+    SigningKey retired = key.timed(key.times().retired(now, now + goneAfter));
+    List<SigningKey> after = ring.keys().stream().map(k -> k.tag() == tag ? retired : k).toList();
     List<String> problems = KeyRing.contradictions(after);
     if (!problems.isEmpty()) {
       throw refused(problems.getFirst() + " (nothing was changed)");
     }
-    if (new KeyRing(zone, after).at(now).zoneSigner().key().tag() == tag) {
+    if (new KeyRing(zone, after).at(now).zoneSigner().tag() == tag) {
       throw refused(
           key + " signs the zone and no other key may yet; see mpp dns keys (nothing was changed)");
     }
-    write(path.resolve(key.fileName() + PRIVATE), KeyFile.privateText(retired));
+    write(path.resolve(key.fileName() + PRIVATE), retired.privateText());
     return retired;
-  }
-
-  private static SigningKey timed(SigningKey key, KeyTimes times) {
-    try {
-      return new SigningKey(
-          key.zone(), key.key(), key.key().algorithm().privateKey(key.secretOctets()), times);
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("a key that signed when it was read does not any more", e);
-    }
-  }
-
-  private static boolean tagTaken(List<SigningKey> others, SigningKey key) {
-    return others.stream().anyMatch(k -> k.key().tag() == key.key().tag());
   }
 
   /** All of it or nothing: who reads meanwhile sees the file from before. */
@@ -309,11 +253,10 @@ public final class KeyDirectory {
     Files.deleteIfExists(next);
     try (SeekableByteChannel out =
         Files.newByteChannel(
-            next, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), SECRET_MODE)) {
-      ByteBuffer bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
-      while (bytes.hasRemaining()) {
-        out.write(bytes);
-      }
+            next,
+            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+            mode("rw-------"))) {
+      Channels.newOutputStream(out).write(text.getBytes(StandardCharsets.UTF_8));
     }
     Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }

@@ -89,7 +89,7 @@ public final class KeyRing {
       }
       long earliest = Math.max(times.created(), times.publish().orElse(Long.MIN_VALUE)) + LEAD;
       long active = Math.max(times.active(), earliest);
-      long usual = key.key().secureEntryPoint() ? times.created() : active - LEAD;
+      long usual = key.secureEntryPoint() ? times.created() : active - LEAD;
       return new Span(key, times.publish().orElse(usual), active);
     }
   }
@@ -104,7 +104,7 @@ public final class KeyRing {
     this.zone = zone;
     Optional<SigningKey> first =
         keys.stream()
-            .filter(k -> k.key().secureEntryPoint())
+            .filter(k -> k.secureEntryPoint())
             .min(
                 Comparator.comparingLong((SigningKey k) -> k.times().created())
                     .thenComparing(SigningKey::fileName));
@@ -119,7 +119,7 @@ public final class KeyRing {
   private static List<Span> spans(
       List<SigningKey> keys, boolean secureEntryPoint, Optional<SigningKey> first) {
     return keys.stream()
-        .filter(k -> k.key().secureEntryPoint() == secureEntryPoint)
+        .filter(k -> k.secureEntryPoint() == secureEntryPoint)
         .map(k -> Span.of(k, first.filter(f -> f == k).isPresent()))
         .sorted(Comparator.comparingLong(Span::active).thenComparing(s -> s.key().fileName()))
         .toList();
@@ -135,7 +135,7 @@ public final class KeyRing {
   /** Why these keys cannot sign a zone together; empty if they can. */
   static List<String> contradictions(List<SigningKey> keys) {
     List<String> problems = new ArrayList<>();
-    List<SigningKey> points = keys.stream().filter(k -> k.key().secureEntryPoint()).toList();
+    List<SigningKey> points = keys.stream().filter(k -> k.secureEntryPoint()).toList();
     if (points.isEmpty()) {
       problems.add(
           "no KSK or CSK; make one: mpp dns keygen " + keys.getFirst().zone() + " --dir DIR");
@@ -144,7 +144,7 @@ public final class KeyRing {
           "every KSK or CSK has an Inactive or Delete time, after which nothing could be signed;"
               + " remove it from the one that is to stay");
     }
-    if (keys.stream().map(k -> k.key().algorithm()).distinct().count() > 1) {
+    if (keys.stream().map(k -> k.algorithm()).distinct().count() > 1) {
       problems.add("keys of two algorithms; a zone is signed with one: remove the files of one");
     }
     keys.stream().filter(KeyRing::endsTooSoon).forEach(k -> problems.add(tooSoon(k)));

@@ -6,6 +6,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.format.ResolverStyle;
 import java.util.OptionalLong;
+import java.util.ResourceBundle;
 
 /**
  * When a key is to be used, by the wall clock; seconds since 1970. What is not given follows from
@@ -23,6 +24,11 @@ public record KeyTimes(
     OptionalLong activate,
     OptionalLong inactive,
     OptionalLong delete) {
+  /** When this program was made: no right clock is before that. */
+  static final long BUILT =
+      Instant.parse(ResourceBundle.getBundle("dev.mpp.dns.dnssec.build").getString("time"))
+          .getEpochSecond();
+
   private static final DateTimeFormatter FORMAT =
       DateTimeFormatter.ofPattern("uuuuMMddHHmmss")
           .withResolverStyle(ResolverStyle.STRICT)

@@ -4,38 +4,34 @@ import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.LookupName;
 import dev.mpp.dns.record.NameIndex;
 import dev.mpp.dns.record.RecordSet;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.zone.Owner;
 import dev.mpp.dns.zone.Signer;
 import dev.mpp.dns.zone.Zone;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.xbill.DNS.Type;
 
 /** What a zone needs besides its records so that its answers can be signed. Immutable. */
 public final class SignedZone implements Signer.Signed {
+  /** Beside {@link #OF_KEYS}; SIG and NXT are what RRSIG and NSEC replaced. */
   private static final Set<Integer> MADE_BY_SIGNER =
-      Set.of(
-          RrType.SIG,
-          RrType.NXT,
-          RrType.RRSIG,
-          RrType.NSEC,
-          RrType.NSEC3,
-          RrType.NSEC3PARAM,
-          RrType.DNSKEY,
-          RrType.CDS,
-          RrType.CDNSKEY);
-  private static final int[] OF_KEYS = {RrType.DNSKEY, RrType.CDS, RrType.CDNSKEY};
+      Set.of(Type.SIG, Type.NXT, Type.RRSIG, Type.NSEC, Type.NSEC3, Type.NSEC3PARAM);
+
+  /** The sets at the apex that follow from the keys, and that the key signers sign. */
+  static final List<Integer> OF_KEYS = List.of(Type.DNSKEY, Type.CDS, Type.CDNSKEY);
 
   private final ZoneSigner signer;
   private final Zone zone;
   private final Map<DnsName, RecordSet> all;
   private final NameIndex<RecordSet> denials;
-  private final @Nullable NameIndex<RecordSet> cuts;
+  private final NameIndex<RecordSet> cuts;
   private final Set<DnsName> below;
 
   /**
@@ -53,36 +49,36 @@ public final class SignedZone implements Signer.Signed {
     this.below = Set.copyOf(below);
     this.all = new LinkedHashMap<>();
     Map<DnsName, RecordSet> proofs = new HashMap<>();
-    zone.owners()
-        .forEach(
-            (name, owner) -> {
-              owner.sets().forEach(set -> requireSignable(name, set));
-              boolean cut = zone.delegations().containsKey(name) || below.contains(name);
-              RecordSet denial = cut ? cut(name, owner) : existing(name, owner);
-              all.put(name, denial);
-              if (cut) {
-                RecordSet ds = owner.find(RrType.DS);
-                proofs.put(name, ds == null ? denial : ds);
-              }
-            });
+    for (Map.Entry<DnsName, Owner> entry : zone.owners().entrySet()) {
+      DnsName name = entry.getKey();
+      List<Integer> types = new ArrayList<>(name.equals(zone.apex()) ? OF_KEYS : List.of());
+      for (RecordSet set : entry.getValue().sets()) {
+        requireSignable(name, set);
+        types.add(set.type());
+      }
+      if (zone.delegations().containsKey(name) || below.contains(name)) {
+        RecordSet ds = entry.getValue().find(Type.DS);
+        RecordSet denial = Denial.cut(name, ds != null, zone.negativeTtl(), zone.apex());
+        all.put(name, denial);
+        proofs.put(name, ds == null ? denial : ds);
+      } else {
+        all.put(name, Denial.existing(name, types, zone.negativeTtl(), zone.apex()));
+      }
+    }
     this.denials = new NameIndex<>(all);
-    this.cuts = proofs.isEmpty() ? null : new NameIndex<>(proofs);
+    this.cuts = new NameIndex<>(proofs);
   }
 
   private static void requireSignable(DnsName name, RecordSet set) {
-    if (MADE_BY_SIGNER.contains(set.type())) {
+    if (MADE_BY_SIGNER.contains(set.type()) || OF_KEYS.contains(set.type())) {
       throw new IllegalArgumentException(
-          name
-              + " has a record of type "
-              + RrType.name(set.type())
-              + ", which is made while the zone is signed; remove it");
+          "%s has a record of type %s, which is made while the zone is signed; remove it"
+              .formatted(name, Type.string(set.type())));
     }
     if (set.ttl() > KeyRing.MAX_TTL) {
       throw new IllegalArgumentException(
-          name
-              + ": TTL "
-              + set.ttl()
-              + " is longer than a day, and keys are rolled by that; shorten it to 86400 or less");
+          "%s: TTL %s is longer than a day, and keys are rolled by that; shorten it to 86400 or less"
+              .formatted(name, set.ttl()));
     }
   }
 
@@ -95,37 +91,19 @@ public final class SignedZone implements Signer.Signed {
     for (DnsName apex : below) {
       if (!zone.delegations().containsKey(apex)) {
         throw new IllegalArgumentException(
-            "zone "
-                + zone.apex()
-                + " has no NS records for "
-                + apex
-                + ", which is served here too: secondaries would deny it, signed; add them");
+            ("zone %s has no NS records for %s, which is served here too: secondaries would"
+                    + " deny it, signed; add them")
+                .formatted(zone.apex(), apex));
       }
     }
-    for (Owner owner : zone.owners().values()) {
-      for (RecordSet set : owner.sets()) {
-        if (set.live() || set.restricted()) {
-          throw new IllegalArgumentException(
-              set.owner()
-                  + " has records of type "
-                  + RrType.name(set.type())
-                  + " that are live or for some readers only: secondaries would deny it, signed");
-        }
+    for (RecordSet set : zone.sets()) {
+      if (set.live() || set.restricted()) {
+        throw new IllegalArgumentException(
+            ("%s has records of type %s that are live or for some readers only: secondaries"
+                    + " would deny it, signed")
+                .formatted(set.owner(), Type.string(set.type())));
       }
     }
-  }
-
-  private RecordSet existing(DnsName name, Owner owner) {
-    IntStream types = owner.sets().stream().mapToInt(RecordSet::type);
-    if (name.equals(zone.apex())) {
-      types = IntStream.concat(types, IntStream.of(OF_KEYS));
-    }
-    return Denial.existing(name, types.boxed().toList(), zone.negativeTtl(), zone.apex());
-  }
-
-  private RecordSet cut(DnsName name, Owner owner) {
-    boolean signedChild = owner.find(RrType.DS) != null;
-    return Denial.cut(name, signedChild, zone.negativeTtl(), zone.apex());
   }
 
   /** What is signed of a zone, or null. */
@@ -153,16 +131,7 @@ public final class SignedZone implements Signer.Signed {
 
   /** What a referral says of the child's keys: its DS set, or that there is none. */
   public @Nullable RecordSet proof(LookupName name) {
-    if (cuts == null) {
-      return null;
-    }
-    for (int suffix = 0; suffix < name.suffixes(); suffix++) {
-      RecordSet found = cuts.find(name, suffix);
-      if (found != null) {
-        return found;
-      }
-    }
-    return null;
+    return cuts.enclosing(name, 0);
   }
 
   /** A set at the apex that follows from the keys; null for other types. */
@@ -172,10 +141,12 @@ public final class SignedZone implements Signer.Signed {
 
   /** Everything that can be asked for. */
   Stream<RecordSet> sets() {
-    Stream<RecordSet> keys =
-        IntStream.of(OF_KEYS).boxed().flatMap(type -> Stream.ofNullable(ofKeys(type)));
-    Stream<RecordSet> records =
-        zone.owners().values().stream().flatMap(owner -> owner.sets().stream());
-    return Stream.of(keys, records, all.values().stream(), Stream.of(zone.soa())).flatMap(s -> s);
+    return Stream.of(keySets(), zone.sets(), all.values(), List.of(zone.soa()))
+        .flatMap(Collection::stream);
+  }
+
+  /** All that follow from the keys, as of now. */
+  public List<RecordSet> keySets() {
+    return OF_KEYS.stream().flatMap(type -> Stream.ofNullable(ofKeys(type))).toList();
   }
 }

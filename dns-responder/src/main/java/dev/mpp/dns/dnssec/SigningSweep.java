@@ -76,7 +76,7 @@ public final class SigningSweep implements Runnable {
   static void sign(Zone zone) {
     SignedZone signed = SignedZone.of(zone);
     if (signed != null && signed.signer().ready()) {
-      signed.sets().limit(MOST_SETS).forEach(signed.signer()::foresee);
+      signed.sets().limit(MOST_SETS).forEach(signed.signer()::lasting);
     }
   }
 }

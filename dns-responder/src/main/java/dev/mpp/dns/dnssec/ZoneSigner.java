@@ -1,27 +1,29 @@
 package dev.mpp.dns.dnssec;
 
-import dev.mpp.dns.record.Canonical;
 import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.EncodedRecord;
 import dev.mpp.dns.record.LookupName;
 import dev.mpp.dns.record.Rdata;
 import dev.mpp.dns.record.RecordSet;
-import dev.mpp.dns.record.RrType;
+import dev.mpp.dns.record.Wire;
 import dev.mpp.dns.zone.Owner;
 import dev.mpp.dns.zone.Signer;
 import dev.mpp.dns.zone.Zone;
-import java.io.ByteArrayOutputStream;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.xbill.DNS.DNSOutput;
+import org.xbill.DNS.Record;
+import org.xbill.DNS.Type;
 
 /**
  * Signs what a zone answers, at the moment it is first needed, and remembers it.
@@ -38,18 +40,20 @@ public final class ZoneSigner implements Signer {
   private static final long BACKDATED = 3600;
 
   private static final int ABSENT_SLOTS = 4096;
+  private static final int MOST_KEPT = 20_000;
+  private static final long UNUSED_SECONDS = 3600;
 
   /** The records at the apex that follow from the keys alone, for as long as they do. */
-  private record Apex(
-      KeyRing ring,
-      KeyRing.Stage stage,
-      RecordSet dnskey,
-      @Nullable RecordSet cds,
-      @Nullable RecordSet cdnskey) {
+  private record Apex(KeyRing ring, KeyRing.Stage stage, Map<Integer, RecordSet> sets) {
     boolean holds(KeyRing keys, long now) {
       return ring == keys && stage.from() <= now && now < stage.until();
     }
   }
+
+  /** What a signature is of. */
+  private record Content(DnsName owner, int type, long ttl, List<Rdata> data) {}
+
+  private record Kept(SignedSet signed, long usedAt) {}
 
   /**
    * A signed set of a name that does not exist.
@@ -61,16 +65,22 @@ public final class ZoneSigner implements Signer {
   private final DnsName zone;
   private final SigningPolicy policy;
   private final LongSupplier unixSeconds;
-  private final SignatureMemory memory = new SignatureMemory();
+
+  /**
+   * Signatures by what they sign: a new table has mostly what the one before had, and a role that
+   * comes back has its signatures still.
+   */
+  private final Map<Content, Kept> memory = new ConcurrentHashMap<>();
+
   private final AtomicReferenceArray<@Nullable Made> absent =
       new AtomicReferenceArray<>(ABSENT_SLOTS);
   private final SigningBudget budget;
   private final AtomicLong made = new AtomicLong();
-  private final AtomicReference<@Nullable Apex> apex = new AtomicReference<>();
+  private volatile @Nullable Apex apex;
   private volatile KeyRing ring;
   private volatile boolean complained;
-  private final @Nullable KeyDirectory directory;
-  private String stamp;
+  private volatile @Nullable KeyDirectory directory;
+  private volatile String stamp = "";
   private volatile String told = "";
 
   /**
@@ -83,22 +93,15 @@ public final class ZoneSigner implements Signer {
       KeyDirectory directory, DnsName zone, SigningPolicy policy, LongSupplier unixSeconds)
       throws KeyFileException {
     String stamp = directory.stamp(zone); // before the keys: what changes meanwhile is read again
-    return new ZoneSigner(directory.read(zone), policy, unixSeconds, directory, stamp);
+    ZoneSigner signer = new ZoneSigner(directory.read(zone), policy, unixSeconds);
+    signer.stamp = stamp;
+    signer.directory = directory;
+    return signer;
   }
 
-  /** Signs with these keys until others are given. */
+  /** Signs with these keys for good. */
   public ZoneSigner(KeyRing ring, SigningPolicy policy, LongSupplier unixSeconds) {
-    this(ring, policy, unixSeconds, null, "");
-  }
 
-  private ZoneSigner(
-      KeyRing ring,
-      SigningPolicy policy,
-      LongSupplier unixSeconds,
-      @Nullable KeyDirectory directory,
-      String stamp) {
-    this.directory = directory;
-    this.stamp = stamp;
     this.zone = ring.zone();
     this.ring = ring;
     this.policy = policy;
@@ -121,14 +124,6 @@ public final class ZoneSigner implements Signer {
     return signed == null ? null : signed.signer();
   }
 
-  /** Takes other keys over; every signature is made anew. */
-  public void use(KeyRing keys) {
-    if (!keys.zone().equals(zone)) {
-      throw new IllegalArgumentException("keys of " + keys.zone() + " for zone " + zone);
-    }
-    ring = keys;
-  }
-
   /**
    * Reads the files again if they changed. Keys that cannot be used are reported, and those from
    * before go on. One thread calls it.
@@ -143,7 +138,7 @@ public final class ZoneSigner implements Signer {
       return;
     }
     try {
-      use(directory.read(zone));
+      ring = directory.read(zone); // every signature is made anew
       LOG.log(System.Logger.Level.INFO, "zone " + zone + ": keys read again from " + directory);
       told = "";
     } catch (KeyFileException e) {
@@ -169,9 +164,7 @@ public final class ZoneSigner implements Signer {
 
   /** Tags of the keys in the DNSKEY set as of now. */
   public Set<Integer> publishedTags() {
-    return apexNow().stage().published().stream()
-        .map(k -> k.key().tag())
-        .collect(Collectors.toSet());
+    return stage().published().stream().map(SigningKey::tag).collect(Collectors.toSet());
   }
 
   /** Signatures made so far. */
@@ -181,7 +174,7 @@ public final class ZoneSigner implements Signer {
 
   /** Why nothing can be signed now, or null: a clock that cannot be right. */
   public @Nullable String clockTrouble() {
-    long floor = Math.max(BuildTime.SECONDS, ring.madeAt() - BACKDATED);
+    long floor = Math.max(KeyTimes.BUILT, ring.madeAt() - BACKDATED);
     if (unixSeconds.getAsLong() >= floor) {
       if (complained) {
         complained = false; // written only then: every thread reads it for every such query
@@ -205,44 +198,39 @@ public final class ZoneSigner implements Signer {
     return trouble == null;
   }
 
-  /** DNSKEY, CDS or CDNSKEY as of now; null if there is none, and for other types. */
+  /** DNSKEY, CDS or CDNSKEY as of now; null for other types. */
   @Nullable RecordSet keys(int type) {
-    return switch (type) {
-      case RrType.DNSKEY -> apexNow().dnskey();
-      case RrType.CDS -> apexNow().cds();
-      case RrType.CDNSKEY -> apexNow().cdnskey();
-      default -> null;
-    };
+    return SignedZone.OF_KEYS.contains(type) ? apexNow().sets().get(type) : null;
   }
 
   private Apex apexNow() {
     long now = unixSeconds.getAsLong();
     KeyRing keys = ring;
-    Apex known = apex.get();
+    Apex known = apex;
     if (known == null || !known.holds(keys, now)) {
       known = apex(keys, keys.at(now));
-      apex.set(known);
+      apex = known;
     }
     return known;
   }
 
   private Apex apex(KeyRing keys, KeyRing.Stage stage) {
-    List<Rdata> dnskey = new ArrayList<>();
-    stage.published().forEach(k -> dnskey.add(new Rdata.Opaque(RrType.DNSKEY, k.key().rdata())));
-    List<Rdata> cds = new ArrayList<>();
-    List<Rdata> cdnskey = new ArrayList<>();
-    for (SigningKey key : stage.entryPoints()) {
-      cds.add(new Rdata.Opaque(RrType.CDS, key.key().ds(zone, Dnskey.Digest.SHA256)));
-      cdnskey.add(new Rdata.Opaque(RrType.CDNSKEY, key.key().rdata()));
-    }
     return new Apex(
         keys,
         stage,
-        RecordSet.of(zone, RrType.DNSKEY, KeyRing.DNSKEY_TTL, dnskey, zone),
-        cds.isEmpty() ? null : RecordSet.of(zone, RrType.CDS, KeyRing.DNSKEY_TTL, cds, zone),
-        cds.isEmpty()
-            ? null
-            : RecordSet.of(zone, RrType.CDNSKEY, KeyRing.DNSKEY_TTL, cdnskey, zone));
+        Map.of(
+            Type.DNSKEY, set(Type.DNSKEY, stage.published().stream().map(SigningKey::key)),
+            Type.CDS,
+                set(
+                    Type.CDS,
+                    stage.entryPoints().stream().map(k -> k.ds(SigningKey.Digest.SHA256))),
+            Type.CDNSKEY, set(Type.CDNSKEY, stage.entryPoints().stream().map(SigningKey::key))));
+  }
+
+  /** CDS and CDNSKEY have the data of DS and DNSKEY (RFC 7344). */
+  private RecordSet set(int type, Stream<Record> records) {
+    List<Rdata> data = records.map(r -> Rdata.opaque(type, r.rdataToWireCanonical())).toList();
+    return RecordSet.of(zone, type, KeyRing.DNSKEY_TTL, data, zone);
   }
 
   /** What the next query for DNSKEY or a change of keys brings at {@code now}. */
@@ -258,12 +246,10 @@ public final class ZoneSigner implements Signer {
     return (signed != null && signed.good(keys, now) ? signed : renew(set, keys, now)).records();
   }
 
-  /** Makes the signatures of a set if they are due; whoever asks next has them. */
-  void foresee(RecordSet set) {
-    var unused = lasting(set);
-  }
-
-  /** As {@link #signatures}, but none that is due: for who keeps them for a while. */
+  /**
+   * As {@link #signatures}, but none that is due: for who keeps them for a while, or makes them
+   * ahead.
+   */
   public List<EncodedRecord> lasting(RecordSet set) {
     long now = unixSeconds.getAsLong();
     KeyRing keys = ring;
@@ -272,13 +258,15 @@ public final class ZoneSigner implements Signer {
   }
 
   private SignedSet renew(RecordSet set, KeyRing keys, long now) {
-    SignedSet known = memory.find(set, now);
-    if (known == null || known.due(keys, now)) {
-      known = sign(set, keys, now);
-      memory.keep(set, known, now);
+    Content content = new Content(set.owner(), set.type(), set.ttl(), set.data());
+    Kept kept = memory.get(content);
+    SignedSet signed =
+        kept == null || kept.signed().due(keys, now) ? sign(set, keys, now) : kept.signed();
+    if (kept != null || memory.size() < MOST_KEPT) {
+      memory.put(content, new Kept(signed, now));
     }
-    set.signed(known);
-    return known;
+    set.signed(signed);
+    return signed;
   }
 
   /**
@@ -288,7 +276,7 @@ public final class ZoneSigner implements Signer {
    * @return null if too many were asked for lately
    */
   public @Nullable RecordSet absent(LookupName name, long ttl, long nowNanos) {
-    RecordSet known = known(name, RrType.NSEC, this, ttl);
+    RecordSet known = known(name, Type.NSEC, this, ttl);
     if (known != null || !budget.take(nowNanos)) {
       return known;
     }
@@ -315,7 +303,7 @@ public final class ZoneSigner implements Signer {
   public @Nullable RecordSet expandedDenial(
       LookupName name, Owner wildcard, long ttl, long nowNanos) {
     List<Integer> types = wildcard.sets().stream().map(RecordSet::type).toList();
-    RecordSet known = known(name, RrType.NSEC, types, ttl);
+    RecordSet known = known(name, Type.NSEC, types, ttl);
     if (known != null || !budget.take(nowNanos)) {
       return known;
     }
@@ -351,52 +339,113 @@ public final class ZoneSigner implements Signer {
 
   private SignedSet sign(RecordSet set, KeyRing keys, long now) {
     KeyRing.Stage stage = keys.at(now);
-    boolean ofKeys =
-        switch (set.type()) {
-          case RrType.DNSKEY, RrType.CDS, RrType.CDNSKEY -> true;
-          default -> false;
-        };
+    boolean ofKeys = SignedZone.OF_KEYS.contains(set.type());
     List<SigningKey> signers = ofKeys ? stage.keySigners() : List.of(stage.zoneSigner());
     long validity = policy.validity().toSeconds();
     long used = validity * 5 / 8;
     // All windows of all names do not begin at once: an offset that is the same on all sites.
     long offset = Math.floorMod(31L * set.owner().hashCode() + set.type(), used);
     long start = Math.floorDiv(now - offset, used) * used + offset;
-    byte[] records = Canonical.records(set);
     List<EncodedRecord> signatures =
-        signers.stream()
-            .map(k -> rrsig(set, k, start - BACKDATED, start + validity, records))
-            .toList();
+        signers.stream().map(k -> rrsig(set, k, start - BACKDATED, start + validity)).toList();
     made.addAndGet(signatures.size());
     return new SignedSet(
-        signatures,
-        keys,
-        start - BACKDATED,
-        Math.min(start + used, stage.until()),
-        start + validity);
+        signatures, keys, start - BACKDATED, Math.min(start + used, stage.until()));
   }
 
-  /** RFC 4034 section 3.1. */
-  private EncodedRecord rrsig(
-      RecordSet set, SigningKey key, long inception, long expiration, byte[] records) {
-    ByteArrayOutputStream data = new ByteArrayOutputStream();
-    Canonical.u16(data, set.type());
-    data.write(key.key().algorithm().number());
-    data.write(set.owner().labels());
-    Canonical.u32(data, set.ttl());
-    Canonical.u32(data, expiration);
-    Canonical.u32(data, inception);
-    Canonical.u16(data, key.key().tag());
-    data.writeBytes(zone.lowerWire());
-    byte[] head = data.toByteArray();
-    byte[] signed = Arrays.copyOf(head, head.length + records.length);
-    System.arraycopy(records, 0, signed, head.length, records.length);
-    data.writeBytes(key.sign(signed));
-    return EncodedRecord.of(new Rdata.Opaque(RrType.RRSIG, data.toByteArray()), zone);
+  /**
+   * RFC 4034 sections 3.1 and 6.3. Not by dnsjava's signer: its verifier is what judges these
+   * signatures in tests.
+   */
+  private EncodedRecord rrsig(RecordSet set, SigningKey key, long inception, long expiration) {
+    DNSOutput data = new DNSOutput();
+    data.writeU16(set.type());
+    data.writeU8(key.algorithm().number());
+    data.writeU8(set.owner().labels());
+    data.writeU32(set.ttl());
+    data.writeU32(expiration & 0xffff_ffffL);
+    data.writeU32(inception & 0xffff_ffffL);
+    data.writeU16(key.tag());
+    data.writeByteArray(zone.lowerWire());
+    DNSOutput signed = new DNSOutput();
+    signed.writeByteArray(data.toByteArray());
+    for (byte[] one :
+        set.data().stream()
+            .distinct()
+            .map(Rdata::canonical)
+            .sorted(Arrays::compareUnsigned)
+            .toList()) {
+      signed.writeByteArray(set.owner().lowerWire());
+      signed.writeU16(set.type());
+      signed.writeU16(Wire.CLASS_IN);
+      signed.writeU32(set.ttl());
+      signed.writeU16(one.length);
+      signed.writeByteArray(one);
+    }
+    data.writeByteArray(key.sign(signed.toByteArray()));
+    return EncodedRecord.of(Rdata.opaque(Type.RRSIG, data.toByteArray()), zone);
   }
 
   /** Lets go of signatures that nobody has asked for lately. */
   void tidy() {
-    memory.tidy(unixSeconds.getAsLong());
+    long now = unixSeconds.getAsLong();
+    memory.values().removeIf(k -> now - k.usedAt() > UNUSED_SECONDS);
+  }
+
+  /**
+   * The signatures of a record set.
+   *
+   * @param records RRSIG, one a key
+   * @param ring the keys they are of: with others they are made anew
+   * @param inception from when on they are valid, seconds since 1970
+   * @param renewAt when they are to be replaced, long before they expire
+   */
+  private record SignedSet(List<EncodedRecord> records, KeyRing ring, long inception, long renewAt)
+      implements RecordSet.Signatures {
+
+    /**
+     * A query may be answered with signatures that are due, as the sweep is about to replace them;
+     * with no sweep they are replaced by a query after that many seconds.
+     */
+    private static final long GRACE = 300;
+
+    /** What was made of a set, or null. */
+    static @Nullable SignedSet of(RecordSet set) {
+      return set.signed() instanceof SignedSet signed ? signed : null;
+    }
+
+    boolean good(KeyRing keys, long now) {
+      return ring == keys && now >= inception && now < renewAt + GRACE;
+    }
+
+    boolean due(KeyRing keys, long now) {
+      return ring != keys || now < inception || now >= renewAt;
+    }
+  }
+
+  /** A bucket of tokens: so many a second, a second's worth at once. For any number of threads. */
+  private static final class SigningBudget {
+    private static final long SECOND = 1_000_000_000L;
+
+    private final long nanosEach;
+    private long paidUntil;
+    private boolean started;
+
+    SigningBudget(int perSecond) {
+      this.nanosEach = SECOND / perSecond;
+    }
+
+    /** Whether one may be had at {@code nowNanos}, on a monotonic clock. */
+    synchronized boolean take(long nowNanos) {
+      if (!started || paidUntil - nowNanos < -SECOND) {
+        started = true;
+        paidUntil = nowNanos - SECOND;
+      }
+      if (paidUntil - nowNanos > -nanosEach) {
+        return false;
+      }
+      paidUntil += nanosEach;
+      return true;
+    }
   }
 }

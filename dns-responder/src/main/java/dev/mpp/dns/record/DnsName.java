@@ -1,8 +1,11 @@
 package dev.mpp.dns.record;
 
-import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
+import org.xbill.DNS.Name;
+import org.xbill.DNS.TextParseException;
 
 /**
  * An absolute domain name of at most 255 octets (RFC 1035 section 3.1).
@@ -42,7 +45,32 @@ public final class DnsName {
    *     or a character is not ASCII
    */
   public static DnsName of(String text) {
-    return text.equals(".") ? ROOT : new DnsName(new NameText(text).toWire());
+    if (text.chars().anyMatch(c -> c <= ' ' || c >= 0x7f)) {
+      throw bad(text, "has a character that is not printable ASCII; write IDNs in their xn-- form");
+    }
+    try {
+      return of(Name.fromString(text.equals("@") ? "\\@" : text, Name.root));
+    } catch (TextParseException e) {
+      throw bad(text, "cannot be read: " + e.getMessage());
+    }
+  }
+
+  private static IllegalArgumentException bad(String text, String why) {
+    return new IllegalArgumentException("domain name \"" + text + "\" " + why);
+  }
+
+  /** An absolute name of dnsjava's. */
+  public static DnsName of(Name name) {
+    return new DnsName(name.toWire());
+  }
+
+  /** For dnsjava, in the case it was written. */
+  public Name toName() {
+    try {
+      return new Name(wire);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e); // only what ofWire was given wrongly
+    }
   }
 
   /**
@@ -51,15 +79,7 @@ public final class DnsName {
    * @throws IllegalArgumentException if the result is not a valid name
    */
   public DnsName child(String labels) {
-    byte[] front = of(labels).wire;
-    ByteArrayOutputStream joined = new ByteArrayOutputStream();
-    joined.write(front, 0, front.length - 1);
-    joined.write(wire, 0, wire.length);
-    if (joined.size() > MAX_LENGTH) {
-      throw new IllegalArgumentException(
-          labels + " + " + this + ": longer than " + MAX_LENGTH + " octets");
-    }
-    return new DnsName(joined.toByteArray());
+    return of(wire.length == 1 ? labels : labels + "." + this);
   }
 
   /** Whether this name is {@code other} or lies below it. */
@@ -92,9 +112,9 @@ public final class DnsName {
     return Arrays.copyOf(wire, wire.length - enclosing.wire.length);
   }
 
-  /** Writes the first {@code count} octets of the wire form, in the case it was written. */
-  public void writeTo(ByteArrayOutputStream out, int count) {
-    out.write(wire, 0, count);
+  /** The wire form, in the case it was written. */
+  public byte[] wire() {
+    return wire.clone();
   }
 
   /** Copies the wire form, in the case it was written. */
@@ -149,6 +169,6 @@ public final class DnsName {
   /** Presentation format with the final dot. */
   @Override
   public String toString() {
-    return NameText.fromWire(wire);
+    return toName().toString();
   }
 }

@@ -1,9 +1,9 @@
 package dev.mpp.dns.record;
 
-import java.io.ByteArrayOutputStream;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
+import org.xbill.DNS.DNSOutput;
+import org.xbill.DNS.Type;
 
 /**
  * A record in wire form but for its owner, its TTL, and the place in the message where its zone's
@@ -18,7 +18,6 @@ public final class EncodedRecord {
   public static final int RDATA = 10;
 
   private static final int TTL = 4;
-  private static final int SOA_TAIL = 20;
   private static final int NO_POINTER = 0;
 
   private final byte[] body;
@@ -26,16 +25,43 @@ public final class EncodedRecord {
   private int secondPointer = NO_POINTER;
 
   private EncodedRecord(Rdata data, int klass, DnsName apex) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    putU16(out, data.type());
-    putU16(out, klass);
-    putU16(out, 0);
-    putU16(out, 0);
-    putU16(out, 0);
-    encode(out, data, apex);
+    DNSOutput out = new DNSOutput();
+    out.writeU16(data.type());
+    out.writeU16(klass);
+    out.writeByteArray(new byte[RDATA - TTL]);
+    byte[] octets = data.octets();
+    int at = 0;
+    // No others are compressed: not those of SRV (RFC 2782) and DNAME (RFC 6672), for one.
+    int names =
+        switch (data.type()) {
+          case Type.SOA -> 2;
+          case Type.NS, Type.CNAME -> 1;
+          default -> 0;
+        };
+    for (; names > 0; names--) {
+      int start = at;
+      while (octets[at] != 0) {
+        at += 1 + octets[at];
+      }
+      compress(out, DnsName.ofWire(Arrays.copyOfRange(octets, start, ++at)), apex);
+    }
+    out.writeByteArray(octets, at, octets.length - at);
+    out.writeU16At(out.current() - RDATA, RDATA - 2);
     body = out.toByteArray();
-    Wire.requireU16("record data length", body.length - RDATA);
-    Wire.putU16(body, RDATA - 2, body.length - RDATA);
+  }
+
+  private void compress(DNSOutput out, DnsName name, DnsName apex) {
+    if (!name.isAtOrBelow(apex)) {
+      out.writeByteArray(name.wire());
+      return;
+    }
+    out.writeByteArray(name.prefix(apex));
+    if (firstPointer == NO_POINTER) {
+      firstPointer = out.current();
+    } else {
+      secondPointer = out.current();
+    }
+    out.writeU16(0);
   }
 
   public static EncodedRecord of(Rdata data, DnsName apex) {
@@ -47,60 +73,8 @@ public final class EncodedRecord {
     return new EncodedRecord(data, Wire.CLASS_CH, DnsName.ROOT);
   }
 
-  private void encode(ByteArrayOutputStream out, Rdata data, DnsName apex) {
-    switch (data) {
-      case Rdata.A a -> out.writeBytes(a.address().getAddress());
-      case Rdata.Aaaa aaaa -> out.writeBytes(aaaa.address().getAddress());
-      case Rdata.Ns ns -> compress(out, ns.host(), apex);
-      case Rdata.Cname cname -> compress(out, cname.target(), apex);
-      case Rdata.Dname dname -> dname.target().writeTo(out, dname.target().length());
-      case Rdata.Txt txt -> {
-        for (String s : txt.strings()) {
-          byte[] octets = s.getBytes(StandardCharsets.UTF_8);
-          out.write(octets.length);
-          out.writeBytes(octets);
-        }
-      }
-      case Rdata.Srv srv -> {
-        putU16(out, srv.priority());
-        putU16(out, srv.weight());
-        putU16(out, srv.port());
-        srv.target().writeTo(out, srv.target().length()); // RFC 2782: never compressed
-      }
-      case Rdata.Soa soa -> {
-        compress(out, soa.mname(), apex);
-        compress(out, soa.rname(), apex);
-        putU32(out, soa.serial());
-        putU32(out, soa.refresh());
-        putU32(out, soa.retry());
-        putU32(out, soa.expire());
-        putU32(out, soa.minimum());
-      }
-      case Rdata.Opaque opaque -> out.writeBytes(opaque.data());
-    }
-  }
-
-  private void compress(ByteArrayOutputStream out, DnsName name, DnsName apex) {
-    if (!name.isAtOrBelow(apex)) {
-      name.writeTo(out, name.length());
-      return;
-    }
-    name.writeTo(out, name.length() - apex.length());
-    if (firstPointer == NO_POINTER) {
-      firstPointer = out.size();
-    } else {
-      secondPointer = out.size();
-    }
-    putU16(out, 0);
-  }
-
   public int length() {
     return body.length;
-  }
-
-  /** The serial; only of a SOA. */
-  public long soaSerial() {
-    return Wire.u32(body, body.length - SOA_TAIL);
   }
 
   @Override
@@ -126,15 +100,5 @@ public final class EncodedRecord {
     if (secondPointer != NO_POINTER) {
       Wire.putU16(out, at + secondPointer, Wire.POINTER | apexAt);
     }
-  }
-
-  private static void putU16(ByteArrayOutputStream out, int value) {
-    out.write(value >>> 8);
-    out.write(value);
-  }
-
-  private static void putU32(ByteArrayOutputStream out, long value) {
-    putU16(out, (int) (value >>> 16));
-    putU16(out, (int) value);
   }
 }

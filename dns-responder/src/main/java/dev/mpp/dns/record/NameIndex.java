@@ -7,11 +7,13 @@ import org.jspecify.annotations.Nullable;
 public final class NameIndex<T> {
   private final @Nullable DnsName[] names;
   private final @Nullable Object[] values;
+  private final boolean empty;
 
   public NameIndex(Map<DnsName, ? extends T> entries) {
     int capacity = Integer.highestOneBit(Math.max(4, entries.size() * 4));
     names = new @Nullable DnsName[capacity];
     values = new @Nullable Object[capacity];
+    empty = entries.isEmpty();
     entries.forEach(this::put);
   }
 
@@ -40,5 +42,22 @@ public final class NameIndex<T> {
       slot = (slot + 1) & (names.length - 1);
     }
     return null;
+  }
+
+  /**
+   * What is stored under the longest suffix of {@code name} from number {@code from} on, or null.
+   */
+  public @Nullable T enclosing(LookupName name, int from) {
+    for (int suffix = from; !empty && suffix < name.suffixes(); suffix++) {
+      T found = find(name, suffix);
+      if (found != null) {
+        return found;
+      }
+    }
+    return null;
+  }
+
+  public boolean isEmpty() {
+    return empty;
   }
 }

@@ -3,22 +3,13 @@ package dev.mpp.dns.record;
 import java.net.InetAddress;
 
 /**
- * An address block such as {@code 192.0.2.0/24} or {@code 2001:db8::/32}; as 128 bits, IPv4 in its
- * mapped form.
+ * An address block, read by {@link #of}, such as {@code 192.0.2.0/24} or {@code 2001:db8::/32}; as
+ * 128 bits, IPv4 in its mapped form.
  *
  * @param bits length of the prefix in the 128-bit form, 0 to 128
  */
 public record Network(long high, long low, int bits) {
   private static final int MAPPED_BITS = 96;
-
-  public Network {
-    if (bits < 0 || bits > 128) {
-      throw new IllegalArgumentException("prefix length not in 0..128: " + bits);
-    }
-    if ((high & ~mask(bits)) != 0 || (low & ~mask(bits - 64)) != 0) {
-      throw new IllegalArgumentException("address bits set beyond the prefix length");
-    }
-  }
 
   /**
    * Reads an address or a block in CIDR notation.

@@ -1,201 +1,219 @@
 package dev.mpp.dns.record;
 
-import dev.mpp.dns.zone.Zone;
 import java.net.Inet4Address;
-import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.List;
+import java.util.Collection;
+import java.util.Set;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
+import org.xbill.DNS.DClass;
+import org.xbill.DNS.DNSOutput;
+import org.xbill.DNS.NSECRecord;
+import org.xbill.DNS.Name;
+import org.xbill.DNS.Record;
+import org.xbill.DNS.SRVRecord;
+import org.xbill.DNS.Section;
+import org.xbill.DNS.Type;
 
-/** The data of one record. Immutable; constructors throw {@link IllegalArgumentException}. */
-public sealed interface Rdata {
+/**
+ * The data of one record in wire form, its names written out. Immutable; two are equal if their
+ * {@link #canonical} forms are. Factories throw {@link IllegalArgumentException}.
+ */
+public final class Rdata {
+  /** What the responder itself reads, so that it cannot be any octets. */
+  private static final Set<Integer> READ_HERE =
+      Set.of(Type.A, Type.NS, Type.CNAME, Type.SOA, Type.AAAA, Type.SRV, Type.DNAME);
 
-  /** The record type number, as in {@link RrType}. */
-  int type();
+  /** Of a SOA: serial, refresh, retry, expire and minimum follow its names. */
+  private static final int SOA_TAIL = 20;
 
-  /** An {@link A} or an {@link Aaaa} record, whichever the address is. */
-  static Rdata address(InetAddress address) {
-    return switch (address) {
-      case Inet4Address four -> new A(four);
-      case Inet6Address six -> new Aaaa(six);
-      default -> throw new IllegalArgumentException("neither IPv4 nor IPv6: " + address);
-    };
+  private final int type;
+  private final byte[] data;
+  private final byte[] canonical;
+
+  private Rdata(int type, byte[] data) {
+    Wire.requireU16("type", type);
+    Wire.requireU16("data length", data.length);
+    if (type == Type.TXT && data.length == 0) {
+      throw new IllegalArgumentException("TXT needs at least one string");
+    }
+    this.type = type;
+    this.data = data;
+    this.canonical = data.clone();
+    // Length octets are at most 63, which is no letter: they may be lowered with the labels.
+    for (int i = namesAt(); i < data.length - (type == Type.SOA ? SOA_TAIL : 0); i++) {
+      canonical[i] = DnsName.toLower(data[i]);
+    }
   }
 
-  /** As {@link #address(InetAddress)}, from a literal; a host name is refused, never resolved. */
-  static Rdata address(String literal) {
+  /** What dnsjava has read or made. */
+  public static Rdata of(Record record) {
+    byte[] wire = record.toWire(Section.ANSWER);
+    int start = record.getName().length() + EncodedRecord.RDATA;
+    return new Rdata(record.getType(), Arrays.copyOfRange(wire, start, wire.length));
+  }
+
+  /**
+   * Raw octets (RFC 3597), which are copied.
+   *
+   * @param type not a meta type, and none that has a factory here but TXT and NSEC
+   */
+  public static Rdata opaque(int type, byte[] data) {
+    if (isMeta(type) || READ_HERE.contains(type)) {
+      throw new IllegalArgumentException(Type.string(type) + " cannot be opaque data");
+    }
+    return new Rdata(type, data.clone());
+  }
+
+  /** Whether the number is a pseudo record or a question-only type (RFC 6895 section 3.1). */
+  public static boolean isMeta(int type) {
+    return type == 0 || type == Type.OPT || (type >= 128 && type <= 255);
+  }
+
+  /** A or AAAA, whichever the address is. */
+  public static Rdata address(InetAddress address) {
+    return new Rdata(address instanceof Inet4Address ? Type.A : Type.AAAA, address.getAddress());
+  }
+
+  /** The same from a literal; a host name is refused, never resolved. */
+  public static Rdata address(String literal) {
     return address(InetAddress.ofLiteral(literal));
   }
 
-  /** RFC 1035 section 3.4.1. */
-  record A(Inet4Address address) implements Rdata {
-    @Override
-    public int type() {
-      return RrType.A;
-    }
+  /** Below a zone's apex it delegates what lies there. */
+  public static Rdata ns(DnsName host) {
+    return new Rdata(Type.NS, host.wire());
   }
 
-  /** RFC 3596 section 2.2. */
-  record Aaaa(Inet6Address address) implements Rdata {
-    @Override
-    public int type() {
-      return RrType.AAAA;
-    }
+  /** Alone at its name, and static. */
+  public static Rdata cname(DnsName target) {
+    return new Rdata(Type.CNAME, target.wire());
   }
 
-  /** RFC 1035 section 3.3.11. Below a zone's apex it delegates what lies there. */
-  record Ns(DnsName host) implements Rdata {
-    @Override
-    public int type() {
-      return RrType.NS;
-    }
+  /** Names below its own are answered as if they lay below the target (RFC 6672). */
+  public static Rdata dname(DnsName target) {
+    return new Rdata(Type.DNAME, target.wire());
   }
 
-  /** RFC 1035 section 3.3.1. Alone at its name, and static. */
-  record Cname(DnsName target) implements Rdata {
-    @Override
-    public int type() {
-      return RrType.CNAME;
-    }
-  }
-
-  /** RFC 6672. Names below its own are answered as if they lay below the target. */
-  record Dname(DnsName target) implements Rdata {
-    @Override
-    public int type() {
-      return RrType.DNAME;
-    }
-  }
-
-  /**
-   * RFC 1035 section 3.3.14.
-   *
-   * @param strings one or more, each at most 255 octets in UTF-8
-   */
-  record Txt(List<String> strings) implements Rdata {
-    public Txt {
-      strings = List.copyOf(strings);
-      if (strings.isEmpty()) {
-        throw new IllegalArgumentException("TXT needs at least one string");
+  /** One string or more, each at most 255 octets in UTF-8. */
+  public static Rdata txt(String... strings) {
+    DNSOutput out = new DNSOutput();
+    for (String s : strings) {
+      byte[] octets = s.getBytes(StandardCharsets.UTF_8);
+      if (octets.length > 255) {
+        throw new IllegalArgumentException("TXT string longer than 255 octets: " + s);
       }
-      for (String s : strings) {
-        if (s.getBytes(StandardCharsets.UTF_8).length > 255) {
-          throw new IllegalArgumentException("TXT string longer than 255 octets: " + s);
-        }
-      }
+      out.writeCountedString(octets);
     }
-
-    public Txt(String... strings) {
-      this(List.of(strings));
-    }
-
-    @Override
-    public int type() {
-      return RrType.TXT;
-    }
+    return new Rdata(Type.TXT, out.toByteArray());
   }
 
   /** RFC 2782; priority, weight and port are 0 to 65535. */
-  record Srv(int priority, int weight, int port, DnsName target) implements Rdata {
-    public Srv {
-      Wire.requireU16("SRV priority", priority);
-      Wire.requireU16("SRV weight", weight);
-      Wire.requireU16("SRV port", port);
-    }
-
-    @Override
-    public int type() {
-      return RrType.SRV;
-    }
+  public static Rdata srv(int priority, int weight, int port, DnsName target) {
+    return of(new SRVRecord(Name.root, DClass.IN, 0, priority, weight, port, target.toName()));
   }
 
   /**
-   * RFC 1035 section 3.3.13. Given to {@link Zone#builder}, never among other records.
+   * RFC 1035 section 3.3.13; numbers are 0 to 2^32-1, times in seconds. Given when a zone is
+   * started, never among other records.
    *
-   * @param mname the primary server
-   * @param rname the mailbox of who is responsible, its first label before the {@code @}
-   * @param serial 0 to 2^32-1
-   * @param refresh seconds, as are the rest: 0 to 2^32-1
+   * @param host the primary server
+   * @param admin the mailbox of who is responsible, its first label before the {@code @}
    * @param minimum the TTL of negative answers (RFC 2308 section 4)
    */
-  record Soa(
-      DnsName mname,
-      DnsName rname,
+  public static Rdata soa(
+      DnsName host,
+      DnsName admin,
       long serial,
       long refresh,
       long retry,
       long expire,
-      long minimum)
-      implements Rdata {
-    public Soa {
-      requireU32("serial", serial);
-      requireU32("refresh", refresh);
-      requireU32("retry", retry);
-      requireU32("expire", expire);
-      requireU32("minimum", minimum);
-    }
-
-    private static void requireU32(String what, long value) {
-      if (value < 0 || value > 0xffff_ffffL) {
-        throw new IllegalArgumentException("SOA " + what + " not in 0..2^32-1: " + value);
-      }
-    }
-
-    @Override
-    public int type() {
-      return RrType.SOA;
-    }
+      long minimum) {
+    DNSOutput out = new DNSOutput();
+    out.writeByteArray(host.wire());
+    out.writeByteArray(admin.wire());
+    LongStream.of(serial, refresh, retry, expire, minimum).forEach(out::writeU32);
+    return new Rdata(Type.SOA, out.toByteArray());
   }
 
-  /** Any other type, and TXT that is not UTF-8, as raw octets (RFC 3597); never compressed. */
-  final class Opaque implements Rdata {
-    private static final List<Integer> NAMED_HERE =
-        List.of(
-            RrType.A, RrType.NS, RrType.CNAME, RrType.SOA, RrType.AAAA, RrType.SRV, RrType.DNAME);
+  /** The next name of a zone, and the types at this one (RFC 4034 section 4). */
+  public static Rdata nsec(DnsName next, Collection<Integer> types) {
+    int[] all = types.stream().mapToInt(Integer::intValue).toArray();
+    return of(new NSECRecord(Name.root, DClass.IN, 0, next.toName().canonicalize(), all));
+  }
 
-    private final int type;
-    private final byte[] data;
+  /** The number of its type, as in {@link Type}. */
+  public int type() {
+    return type;
+  }
 
-    /**
-     * Copies {@code data}.
-     *
-     * @param type 1 to 65535; not a meta type, not one of the types above but TXT
-     * @param data at most 65535 octets
-     */
-    public Opaque(int type, byte[] data) {
-      Wire.requireU16("type", type);
-      Wire.requireU16("data length", data.length);
-      if (RrType.isMeta(type) || NAMED_HERE.contains(type)) {
-        throw new IllegalArgumentException(RrType.name(type) + " cannot be opaque data");
+  public byte[] octets() {
+    return data.clone();
+  }
+
+  /** As it is signed, its names in lower case (RFC 4034 section 6.2). */
+  public byte[] canonical() {
+    return canonical.clone();
+  }
+
+  /**
+   * Where the names begin, of the types that RFC 4034 section 6.2 lists; the end for others. NSEC
+   * is not one (RFC 6840 section 5.1), and HINFO has no names.
+   */
+  private int namesAt() {
+    return switch (type) {
+      case Type.NS, Type.CNAME, Type.DNAME, Type.SOA, Type.PTR, Type.RP -> 0;
+      case Type.MD, Type.MF, Type.MB, Type.MG, Type.MR, Type.MINFO -> 0;
+      case Type.MX, Type.AFSDB, Type.RT, Type.PX, Type.KX -> 2;
+      case Type.SRV -> 6;
+      case Type.NAPTR -> {
+        int at = 4;
+        for (int strings = 0; strings < 3 && at < data.length; strings++) {
+          at += 1 + (data[at] & 0xff);
+        }
+        yield at;
       }
-      this.type = type;
-      this.data = data.clone();
-    }
+      default -> data.length;
+    };
+  }
 
-    @Override
-    public int type() {
-      return type;
-    }
+  /** The name that NS, CNAME or DNAME lead to; only of those. */
+  public DnsName target() {
+    return DnsName.ofWire(data);
+  }
 
-    byte[] data() {
-      return data.clone();
-    }
+  /** Only of a SOA, as the next two. */
+  public long serial() {
+    return Wire.u32(data, data.length - SOA_TAIL);
+  }
 
-    @Override
-    public boolean equals(@Nullable Object o) {
-      return o instanceof Opaque other && type == other.type && Arrays.equals(data, other.data);
-    }
+  public long minimum() {
+    return Wire.u32(data, data.length - 4);
+  }
 
-    @Override
-    public int hashCode() {
-      return 31 * type + Arrays.hashCode(data);
-    }
+  /** With another serial, modulo 2^32 (RFC 1982). */
+  public Rdata withSerial(long serial) {
+    byte[] other = data.clone();
+    Wire.putU32(other, other.length - SOA_TAIL, serial);
+    return new Rdata(type, other);
+  }
 
-    @Override
-    public String toString() {
-      return "TYPE" + type + "[" + data.length + " octets]";
-    }
+  @Override
+  public boolean equals(@Nullable Object o) {
+    return o instanceof Rdata other
+        && type == other.type
+        && Arrays.equals(canonical, other.canonical);
+  }
+
+  @Override
+  public int hashCode() {
+    return 31 * type + Arrays.hashCode(canonical);
+  }
+
+  @Override
+  public String toString() {
+    return Type.string(type) + "[" + data.length + " octets]";
   }
 }

@@ -2,8 +2,10 @@ package dev.mpp.dns.record;
 
 import dev.mpp.dns.zone.AnswerTtl;
 import dev.mpp.dns.zone.Signer;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.xbill.DNS.Type;
 
 /** All records of one type at one name, ready to be written. */
 public final class RecordSet {
@@ -20,51 +22,43 @@ public final class RecordSet {
   private final @Nullable Nearness nearness;
   private final DnsName owner;
   private final List<Rdata> data;
+  private final DnsName target;
   private volatile @Nullable Signatures signed;
 
   /** A set for everybody, in no order. */
-  public static RecordSet of(
-      DnsName owner, int type, long ttl, List<? extends Rdata> data, DnsName apex) {
-    return new RecordSet(owner, type, ttl, false, data, apex, null, null);
+  public static RecordSet of(DnsName owner, int type, long ttl, List<Rdata> data, DnsName apex) {
+    return new RecordSet(owner, type, ttl, false, data, apex, null, List.of());
   }
 
   /**
    * @param data of that type
    * @param apex of the zone
    * @param readers who may see it; null for everybody
-   * @param nearness which records come first for whom; null when none does
+   * @param near which addresses come first for whom
    */
   public RecordSet(
       DnsName owner,
       int type,
       long ttl,
       boolean live,
-      List<? extends Rdata> data,
+      List<Rdata> data,
       DnsName apex,
       @Nullable AccessList readers,
-      @Nullable Nearness nearness) {
+      List<Near> near) {
     this.owner = owner;
     this.data = List.copyOf(data);
     this.type = type;
     this.ttl = ttl;
     this.live = live;
+    this.target = type == Type.CNAME || type == Type.DNAME ? data.getFirst().target() : owner;
     this.records = data.stream().map(d -> EncodedRecord.of(d, apex)).toArray(EncodedRecord[]::new);
     this.readers = readers;
-    this.nearness = nearness;
-    int octets = 0;
-    for (EncodedRecord r : records) {
-      octets += OWNER_POINTER + r.length();
-    }
+    this.nearness = near.isEmpty() || !rotates() ? null : new Nearness(near, this.data);
+    int octets = Arrays.stream(records).mapToInt(r -> OWNER_POINTER + r.length()).sum();
     if (octets > MAX_OCTETS) {
       throw new IllegalArgumentException(
-          owner
-              + ": its "
-              + RrType.name(type)
-              + " records take "
-              + octets
-              + " octets; at most "
-              + MAX_OCTETS
-              + " fit into a message: remove some");
+          "%s: its %s records take %s octets; at most %s fit into a message: remove some"
+              .formatted(owner, Type.string(type), octets, MAX_OCTETS));
     }
   }
 
@@ -74,6 +68,11 @@ public final class RecordSet {
 
   public List<Rdata> data() {
     return data;
+  }
+
+  /** Where a CNAME or DNAME leads; the owner itself for other types. */
+  public DnsName target() {
+    return target;
   }
 
   /** Its signatures, if somebody asked for them or foresaw it; see {@link Signer}. */
@@ -124,6 +123,9 @@ public final class RecordSet {
 
   /** Whether order carries no meaning to a server but spreads clients (RFC 1794). */
   public boolean rotates() {
-    return type == RrType.A || type == RrType.AAAA;
+    return type == Type.A || type == Type.AAAA;
   }
+
+  /** What a signer keeps beside a record set. */
+  public interface Signatures {}
 }

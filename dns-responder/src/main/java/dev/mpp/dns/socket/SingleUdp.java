@@ -56,7 +56,7 @@ final class SingleUdp implements UdpSocket {
         long start = System.nanoTime();
         int length = in.flip().remaining();
         in.get(packet, 0, length);
-        client.from(address.getAddress()).port(address.getPort());
+        client.from(address.getAddress());
         if (handler.handle(packet, length, client, Transport.UDP)) {
           send(handler.response(), out.clear(), address, counters);
         }

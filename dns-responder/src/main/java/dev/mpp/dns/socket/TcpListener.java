@@ -55,7 +55,7 @@ public final class TcpListener implements Runnable {
     Client from = new Client();
     try {
       if (client.getRemoteAddress() instanceof InetSocketAddress address) {
-        from.from(address.getAddress()).port(address.getPort());
+        from.from(address.getAddress());
       }
       client.setOption(StandardSocketOptions.TCP_NODELAY, true);
     } catch (IOException e) {

@@ -9,11 +9,12 @@ import dev.mpp.dns.answer.WireQuery;
 import dev.mpp.dns.record.Client;
 import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.LookupName;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.record.Wire;
-import java.util.Iterator;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.xbill.DNS.Type;
 
 /**
  * What few clients ask: signed queries (RFC 8945) and transfers (RFC 5936, RFC 1995). Works on the
@@ -41,8 +42,10 @@ public final class SpecialQueries {
   private final @Nullable TransferZones zones;
   private final DnsCounters counters;
   private @Nullable TsigExchange tsig;
-  private @Nullable Iterator<ZoneContents.Line> transfer;
-  private ZoneContents.@Nullable Line next;
+
+  /** The records that the transfer still has to send. */
+  private Deque<ZoneContents.Line> left = new ArrayDeque<>();
+
   private DnsName apex = DnsName.ROOT;
   private boolean placed;
 
@@ -57,9 +60,7 @@ public final class SpecialQueries {
     WireQuery query = engine.query();
     return query.tsigAt() > 0
         || zones != null
-            && (query.type() == RrType.SOA
-                || query.type() == RrType.AXFR
-                || query.type() == RrType.IXFR);
+            && (query.type() == Type.SOA || query.type() == Type.AXFR || query.type() == Type.IXFR);
   }
 
   /** Whether the last query was signed by who knows a key. */
@@ -75,37 +76,37 @@ public final class SpecialQueries {
    */
   public void answer(Client client, Transport transport, long now, long unixSeconds, Response out) {
     tsig = null;
+    left.clear();
     WireQuery query = engine.query();
     if (!engine.readable()) {
       return;
     }
-    if (query.tsigAt() > 0 && !verify(query, client, transport, unixSeconds, out)) {
-      return;
+    boolean signed = query.tsigAt() > 0;
+    if (signed) {
+      List<TsigKey> keys = zones == null ? List.of() : zones.keys();
+      tsig = TsigExchange.of(query.packet(), query.length(), keys, unixSeconds);
     }
-    if (zones != null && query.klass() == Wire.CLASS_IN && query.ednsVersion() == 0) {
-      TsigKey key = tsig == null ? null : tsig.proven();
-      switch (query.type()) {
-        case RrType.AXFR, RrType.IXFR -> transfer(zones, key, client, transport, now, out);
-        case RrType.SOA -> vouch(zones, key, client, transport, now, out);
-        default -> {
-          // The engine's answer is right; it only needs a signature.
-        }
-      }
+    TsigKey key = tsig == null ? null : tsig.proven();
+    Rcode refusal = null;
+    if (signed && key == null) {
+      counters.event(DnsCounters.Event.TSIG_REFUSED);
+      refusal = tsig == null ? Rcode.FORMERR : Rcode.NOTAUTH;
+    } else if (zones != null && query.klass() == Wire.CLASS_IN && query.ednsVersion() == 0) {
+      refusal =
+          switch (query.type()) {
+            case Type.AXFR, Type.IXFR -> begin(zones, zones.permits(client, key), transport, now);
+            // A secondary that is told a serial takes its copy for fresh for another expire time.
+            case Type.SOA ->
+                stale(zones, now) && zones.permits(client, key) ? Rcode.SERVFAIL : null;
+            default -> null; // the engine's answer is right; it only needs a signature
+          };
+    }
+    if (refusal != null) {
+      engine.respond(client, transport, refusal, out);
+    } else if (!left.isEmpty()) {
+      fill(client, transport, out);
     }
     sign(client, transport, unixSeconds, out);
-  }
-
-  private boolean verify(
-      WireQuery query, Client client, Transport transport, long unixSeconds, Response out) {
-    List<TsigKey> keys = zones == null ? List.of() : zones.keys();
-    tsig = TsigExchange.of(query.packet(), query.length(), keys, unixSeconds);
-    if (tsig == null || tsig.proven() == null) {
-      counters.event(DnsCounters.Event.TSIG_REFUSED);
-      engine.respond(client, transport, tsig == null ? Rcode.FORMERR : Rcode.NOTAUTH, out);
-      sign(client, transport, unixSeconds, out);
-      return false;
-    }
-    return true;
   }
 
   private void sign(Client client, Transport transport, long unixSeconds, Response out) {
@@ -117,108 +118,75 @@ public final class SpecialQueries {
     }
   }
 
-  /** A secondary that is told a serial takes its copy for fresh for another expire time. */
-  private void vouch(
-      TransferZones from,
-      @Nullable TsigKey key,
-      Client client,
-      Transport transport,
-      long now,
-      Response out) {
+  private boolean stale(TransferZones from, long now) {
     LookupName name = engine.query().name();
-    if (from.has(name) && from.current(name, now) == null && from.permits(client, key)) {
-      engine.respond(client, transport, Rcode.SERVFAIL, out);
-    }
+    return from.has(name) && from.current(name, now) == null;
   }
 
-  private void transfer(
-      TransferZones from,
-      @Nullable TsigKey key,
-      Client client,
-      Transport transport,
-      long now,
-      Response out) {
+  /** Takes the records of a transfer; or says why there is none. */
+  private @Nullable Rcode begin(
+      TransferZones from, boolean permitted, Transport transport, long now) {
     WireQuery query = engine.query();
-    boolean incremental = query.type() == RrType.IXFR;
-    if (!from.permits(client, key) || (!incremental && transport == Transport.UDP)) {
+    boolean incremental = query.type() == Type.IXFR;
+    if (!permitted || (!incremental && transport == Transport.UDP)) {
       counters.event(DnsCounters.Event.TRANSFER_REFUSED);
-      engine.respond(client, transport, Rcode.REFUSED, out);
-      return;
+      return Rcode.REFUSED;
     }
     ZoneContents current = from.current(query.name(), now);
     if (current == null) {
-      Rcode code = from.has(query.name()) ? Rcode.SERVFAIL : Rcode.NOTAUTH;
       counters.event(DnsCounters.Event.TRANSFER_REFUSED);
-      engine.respond(client, transport, code, out);
-    } else if (incremental && query.soaSerial() < 0) {
-      engine.respond(client, transport, Rcode.FORMERR, out);
-    } else if (incremental
+      return from.has(query.name()) ? Rcode.SERVFAIL : Rcode.NOTAUTH;
+    }
+    if (incremental && query.soaSerial() < 0) {
+      return Rcode.FORMERR;
+    }
+    apex = current.apex();
+    if (incremental
         && (transport == Transport.UDP
             || !TransferZones.older(query.soaSerial(), current.serial()))) {
-      apex = current.apex();
-      begin(List.of(current.soa()));
-      fill(client, transport, out);
-    } else if (!from.begin()) {
-      counters.event(DnsCounters.Event.TRANSFER_BUSY);
-      engine.respond(client, transport, Rcode.SERVFAIL, out);
-    } else {
-      start(from, current, incremental, client, transport, out);
+      left = new ArrayDeque<>(List.of(current.soa()));
+      return null;
     }
-  }
-
-  private void start(
-      TransferZones from,
-      ZoneContents current,
-      boolean incremental,
-      Client client,
-      Transport transport,
-      Response out) {
-    WireQuery query = engine.query();
+    if (!from.begin()) {
+      counters.event(DnsCounters.Event.TRANSFER_BUSY);
+      return Rcode.SERVFAIL;
+    }
     placed = true;
-    apex = current.apex();
     ZoneContents old = incremental ? from.before(query.name(), query.soaSerial()) : null;
     List<ZoneContents.Line> differences = old == null ? null : current.since(old);
     counters.event(
         differences == null
             ? DnsCounters.Event.TRANSFER_WHOLE
             : DnsCounters.Event.TRANSFER_INCREMENTAL);
-    begin(differences == null ? current.whole() : differences);
-    fill(client, transport, out);
-  }
-
-  private void begin(List<ZoneContents.Line> lines) {
-    transfer = lines.iterator();
-    next = transfer.next();
+    left = new ArrayDeque<>(differences == null ? current.whole() : differences);
+    return null;
   }
 
   /** One message with as many records as it takes; the last one gives the place back. */
   private void fill(Client client, Transport transport, Response out) {
     engine.open(client, transport, out);
     int apexAt = 0;
-    boolean room = true;
-    while (next != null && room) {
-      ZoneContents.Line line = next;
-      int end = out.transfer(line.owner(), apex, line.data(), line.ttl(), apexAt, MESSAGE_OCTETS);
-      room = end > 0;
-      if (room) {
-        apexAt = end;
-        next = transfer != null && transfer.hasNext() ? transfer.next() : null;
+    for (; !left.isEmpty(); left.removeFirst()) {
+      ZoneContents.Line line = left.getFirst();
+      apexAt = out.transfer(line.owner(), apex, line.data(), line.ttl(), apexAt, MESSAGE_OCTETS);
+      if (apexAt == 0) {
+        break;
       }
     }
-    if (next != null && transport == Transport.UDP) {
+    if (!left.isEmpty() && transport == Transport.UDP) {
       end();
       engine.truncate(client, transport, out);
       return;
     }
     out.close(Rcode.NOERROR, true);
-    if (next == null) {
+    if (left.isEmpty()) {
       end();
     }
   }
 
   /** Makes the next message of the transfer that goes on; false if there is none. */
   public boolean more(Client client, long unixSeconds, Response out) {
-    if (next == null) {
+    if (left.isEmpty()) {
       return false;
     }
     fill(client, Transport.TCP, out);
@@ -228,8 +196,7 @@ public final class SpecialQueries {
 
   /** Gives up what goes on, as when the connection ends. */
   public void end() {
-    next = null;
-    transfer = null;
+    left = new ArrayDeque<>();
     if (placed && zones != null) {
       placed = false;
       zones.end();

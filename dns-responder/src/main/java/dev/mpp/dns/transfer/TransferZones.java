@@ -47,10 +47,6 @@ public final class TransferZones {
       @Nullable ZoneContents current, List<ZoneContents> before, OptionalLong staleAt) {
     static final Held NOTHING = new Held(null, List.of(), OptionalLong.empty());
 
-    Held {
-      before = List.copyOf(before);
-    }
-
     boolean usable(long now) {
       return staleAt.isEmpty() || staleAt.getAsLong() - now > 0;
     }
@@ -123,21 +119,19 @@ public final class TransferZones {
     ZoneContents next = ZoneContents.of(zone);
     Held held = zones.getOrDefault(next.apex(), Held.NOTHING);
     ZoneContents current = held.current();
-    if (current == null) {
-      zones.put(next.apex(), new Held(next, List.of(), staleAtNanos));
-      return true;
-    }
-    if (current.equals(next)) {
+
+    if (next.equals(current)) {
       zones.put(next.apex(), new Held(current, held.before(), staleAtNanos));
       return false;
     }
-    boolean newer = older(current.serial(), next.serial());
     // Without a newer serial the old contents are no base: what a secondary has of that serial
     // may be either.
-    zones.put(
-        next.apex(),
-        new Held(next, newer && alike ? kept(current, held.before()) : List.of(), staleAtNanos));
-    return current.serial() != next.serial();
+    List<ZoneContents> before =
+        current != null && alike && older(current.serial(), next.serial())
+            ? kept(current, held.before())
+            : List.of();
+    zones.put(next.apex(), new Held(next, before, staleAtNanos));
+    return current == null || current.serial() != next.serial();
   }
 
   /**
@@ -190,12 +184,7 @@ public final class TransferZones {
   }
 
   boolean permits(Client client, @Nullable TsigKey proven) {
-    for (TransferRule rule : rules) {
-      if (rule.permits(client, proven)) {
-        return true;
-      }
-    }
-    return false;
+    return rules.stream().anyMatch(rule -> rule.permits(client, proven));
   }
 
   boolean has(LookupName apex) {

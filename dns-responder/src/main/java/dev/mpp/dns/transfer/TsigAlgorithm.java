@@ -1,8 +1,6 @@
 package dev.mpp.dns.transfer;
 
 import java.util.Arrays;
-import java.util.Locale;
-import java.util.Optional;
 import org.xbill.DNS.Name;
 import org.xbill.DNS.TSIG;
 
@@ -25,10 +23,19 @@ public enum TsigAlgorithm {
     this.octets = octets;
   }
 
-  /** By its name, letter case and a final dot aside; empty if it is none of these. */
-  static Optional<TsigAlgorithm> of(String text) {
-    String plain = text.toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
-    return Arrays.stream(values()).filter(a -> a.toString().equals(plain)).findFirst();
+  /**
+   * By its name, letter case and a final dot aside. What is none is not quoted: it may be a secret.
+   */
+  static TsigAlgorithm of(String text) {
+    for (TsigAlgorithm known : values()) {
+      if (known.toString().equalsIgnoreCase(text.replaceFirst("\\.$", ""))) {
+        return known;
+      }
+    }
+    throw new IllegalArgumentException(
+        "the key's algorithm is none of "
+            + Arrays.toString(values())
+            + "; make a new key with one of them");
   }
 
   /** As it is named on the wire. */

@@ -1,6 +1,7 @@
 package dev.mpp.dns.transfer;
 
 import dev.mpp.dns.answer.Response;
+import dev.mpp.dns.record.DnsName;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Instant;
@@ -78,7 +79,7 @@ final class TsigExchange {
 
   private static @Nullable TsigKey find(TSIGRecord signature, List<TsigKey> keys) {
     for (TsigKey key : keys) {
-      if (key.wireName().equals(signature.getName())) {
+      if (key.name().equals(DnsName.of(signature.getName()))) {
         return key.algorithm().wireName().equals(signature.getAlgorithm()) ? key : null;
       }
     }

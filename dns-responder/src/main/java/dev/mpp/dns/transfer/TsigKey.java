@@ -2,10 +2,13 @@ package dev.mpp.dns.transfer;
 
 import dev.mpp.dns.record.DnsName;
 import java.time.Clock;
+import java.util.Base64;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
-import org.xbill.DNS.Name;
 import org.xbill.DNS.TSIG;
 
 /** A secret that two servers share (RFC 8945). {@link #toString} tells its name alone. */
@@ -13,26 +16,44 @@ public final class TsigKey {
   /** Shorter ones can be guessed; RFC 2104 section 3 asks for as much as the code is long. */
   private static final int LEAST_OCTETS = 16;
 
+  private static final Pattern BLOCK_COMMENT = Pattern.compile("/\\*.*?\\*/", Pattern.DOTALL);
+  private static final Pattern SLASHES = Pattern.compile("(?m)(^|[\\s;{}])//.*$");
+  private static final Pattern HASH = Pattern.compile("(?m)(^|\\s)#.*$");
+  private static final Pattern CLAUSE =
+      Pattern.compile("key\\s+\"?([^\"\\s{;]+)\"?\\s*\\{([^}]*)\\}\\s*;?");
+  private static final Pattern FIELD =
+      Pattern.compile("(?m)^\\s*(?:-\\s+)?(id|name|algorithm|secret):\\s+\"?([^\"\\s]+)\"?\\s*$");
+  private static final Pattern STATEMENT =
+      Pattern.compile("(?:^|;)\\s*(algorithm|secret)\\s+\"?([^;]*?)\"?\\s*(?=;|\\z)");
+  private static final String FORMS =
+      "write key \"NAME\" { algorithm hmac-sha256; secret \"BASE64\"; }; or NAME hmac-sha256"
+          + " BASE64";
+
   private final DnsName name;
   private final TsigAlgorithm algorithm;
-  private final Name wireName;
   private final SecretKey secret;
 
-  TsigKey(DnsName name, TsigAlgorithm algorithm, byte[] secret) {
-    if (secret.length < LEAST_OCTETS) {
-      throw new IllegalArgumentException(
-          "the secret of key "
-              + name
-              + " has "
-              + secret.length
-              + " octets; make one of at least "
-              + LEAST_OCTETS
-              + " (tsig-keygen, keymgr -t)");
+  private TsigKey(String called, String algorithmName, String base64) {
+    algorithm = TsigAlgorithm.of(algorithmName);
+    try {
+      name = DnsName.of(called);
+    } catch (IllegalArgumentException e) {
+      // Not quoted, and without its cause: with words in another order this is the secret.
+      throw new IllegalArgumentException("the key's name is not a domain name; " + FORMS);
     }
-    this.name = name;
-    this.algorithm = algorithm;
-    this.wireName = Name.fromConstantString(name.toString());
-    this.secret = new SecretKeySpec(secret, algorithm.toString());
+    byte[] octets;
+    try {
+      octets = Base64.getDecoder().decode(base64);
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException(
+          "the secret of key " + name + " is not base64; copy it whole");
+    }
+    if (octets.length < LEAST_OCTETS) {
+      throw new IllegalArgumentException(
+          "the secret of key %s has %s octets; make one of at least %s (tsig-keygen, keymgr -t)"
+              .formatted(name, octets.length, LEAST_OCTETS));
+    }
+    secret = new SecretKeySpec(octets, algorithm.toString());
   }
 
   /**
@@ -42,8 +63,54 @@ public final class TsigKey {
    *
    * @throws IllegalArgumentException if it is none of these; the message quotes no secret
    */
-  public static TsigKey parse(String text) {
-    return new TsigKeyText(text).key();
+  public static TsigKey parse(String written) {
+    String text = HASH.matcher(written).replaceAll("$1").strip();
+    if (written.contains("{")) {
+      // In base64 two slashes are data; only the form with braces has comments that begin with
+      // them.
+      text = SLASHES.matcher(BLOCK_COMMENT.matcher(text).replaceAll(" ")).replaceAll("$1").strip();
+    }
+    if (text.contains("{")) {
+      return clause(text);
+    }
+    List<MatchResult> fields = FIELD.matcher(text).results().toList();
+    if (!fields.isEmpty()) {
+      return new TsigKey(
+          only(fields, "id", "name"), only(fields, "algorithm"), only(fields, "secret"));
+    }
+    String[] words = text.split("\\s+");
+    if (words.length == 3) {
+      return new TsigKey(words[0], words[1], words[2]);
+    }
+    String[] parts = text.split(":", -1);
+    if (words.length == 1 && parts.length == 3) {
+      return new TsigKey(parts[1], parts[0], parts[2]);
+    }
+    throw new IllegalArgumentException("this is not a key; " + FORMS);
+  }
+
+  private static TsigKey clause(String text) {
+    List<MatchResult> clauses = CLAUSE.matcher(text).results().toList();
+    if (clauses.size() != 1) {
+      throw new IllegalArgumentException(
+          clauses.isEmpty()
+              ? "there is no key clause; " + FORMS
+              : "there are " + clauses.size() + " keys; give one alone");
+    }
+    MatchResult clause = clauses.getFirst();
+    List<MatchResult> fields = STATEMENT.matcher(clause.group(2)).results().toList();
+    return new TsigKey(clause.group(1), only(fields, "algorithm"), only(fields, "secret"));
+  }
+
+  /** The value of the one field that has one of these names. */
+  private static String only(List<MatchResult> fields, String... names) {
+    List<MatchResult> found =
+        fields.stream().filter(f -> List.of(names).contains(f.group(1))).toList();
+    if (found.size() != 1) {
+      String has = found.isEmpty() ? "no " + names[0] : "its " + names[0] + " twice";
+      throw new IllegalArgumentException("the key has " + has + "; " + FORMS);
+    }
+    return found.getFirst().group(2);
   }
 
   /** What both servers call it. */
@@ -55,18 +122,13 @@ public final class TsigKey {
     return algorithm;
   }
 
-  /** As it is named on the wire. */
-  Name wireName() {
-    return wireName;
-  }
-
   /** Signs messages and verifies them, by the clock of this machine. */
   public TSIG tsig() {
     return tsig(Clock.systemUTC());
   }
 
   TSIG tsig(Clock clock) {
-    return new TSIG(algorithm.wireName(), wireName, secret, clock);
+    return new TSIG(algorithm.wireName(), name.toName(), secret, clock);
   }
 
   @Override

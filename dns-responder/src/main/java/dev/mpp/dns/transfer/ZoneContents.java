@@ -1,17 +1,23 @@
 package dev.mpp.dns.transfer;
 
+import dev.mpp.dns.dnssec.Denial;
+import dev.mpp.dns.dnssec.KeyRing;
 import dev.mpp.dns.dnssec.SignedZone;
+import dev.mpp.dns.dnssec.ZoneSigner;
 import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.EncodedRecord;
 import dev.mpp.dns.record.RecordSet;
-import dev.mpp.dns.record.RrType;
-import dev.mpp.dns.zone.Delegation;
 import dev.mpp.dns.zone.Zone;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.SequencedSet;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.xbill.DNS.Name;
+import org.xbill.DNS.Type;
 
 /**
  * All records of a zone at one instant, for secondaries. Immutable.
@@ -20,8 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param lines the others
  * @param signed whether there are signatures among them, which are others at every server
  */
-public record ZoneContents(
-    DnsName apex, long serial, Line soa, SequencedSet<Line> lines, boolean signed) {
+record ZoneContents(DnsName apex, long serial, Line soa, SequencedSet<Line> lines, boolean signed) {
 
   /** One record. Two are equal if a secondary could not tell them apart. */
   record Line(DnsName owner, long ttl, EncodedRecord data) {}
@@ -35,31 +40,81 @@ public record ZoneContents(
         zone.apex(),
         zone.serial(),
         new Line(zone.apex(), zone.soa().ttl(), zone.soa().record(0)),
-        signing == null ? unsigned(zone) : SignedCopy.of(zone, signing),
+        signing == null ? unsigned(zone) : signed(zone, signing),
         signing != null);
   }
 
   private static SequencedSet<Line> unsigned(Zone zone) {
     SequencedSet<Line> lines = new LinkedHashSet<>();
-    zone.owners()
-        .forEach(
-            (owner, content) -> {
-              for (RecordSet set : content.sets()) {
-                if (set.type() != RrType.SOA && !set.live() && !set.restricted()) {
-                  add(lines, owner, set);
-                }
-              }
-            });
-    for (Delegation cut : zone.delegations().values()) {
-      add(lines, cut.cut(), cut.nameServers());
+    for (RecordSet set : zone.sets()) {
+      if (set.type() != Type.SOA && !set.live() && !set.restricted()) {
+        add(lines, set);
+      }
     }
-    zone.hidden().forEach(set -> add(lines, set.owner(), set));
+    zone.delegations().values().forEach(cut -> add(lines, cut.nameServers()));
+    zone.hidden().forEach(set -> add(lines, set));
     return lines;
   }
 
-  private static void add(SequencedSet<Line> lines, DnsName owner, RecordSet set) {
+  /**
+   * A signed zone as other name servers serve it: they cannot sign, so every signature and every
+   * denial they may need is in it.
+   *
+   * <pre>
+   * record sets, DS                  and their RRSIG
+   * DNSKEY, CDS, CDNSKEY             as at our own servers
+   * NS at a cut, glue, what is       unsigned: the child's (RFC 4035 section 2.2)
+   *   hidden below a cut
+   * NSEC                             one chain through every name with records, cuts included, glue
+   *                                  and names below cuts excluded (RFC 4035 section 2.3)
+   * </pre>
+   *
+   * Our own servers deny with records of their own for each name ({@link Denial}), under the same
+   * keys. Resolvers may conclude from the chain that a name or type does not exist and ask nobody
+   * (RFC 8198), so the chain must know every name and type that our servers answer: a zone with
+   * records that a copy would leave out has no signed copy.
+   *
+   * <p>Signs what is not signed yet, which takes its time.
+   */
+  private static SequencedSet<Line> signed(Zone zone, SignedZone signing) {
+    signing.requireCopyable();
+    ZoneSigner signer = signing.signer();
+    while (true) {
+      KeyRing.Stage stage = signer.stage();
+      SequencedSet<Line> lines = unsigned(zone);
+      List<RecordSet> made = new ArrayList<>(signing.keySets());
+      made.addAll(chain(zone, made));
+      made.forEach(set -> add(lines, set));
+      for (RecordSet set : Stream.concat(zone.sets().stream(), made.stream()).toList()) {
+        signer.lasting(set).forEach(s -> lines.add(new Line(set.owner(), set.ttl(), s)));
+      }
+      if (signer.stage().equals(stage)) {
+        return lines; // else half of it may be signed with keys that the other half does not have
+      }
+    }
+  }
+
+  /** Names in the order of RFC 4034 section 6.1; behind the last comes the first, the apex. */
+  private static List<RecordSet> chain(Zone zone, List<RecordSet> keys) {
+    List<RecordSet> sets = new ArrayList<>(zone.sets());
+    sets.addAll(keys);
+    zone.delegations().values().forEach(cut -> sets.add(cut.nameServers()));
+    TreeMap<Name, List<Integer>> types = new TreeMap<>();
+    sets.forEach(
+        s -> types.computeIfAbsent(s.owner().toName(), n -> new ArrayList<>()).add(s.type()));
+    List<RecordSet> chain = new ArrayList<>();
+    types.forEach(
+        (name, there) -> {
+          DnsName next =
+              DnsName.of(Objects.requireNonNullElse(types.higherKey(name), types.firstKey()));
+          chain.add(Denial.between(DnsName.of(name), next, there, zone.negativeTtl(), zone.apex()));
+        });
+    return chain;
+  }
+
+  private static void add(SequencedSet<Line> lines, RecordSet set) {
     for (int i = 0; i < set.size(); i++) {
-      lines.add(new Line(owner, set.ttl(), set.record(i)));
+      lines.add(new Line(set.owner(), set.ttl(), set.record(i)));
     }
   }
 

@@ -46,22 +46,12 @@ public final class AnswerTable {
 
   /** The zone that a name belongs to: of all that enclose it, the longest. */
   public @Nullable Zone zone(LookupName name) {
-    return zone(name, 0);
+    return zones.enclosing(name, 0);
   }
 
   /** The zone above the one whose apex the name is, or null if it is not ours. */
   public @Nullable Zone parent(LookupName name) {
-    return zone(name, 1);
-  }
-
-  private @Nullable Zone zone(LookupName name, int from) {
-    for (int suffix = from; suffix < name.suffixes(); suffix++) {
-      Zone zone = zones.find(name, suffix);
-      if (zone != null) {
-        return zone;
-      }
-    }
-    return null;
+    return zones.enclosing(name, 1);
   }
 
   /** Not thread-safe. */
@@ -88,24 +78,17 @@ public final class AnswerTable {
      * @throws IllegalArgumentException if a zone has records that belong to a zone below it
      */
     public AnswerTable build() {
-      Map<DnsName, List<DnsName>> below = apexesBelow();
+      Map<DnsName, List<DnsName>> below = new HashMap<>();
+      for (DnsName apex : zones.keySet()) {
+        for (DnsName up = apex.parent(); up != null; up = up.parent()) {
+          below.computeIfAbsent(up, u -> new ArrayList<>()).add(apex);
+        }
+      }
       Map<DnsName, Zone> linked = new LinkedHashMap<>();
       zones.forEach(
           (apex, zone) ->
               linked.put(apex, below.containsKey(apex) ? zone.above(below.get(apex)) : zone));
       return new AnswerTable(linked);
-    }
-
-    private Map<DnsName, List<DnsName>> apexesBelow() {
-      Map<DnsName, List<DnsName>> below = new HashMap<>();
-      for (DnsName apex : zones.keySet()) {
-        for (DnsName up = apex.parent(); up != null; up = up.parent()) {
-          if (zones.containsKey(up)) {
-            below.computeIfAbsent(up, u -> new ArrayList<>()).add(apex);
-          }
-        }
-      }
-      return below;
     }
   }
 }

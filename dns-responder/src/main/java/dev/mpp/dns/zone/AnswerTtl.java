@@ -59,9 +59,8 @@ public sealed interface AnswerTtl {
     public Lease {
       if (staleAfterNanos - leaseEndNanos < 0) {
         throw new IllegalArgumentException(
-            "staleAfter lies "
-                + (leaseEndNanos - staleAfterNanos)
-                + " ns before leaseEnd; a name cannot go stale while its lease runs");
+            "staleAfter lies %s ns before leaseEnd; a name cannot go stale while its lease runs"
+                .formatted(leaseEndNanos - staleAfterNanos));
       }
     }
 

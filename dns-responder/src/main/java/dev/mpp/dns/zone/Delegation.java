@@ -19,5 +19,5 @@ public record Delegation(DnsName cut, RecordSet nameServers, List<Glue> glue) {
   /**
    * @param owner the labels of the host in front of the zone's apex, in wire form
    */
-  public record Glue(DnsName host, byte[] owner, RecordSet addresses) {}
+  public record Glue(byte[] owner, RecordSet addresses) {}
 }

@@ -6,10 +6,11 @@ import dev.mpp.dns.record.RecordSet;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.xbill.DNS.Type;
 
 /** A name that exists in a zone. Without any record it is an empty non-terminal (RFC 8020). */
 public final class Owner {
-  static final Owner EMPTY_NON_TERMINAL = new Owner(List.of(), null, 0, null);
+  static final Owner EMPTY_NON_TERMINAL = new Owner(List.of(), null, 0);
 
   private final RecordSet[] sets;
   private final @Nullable AnswerTtl liveness;
@@ -20,16 +21,13 @@ public final class Owner {
    * @param liveness null for a name of which everything is static
    * @param liveTtl bounds what is said about a live name
    */
-  Owner(
-      List<RecordSet> sets,
-      @Nullable AnswerTtl liveness,
-      long liveTtl,
-      @Nullable DnsName aliasTarget) {
+  Owner(List<RecordSet> sets, @Nullable AnswerTtl liveness, long liveTtl) {
     this.sets =
         sets.stream().sorted(Comparator.comparing(RecordSet::type)).toArray(RecordSet[]::new);
     this.liveness = liveness;
     this.liveTtl = liveTtl;
-    this.aliasTarget = aliasTarget;
+    RecordSet alias = find(Type.CNAME);
+    this.aliasTarget = alias == null ? null : alias.target();
   }
 
   /** Every set at the name, the lowest type first. */

@@ -5,87 +5,68 @@ import dev.mpp.dns.record.LookupName;
 import dev.mpp.dns.record.NameIndex;
 import dev.mpp.dns.record.Rdata;
 import dev.mpp.dns.record.RecordSet;
-import dev.mpp.dns.record.RrType;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.xbill.DNS.Type;
 
 /** One zone, immutable: what {@link ZoneBuilder} checked, indexed for answering. */
 public final class Zone {
-  /**
-   * What a zone has.
-   *
-   * @param owners everything that this zone answers, names below a cut excluded
-   * @param hidden what lies at or below cuts, for secondaries
-   */
-  record Content(
-      DnsName apex,
-      RecordSet soa,
-      long negativeTtl,
-      Map<DnsName, Owner> owners,
-      Map<DnsName, Delegation> delegations,
-      List<RecordSet> hidden) {
-    Content {
-      owners = withEmptyNonTerminals(apex, owners);
-      delegations = Map.copyOf(delegations);
-      hidden = List.copyOf(hidden);
-    }
-  }
 
-  private final Content content;
+  private final RecordSet soa;
+  private final long negativeTtl;
+  private final Map<DnsName, Owner> owners;
+  private final Map<DnsName, Delegation> delegations;
+  private final List<RecordSet> hidden;
   private final NameIndex<Owner> index;
-  private final @Nullable NameIndex<Delegation> cuts;
-  private final @Nullable NameIndex<Owner> wildcards;
-  private final @Nullable NameIndex<RecordSet> redirections;
+  private final NameIndex<Delegation> cuts;
+  private final NameIndex<Owner> wildcards;
+  private final NameIndex<RecordSet> redirections;
   private final Signer.@Nullable Signed signing;
 
-  Zone(Content content) {
-    this(content, Set.of(), null);
-  }
-
   /**
+   * @param answered everything that this zone answers, names below a cut excluded
+   * @param hidden what lies at or below cuts, for secondaries
    * @param below apexes of other zones of ours below this one
    */
-  private Zone(Content content, Set<DnsName> below, @Nullable Signer signer) {
-    this.content = content;
-    this.index = new NameIndex<>(content.owners());
-    this.cuts = indexed(content.delegations());
-    this.wildcards = indexed(wildcards(content.owners()));
-    this.redirections = indexed(redirections(content.owners()));
-    this.signing = signer == null ? null : signer.sign(this, below);
-  }
-
-  private static <T> @Nullable NameIndex<T> indexed(Map<DnsName, T> entries) {
-    return entries.isEmpty() ? null : new NameIndex<>(entries);
-  }
-
-  /** By the name below which they stand for others. */
-  private static Map<DnsName, Owner> wildcards(Map<DnsName, Owner> owners) {
-    Map<DnsName, Owner> found = new HashMap<>();
-    owners.forEach(
+  Zone(
+      RecordSet soa,
+      Map<DnsName, Owner> answered,
+      Map<DnsName, Delegation> delegations,
+      List<RecordSet> hidden,
+      Set<DnsName> below,
+      @Nullable Signer signer) {
+    Map<DnsName, Owner> all = new HashMap<>(answered);
+    Map<DnsName, Owner> byEncloser = new HashMap<>();
+    Map<DnsName, RecordSet> dnames = new HashMap<>();
+    answered.forEach(
         (name, owner) -> {
-          DnsName encloser = name.parent();
-          if (name.isWildcard() && encloser != null) {
-            found.put(encloser, owner);
+          for (DnsName up = name; up != null && !up.equals(soa.owner()); up = up.parent()) {
+            Owner there = all.computeIfAbsent(up, n -> Owner.EMPTY_NON_TERMINAL);
+            if (up.isWildcard()) {
+              byEncloser.put(Objects.requireNonNull(up.parent()), there);
+            }
           }
-        });
-    return found;
-  }
-
-  private static Map<DnsName, RecordSet> redirections(Map<DnsName, Owner> owners) {
-    Map<DnsName, RecordSet> found = new HashMap<>();
-    owners.forEach(
-        (name, owner) -> {
-          RecordSet dname = owner.find(RrType.DNAME);
+          RecordSet dname = owner.find(Type.DNAME);
           if (dname != null) {
-            found.put(name, dname);
+            dnames.put(name, dname);
           }
         });
-    return found;
+    this.soa = soa;
+    this.negativeTtl = Math.min(soa.ttl(), soa.data().getFirst().minimum());
+    this.owners = Map.copyOf(all);
+    this.delegations = Map.copyOf(delegations);
+    this.hidden = List.copyOf(hidden);
+    this.index = new NameIndex<>(all);
+    this.cuts = new NameIndex<>(delegations);
+    this.wildcards = new NameIndex<>(byEncloser);
+    this.redirections = new NameIndex<>(dnames);
+    this.signing = signer == null ? null : signer.sign(this, below);
   }
 
   /**
@@ -93,15 +74,15 @@ public final class Zone {
    *
    * @param apex the zone's name, as for {@link DnsName#of}
    * @param soaTtlSeconds TTL of the SOA record, 0 to 2^31-1; negative answers use the smaller of it
-   *     and {@link Rdata.Soa#minimum} (RFC 2308 section 3)
+   *     and {@link Rdata#minimum} (RFC 2308 section 3)
    */
-  public static ZoneBuilder builder(String apex, long soaTtlSeconds, Rdata.Soa soa) {
+  public static ZoneBuilder builder(String apex, long soaTtlSeconds, Rdata soa) {
     return new ZoneBuilder(DnsName.of(apex), soaTtlSeconds, soa);
   }
 
   /** The zone's name. */
   public DnsName apex() {
-    return content.apex();
+    return soa.owner();
   }
 
   /**
@@ -111,43 +92,35 @@ public final class Zone {
    *     would outlive a roll of keys
    */
   public Zone signedBy(Signer signer) {
-    return new Zone(content, Set.of(), signer);
+    return new Zone(soa, owners, delegations, hidden, Set.of(), signer);
   }
 
   /** The same zone, knowing that {@code apexes} below it exist elsewhere in the table. */
   Zone above(Collection<DnsName> apexes) {
-    Map<DnsName, Owner> owners = owners();
+
     Map<DnsName, Owner> more = new LinkedHashMap<>(owners);
     for (DnsName below : apexes) {
       for (DnsName owned : owners.keySet()) {
         if (owned.isAtOrBelow(below)
             && owners.get(owned) != Owner.EMPTY_NON_TERMINAL
-            && !delegations().containsKey(owned)) {
+            && !delegations.containsKey(owned)) {
           throw new IllegalArgumentException(
               owned + " is given in zone " + apex() + " but belongs to zone " + below);
         }
       }
       more.put(below, Owner.EMPTY_NON_TERMINAL);
     }
-    return new Zone(
-        new Content(apex(), soa(), negativeTtl(), more, delegations(), content.hidden()),
-        Set.copyOf(apexes),
-        signer());
-  }
-
-  private static Map<DnsName, Owner> withEmptyNonTerminals(
-      DnsName apex, Map<DnsName, Owner> owners) {
-    Map<DnsName, Owner> all = new LinkedHashMap<>(owners);
-    for (DnsName name : owners.keySet()) {
-      for (DnsName up = name; up != null && !up.equals(apex); up = up.parent()) {
-        all.putIfAbsent(up, Owner.EMPTY_NON_TERMINAL);
-      }
-    }
-    return Map.copyOf(all);
+    Signer signer = signing == null ? null : signing.signer();
+    return new Zone(soa, more, delegations, hidden, Set.copyOf(apexes), signer);
   }
 
   public Map<DnsName, Owner> owners() {
-    return content.owners();
+    return owners;
+  }
+
+  /** The sets of all owners. */
+  public List<RecordSet> sets() {
+    return owners.values().stream().flatMap(owner -> owner.sets().stream()).toList();
   }
 
   public @Nullable Owner owner(LookupName name) {
@@ -159,10 +132,7 @@ public final class Zone {
    * section 3.3.1), or null if there is none.
    */
   public @Nullable Owner wildcard(LookupName name) {
-    if (wildcards == null) {
-      return null;
-    }
-    for (int suffix = 1; suffix < name.suffixes(); suffix++) {
+    for (int suffix = 1; !wildcards.isEmpty() && suffix < name.suffixes(); suffix++) {
       if (index.find(name, suffix) != null) {
         return wildcards.find(name, suffix);
       }
@@ -172,53 +142,30 @@ public final class Zone {
 
   /** The DNAME record above a name, or null. */
   public @Nullable RecordSet redirection(LookupName name) {
-    if (redirections == null) {
-      return null;
-    }
-    for (int suffix = 1; suffix < name.suffixes(); suffix++) {
-      RecordSet found = redirections.find(name, suffix);
-      if (found != null) {
-        return found; // there is nothing below a DNAME
-      }
-    }
-    return null;
+    return redirections.enclosing(name, 1); // there is nothing below a DNAME
   }
 
   /** The cut at or above a name, or null: what lies there is not this zone's to answer. */
   public @Nullable Delegation delegation(LookupName name) {
-    if (cuts == null) {
-      return null;
-    }
-    for (int suffix = 0; suffix < name.suffixes(); suffix++) {
-      Delegation found = cuts.find(name, suffix);
-      if (found != null) {
-        return found; // there is no cut below a cut
-      }
-    }
-    return null;
+    return cuts.enclosing(name, 0); // there is no cut below a cut
   }
 
   /** 0 to 2^32-1. */
   public long serial() {
-    return soa().record(0).soaSerial();
+    return soa.data().getFirst().serial();
   }
 
   public RecordSet soa() {
-    return content.soa();
+    return soa;
   }
 
   public Map<DnsName, Delegation> delegations() {
-    return content.delegations();
+    return delegations;
   }
 
   /** What lies at or below cuts: glue, and what only secondaries get. */
   public List<RecordSet> hidden() {
-    return content.hidden();
-  }
-
-  /** Who signs it, or null. */
-  @Nullable Signer signer() {
-    return signing == null ? null : signing.signer();
+    return hidden;
   }
 
   /** What is signed of it, or null. */
@@ -227,6 +174,6 @@ public final class Zone {
   }
 
   public long negativeTtl() {
-    return content.negativeTtl();
+    return negativeTtl;
   }
 }

@@ -3,19 +3,20 @@ package dev.mpp.dns.zone;
 import dev.mpp.dns.record.AccessList;
 import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.Near;
-import dev.mpp.dns.record.Nearness;
 import dev.mpp.dns.record.Rdata;
 import dev.mpp.dns.record.RecordSet;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.record.Wire;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
+import org.xbill.DNS.Type;
 
 /**
  * Collects the records of a zone and refuses what could not be answered correctly.
@@ -28,41 +29,26 @@ public final class ZoneBuilder {
   private static final int MOST_IN_A_SET = 4096;
 
   private final DnsName apex;
-  private final long soaTtl;
-  private Rdata.Soa soa;
+  private final SetDraft soa;
   private final Map<DnsName, Draft> drafts = new LinkedHashMap<>();
 
-  public ZoneBuilder(DnsName apex, long soaTtl, Rdata.Soa soa) {
+  public ZoneBuilder(DnsName apex, long soaTtl, Rdata soa) {
     Wire.requireTtl("SOA TTL", soaTtl);
     this.apex = apex;
-    this.soaTtl = soaTtl;
-    this.soa = soa;
-    draft(apex).sets.put(RrType.SOA, new SetDraft(soaTtl, false, List.of(soa)));
+    this.soa = new SetDraft(soaTtl, false, new ArrayList<>(List.of(soa)));
+    draft(apex).sets.put(Type.SOA, this.soa);
   }
 
-  /**
-   * Replaces the serial that the zone was started with.
-   *
-   * @param serial 0 to 2^32-1
-   */
+  /** Replaces the serial that the zone was started with, modulo 2^32. */
   public ZoneBuilder serial(long serial) {
-    soa =
-        new Rdata.Soa(
-            soa.mname(),
-            soa.rname(),
-            serial,
-            soa.refresh(),
-            soa.retry(),
-            soa.expire(),
-            soa.minimum());
-    draft(apex).sets.put(RrType.SOA, new SetDraft(soaTtl, false, List.of(soa)));
+    soa.data.replaceAll(old -> old.withSerial(serial));
     return this;
   }
 
   /** Adds the zone's name servers; at least one is needed (RFC 1035 section 5.2). */
   public ZoneBuilder ns(long ttlSeconds, String... hosts) {
     for (String host : hosts) {
-      add(apex, ttlSeconds, false, new Rdata.Ns(DnsName.of(host)));
+      add(apex, ttlSeconds, false, Rdata.ns(DnsName.of(host)));
     }
     return this;
   }
@@ -75,14 +61,8 @@ public final class ZoneBuilder {
    */
   public ZoneBuilder records(String owner, long ttlSeconds, Rdata... data) {
     for (Rdata one : data) {
-      record(DnsName.of(owner), ttlSeconds, one);
+      add(DnsName.of(owner), ttlSeconds, false, one);
     }
-    return this;
-  }
-
-  /** As {@link #records}, of one record. */
-  public ZoneBuilder record(DnsName owner, long ttlSeconds, Rdata data) {
-    add(owner, ttlSeconds, false, data);
     return this;
   }
 
@@ -101,8 +81,7 @@ public final class ZoneBuilder {
    * @param liveness the same for every call with this owner
    * @param data anything but NS, CNAME and SOA
    */
-  public ZoneBuilder live(
-      String owner, long maxTtlSeconds, AnswerTtl liveness, List<? extends Rdata> data) {
+  public ZoneBuilder live(String owner, long maxTtlSeconds, AnswerTtl liveness, List<Rdata> data) {
     DnsName name = DnsName.of(owner);
     if (name.isWildcard()) {
       throw new IllegalArgumentException(name + ": wildcards cannot be live");
@@ -115,7 +94,7 @@ public final class ZoneBuilder {
     draft.liveness = liveness;
     draft.liveTtl = Math.min(draft.liveTtl, maxTtlSeconds);
     for (Rdata one : data) {
-      if (one instanceof Rdata.Cname || one instanceof Rdata.Ns) {
+      if (one.type() == Type.CNAME || one.type() == Type.NS) {
         throw new IllegalArgumentException(name + ": NS and CNAME cannot be live");
       }
       add(name, maxTtlSeconds, true, one);
@@ -146,52 +125,87 @@ public final class ZoneBuilder {
     return live(owner, 0, AnswerTtl.unknown(), List.of());
   }
 
-  /** The zone; the builder may be used further. */
+  /**
+   * The zone; the builder may be used further. What lies at or below a cut is only told in
+   * referrals and to secondaries (RFC 5936 section 3.5), as with other name servers.
+   */
   public Zone build() {
     requireNameServers();
-    ZoneCuts cuts = new ZoneCuts(apex, drafts);
-    Map<DnsName, Delegation> delegations = cuts.delegations();
-    boolean redirected = hasDname();
     Map<DnsName, Owner> owners = new LinkedHashMap<>();
-    drafts.forEach(
-        (name, draft) -> {
-          Owner owner = draft.toOwner(name, apex); // also of what is hidden: it must make sense
-          if (redirected && (delegations.containsKey(name) || cuts.above(name) == null)) {
-            requireNoDnameAbove(name);
-          }
-          if (delegations.containsKey(name)) {
-            owners.put(name, draft.parentSide(name, apex));
-          } else if (cuts.above(name) == null) {
-            owners.put(name, owner);
-          }
-        });
-    return new Zone(
-        new Zone.Content(
-            apex,
-            RecordSet.of(apex, RrType.SOA, soaTtl, List.of(soa), apex),
-            Math.min(soaTtl, soa.minimum()),
-            owners,
-            delegations,
-            cuts.hidden()));
+    Map<DnsName, Delegation> delegations = new LinkedHashMap<>();
+    List<RecordSet> hidden = new ArrayList<>();
+    for (Draft draft : drafts.values()) {
+      DnsName name = draft.name;
+      DnsName cut = cutAbove(name);
+      if (cut != null && draft.liveness != null) {
+        throw new IllegalArgumentException(
+            name + " is live but lies at or below " + cut + ", which NS records delegate");
+      }
+      draft.requireLoneAlias(); // also of what is hidden: it must make sense
+      if (cut == null) {
+        requireNoDnameAbove(name);
+        owners.put(name, new Owner(draft.encode(type -> true), draft.liveness, draft.liveTtl));
+      } else if (cut.equals(name)) {
+        requireNoDnameAbove(name);
+        delegations.put(name, delegation(draft.encode(type -> type == Type.NS).getFirst()));
+        // At a cut the parent answers for DS alone (RFC 4035 section 3.1.4.1).
+        owners.put(name, new Owner(draft.encode(type -> type == Type.DS), null, 0));
+        hidden.addAll(draft.encode(type -> type != Type.NS && type != Type.DS));
+      } else {
+        hidden.addAll(draft.encode(type -> true));
+      }
+    }
+    RecordSet start = RecordSet.of(apex, Type.SOA, soa.ttl, soa.data, apex);
+    return new Zone(start, owners, delegations, hidden, Set.of(), null);
   }
 
-  private boolean hasDname() {
-    return drafts.values().stream().anyMatch(d -> d.sets.containsKey(RrType.DNAME));
+  private boolean has(DnsName name, int type) {
+    Draft draft = drafts.get(name);
+    return draft != null && draft.sets.containsKey(type);
+  }
+
+  /** The cut at or above a name, the uppermost if there are several; null if it is the zone's. */
+  private @Nullable DnsName cutAbove(DnsName name) {
+    DnsName found = null;
+    for (DnsName up = name; up != null && !up.equals(apex); up = up.parent()) {
+      found = has(up, Type.NS) ? up : found;
+    }
+    return found;
+  }
+
+  /** Glue are the addresses of hosts below this cut or another: its own zone may need them. */
+  private Delegation delegation(RecordSet servers) {
+    DnsName cut = servers.owner();
+    List<DnsName> hosts = servers.data().stream().map(Rdata::target).toList();
+    List<Delegation.Glue> glue = new ArrayList<>();
+    for (DnsName host : hosts) {
+      Draft draft = drafts.get(host);
+      if (draft != null && cutAbove(host) != null) {
+        for (RecordSet set : draft.encode(type -> type == Type.A || type == Type.AAAA)) {
+          glue.add(new Delegation.Glue(host.prefix(apex), set));
+        }
+      }
+    }
+    if (glue.isEmpty() && hosts.stream().allMatch(host -> host.isAtOrBelow(cut))) {
+      throw new IllegalArgumentException(
+          "name server %s lies in the delegated %s but has no A or AAAA here: nobody could find it"
+              .formatted(hosts.getLast(), cut));
+    }
+    return new Delegation(cut, servers, glue);
   }
 
   private void requireNoDnameAbove(DnsName name) {
     for (DnsName up = name.parent(); up != null && up.isAtOrBelow(apex); up = up.parent()) {
-      Draft draft = drafts.get(up);
-      if (draft != null && draft.sets.containsKey(RrType.DNAME)) {
+      if (has(up, Type.DNAME)) {
         throw new IllegalArgumentException(
             name + " lies below " + up + ", whose DNAME replaces all names there; remove one");
       }
     }
   }
 
-  private void add(DnsName name, long ttl, boolean live, Rdata data) {
+  void add(DnsName name, long ttl, boolean live, Rdata data) {
     Wire.requireTtl(name + " TTL", ttl);
-    if (data instanceof Rdata.Soa) {
+    if (data.type() == Type.SOA) {
       throw new IllegalArgumentException(name + ": the SOA is given when the zone is started");
     }
     SetDraft set =
@@ -199,47 +213,48 @@ public final class ZoneBuilder {
             .sets
             .computeIfAbsent(data.type(), t -> new SetDraft(ttl, live, new ArrayList<>()));
     if (set.live != live) {
-      throw new IllegalArgumentException(
-          its(name, data)
-              + "are live, and others are written down; remove those that are written down");
+      throw refused(
+          name, data, "are live, and others are written down; remove those that are written down");
     }
     if (set.ttl != ttl) {
-      throw new IllegalArgumentException(
-          its(name, data)
-              + "have two TTLs, "
-              + set.ttl
-              + " and "
-              + ttl
-              + "; give all of them the same");
+      throw refused(
+          name,
+          data,
+          "have two TTLs, %s and %s; give all of them the same".formatted(set.ttl, ttl));
     }
     if (!set.data.contains(data)) {
       set.data.add(data);
     }
     if (set.data.size() > MOST_IN_A_SET) {
-      throw new IllegalArgumentException(
-          its(name, data) + "are too many for a message; remove some");
+      throw refused(name, data, "are too many for a message; remove some");
     }
   }
 
-  private static String its(DnsName name, Rdata data) {
-    return name + ": its " + RrType.name(data.type()) + " records ";
+  private static IllegalArgumentException refused(DnsName name, Rdata data, String why) {
+    return new IllegalArgumentException(
+        name + ": its " + Type.string(data.type()) + " records " + why);
   }
 
   private Draft draft(DnsName name) {
     if (!name.isAtOrBelow(apex)) {
       throw new IllegalArgumentException(name + " is not in zone " + apex);
     }
-    return drafts.computeIfAbsent(name, n -> new Draft());
+    return drafts.computeIfAbsent(name, Draft::new);
   }
 
   private void requireNameServers() {
-    SetDraft ns = draft(apex).sets.get(RrType.NS);
+    SetDraft ns = draft(apex).sets.get(Type.NS);
     if (ns == null) {
       throw new IllegalArgumentException("zone " + apex + " has no NS");
     }
-    Set<DnsName> existing = existing();
+    Set<DnsName> existing = new HashSet<>();
+    for (DnsName name : drafts.keySet()) {
+      for (DnsName up = name; up != null && existing.add(up); up = up.parent()) {
+        // Whatever is above one that is there already is there, too.
+      }
+    }
     for (Rdata one : ns.data) {
-      DnsName host = ((Rdata.Ns) one).host();
+      DnsName host = one.target();
       if (host.isAtOrBelow(apex) && !hasAddress(host, existing)) {
         throw new IllegalArgumentException(
             "name server " + host + " lies in zone " + apex + " but has no A or AAAA there");
@@ -249,92 +264,56 @@ public final class ZoneBuilder {
 
   /** Of its own, or by a wildcard at its closest encloser (RFC 4592 section 3.3.1). */
   private boolean hasAddress(DnsName host, Set<DnsName> existing) {
-    Draft draft = drafts.get(host);
-    if (draft == null && existing.contains(host)) {
-      return false;
+    DnsName source = host;
+    for (DnsName up = host; !existing.contains(up); source = up.child("*")) {
+      up = Objects.requireNonNull(up.parent()); // the apex exists
     }
-    for (DnsName up = host.parent(); draft == null && up != null; up = up.parent()) {
-      draft = drafts.get(up.child("*"));
-      if (draft == null && existing.contains(up)) {
-        return false;
-      }
-    }
-    return draft != null
-        && (draft.sets.containsKey(RrType.A) || draft.sets.containsKey(RrType.AAAA));
-  }
-
-  /** All names, and those above them that have no records. */
-  private Set<DnsName> existing() {
-    Set<DnsName> names = new HashSet<>();
-    for (DnsName name : drafts.keySet()) {
-      for (DnsName up = name; up != null && names.add(up); up = up.parent()) {
-        // Whatever is above one that is there already is there, too.
-      }
-    }
-    return names;
+    return has(source, Type.A) || has(source, Type.AAAA);
   }
 
   /** Records of one type, not encoded yet. */
-  record SetDraft(long ttl, boolean live, List<Rdata> data) {
-    RecordSet encode(
-        DnsName owner, int type, DnsName apex, @Nullable AccessList readers, List<Near> near) {
-      return new RecordSet(
-          owner,
-          type,
-          ttl,
-          live,
-          data,
-          apex,
-          readers,
-          near.isEmpty() || (type != RrType.A && type != RrType.AAAA)
-              ? null
-              : new Nearness(near, data));
-    }
-  }
+  private record SetDraft(long ttl, boolean live, List<Rdata> data) {}
 
   /** What was said about one name so far. */
-  static final class Draft {
+  private final class Draft {
     /** RFC 4035 section 2.5. */
-    private static final Set<Integer> BESIDE_CNAME =
-        Set.of(RrType.CNAME, RrType.RRSIG, RrType.NSEC);
+    private static final Set<Integer> BESIDE_CNAME = Set.of(Type.CNAME, Type.RRSIG, Type.NSEC);
 
+    final DnsName name;
     final Map<Integer, SetDraft> sets = new TreeMap<>();
     final Map<Integer, AccessList> readers = new TreeMap<>();
     List<Near> near = List.of();
     @Nullable AnswerTtl liveness;
     long liveTtl = Integer.MAX_VALUE;
 
-    Owner toOwner(DnsName name, DnsName apex) {
-      SetDraft alias = sets.get(RrType.CNAME);
-      if (alias != null
-          && (!BESIDE_CNAME.containsAll(sets.keySet())
-              || alias.data.size() > 1
-              || liveness != null)) {
+    Draft(DnsName name) {
+      this.name = name;
+    }
+
+    void requireLoneAlias() {
+      SetDraft alias = sets.get(Type.CNAME);
+      boolean alone = BESIDE_CNAME.containsAll(sets.keySet()) && liveness == null;
+      if (alias != null && (!alone || alias.data.size() > 1)) {
         throw new IllegalArgumentException(
             name + ": a CNAME must be alone at its name (RFC 2181 section 10.1)");
       }
-      SetDraft redirection = sets.get(RrType.DNAME);
+      SetDraft redirection = sets.get(Type.DNAME);
       if (redirection != null && redirection.data.size() > 1) {
         throw new IllegalArgumentException(name + ": two DNAME records; remove one (RFC 6672)");
       }
-      List<RecordSet> encoded = new ArrayList<>();
-      sets.forEach(
-          (type, set) -> encoded.add(set.encode(name, type, apex, readers.get(type), near)));
-      return new Owner(
-          encoded,
-          liveness,
-          liveTtl,
-          alias == null ? null : ((Rdata.Cname) alias.data.get(0)).target());
     }
 
-    /** At a cut the parent answers for DS alone (RFC 4035 section 3.1.4.1). */
-    Owner parentSide(DnsName name, DnsName apex) {
-      SetDraft ds = sets.get(RrType.DS);
-      return new Owner(
-          ds == null ? List.of() : List.of(ds.encode(name, RrType.DS, apex, null, List.of())),
-          null,
-          0,
-          null);
+    List<RecordSet> encode(IntPredicate types) {
+      List<RecordSet> encoded = new ArrayList<>();
+      sets.forEach(
+          (type, set) -> {
+            if (types.test(type)) {
+              encoded.add(
+                  new RecordSet(
+                      name, type, set.ttl, set.live, set.data, apex, readers.get(type), near));
+            }
+          });
+      return encoded;
     }
   }
 }

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.record.Rdata;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zone.Zone;
 import java.util.HashSet;
@@ -53,12 +52,12 @@ class AnswerEngineTest {
 
   @Test
   void answersForTheApex() {
-    Message soa = ask.ask("vip.example.", RrType.SOA);
+    Message soa = ask.ask("vip.example.", Type.SOA);
     assertEquals(List.of(SOA_60.replace(" 60 SOA", " 300 SOA")), Ask.answers(soa));
     assertBare(soa);
     assertEquals(
         List.of("vip.example. 3600 NS ns1.vip.example.", "vip.example. 3600 NS ns.elsewhere.test."),
-        Ask.answers(ask.ask("vip.example.", RrType.NS)));
+        Ask.answers(ask.ask("vip.example.", Type.NS)));
   }
 
   @ParameterizedTest
@@ -104,7 +103,7 @@ class AnswerEngineTest {
 
   @Test
   void theEmptyTableRefusesEverything() {
-    Message response = new Ask(AnswerTable.empty()).ask("db.vip.example.", RrType.A);
+    Message response = new Ask(AnswerTable.empty()).ask("db.vip.example.", Type.A);
     Ask.assertRcode(Rcode.REFUSED, response);
   }
 
@@ -112,10 +111,10 @@ class AnswerEngineTest {
   void anyGivesOneSet() {
     assertEquals(
         List.of("ns1.vip.example. 3600 A 192.0.2.53"),
-        Ask.answers(ask.ask("ns1.vip.example.", RrType.ANY)));
+        Ask.answers(ask.ask("ns1.vip.example.", Type.ANY)));
     assertEquals(
         List.of("alias.vip.example. 120 CNAME db.vip.example."),
-        Ask.answers(ask.ask("alias.vip.example.", RrType.ANY)));
+        Ask.answers(ask.ask("alias.vip.example.", Type.ANY)));
   }
 
   @Test
@@ -129,9 +128,9 @@ class AnswerEngineTest {
     Ask asked = new Ask(Example.tableOf(root));
     assertEquals(
         List.of("alias. 60 CNAME ns.elsewhere.test.", "ns.elsewhere.test. 60 A 192.0.2.1"),
-        Ask.answers(asked.ask("alias.", RrType.A)));
-    Ask.assertRcode(Rcode.NXDOMAIN, asked.ask("nope.", RrType.A));
-    assertEquals(1, asked.ask(".", RrType.SOA).getSection(Section.ANSWER).size());
+        Ask.answers(asked.ask("alias.", Type.A)));
+    Ask.assertRcode(Rcode.NXDOMAIN, asked.ask("nope.", Type.A));
+    assertEquals(1, asked.ask(".", Type.SOA).getSection(Section.ANSWER).size());
   }
 
   @Test
@@ -143,7 +142,7 @@ class AnswerEngineTest {
     Ask asked = new Ask(Example.tableOf(zone));
     Set<String> first = new HashSet<>();
     for (int id = 0; id < 3; id++) {
-      Message query = Ask.query("ro.vip.example.", RrType.A);
+      Message query = Ask.query("ro.vip.example.", Type.A);
       query.getHeader().setID(id);
       List<String> answers = Ask.answers(asked.ask(query));
       assertEquals(3, new HashSet<>(answers).size());

@@ -13,7 +13,6 @@ import dev.mpp.dns.record.Client;
 import dev.mpp.dns.record.Near;
 import dev.mpp.dns.record.Network;
 import dev.mpp.dns.record.Rdata;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.zone.Zone;
 import java.net.InetAddress;
 import java.util.List;
@@ -27,6 +26,7 @@ import org.xbill.DNS.GenericEDNSOption;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.OPTRecord;
 import org.xbill.DNS.Section;
+import org.xbill.DNS.Type;
 
 /** Answers that depend on who asks: access lists, nearest first, client subnet (RFC 7871). */
 class ClientsTest {
@@ -45,8 +45,8 @@ class ClientsTest {
                     new Near("10.0.0.0/8", List.of(SITE1)),
                     new Near("10.2.0.0/16", List.of(SITE2)),
                     new Near("2001:db8::/32", List.of(SITE3, SITE1))))
-            .records("db.vip.example.", 5, SITE1, new Rdata.Txt("epoch=7"))
-            .readers("db.vip.example.", RrType.TXT, AccessList.of(List.of("10.1.0.0/16", "::1")))
+            .records("db.vip.example.", 5, SITE1, Rdata.txt("epoch=7"))
+            .readers("db.vip.example.", Type.TXT, AccessList.of(List.of("10.1.0.0/16", "::1")))
             .build();
     return new Ask(Example.tableOf(zone));
   }
@@ -62,7 +62,7 @@ class ClientsTest {
   void nearestFirstByTheResolversAddress(String resolver, String expected) {
     Ask ask = asking().from(resolver);
     for (int id = 0; id < 6; id++) {
-      Message query = Ask.query(RO, RrType.A);
+      Message query = Ask.query(RO, Type.A);
       query.getHeader().setID(id);
       assertEquals(expected, first(ask.ask(query)));
     }
@@ -75,7 +75,7 @@ class ClientsTest {
         java.util.stream.IntStream.range(0, 3)
             .mapToObj(
                 id -> {
-                  Message query = Ask.query(RO, RrType.A);
+                  Message query = Ask.query(RO, Type.A);
                   query.getHeader().setID(id);
                   return first(ask.ask(query));
                 })
@@ -85,7 +85,7 @@ class ClientsTest {
   }
 
   private static Message fromSubnet(String name, ClientSubnetOption subnet) {
-    Message query = Ask.query(name, RrType.A);
+    Message query = Ask.query(name, Type.A);
     query.addRecord(new OPTRecord(1232, 0, 0, 0, subnet), Section.ADDITIONAL);
     return query;
   }
@@ -142,7 +142,7 @@ class ClientsTest {
   }
 
   private static byte[] withSubnet(String hex) {
-    Message query = Ask.query(RO, RrType.A);
+    Message query = Ask.query(RO, Type.A);
     query.addRecord(
         new OPTRecord(
             1232, 0, 0, 0, new GenericEDNSOption(8, java.util.HexFormat.of().parseHex(hex))),
@@ -154,14 +154,13 @@ class ClientsTest {
   void whatOnlySomeMayReadIsRefusedToOthers() {
     String name = "db.vip.example.";
     Ask ask = asking();
-    assertEquals(1, Ask.answers(ask.from("10.1.0.1").ask(name, RrType.TXT)).size());
-    assertEquals(1, Ask.answers(ask.from("::1").ask(name, RrType.TXT)).size());
-    Message refused = ask.from("10.2.0.1").ask(name, RrType.TXT);
+    assertEquals(1, Ask.answers(ask.from("10.1.0.1").ask(name, Type.TXT)).size());
+    assertEquals(1, Ask.answers(ask.from("::1").ask(name, Type.TXT)).size());
+    Message refused = ask.from("10.2.0.1").ask(name, Type.TXT);
     Ask.assertRcode(Rcode.REFUSED, refused);
     assertEquals(List.of(), Ask.answers(refused));
-    assertEquals(1, Ask.answers(ask.ask(name, RrType.A)).size());
-    assertEquals(
-        List.of("db.vip.example. 5 A 198.51.100.1"), Ask.answers(ask.ask(name, RrType.ANY)));
+    assertEquals(1, Ask.answers(ask.ask(name, Type.A)).size());
+    assertEquals(List.of("db.vip.example. 5 A 198.51.100.1"), Ask.answers(ask.ask(name, Type.ANY)));
   }
 
   @ParameterizedTest

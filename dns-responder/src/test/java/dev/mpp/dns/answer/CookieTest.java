@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.record.Client;
-import dev.mpp.dns.record.RrType;
 import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -25,6 +24,7 @@ import org.xbill.DNS.GenericEDNSOption;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.OPTRecord;
 import org.xbill.DNS.Section;
+import org.xbill.DNS.Type;
 
 /** RFC 7873 and RFC 9018, with the latter's test vectors. */
 class CookieTest {
@@ -118,7 +118,7 @@ class CookieTest {
   }
 
   private static Message withCookie(String cookie) {
-    Message query = Ask.query("ns1.vip.example.", RrType.A);
+    Message query = Ask.query("ns1.vip.example.", Type.A);
     query.addRecord(
         new OPTRecord(1232, 0, 0, 0, new GenericEDNSOption(COOKIE, hex(cookie))),
         Section.ADDITIONAL);

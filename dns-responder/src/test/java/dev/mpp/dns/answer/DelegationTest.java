@@ -9,7 +9,6 @@ import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.Rdata;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zone.AnswerTtl;
 import dev.mpp.dns.zone.Zone;
@@ -36,14 +35,14 @@ class DelegationTest {
           "ns.child.vip.example. 600 AAAA 2001:db8:0:0:0:0:0:77");
 
   private static Rdata ns(String host) {
-    return new Rdata.Ns(DnsName.of(host));
+    return Rdata.ns(DnsName.of(host));
   }
 
   private static ZoneBuilder zone() {
     return Example.emptyZone()
         .records("child.vip.example.", 600, ns("ns.child.vip.example."), ns("ns.elsewhere.test."))
         .records("ns.child.vip.example.", 600, ADDRESS, Rdata.address("2001:db8::77"))
-        .records("child.vip.example.", 300, new Rdata.Opaque(RrType.DS, new byte[] {0, 1, 13, 2}))
+        .records("child.vip.example.", 300, Rdata.opaque(Type.DS, new byte[] {0, 1, 13, 2}))
         .records("into.vip.example.", 60, Example.cname("www.child.vip.example."));
   }
 
@@ -78,7 +77,7 @@ class DelegationTest {
 
   @Test
   void anAliasIntoTheChildIsFollowedToTheCut() {
-    Message response = ask.ask("into.vip.example.", RrType.A);
+    Message response = ask.ask("into.vip.example.", Type.A);
     assertTrue(Ask.authoritative(response), "for the alias");
     assertEquals(
         List.of("into.vip.example. 60 CNAME www.child.vip.example."), Ask.answers(response));
@@ -88,8 +87,8 @@ class DelegationTest {
 
   @Test
   void namesBesideTheCutAreOurs() {
-    Ask.assertRcode(Rcode.NXDOMAIN, ask.ask("xchild.vip.example.", RrType.A));
-    Ask.assertRcode(Rcode.NXDOMAIN, ask.ask("hild.vip.example.", RrType.A));
+    Ask.assertRcode(Rcode.NXDOMAIN, ask.ask("xchild.vip.example.", Type.A));
+    Ask.assertRcode(Rcode.NXDOMAIN, ask.ask("hild.vip.example.", Type.A));
   }
 
   /** RFC 9471: all of the glue or TC. */
@@ -101,10 +100,10 @@ class DelegationTest {
         .forEach(
             host -> zone.records("child.vip.example.", 60, ns(host)).records(host, 60, ADDRESS));
     Ask asked = new Ask(Example.tableOf(zone.build()));
-    Message udp = asked.ask("child.vip.example.", RrType.A);
+    Message udp = asked.ask("child.vip.example.", Type.A);
     assertTrue(Ask.truncated(udp));
     assertEquals(0, Ask.authority(udp).size());
-    Message tcp = asked.over(Transport.TCP).ask("child.vip.example.", RrType.A);
+    Message tcp = asked.over(Transport.TCP).ask("child.vip.example.", Type.A);
     assertEquals(20, Ask.authority(tcp).size());
     assertEquals(20, Ask.texts(tcp, Section.ADDITIONAL).size());
   }
@@ -119,7 +118,7 @@ class DelegationTest {
     Zone parent =
         Example.emptyZone().records("child.vip.example.", 600, ns("ns.elsewhere.test.")).build();
     Ask both = new Ask(AnswerTable.builder().zone(parent).zone(child).build());
-    Message response = both.ask("ns.child.vip.example.", RrType.A);
+    Message response = both.ask("ns.child.vip.example.", Type.A);
     assertTrue(Ask.authoritative(response));
     assertEquals(List.of("ns.child.vip.example. 600 A 192.0.2.77"), Ask.answers(response));
   }
@@ -141,7 +140,7 @@ class DelegationTest {
   /** As with other name servers: secondaries get what lies there, and nobody else. */
   @Test
   void whatTheChildAloneCanSayIsHidden() {
-    Rdata txt = new Rdata.Txt("hidden");
+    Rdata txt = Rdata.txt("hidden");
     Zone zone =
         zone()
             .records("child.vip.example.", 60, txt)
@@ -150,7 +149,7 @@ class DelegationTest {
             .build();
     Ask asked = new Ask(Example.tableOf(zone));
     for (String name : List.of("child", "x.child", "b.child", "y.b.child")) {
-      Message response = asked.ask(name + ".vip.example.", RrType.TXT);
+      Message response = asked.ask(name + ".vip.example.", Type.TXT);
       assertEquals(List.of(), Ask.answers(response));
       assertEquals(SERVERS, Ask.authority(response));
     }
@@ -169,7 +168,7 @@ class DelegationTest {
             .records("ns.a.vip.example.", 60, ADDRESS)
             .records("ns.b.vip.example.", 60, ADDRESS)
             .build();
-    Message response = new Ask(Example.tableOf(zone)).ask("www.a.vip.example.", RrType.A);
+    Message response = new Ask(Example.tableOf(zone)).ask("www.a.vip.example.", Type.A);
     assertEquals(
         List.of("ns.b.vip.example. 60 A 192.0.2.77"), Ask.texts(response, Section.ADDITIONAL));
   }

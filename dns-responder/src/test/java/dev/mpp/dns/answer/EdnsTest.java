@@ -9,7 +9,6 @@ import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.Rdata;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.zone.Zone;
 import java.util.Arrays;
 import java.util.stream.IntStream;
@@ -22,13 +21,14 @@ import org.xbill.DNS.Message;
 import org.xbill.DNS.OPTRecord;
 import org.xbill.DNS.Opcode;
 import org.xbill.DNS.Section;
+import org.xbill.DNS.Type;
 
 /** RFC 6891, and truncation, which depends on it. */
 class EdnsTest {
   private final Ask ask = new Ask(Example.table());
 
   private static Message withOpt(OPTRecord opt) {
-    Message query = Ask.query("ns1.vip.example.", RrType.A);
+    Message query = Ask.query("ns1.vip.example.", Type.A);
     query.addRecord(opt, Section.ADDITIONAL);
     return query;
   }
@@ -46,7 +46,7 @@ class EdnsTest {
     assertEquals(0, opt.getVersion());
     assertEquals(0, opt.getFlags());
     assertEquals(0, opt.getOptions().size());
-    assertNull(ask.ask(Ask.query("ns1.vip.example.", RrType.A)).getOPT());
+    assertNull(ask.ask(Ask.query("ns1.vip.example.", Type.A)).getOPT());
   }
 
   @Test
@@ -100,10 +100,10 @@ class EdnsTest {
 
   @Test
   void refusalsAndNegativesCarryOptToo() {
-    Message refused = ask.ask(Ask.ednsQuery("elsewhere.test.", RrType.A, 1232));
+    Message refused = ask.ask(Ask.ednsQuery("elsewhere.test.", Type.A, 1232));
     Ask.assertRcode(Rcode.REFUSED, refused);
     assertNotNull(refused.getOPT());
-    Message negative = ask.ask(Ask.ednsQuery("nope.vip.example.", RrType.A, 1232));
+    Message negative = ask.ask(Ask.ednsQuery("nope.vip.example.", Type.A, 1232));
     Ask.assertRcode(Rcode.NXDOMAIN, negative);
     assertNotNull(negative.getOPT());
   }
@@ -128,7 +128,7 @@ class EdnsTest {
 
   @Test
   void anOptWithAnOwnerIsMalformed() {
-    byte[] plain = Ask.query("ns1.vip.example.", RrType.A).toWire();
+    byte[] plain = Ask.query("ns1.vip.example.", Type.A).toWire();
     byte[] opt = {1, 'x', 0, 0, 41, 4, (byte) 0xd0, 0, 0, 0, 0, 0, 0};
     byte[] query = Arrays.copyOf(plain, plain.length + opt.length);
     System.arraycopy(opt, 0, query, plain.length, opt.length);
@@ -157,8 +157,8 @@ class EdnsTest {
     Ask asked = new Ask(Example.tableOf(zone));
     Message query =
         payload < 0
-            ? Ask.query("n.vip.example.", RrType.A)
-            : Ask.ednsQuery("n.vip.example.", RrType.A, payload);
+            ? Ask.query("n.vip.example.", Type.A)
+            : Ask.ednsQuery("n.vip.example.", Type.A, payload);
 
     Message udp = asked.ask(query);
     boolean fits = length > 0;
@@ -178,9 +178,9 @@ class EdnsTest {
   void negativeAnswersAreTruncatedToo() {
     String label = "x".repeat(63) + ".";
     DnsName mailbox = DnsName.of(label.repeat(3) + "test.");
-    Rdata.Soa soa = new Rdata.Soa(mailbox, mailbox, 1, 1, 1, 1, 1);
+    Rdata soa = Rdata.soa(mailbox, mailbox, 1, 1, 1, 1, 1);
     Zone zone = Zone.builder("e.", 60, soa).ns(60, "ns.test.").build();
-    Message response = new Ask(Example.tableOf(zone)).ask(label.repeat(3) + "e.", RrType.A);
+    Message response = new Ask(Example.tableOf(zone)).ask(label.repeat(3) + "e.", Type.A);
     Ask.assertRcode(Rcode.NXDOMAIN, response);
     assertTrue(Ask.truncated(response));
     assertEquals(0, Ask.authority(response).size());
@@ -188,7 +188,7 @@ class EdnsTest {
 
   @Test
   void namesAreCompressed() {
-    byte[] soa = ask.askRaw(Ask.query("nope.vip.example.", RrType.A).toWire());
+    byte[] soa = ask.askRaw(Ask.query("nope.vip.example.", Type.A).toWire());
     int question = 12 + 18 + 4;
     int mname = 4 + 2;
     int rname = DnsName.of("hostmaster.elsewhere.test.").length();

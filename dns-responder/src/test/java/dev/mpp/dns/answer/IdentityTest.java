@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
-import dev.mpp.dns.record.RrType;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
@@ -58,16 +57,16 @@ class IdentityTest {
   @Test
   void nothingIsToldUnlessConfigured() {
     ServerIdentity onlyId = new ServerIdentity(Optional.of("x"), Optional.empty());
-    Ask.assertRcode(Rcode.REFUSED, asking(onlyId).ask(chaos("version.bind.", RrType.TXT)));
-    Ask.assertRcode(Rcode.REFUSED, asking(KNOWN).ask(chaos("authors.bind.", RrType.TXT)));
-    Ask.assertRcode(Rcode.REFUSED, asking(KNOWN).ask(chaos("version.bind.", RrType.A)));
+    Ask.assertRcode(Rcode.REFUSED, asking(onlyId).ask(chaos("version.bind.", Type.TXT)));
+    Ask.assertRcode(Rcode.REFUSED, asking(KNOWN).ask(chaos("authors.bind.", Type.TXT)));
+    Ask.assertRcode(Rcode.REFUSED, asking(KNOWN).ask(chaos("version.bind.", Type.A)));
     Ask silent = asking(ServerIdentity.NONE);
-    Ask.assertRcode(Rcode.REFUSED, silent.ask(chaos("id.server.", RrType.TXT)));
+    Ask.assertRcode(Rcode.REFUSED, silent.ask(chaos("id.server.", Type.TXT)));
     assertEquals(0, optionsOf(silent.ask(askingWho())));
   }
 
   private static Message askingWho() {
-    Message query = Ask.query("nope.vip.example.", RrType.A);
+    Message query = Ask.query("nope.vip.example.", Type.A);
     query.addRecord(
         new OPTRecord(1232, 0, 0, 0, new GenericEDNSOption(NSID, new byte[0])), Section.ADDITIONAL);
     return query;
@@ -86,7 +85,6 @@ class IdentityTest {
     assertNotNull(opt);
     byte[] option = opt.getOptions(NSID).getFirst().toWire();
     assertEquals("site1-a", new String(option, 4, option.length - 4, StandardCharsets.UTF_8));
-    assertEquals(
-        0, optionsOf(asking(KNOWN).ask(Ask.ednsQuery("nope.vip.example.", RrType.A, 1232))));
+    assertEquals(0, optionsOf(asking(KNOWN).ask(Ask.ednsQuery("nope.vip.example.", Type.A, 1232))));
   }
 }

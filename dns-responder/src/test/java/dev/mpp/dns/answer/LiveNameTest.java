@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.record.Rdata;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.zone.AnswerTtl;
 import dev.mpp.dns.zone.StalePolicy;
 import dev.mpp.dns.zone.Zone;
@@ -17,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Section;
+import org.xbill.DNS.Type;
 
 /** One table, never replaced: what it answers changes as its deadlines pass. */
 class LiveNameTest {
@@ -27,7 +27,7 @@ class LiveNameTest {
   void theTtlCountsDownThenTheNameFails() {
     StringBuilder story = new StringBuilder();
     for (int second = 3; second <= 17; second++) {
-      Message response = ask.at(second * Example.SECOND).ask(DB, RrType.A);
+      Message response = ask.at(second * Example.SECOND).ask(DB, Type.A);
       List<String> answers = Ask.answers(response);
       story.append(
           answers.isEmpty()
@@ -39,20 +39,20 @@ class LiveNameTest {
 
   @Test
   void theTtlIsRoundedDown() {
-    Message response = ask.at(Example.LEASE_END - 1).ask(DB, RrType.A);
+    Message response = ask.at(Example.LEASE_END - 1).ask(DB, Type.A);
     assertEquals(List.of(DB + " 0 A 198.51.100.7"), Ask.answers(response));
   }
 
   @Test
   void everyLiveTypeFailsOnceStale() {
     ask.at(Example.STALE_AFTER);
-    for (int type : new int[] {RrType.A, RrType.AAAA, RrType.TXT, 15}) {
+    for (int type : new int[] {Type.A, Type.AAAA, Type.TXT, 15}) {
       Message response = ask.ask(DB, type);
       Ask.assertRcode(Rcode.SERVFAIL, response);
       assertFalse(Ask.authoritative(response));
       assertEquals(List.of(), Ask.authority(response));
     }
-    Ask.assertRcode(Rcode.SERVFAIL, ask.ask("_mysql._tcp." + DB, RrType.SRV));
+    Ask.assertRcode(Rcode.SERVFAIL, ask.ask("_mysql._tcp." + DB, Type.SRV));
   }
 
   @ParameterizedTest
@@ -77,8 +77,8 @@ class LiveNameTest {
 
   @Test
   void anUnknownNameFailsFromTheStart() {
-    Ask.assertRcode(Rcode.SERVFAIL, ask.at(0).ask("fresh.vip.example.", RrType.A));
-    Ask.assertRcode(Rcode.SERVFAIL, ask.at(0).ask("fresh.vip.example.", RrType.ANY));
+    Ask.assertRcode(Rcode.SERVFAIL, ask.at(0).ask("fresh.vip.example.", Type.A));
+    Ask.assertRcode(Rcode.SERVFAIL, ask.at(0).ask("fresh.vip.example.", Type.ANY));
   }
 
   /** Otherwise a resolver could believe for a minute that a promoted site has no IPv6 address. */
@@ -106,12 +106,12 @@ class LiveNameTest {
             .live("db.example", 1, lease, Rdata.address("192.0.2.1"))
             .build();
     Ask asked = new Ask(Example.tableOf(zone)).at(2);
-    Ask.assertRcode(Rcode.SERVFAIL, asked.ask("db.example.", RrType.A));
-    assertEquals(1, Ask.answers(asked.ask("db.example.", RrType.SOA)).size());
-    assertEquals(1, Ask.answers(asked.ask("db.example.", RrType.NS)).size());
+    Ask.assertRcode(Rcode.SERVFAIL, asked.ask("db.example.", Type.A));
+    assertEquals(1, Ask.answers(asked.ask("db.example.", Type.SOA)).size());
+    assertEquals(1, Ask.answers(asked.ask("db.example.", Type.NS)).size());
     assertEquals(
         List.of("db.example. 60 NS ns.elsewhere.test."),
-        Ask.answers(asked.ask("db.example.", RrType.ANY)));
+        Ask.answers(asked.ask("db.example.", Type.ANY)));
   }
 
   @Test
@@ -119,6 +119,6 @@ class LiveNameTest {
     AnswerTtl lease = new AnswerTtl.Lease(1, 2, StalePolicy.LAST_KNOWN);
     Zone zone = Example.emptyZone().live(DB, 5, lease, Rdata.address("192.0.2.1")).build();
     Ask asked = new Ask(Example.tableOf(zone)).at(1000 * Example.SECOND);
-    assertEquals(List.of(DB + " 0 A 192.0.2.1"), Ask.answers(asked.ask(DB, RrType.A)));
+    assertEquals(List.of(DB + " 0 A 192.0.2.1"), Ask.answers(asked.ask(DB, Type.A)));
   }
 }

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.FuzzTable;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.zone.AnswerTable;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -26,6 +25,7 @@ import org.xbill.DNS.Name;
 import org.xbill.DNS.OPTRecord;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
+import org.xbill.DNS.Type;
 
 /** Broken packets, the same ones on every run, over both transports and all phases of a lease. */
 class MutationTest {
@@ -89,20 +89,20 @@ class MutationTest {
   private static List<byte[]> queries() {
     List<Message> queries = new ArrayList<>();
     for (String name : List.of("db", "alias", "down", "ns1", "nope", "very.deep", "fresh")) {
-      queries.add(Ask.query(name + ".vip.example.", RrType.A));
-      queries.add(Ask.ednsQuery(name + ".vip.example.", RrType.AAAA, 1232));
+      queries.add(Ask.query(name + ".vip.example.", Type.A));
+      queries.add(Ask.ednsQuery(name + ".vip.example.", Type.AAAA, 1232));
     }
-    queries.add(Ask.query("a".repeat(60) + ".d.vip.example.", RrType.A));
-    queries.add(Ask.query("x.y.w.vip.example.", RrType.A));
-    queries.add(Ask.query("vip.example.", RrType.SOA));
-    queries.add(Ask.query("vip.example.", RrType.ANY));
-    queries.add(Ask.query("elsewhere.test.", RrType.A));
-    queries.add(Ask.query("a.".repeat(120) + "vip.example.", RrType.TXT));
-    Message options = Ask.query("db.vip.example.", RrType.TXT);
+    queries.add(Ask.query("a".repeat(60) + ".d.vip.example.", Type.A));
+    queries.add(Ask.query("x.y.w.vip.example.", Type.A));
+    queries.add(Ask.query("vip.example.", Type.SOA));
+    queries.add(Ask.query("vip.example.", Type.ANY));
+    queries.add(Ask.query("elsewhere.test.", Type.A));
+    queries.add(Ask.query("a.".repeat(120) + "vip.example.", Type.TXT));
+    Message options = Ask.query("db.vip.example.", Type.TXT);
     GenericEDNSOption cookie = new GenericEDNSOption(10, new byte[8]);
     options.addRecord(new OPTRecord(4096, 0, 0, 0x8000, cookie, cookie), Section.ADDITIONAL);
     queries.add(options);
-    Message near = Ask.ednsQuery("vip.example.", RrType.NS, 1232);
+    Message near = Ask.ednsQuery("vip.example.", Type.NS, 1232);
     near.removeAllRecords(Section.ADDITIONAL);
     near.addRecord(
         new OPTRecord(
@@ -115,7 +115,7 @@ class MutationTest {
         Section.ADDITIONAL);
     queries.add(near);
     Name version = Name.fromConstantString("version.bind.");
-    queries.add(Message.newQuery(Record.newRecord(version, RrType.TXT, DClass.CH)));
+    queries.add(Message.newQuery(Record.newRecord(version, Type.TXT, DClass.CH)));
     return queries.stream().map(Message::toWire).toList();
   }
 

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.record.Client;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.record.Wire;
 import dev.mpp.dns.zone.AnswerTable;
 import java.io.IOException;
@@ -21,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
+import org.xbill.DNS.Type;
 
 /**
  * Packets that nobody would send, put together from likely pieces: header counts, names with every
@@ -166,7 +166,7 @@ class RandomPacketsTest {
   private static int opt(byte[] out, int start, Random random) {
     int at = start;
     out[at++] = 0;
-    Wire.putU16(out, at, RrType.OPT);
+    Wire.putU16(out, at, Type.OPT);
     Wire.putU16(out, at + 2, random.nextInt(5000));
     Wire.putU16(out, at + 4, random.nextInt(8) == 0 ? random.nextInt(0x10000) : 0);
     Wire.putU16(out, at + 6, random.nextInt(4) == 0 ? random.nextInt(0x10000) : 0);

@@ -122,9 +122,9 @@ class TwinTest {
     return switch (r) {
       case ARecord a -> Rdata.address(a.getAddress());
       case AAAARecord aaaa -> Rdata.address(aaaa.getAddress());
-      case TXTRecord txt -> new Rdata.Txt(txt.getStrings());
+      case TXTRecord txt -> Rdata.txt(strings(txt));
       case SRVRecord s ->
-          new Rdata.Srv(
+          Rdata.srv(
               s.getPriority(), s.getWeight(), s.getPort(), DnsName.of(s.getTarget().toString()));
       case CNAMERecord c -> Example.cname(c.getTarget().toString());
       default -> throw new AssertionError(r);
@@ -198,5 +198,10 @@ class TwinTest {
     return type != Type.CNAME
         && last instanceof CNAMERecord c
         && c.getTarget().toString().endsWith("vip.example.");
+  }
+
+  private static String[] strings(TXTRecord txt) {
+    List<String> all = txt.getStrings();
+    return all.toArray(String[]::new);
   }
 }

@@ -11,7 +11,6 @@ import dev.mpp.dns.dnssec.SignedExample;
 import dev.mpp.dns.dnssec.SigningPolicy;
 import dev.mpp.dns.dnssec.Validator;
 import dev.mpp.dns.dnssec.ZoneSigner;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.zone.Zone;
 import dev.mpp.dns.zonefile.ZoneFile;
 import dev.mpp.dns.zonefile.ZoneFileException;
@@ -94,7 +93,7 @@ class WildcardTest {
 
   @Test
   void aDelegationBelowAWildcardIsReferred() {
-    Message response = ask.ask("x.cut.wild.vip.example.", RrType.A);
+    Message response = ask.ask("x.cut.wild.vip.example.", Type.A);
     assertEquals(
         List.of("cut.wild.vip.example. 300 NS ns.elsewhere.test."), Ask.authority(response));
   }
@@ -106,7 +105,7 @@ class WildcardTest {
             "moved.vip.example. 300 DNAME wild.vip.example.",
             "x.moved.vip.example. 300 CNAME x.wild.vip.example.",
             "x.wild.vip.example. 300 A 192.0.2.20"),
-        Ask.answers(ask.ask("x.moved.vip.example.", RrType.A)));
+        Ask.answers(ask.ask("x.moved.vip.example.", Type.A)));
   }
 
   /** A flood of names that one record answers is limited like one of the same name. */
@@ -118,7 +117,7 @@ class WildcardTest {
         IntStream.range(0, 20)
             .map(
                 i -> {
-                  counted.ask("h" + i + ".wild.vip.example.", RrType.A);
+                  counted.ask("h" + i + ".wild.vip.example.", Type.A);
                   return engine.subject();
                 })
             .distinct()
@@ -159,7 +158,7 @@ class WildcardTest {
   void validatorsTakeWhatIsMade(String name, String type) {
     Ask signing = signed(zone, 500);
     Instant now = Instant.ofEpochSecond(SignedExample.NOW);
-    Message apex = secure(signing, "", RrType.DNSKEY);
+    Message apex = secure(signing, "", Type.DNSKEY);
     Validator validator = Validator.of(apex, now);
     Message response = secure(signing, name + ".", Type.value(type));
     int sets = 0;
@@ -183,10 +182,10 @@ class WildcardTest {
     Ask signing = signed(zone, 5);
     List<Integer> codes =
         IntStream.range(0, 20)
-            .mapToObj(i -> secure(signing, "h" + i + ".wild.", RrType.A).getRcode())
+            .mapToObj(i -> secure(signing, "h" + i + ".wild.", Type.A).getRcode())
             .toList();
     assertEquals(0, codes.getFirst());
     assertEquals(Rcode.SERVFAIL.code(), codes.getLast());
-    assertEquals(0, secure(signing, "h0.wild.", RrType.A).getRcode(), "remembered");
+    assertEquals(0, secure(signing, "h0.wild.", Type.A).getRcode(), "remembered");
   }
 }

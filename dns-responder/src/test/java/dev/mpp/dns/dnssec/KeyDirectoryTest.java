@@ -82,7 +82,7 @@ class KeyDirectoryTest {
   void whatCannotBeDoneIsRefused() throws Exception {
     assertTrue(problem(() -> directory().read(ZONE)).contains("no such directory"));
     assertTrue(problem(() -> zsk(NOW)).contains("make that first"));
-    assertTrue(problem(() -> csk(BuildTime.SECONDS - 1)).contains("clock"));
+    assertTrue(problem(() -> csk(KeyTimes.BUILT - 1)).contains("clock"));
     SigningKey only = csk(NOW);
     assertTrue(
         problem(
@@ -91,8 +91,7 @@ class KeyDirectoryTest {
                         .next(ZONE, true, DnssecAlgorithm.ED25519, NOW, OptionalLong.empty(), 90))
             .contains("another algorithm"));
     assertTrue(
-        problem(() -> directory().retire(ZONE, only.key().tag(), NOW, 7 * DAY))
-            .contains("is to stay"));
+        problem(() -> directory().retire(ZONE, only.tag(), NOW, 7 * DAY)).contains("is to stay"));
     assertTrue(problem(() -> directory().retire(ZONE, 70_000, NOW, DAY)).contains("no key"));
     assertTrue(problem(() -> directory().read(DnsName.of("other.test."))).contains("no key of"));
   }
@@ -101,7 +100,7 @@ class KeyDirectoryTest {
   void anEntryPointIsRetiredWhenAnotherIsThere() throws Exception {
     SigningKey old = csk(NOW);
     SigningKey next = csk(NOW + DAY);
-    int tag = old.key().tag();
+    int tag = old.tag();
     assertTrue(
         problem(() -> directory().retire(ZONE, tag, NOW + 2 * DAY, 7 * DAY)).contains("may yet"));
     long later = NOW + 30 * DAY;
@@ -132,7 +131,7 @@ class KeyDirectoryTest {
     Path secret = directory().path().resolve(key.fileName() + ".private");
     Path open = directory().path().resolve(key.fileName() + ".key");
     String good = Files.readString(secret);
-    String other = KeyFile.privateText(SignedExample.csk(P256));
+    String other = SignedExample.csk(P256).privateText();
     Files.writeString(secret, other);
     assertTrue(problem(() -> directory().read(ZONE)).contains("do not belong together"));
     Files.writeString(secret, good.replaceAll("PrivateKey: .*", "PrivateKey: AAAA"));
@@ -193,12 +192,12 @@ class KeyDirectoryTest {
     SigningKey ours = directory().next(ZONE, true, algorithm, NOW, OptionalLong.empty(), 90);
     Path keys = directory().path();
     String ds = run(keys, dsfromkey, "-a", "SHA-256", "-a", "SHA-384", ours.fileName());
-    for (Dnskey.Digest digest : Dnskey.Digest.values()) {
-      assertTrue(ds.contains(ours.key().dsText(ZONE, digest)), ds);
+    for (SigningKey.Digest digest : SigningKey.Digest.values()) {
+      assertTrue(ds.contains(ours.dsText(digest)), ds);
     }
     run(keys, settime, "-I", "20300101000000", "-D", "20300201000000", ours.fileName());
     String name =
-        run(keys, keygen, "-a", algorithm.mnemonic(), "-f", "KSK", "vip.example")
+        run(keys, keygen, "-a", algorithm.name(), "-f", "KSK", "vip.example")
             .lines()
             .filter(l -> l.startsWith("K"))
             .findFirst()

@@ -123,18 +123,19 @@ class KeyRingTest {
     for (int plan = 0; plan < 100; plan++) {
       List<SigningKey> keys = new ArrayList<>();
       keys.add(
-          timed(
-              points.get(0),
-              new KeyTimes(
-                  NOW - 30 * DAY, none(), OptionalLong.of(NOW - 30 * DAY), none(), none())));
+          points
+              .get(0)
+              .timed(
+                  new KeyTimes(
+                      NOW - 30 * DAY, none(), OptionalLong.of(NOW - 30 * DAY), none(), none())));
       for (int i = 1; i < 3; i++) {
         if (random.nextBoolean()) {
-          keys.add(timed(points.get(i), times(random, false)));
+          keys.add(points.get(i).timed(times(random, false)));
         }
       }
       for (SigningKey zone : zones) {
         if (random.nextBoolean()) {
-          keys.add(timed(zone, times(random, random.nextInt(3) == 0)));
+          keys.add(zone.timed(times(random, random.nextInt(3) == 0)));
         }
       }
       if (KeyRing.contradictions(keys).isEmpty()) {
@@ -157,14 +158,6 @@ class KeyRingTest {
     long inactive = Math.max(created, activate) + random.nextLong(30 * DAY);
     return KeyTimes.activeFrom(created, activate)
         .retired(inactive, inactive + KeyRing.RETIRE + random.nextLong(DAY));
-  }
-
-  private static SigningKey timed(SigningKey key, KeyTimes times) {
-    try {
-      return new SigningKey(key.zone(), key.key(), P256.privateKey(key.secretOctets()), times);
-    } catch (java.security.GeneralSecurityException e) {
-      throw new IllegalStateException(e);
-    }
   }
 
   private static void assertNeverBogus(KeyRing ring, Random random, int plan) {
@@ -192,7 +185,7 @@ class KeyRingTest {
                       + ": signed at "
                       + (t - NOW)
                       + " by "
-                      + signer.key().tag()
+                      + signer.tag()
                       + ", DNSKEY of "
                       + (t + other + skew - NOW)
                       + " has "

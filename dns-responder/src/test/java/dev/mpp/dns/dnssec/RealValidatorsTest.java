@@ -103,7 +103,7 @@ class RealValidatorsTest {
     Files.writeString(
         anchor,
         "trust-anchors { \"vip.example.\" static-key 257 3 13 \""
-            + Base64.getEncoder().encodeToString(key.key().key())
+            + Base64.getEncoder().encodeToString(key.key().getKey())
             + "\"; };\n");
     for (String question : POSITIVE) {
       String said = delv(delv, anchor, question);
@@ -193,11 +193,7 @@ class RealValidatorsTest {
     remote-control:
       control-enable: no
     """
-        .formatted(
-            port,
-            dir,
-            key.key().dsText(SignedExample.ZONE, Dnskey.Digest.SHA256),
-            server.address().getPort());
+        .formatted(port, dir, key.dsText(SigningKey.Digest.SHA256), server.address().getPort());
   }
 
   private static int freePort() throws Exception {

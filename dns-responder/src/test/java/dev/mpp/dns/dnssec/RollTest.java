@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.record.Rdata;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.zone.AnswerTtl;
 import dev.mpp.dns.zone.Zone;
 import dev.mpp.dns.zone.ZoneBuilder;
@@ -26,6 +25,7 @@ import org.xbill.DNS.Name;
 import org.xbill.DNS.RRSIGRecord;
 import org.xbill.DNS.RRset;
 import org.xbill.DNS.Section;
+import org.xbill.DNS.Type;
 
 /** Rolls and renewals on a virtual clock, with real signatures. */
 class RollTest {
@@ -70,8 +70,8 @@ class RollTest {
     for (long now : instants) {
       example.clock.set(now);
       keysSeen.put(now, example.validator());
-      told.add(ask(example, "a.very.deep.vip.example.", RrType.A, Section.ANSWER));
-      told.add(ask(example, "nosuch.vip.example.", RrType.A, Section.AUTHORITY));
+      told.add(ask(example, "a.very.deep.vip.example.", Type.A, Section.ANSWER));
+      told.add(ask(example, "nosuch.vip.example.", Type.A, Section.AUTHORITY));
       // Answers are held for as long as any TTL of a signed zone, whatever these have.
       told.removeIf(t -> now - t.at() > KeyRing.MAX_TTL);
       // Of sets with the same keys one is enough.
@@ -91,7 +91,7 @@ class RollTest {
   }
 
   private static RRSIGRecord signature(SignedExample example, String name) {
-    return ask(example, name, RrType.A, Section.ANSWER).sets().getFirst().sigs().getFirst();
+    return ask(example, name, Type.A, Section.ANSWER).sets().getFirst().sigs().getFirst();
   }
 
   /** Seven days, an hour before, and replaced before a quarter of it is left; not all at once. */
@@ -106,7 +106,7 @@ class RollTest {
       example.clock.set(now);
       example.table.zones().forEach(SigningSweep::sign);
       for (String name : names) {
-        Told told = ask(example, name, RrType.A, Section.ANSWER);
+        Told told = ask(example, name, Type.A, Section.ANSWER);
         keys.assertSigned(told.sets().getFirst(), Instant.ofEpochSecond(now));
         RRSIGRecord sig = told.sets().getFirst().sigs().getFirst();
         long left = sig.getExpire().getEpochSecond() - now;
@@ -152,8 +152,8 @@ class RollTest {
     assertEquals(made + 2, example.signer.made(), "the address, and the NSEC of its name");
     Ask ask = new Ask(Example.tableOf(next));
     for (int i = 0; i < 3; i++) {
-      ask.ask(SignedExample.query("more.vip.example.", RrType.A, DO));
-      ask.ask(SignedExample.query("more.vip.example.", RrType.AAAA, DO));
+      ask.ask(SignedExample.query("more.vip.example.", Type.A, DO));
+      ask.ask(SignedExample.query("more.vip.example.", Type.AAAA, DO));
     }
     assertEquals(made + 2, example.signer.made(), "nothing is signed for a query");
   }
@@ -162,9 +162,9 @@ class RollTest {
   @Test
   void denialsAreRemembered() throws Exception {
     SignedExample example = SignedExample.ofOneKey();
-    Told first = ask(example, "nosuch.vip.example.", RrType.A, Section.AUTHORITY);
+    Told first = ask(example, "nosuch.vip.example.", Type.A, Section.AUTHORITY);
     long made = example.signer.made();
-    Told again = ask(example, "NOSUCH.vip.example.", RrType.TXT, Section.AUTHORITY);
+    Told again = ask(example, "NOSUCH.vip.example.", Type.TXT, Section.AUTHORITY);
     assertEquals(made, example.signer.made());
     assertNotEquals(
         first.sets().get(1).getName().toString(), again.sets().get(1).getName().toString());
@@ -175,10 +175,10 @@ class RollTest {
   @Test
   void whatCannotBeSignedIsRefused() {
     SignedExample example = SignedExample.ofOneKey();
-    for (int type : new int[] {RrType.DNSKEY, RrType.RRSIG, RrType.NSEC, RrType.CDS}) {
+    for (int type : new int[] {Type.DNSKEY, Type.RRSIG, Type.NSEC, Type.CDS}) {
       ZoneBuilder zone =
           Example.emptyZone()
-              .records("x.vip.example.", 60, new Rdata.Opaque(type, new byte[] {1, 2, 3, 4}));
+              .records("x.vip.example.", 60, Rdata.opaque(type, new byte[] {1, 2, 3, 4}));
       assertRefused("made while the zone is signed", zone, example.signer);
     }
     ZoneBuilder lasting =

@@ -9,7 +9,6 @@ import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.answer.Rcode;
 import dev.mpp.dns.answer.Transport;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.zone.AnswerTable;
 import java.time.Duration;
 import java.util.List;
@@ -83,8 +82,7 @@ class SignedAnswersTest {
   @EnumSource(DnssecAlgorithm.class)
   void bothAlgorithms(DnssecAlgorithm algorithm) {
     SignedExample other = new SignedExample(List.of(SignedExample.csk(algorithm)));
-    Message response =
-        new Ask(other.table).ask(SignedExample.query("db.vip.example.", RrType.A, DO));
+    Message response = new Ask(other.table).ask(SignedExample.query("db.vip.example.", Type.A, DO));
     other.validator().assertAnswerSigned(response, other.instant());
     RRSIGRecord sig = response.getSectionRRsets(Section.ANSWER).getFirst().sigs().getFirst();
     assertEquals(algorithm.number(), sig.getAlgorithm());
@@ -110,7 +108,7 @@ class SignedAnswersTest {
     Name owner =
         name.startsWith("alias") ? Name.fromString("db.vip.example.") : Name.fromString(name);
     NSECRecord nsec = validator.assertDenied(response, owner, Type.value(type), example.instant());
-    assertFalse(nsec.hasType(RrType.NXNAME));
+    assertFalse(nsec.hasType(Type.NXNAME));
   }
 
   @ParameterizedTest
@@ -124,14 +122,14 @@ class SignedAnswersTest {
         "_tcp.alias.vip.example."
       })
   void noSuchName(String name) throws Exception {
-    Message plain = ask.ask(name, RrType.A);
+    Message plain = ask.ask(name, Type.A);
     Ask.assertRcode(Rcode.NXDOMAIN, plain);
     assertEquals(1, Ask.authority(plain).size());
-    Message response = signed(name, RrType.A);
+    Message response = signed(name, Type.A);
     Ask.assertRcode(Rcode.NOERROR, response);
     Name owner = Name.fromString(name);
-    NSECRecord nsec = validator.assertDenied(response, owner, RrType.A, example.instant());
-    assertTrue(nsec.hasType(RrType.NXNAME));
+    NSECRecord nsec = validator.assertDenied(response, owner, Type.A, example.instant());
+    assertTrue(nsec.hasType(Type.NXNAME));
     assertEquals("\\000." + name.toLowerCase(java.util.Locale.ROOT), nsec.getNext().toString());
     assertEquals(0, response.getOPT().getFlags() & CO);
   }
@@ -139,36 +137,36 @@ class SignedAnswersTest {
   /** RFC 9824 section 5.1. */
   @Test
   void whoSaysCompactOkGetsNxdomain() throws Exception {
-    Message response = ask.ask(SignedExample.query("nosuch.vip.example.", RrType.A, DO | CO));
+    Message response = ask.ask(SignedExample.query("nosuch.vip.example.", Type.A, DO | CO));
     Ask.assertRcode(Rcode.NXDOMAIN, response);
     assertEquals(DO | CO, response.getOPT().getFlags());
     Name name = Name.fromString("nosuch.vip.example.");
-    validator.assertDenied(response, name, RrType.A, example.instant());
-    Message exists = ask.ask(SignedExample.query("db.vip.example.", RrType.AAAA, DO | CO));
+    validator.assertDenied(response, name, Type.A, example.instant());
+    Message exists = ask.ask(SignedExample.query("db.vip.example.", Type.AAAA, DO | CO));
     Ask.assertRcode(Rcode.NOERROR, exists);
-    Message unwanted = ask.ask(SignedExample.query("nosuch.vip.example.", RrType.A, CO));
+    Message unwanted = ask.ask(SignedExample.query("nosuch.vip.example.", Type.A, CO));
     assertEquals(0, unwanted.getOPT().getFlags());
-    Ask.assertRcode(Rcode.FORMERR, signed("db.vip.example.", RrType.NXNAME));
+    Ask.assertRcode(Rcode.FORMERR, signed("db.vip.example.", Type.NXNAME));
   }
 
   @Test
   void anAliasWithoutATarget() throws Exception {
-    Message response = signed("nowhere-near.vip.example.", RrType.A);
+    Message response = signed("nowhere-near.vip.example.", Type.A);
     validator.assertAnswerSigned(response, example.instant());
     Name target = Name.fromString("a.b.c.vip.example.");
-    NSECRecord nsec = validator.assertDenied(response, target, RrType.A, example.instant());
-    assertTrue(nsec.hasType(RrType.NXNAME));
+    NSECRecord nsec = validator.assertDenied(response, target, Type.A, example.instant());
+    assertTrue(nsec.hasType(Type.NXNAME));
   }
 
   @Test
   void aReferralSaysWhetherTheChildIsSigned() {
-    Message response = signed("www.signed.vip.example.", RrType.A);
+    Message response = signed("www.signed.vip.example.", Type.A);
     List<RRset> authority = response.getSectionRRsets(Section.AUTHORITY);
     assertEquals(List.of(Type.NS, Type.DS), authority.stream().map(RRset::getType).toList());
     validator.assertSigned(authority.get(1), example.instant());
     assertEquals(List.of(), authority.getFirst().sigs()); // the child's to sign
 
-    Message unsigned = signed("www.unsigned.vip.example.", RrType.A);
+    Message unsigned = signed("www.unsigned.vip.example.", Type.A);
     authority = unsigned.getSectionRRsets(Section.AUTHORITY);
     assertEquals(List.of(Type.NS, Type.NSEC), authority.stream().map(RRset::getType).toList());
     validator.assertSigned(authority.get(1), example.instant());
@@ -179,7 +177,7 @@ class SignedAnswersTest {
         1,
         Ask.texts(unsigned, Section.ADDITIONAL).stream().filter(t -> t.startsWith("ns.")).count());
     assertTrue(
-        Ask.texts(ask.ask("www.signed.vip.example.", RrType.A), Section.AUTHORITY).size() == 1);
+        Ask.texts(ask.ask("www.signed.vip.example.", Type.A), Section.AUTHORITY).size() == 1);
   }
 
   /** Whoever does not ask for signatures sees the zone as if nobody signed it. */
@@ -192,14 +190,14 @@ class SignedAnswersTest {
                 .zone(Example.subzone())
                 .build());
     for (String name : List.of("db", "nosuch", "alias", "ro", "www.unsigned", "empty", "fresh")) {
-      for (int type : new int[] {RrType.A, RrType.AAAA, RrType.TXT, RrType.ANY, RrType.DS}) {
+      for (int type : new int[] {Type.A, Type.AAAA, Type.TXT, Type.ANY, Type.DS}) {
         Message query = Ask.ednsQuery(name + ".vip.example.", type, 1232);
         assertEquals(
             java.util.HexFormat.of().formatHex(plain.askRaw(query.toWire())),
             java.util.HexFormat.of().formatHex(ask.askRaw(query.toWire())));
       }
     }
-    Message keys = ask.ask("vip.example.", RrType.DNSKEY);
+    Message keys = ask.ask("vip.example.", Type.DNSKEY);
     assertEquals(1, keys.getSection(Section.ANSWER).size());
     assertNull(keys.getOPT());
   }
@@ -207,7 +205,7 @@ class SignedAnswersTest {
   @Test
   void theOrderOfRecordsIsNotSigned() {
     for (int id = 0; id < 6; id++) {
-      Message query = SignedExample.query("ro.vip.example.", RrType.A, DO);
+      Message query = SignedExample.query("ro.vip.example.", Type.A, DO);
       query.getHeader().setID(id);
       validator.assertAnswerSigned(ask.ask(query), example.instant());
     }
@@ -218,20 +216,20 @@ class SignedAnswersTest {
   void theTtlOfALiveNameMayShrink() {
     Message response =
         ask.at(Example.LEASE_END - 3 * Example.SECOND)
-            .ask(SignedExample.query("db.vip.example.", RrType.A, DO));
+            .ask(SignedExample.query("db.vip.example.", Type.A, DO));
     validator.assertAnswerSigned(response, example.instant());
     RRset set = response.getSectionRRsets(Section.ANSWER).getFirst();
     assertEquals(2, set.getTTL());
     assertEquals(5, set.sigs().getFirst().getOrigTTL());
     Message unknown =
-        ask.at(Example.STALE_AFTER).ask(SignedExample.query("db.vip.example.", RrType.A, DO));
+        ask.at(Example.STALE_AFTER).ask(SignedExample.query("db.vip.example.", Type.A, DO));
     Ask.assertRcode(Rcode.SERVFAIL, unknown);
   }
 
   /** RFC 4035 section 3.1.6: CD is cleared. */
   @Test
   void checkingDisabledIsNotEchoed() {
-    Message query = SignedExample.query("db.vip.example.", RrType.A, DO);
+    Message query = SignedExample.query("db.vip.example.", Type.A, DO);
     query.getHeader().setFlag(Flags.CD);
     query.getHeader().setFlag(Flags.AD);
     Message response = ask.ask(query);
@@ -252,7 +250,7 @@ class SignedAnswersTest {
 
   @Test
   void whatDoesNotFitIsTruncatedAndWholeOverTcp() {
-    Message query = Ask.query("nosuch.vip.example.", RrType.A);
+    Message query = Ask.query("nosuch.vip.example.", Type.A);
     query.addRecord(new org.xbill.DNS.OPTRecord(512, 0, 0, DO), Section.ADDITIONAL);
     SignedExample rolling =
         new SignedExample(
@@ -263,7 +261,7 @@ class SignedAnswersTest {
                 SignedExample.zsk(
                     SignedExample.NOW - 90 * SignedExample.DAY,
                     SignedExample.NOW - 5 * SignedExample.DAY)));
-    Message keys = Ask.query("vip.example.", RrType.DNSKEY);
+    Message keys = Ask.query("vip.example.", Type.DNSKEY);
     keys.addRecord(new org.xbill.DNS.OPTRecord(512, 0, 0, DO), Section.ADDITIONAL);
     Ask asked = new Ask(rolling.table);
     Message cut = asked.ask(keys);
@@ -272,7 +270,7 @@ class SignedAnswersTest {
     Message whole = asked.over(Transport.TCP).ask(keys);
     assertEquals(4 + 2, whole.getSection(Section.ANSWER).size());
     Message udp =
-        asked.over(Transport.UDP).ask(SignedExample.query("vip.example.", RrType.DNSKEY, DO));
+        asked.over(Transport.UDP).ask(SignedExample.query("vip.example.", Type.DNSKEY, DO));
     assertFalse(Ask.truncated(udp));
     assertTrue(udp.numBytes() <= 1232, () -> udp.numBytes() + " octets");
     assertFalse(Ask.truncated(ask.ask(query)), "a denial of a usual name fits 512 octets");
@@ -287,32 +285,29 @@ class SignedAnswersTest {
     Ask flood = new Ask(small.table).at(Example.SECOND);
     for (int i = 0; i < 10; i++) {
       Ask.assertRcode(
-          Rcode.NOERROR, flood.ask(SignedExample.query("x" + i + ".vip.example.", RrType.A, DO)));
+          Rcode.NOERROR, flood.ask(SignedExample.query("x" + i + ".vip.example.", Type.A, DO)));
     }
-    Message over = flood.ask(SignedExample.query("x10.vip.example.", RrType.A, DO));
+    Message over = flood.ask(SignedExample.query("x10.vip.example.", Type.A, DO));
     Ask.assertRcode(Rcode.SERVFAIL, over);
     assertEquals(List.of(), Ask.authority(over));
     // What is known, what exists and what nobody wants signed is not affected.
+    Ask.assertRcode(Rcode.NOERROR, flood.ask(SignedExample.query("x9.vip.example.", Type.TXT, DO)));
     Ask.assertRcode(
-        Rcode.NOERROR, flood.ask(SignedExample.query("x9.vip.example.", RrType.TXT, DO)));
-    Ask.assertRcode(
-        Rcode.NOERROR, flood.ask(SignedExample.query("db.vip.example.", RrType.AAAA, DO)));
-    Ask.assertRcode(Rcode.NXDOMAIN, flood.ask("x10.vip.example.", RrType.A));
+        Rcode.NOERROR, flood.ask(SignedExample.query("db.vip.example.", Type.AAAA, DO)));
+    Ask.assertRcode(Rcode.NXDOMAIN, flood.ask("x10.vip.example.", Type.A));
     flood.at(Example.SECOND + Example.SECOND / 10);
-    Ask.assertRcode(
-        Rcode.NOERROR, flood.ask(SignedExample.query("x10.vip.example.", RrType.A, DO)));
-    Ask.assertRcode(
-        Rcode.SERVFAIL, flood.ask(SignedExample.query("x11.vip.example.", RrType.A, DO)));
+    Ask.assertRcode(Rcode.NOERROR, flood.ask(SignedExample.query("x10.vip.example.", Type.A, DO)));
+    Ask.assertRcode(Rcode.SERVFAIL, flood.ask(SignedExample.query("x11.vip.example.", Type.A, DO)));
   }
 
   @Test
   void aClockBeforeTheBuildSignsNothing() {
-    example.clock.set(BuildTime.SECONDS - 1);
-    Ask.assertRcode(Rcode.SERVFAIL, signed("db.vip.example.", RrType.A));
-    Ask.assertRcode(Rcode.SERVFAIL, signed("nosuch.vip.example.", RrType.A));
-    Ask.assertRcode(Rcode.NOERROR, ask.ask("db.vip.example.", RrType.A));
+    example.clock.set(KeyTimes.BUILT - 1);
+    Ask.assertRcode(Rcode.SERVFAIL, signed("db.vip.example.", Type.A));
+    Ask.assertRcode(Rcode.SERVFAIL, signed("nosuch.vip.example.", Type.A));
+    Ask.assertRcode(Rcode.NOERROR, ask.ask("db.vip.example.", Type.A));
     example.clock.set(SignedExample.NOW);
-    Ask.assertRcode(Rcode.NOERROR, signed("db.vip.example.", RrType.A));
+    Ask.assertRcode(Rcode.NOERROR, signed("db.vip.example.", Type.A));
   }
 
   /** Any octets in names, any type: what is said is signed. */
@@ -373,16 +368,15 @@ class SignedAnswersTest {
     for (int length : new int[] {1, 46, 47, 48, 49}) {
       String name = "b".repeat(length) + "." + labels;
       validator.assertDenied(
-          signed(name, RrType.A), Name.fromString(name), RrType.A, example.instant());
+          signed(name, Type.A), Name.fromString(name), Type.A, example.instant());
     }
     for (String first : List.of("\\255".repeat(49), "\\255".repeat(48), "@".repeat(49))) {
       Name name = Name.fromString(first + "." + labels);
-      Message query = SignedExample.query("nosuch.vip.example.", RrType.A, DO);
+      Message query = SignedExample.query("nosuch.vip.example.", Type.A, DO);
       query.removeAllRecords(Section.QUESTION);
       query.addRecord(
-          org.xbill.DNS.Record.newRecord(name, RrType.A, org.xbill.DNS.DClass.IN),
-          Section.QUESTION);
-      validator.assertDenied(ask.ask(query), name, RrType.A, example.instant());
+          org.xbill.DNS.Record.newRecord(name, Type.A, org.xbill.DNS.DClass.IN), Section.QUESTION);
+      validator.assertDenied(ask.ask(query), name, Type.A, example.instant());
     }
   }
 }

@@ -4,7 +4,6 @@ import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.Rdata;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zone.AnswerTtl;
 import dev.mpp.dns.zone.ZoneBuilder;
@@ -15,6 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.OPTRecord;
 import org.xbill.DNS.Section;
+import org.xbill.DNS.Type;
 
 /** A signed zone with one of everything, on a wall clock that the test sets. */
 public final class SignedExample {
@@ -73,10 +73,10 @@ public final class SignedExample {
             Rdata.address("192.0.2.200"),
             Rdata.address("198.51.100.30"))
         .records("MiXeD.vip.example.", 60, Example.cname("DB.vip.example."))
-        .records("mail.vip.example.", 60, new Rdata.Opaque(RrType.MX, mx("MX.Vip.Example.")))
+        .records("mail.vip.example.", 60, Rdata.opaque(Type.MX, mx("MX.Vip.Example.")))
         .records("srv.vip.example.", 60, srv("Host.Vip.Example."))
         .records("signed.vip.example.", 600, ns("ns.elsewhere.test."))
-        .records("signed.vip.example.", 600, new Rdata.Opaque(RrType.DS, ds()))
+        .records("signed.vip.example.", 600, Rdata.opaque(Type.DS, ds()))
         .records("unsigned.vip.example.", 600, ns("ns.unsigned.vip.example."))
         .records("ns.unsigned.vip.example.", 600, Rdata.address("192.0.2.77"))
         .records("into.vip.example.", 60, Example.cname("www.unsigned.vip.example."))
@@ -94,17 +94,16 @@ public final class SignedExample {
   private static byte[] mx(String host) {
     var out = new java.io.ByteArrayOutputStream();
     out.writeBytes(new byte[] {0, 10});
-    DnsName name = DnsName.of(host);
-    name.writeTo(out, name.length());
+    out.writeBytes(DnsName.of(host).wire());
     return out.toByteArray();
   }
 
   private static Rdata srv(String host) {
-    return new Rdata.Srv(1, 2, 3306, DnsName.of(host));
+    return Rdata.srv(1, 2, 3306, DnsName.of(host));
   }
 
   private static Rdata ns(String host) {
-    return new Rdata.Ns(DnsName.of(host));
+    return Rdata.ns(DnsName.of(host));
   }
 
   /** With EDNS flags as given and 1232 octets. */
@@ -120,7 +119,7 @@ public final class SignedExample {
 
   /** The keys as a validator would have them that asked now. */
   public Validator validator() {
-    Message keys = new Ask(table).ask(query(ZONE.toString(), RrType.DNSKEY, DO));
+    Message keys = new Ask(table).ask(query(ZONE.toString(), Type.DNSKEY, DO));
     return Validator.of(keys, instant());
   }
 }

@@ -16,7 +16,6 @@ import dev.mpp.dns.answer.SecondDecoder;
 import dev.mpp.dns.answer.Transport;
 import dev.mpp.dns.answer.WireQuery;
 import dev.mpp.dns.record.Client;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.record.Wire;
 import dev.mpp.dns.zone.AnswerTable;
 import java.util.Arrays;
@@ -113,7 +112,7 @@ public final class SignedFuzz implements FuzzTarget {
 
   private static boolean madeBySigner(int type) {
     return switch (type) {
-      case RrType.DNSKEY, RrType.CDS, RrType.CDNSKEY, RrType.NSEC, RrType.RRSIG -> true;
+      case Type.DNSKEY, Type.CDS, Type.CDNSKEY, Type.NSEC, Type.RRSIG -> true;
       default -> false;
     };
   }
@@ -138,7 +137,7 @@ public final class SignedFuzz implements FuzzTarget {
   }
 
   private void verify(Message answer, WireQuery query) {
-    if (query.type() == RrType.RRSIG || query.klass() != Wire.CLASS_IN) {
+    if (query.type() == Type.RRSIG || query.klass() != Wire.CLASS_IN) {
       return; // signatures without what they sign; texts about the server
     }
     for (int section : new int[] {Section.ANSWER, Section.AUTHORITY}) {

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.answer.Rcode;
 import dev.mpp.dns.answer.Transport;
-import dev.mpp.dns.record.RrType;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
@@ -47,8 +46,8 @@ class ValidatingResolverTest {
     Clock clock = Clock.fixed(example.instant(), ZoneOffset.UTC);
     ValidatingResolver validating =
         new ValidatingResolver(new Direct(new Ask(example.table), onTheWay), clock);
-    Dnskey key = example.signer.stage().keySigners().getFirst().key();
-    String anchor = key.dsText(SignedExample.ZONE, Dnskey.Digest.SHA256);
+    SigningKey key = example.signer.stage().keySigners().getFirst();
+    String anchor = key.dsText(SigningKey.Digest.SHA256);
     validating.loadTrustAnchors(
         new ByteArrayInputStream(anchor.getBytes(StandardCharsets.US_ASCII)));
     Message query = Ask.query(name, type);
@@ -103,7 +102,7 @@ class ValidatingResolverTest {
     Message response =
         validated(
             "db.vip.example.",
-            RrType.A,
+            Type.A,
             m -> {
               byte[] wire = m.toWire();
               int at = indexOf(wire, new byte[] {(byte) 198, 51, 100, 7});
@@ -116,7 +115,7 @@ class ValidatingResolverTest {
     Message stripped =
         validated(
             "nosuch.vip.example.",
-            RrType.A,
+            Type.A,
             m -> {
               m.getSection(Section.AUTHORITY).stream()
                   .filter(r -> r.getType() == Type.NSEC)
@@ -138,11 +137,11 @@ class ValidatingResolverTest {
 
   @Test
   void aSignatureOutlivesTheClockOfItsMaker() throws Exception {
-    Message now = validated("db.vip.example.", RrType.A, m -> m);
+    Message now = validated("db.vip.example.", Type.A, m -> m);
     assertTrue(now.getHeader().getFlag(Flags.AD));
     long signedAt = example.clock.get();
     Ask fresh = new Ask(example.table);
-    Message kept = fresh.ask(SignedExample.query("db.vip.example.", RrType.A, SignedExample.DO));
+    Message kept = fresh.ask(SignedExample.query("db.vip.example.", Type.A, SignedExample.DO));
     example.clock.set(signedAt + 2 * SignedExample.DAY);
     example.validator().assertAnswerSigned(kept, example.instant());
     assertEquals(1, kept.getSectionRRsets(Section.ANSWER).size());

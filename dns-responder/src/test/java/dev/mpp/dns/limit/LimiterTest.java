@@ -13,7 +13,6 @@ import dev.mpp.dns.answer.ServerCookies;
 import dev.mpp.dns.limit.ResponseLimiter.Verdict;
 import dev.mpp.dns.record.AccessList;
 import dev.mpp.dns.record.Client;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.socket.UdpIo;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -27,6 +26,7 @@ import org.xbill.DNS.GenericEDNSOption;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.OPTRecord;
 import org.xbill.DNS.Section;
+import org.xbill.DNS.Type;
 
 /** How much one network can draw. */
 class LimiterTest {
@@ -149,7 +149,7 @@ class LimiterTest {
             .withCookies(ServerCookies.of(List.of(new byte[16])))
             .withLimit(new RateLimit(1, 1, 10, 2, NOBODY));
     try (Loopback loopback = new Loopback(config)) {
-      Message query = Ask.query("db.vip.example.", RrType.A);
+      Message query = Ask.query("db.vip.example.", Type.A);
       Ask.assertRcode(Rcode.NOERROR, loopback.udp(query));
       Message turnedAway = loopback.udp(query); // the clock stands: the first one over slips
       assertTrue(Ask.truncated(turnedAway));
@@ -170,7 +170,7 @@ class LimiterTest {
   }
 
   private static Message cookieQuery(byte[] cookie) {
-    Message query = Ask.query("db.vip.example.", RrType.A);
+    Message query = Ask.query("db.vip.example.", Type.A);
     query.addRecord(
         new OPTRecord(1232, 0, 0, 0, new GenericEDNSOption(10, cookie)), Section.ADDITIONAL);
     return query;

@@ -3,17 +3,13 @@ package dev.mpp.dns.record;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.io.ByteArrayOutputStream;
 import org.junit.jupiter.api.Test;
 
 class LookupNameTest {
   private final LookupName name = new LookupName();
 
   private static byte[] wire(String text) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    DnsName n = DnsName.of(text);
-    n.writeTo(out, n.length());
-    return out.toByteArray();
+    return DnsName.of(text).wire();
   }
 
   @Test

@@ -10,7 +10,6 @@ import dev.mpp.dns.DnsResponderConfig;
 import dev.mpp.dns.Loopback;
 import dev.mpp.dns.answer.DnsCounters.Event;
 import dev.mpp.dns.answer.Transport;
-import dev.mpp.dns.record.RrType;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -24,6 +23,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.xbill.DNS.Message;
+import org.xbill.DNS.Type;
 
 /** RFC 7766 on loopback. */
 @Timeout(60)
@@ -33,7 +33,7 @@ class TcpSocketTest {
   private static final int END = -1;
 
   private static byte[] framedQuery(int id) {
-    Message query = Ask.query("db.vip.example.", RrType.A);
+    Message query = Ask.query("db.vip.example.", Type.A);
     query.getHeader().setID(id);
     return Loopback.framed(query.toWire());
   }

@@ -12,7 +12,6 @@ import dev.mpp.dns.answer.DnsCounters.Event;
 import dev.mpp.dns.answer.Rcode;
 import dev.mpp.dns.answer.Transport;
 import dev.mpp.dns.record.Rdata;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zone.Zone;
 import java.io.IOException;
@@ -34,9 +33,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.xbill.DNS.Message;
+import org.xbill.DNS.Type;
 
 class UdpSocketTest {
-  private static final Message QUERY = Ask.query("db.vip.example.", RrType.A);
+  private static final Message QUERY = Ask.query("db.vip.example.", Type.A);
 
   @ParameterizedTest
   @CsvSource({"127.0.0.1, BATCHED", "::1, BATCHED", "127.0.0.1, SINGLE", "::1, SINGLE"})
@@ -79,7 +79,7 @@ class UdpSocketTest {
     Zone zone = Example.emptyZone().records("many.vip.example.", 60, data).build();
     try (Loopback loopback = new Loopback(Loopback.config("127.0.0.1"))) {
       loopback.table.set(Example.tableOf(zone));
-      Message query = Ask.ednsQuery("many.vip.example.", RrType.A, 4096);
+      Message query = Ask.ednsQuery("many.vip.example.", Type.A, 4096);
       Message udp = loopback.udp(query);
       assertTrue(Ask.truncated(udp));
       assertEquals(List.of(), Ask.answers(udp));
@@ -159,7 +159,7 @@ class UdpSocketTest {
       socket.setSoTimeout(Loopback.PATIENCE_MILLIS);
       socket.connect(loopback.address());
       for (int id = 0; id < burst; id++) {
-        Message query = Ask.query("db.vip.example.", RrType.A);
+        Message query = Ask.query("db.vip.example.", Type.A);
         query.getHeader().setID(id);
         byte[] packet = query.toWire();
         socket.send(new DatagramPacket(packet, packet.length));
@@ -203,7 +203,7 @@ class UdpSocketTest {
 
   private static int askMany(Loopback loopback, int client, int times) throws IOException {
     for (int i = 0; i < times; i++) {
-      Message query = Ask.query("ns1.vip.example.", RrType.A);
+      Message query = Ask.query("ns1.vip.example.", Type.A);
       query.getHeader().setID(client << 8 | i);
       assertEquals(client << 8 | i, loopback.udp(query).getHeader().getID());
     }

@@ -21,7 +21,6 @@ import dev.mpp.dns.dnssec.ZoneSigner;
 import dev.mpp.dns.record.AccessList;
 import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.Rdata;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.socket.DnsBindException;
 import dev.mpp.dns.socket.TcpLimits;
 import dev.mpp.dns.zone.AnswerTable;
@@ -95,11 +94,9 @@ class SignedTransferTest {
         .ns(3600, "ns1.vip.example.", "ns.elsewhere.test.")
         .records("ns1.vip.example.", 3600, Rdata.address("192.0.2.53"))
         .records("db.vip.example.", 0, Rdata.address("198.51.100.7"))
-        .records("db.vip.example.", 0, new Rdata.Txt("epoch=7", "active=none"))
+        .records("db.vip.example.", 0, Rdata.txt("epoch=7", "active=none"))
         .records(
-            "_mysql._tcp.db.vip.example.",
-            5,
-            new Rdata.Srv(0, 10, 3306, DnsName.of("DB.vip.example.")))
+            "_mysql._tcp.db.vip.example.", 5, Rdata.srv(0, 10, 3306, DnsName.of("DB.vip.example.")))
         .records("alias.vip.example.", 120, Example.cname("db.vip.example."))
         .records("a.very.deep.vip.example.", 120, Rdata.address("192.0.2.1"))
         .records("Z.a.vip.example.", 120, Rdata.address("192.0.2.1"))
@@ -107,11 +104,11 @@ class SignedTransferTest {
         .records("\\001.z.a.vip.example.", 120, Rdata.address("192.0.2.1"))
         .records("\\200.z.a.vip.example.", 120, Rdata.address("192.0.2.1"))
         .records("yljkjljk.a.vip.example.", 120, Rdata.address("2001:db8::1"))
-        .records("unsigned.vip.example.", 600, new Rdata.Ns(DnsName.of("ns.unsigned.vip.example.")))
+        .records("unsigned.vip.example.", 600, Rdata.ns(DnsName.of("ns.unsigned.vip.example.")))
         .records("ns.unsigned.vip.example.", 600, Rdata.address("192.0.2.77"))
-        .records("signed.vip.example.", 600, new Rdata.Ns(DnsName.of("ns.elsewhere.test.")))
-        .records("signed.vip.example.", 600, new Rdata.Opaque(RrType.DS, ds()))
-        .records("_25._tcp.vip.example.", 60, new Rdata.Opaque(RrType.CAA, new byte[] {0, 1, 97}));
+        .records("signed.vip.example.", 600, Rdata.ns(DnsName.of("ns.elsewhere.test.")))
+        .records("signed.vip.example.", 600, Rdata.opaque(Type.DS, ds()))
+        .records("_25._tcp.vip.example.", 60, Rdata.opaque(Type.CAA, new byte[] {0, 1, 97}));
   }
 
   private static byte[] ds() {
@@ -285,7 +282,7 @@ class SignedTransferTest {
     ZoneBuilder live =
         zone(7).live("live.vip.example.", 5, AnswerTtl.lease(1, 2), Rdata.address("192.0.2.1"));
     assertRefused("live.vip.example.", live.build().signedBy(signer));
-    ZoneBuilder secret = zone(7).readers("db.vip.example.", RrType.TXT, AccessList.loopback());
+    ZoneBuilder secret = zone(7).readers("db.vip.example.", Type.TXT, AccessList.loopback());
     assertRefused("db.vip.example.", secret.build().signedBy(signer));
     Zone above =
         AnswerTable.builder()

@@ -14,7 +14,6 @@ import dev.mpp.dns.answer.Rcode;
 import dev.mpp.dns.record.AccessList;
 import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.Rdata;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.socket.DnsBindException;
 import dev.mpp.dns.socket.TcpLimits;
 import dev.mpp.dns.zone.AnswerTtl;
@@ -81,7 +80,7 @@ class TransferTest {
     return Zone.builder("vip.example.", 300, Example.soa(serial))
         .ns(3600, "ns1.vip.example.", "ns.elsewhere.test.")
         .records("ns1.vip.example.", 3600, Rdata.address("192.0.2.53"))
-        .records("child.vip.example.", 60, new Rdata.Ns(DnsName.of("ns.child.vip.example.")))
+        .records("child.vip.example.", 60, Rdata.ns(DnsName.of("ns.child.vip.example.")))
         .records("ns.child.vip.example.", 60, Rdata.address("2001:db8::53"))
         .records("db.vip.example.", 5, Rdata.address("198.51.100." + serial % 100));
   }
@@ -143,8 +142,8 @@ class TransferTest {
     ZoneBuilder zone =
         zone(7)
             .live("live.vip.example.", 5, AnswerTtl.lease(1, 2), Rdata.address("192.0.2.1"))
-            .records("secret.vip.example.", 5, new Rdata.Txt("state"))
-            .readers("secret.vip.example.", RrType.TXT, AccessList.loopback());
+            .records("secret.vip.example.", 5, Rdata.txt("state"))
+            .readers("secret.vip.example.", Type.TXT, AccessList.loopback());
     publish(zone);
     assertTrue(
         whole(null).getAXFR().stream()
@@ -169,7 +168,7 @@ class TransferTest {
   private static ZoneBuilder large(long serial, int hosts) {
     ZoneBuilder zone = zone(serial);
     for (int i = 0; i < hosts; i++) {
-      zone.records("h" + i + ".vip.example.", 60, new Rdata.Txt("of " + serial));
+      zone.records("h" + i + ".vip.example.", 60, Rdata.txt("of " + serial));
     }
     return zone;
   }
@@ -182,7 +181,7 @@ class TransferTest {
     }
     ZoneBuilder zone = zone(serial);
     for (int i = 0; i < HUGE; i++) {
-      zone.records("h" + i + ".vip.example.", 60, new Rdata.Txt(strings));
+      zone.records("h" + i + ".vip.example.", 60, Rdata.txt(strings.toArray(String[]::new)));
     }
     return zone;
   }

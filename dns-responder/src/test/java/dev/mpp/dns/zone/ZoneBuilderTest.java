@@ -7,11 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.record.Rdata;
-import dev.mpp.dns.record.RrType;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
+import org.xbill.DNS.Type;
 
 /** What cannot be answered correctly is refused when the table is built, with the reason. */
 class ZoneBuilderTest {
@@ -41,9 +41,9 @@ class ZoneBuilderTest {
   @Test
   void recordsThatMeanSomethingElseHereAreRefused() {
     assertRefused("SOA", () -> Example.emptyZone().records("vip.example.", 60, Example.SOA));
-    assertRefused("opaque", () -> new Rdata.Opaque(RrType.CNAME, new byte[2]));
-    assertRefused("opaque", () -> new Rdata.Opaque(RrType.OPT, new byte[2]));
-    assertRefused("0..65535", () -> new Rdata.Opaque(70_000, new byte[2]));
+    assertRefused("opaque", () -> Rdata.opaque(Type.CNAME, new byte[2]));
+    assertRefused("opaque", () -> Rdata.opaque(Type.OPT, new byte[2]));
+    assertRefused("0..65535", () -> Rdata.opaque(70_000, new byte[2]));
   }
 
   @Test
@@ -85,7 +85,7 @@ class ZoneBuilderTest {
             .build();
     assertEquals(
         List.of("x.vip.example. 60 A 192.0.2.1"),
-        Ask.answers(new Ask(Example.tableOf(zone)).ask("x.vip.example.", RrType.A)));
+        Ask.answers(new Ask(Example.tableOf(zone)).ask("x.vip.example.", Type.A)));
   }
 
   @Test

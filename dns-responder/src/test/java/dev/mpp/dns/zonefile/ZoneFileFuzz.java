@@ -16,11 +16,9 @@ import dev.mpp.dns.dnssec.Validator;
 import dev.mpp.dns.dnssec.ZoneSigner;
 import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.RecordSet;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.record.Wire;
 import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zone.Zone;
-import java.io.ByteArrayOutputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -28,6 +26,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Section;
+import org.xbill.DNS.Type;
 
 /**
  * Any text as a master file: problems with their place, or a zone whose every name can be asked for
@@ -38,7 +37,7 @@ public final class ZoneFileFuzz implements FuzzTarget {
   private static final String FILE = "fuzz.zone";
 
   /** Root as owner, payload 1232, version 0, DO, no options. */
-  private static final byte[] OPT = {0, 0, RrType.OPT, 4, (byte) 0xd0, 0, 0, (byte) 0x80, 0, 0, 0};
+  private static final byte[] OPT = {0, 0, Type.OPT, 4, (byte) 0xd0, 0, 0, (byte) 0x80, 0, 0, 0};
 
   private final int share;
   private final List<SigningKey> keys = List.of(SignedExample.csk(DnssecAlgorithm.ECDSAP256SHA256));
@@ -78,7 +77,7 @@ public final class ZoneFileFuzz implements FuzzTarget {
     }
     Ask ask = new Ask(table).over(Transport.TCP);
     for (DnsName name : zone.owners().keySet()) {
-      byte[] response = ask.askRaw(query(name, RrType.ANY));
+      byte[] response = ask.askRaw(query(name, Type.ANY));
       try {
         Ask.decode(response);
       } catch (UncheckedIOException e) {
@@ -104,7 +103,7 @@ public final class ZoneFileFuzz implements FuzzTarget {
     }
     Instant now = Instant.ofEpochSecond(SignedExample.NOW);
     Ask ask = new Ask(table).over(Transport.TCP);
-    Message apex = Ask.decode(ask.askRaw(signedQuery(zone.apex(), RrType.DNSKEY)));
+    Message apex = Ask.decode(ask.askRaw(signedQuery(zone.apex(), Type.DNSKEY)));
     Validator validator = Validator.of(apex, now);
     zone.owners()
         .forEach(
@@ -129,9 +128,7 @@ public final class ZoneFileFuzz implements FuzzTarget {
   private static byte[] query(DnsName name, int type) {
     byte[] query = new byte[Wire.HEADER + name.length() + 4];
     query[5] = 1;
-    ByteArrayOutputStream wire = new ByteArrayOutputStream();
-    name.writeTo(wire, name.length());
-    System.arraycopy(wire.toByteArray(), 0, query, Wire.HEADER, name.length());
+    System.arraycopy(name.wire(), 0, query, Wire.HEADER, name.length());
     Wire.putU16(query, query.length - 4, type);
     Wire.putU16(query, query.length - 2, Wire.CLASS_IN);
     return query;

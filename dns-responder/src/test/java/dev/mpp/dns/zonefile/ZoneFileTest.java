@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.answer.Transport;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zone.ExtraRecords;
 import dev.mpp.dns.zone.ZoneBuilder;
@@ -26,6 +25,7 @@ import org.xbill.DNS.Master;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
+import org.xbill.DNS.Type;
 
 /** Master files: what dnsjava reads from one is what is answered, and problems name their line. */
 class ZoneFileTest {
@@ -78,7 +78,7 @@ class ZoneFileTest {
         boolean referral = r.getName().toString().contains("child") && r.getType() != 43;
         int section =
             referral
-                ? r.getType() == RrType.NS ? Section.AUTHORITY : Section.ADDITIONAL
+                ? r.getType() == Type.NS ? Section.AUTHORITY : Section.ADDITIONAL
                 : Section.ANSWER;
         String expected = r.toString();
         assertTrue(
@@ -191,7 +191,7 @@ class ZoneFileTest {
     ZoneFile.extra("x", "$TTL 60\nwww A 192.0.2.1\n@ MX 5 www\n", "vip.example.").addTo(zone);
     assertEquals(
         List.of("www.vip.example. 60 A 192.0.2.1"),
-        Ask.answers(new Ask(Example.tableOf(zone.build())).ask("www.vip.example.", RrType.A)));
+        Ask.answers(new Ask(Example.tableOf(zone.build())).ask("www.vip.example.", Type.A)));
     ZoneFileException refused =
         assertThrows(
             ZoneFileException.class,

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.zone.Zone;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.xbill.DNS.Type;
 
 /** {@code $INCLUDE}: what it makes, and what it must not. */
 class ZoneIncludeTest {
@@ -55,9 +55,9 @@ class ZoneIncludeTest {
     Path file = write("a A 192.0.2.3\n$INCLUDE more.txt\n$INCLUDE more.txt deep\n  TXT \"a\"\n");
     List<Path> read = new ArrayList<>();
     Zone zone = ZoneFile.read(file, 0, read::add);
-    assertEquals(List.of("www.t.test. 300 A 192.0.2.2"), ask(zone, "www.t.test.", RrType.A));
-    assertEquals(1, ask(zone, "www.deep.t.test.", RrType.A).size());
-    assertEquals(List.of("a.t.test. 300 TXT a"), ask(zone, "a.t.test.", RrType.TXT));
+    assertEquals(List.of("www.t.test. 300 A 192.0.2.2"), ask(zone, "www.t.test.", Type.A));
+    assertEquals(1, ask(zone, "www.deep.t.test.", Type.A).size());
+    assertEquals(List.of("a.t.test. 300 TXT a"), ask(zone, "a.t.test.", Type.TXT));
     assertTrue(read.contains(folder.resolve("more.txt")), read::toString);
   }
 

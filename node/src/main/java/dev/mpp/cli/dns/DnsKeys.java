@@ -1,7 +1,6 @@
 package dev.mpp.cli.dns;
 
 import dev.mpp.cli.client.Subcommand;
-import dev.mpp.dns.dnssec.Dnskey;
 import dev.mpp.dns.dnssec.DnssecAlgorithm;
 import dev.mpp.dns.dnssec.KeyDirectory;
 import dev.mpp.dns.dnssec.KeyFileException;
@@ -145,8 +144,8 @@ public abstract class DnsKeys extends Subcommand {
                     .formatted(shown(begins), copied)
                 : "signs at once";
         Path file = keys.path().resolve(made.fileName());
-        line("%s.private: %s %s, %s", file, zsk ? "ZSK" : "CSK", made.key().tag(), signs);
-        if (made.key().secureEntryPoint()) {
+        line("%s.private: %s %s, %s", file, zsk ? "ZSK" : "CSK", made.tag(), signs);
+        if (made.secureEntryPoint()) {
           line(
               "then: copy to every site, mpp dns check, and give the parent: mpp dns ds ZONE --dir DIR");
         }
@@ -174,7 +173,7 @@ public abstract class DnsKeys extends Subcommand {
       KeyRing ring = keys.read(zone);
       KeyRing.Stage stage = ring.at(now);
       for (SigningKey key : ring.keys()) {
-        String kind = key.key().secureEntryPoint() ? "KSK or CSK" : "ZSK";
+        String kind = key.secureEntryPoint() ? "KSK or CSK" : "ZSK";
         String from = shown(key.times().active());
         line("%-32s %-10s from %s  %s", key.fileName(), kind, from, does(key, stage));
       }
@@ -216,8 +215,8 @@ public abstract class DnsKeys extends Subcommand {
     void run(KeyDirectory keys, DnsName zone) throws KeyFileException {
       KeyRing ring = keys.read(zone);
       for (SigningKey key : ring.at(now).entryPoints()) {
-        for (Dnskey.Digest digest : Dnskey.Digest.values()) {
-          out().println(key.key().dsText(ring.zone(), digest));
+        for (SigningKey.Digest digest : SigningKey.Digest.values()) {
+          out().println(key.dsText(digest));
         }
       }
     }

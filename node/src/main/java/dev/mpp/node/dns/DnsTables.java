@@ -16,7 +16,6 @@ import dev.mpp.dns.record.AccessList;
 import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.Near;
 import dev.mpp.dns.record.Rdata;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zone.AnswerTtl;
 import dev.mpp.dns.zone.ExtraRecords;
@@ -37,6 +36,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.xbill.DNS.Type;
 
 /**
  * Turns the snapshot into DNS data: a pure function of the snapshot and the zone's settings.
@@ -62,11 +62,11 @@ public final class DnsTables {
   private static final long SOA_TTL = 60;
   private static final long STATIC_TTL = 300;
   private static final String SRV = "_mysql._tcp.";
-  private static final Rdata WITHHELD = new Rdata.Txt("not told here");
+  private static final Rdata WITHHELD = Rdata.txt("not told here");
 
   /** What the node makes at the names of services, whether it has some at present or not. */
   private static final Set<Integer> MADE_HERE =
-      Set.of(RrType.A, RrType.AAAA, RrType.SRV, RrType.TXT, RrType.CNAME);
+      Set.of(Type.A, Type.AAAA, Type.SRV, Type.TXT, Type.CNAME);
 
   /** Of the lease, until a signed copy is signed anew: 17 minutes with one a second. */
   static final long RENEWALS_SIGNED = LeaseEntry.RENEWALS_KEPT;
@@ -312,8 +312,8 @@ public final class DnsTables {
   /** The zone with its name servers and nothing else. */
   private ZoneBuilder empty(NodeSnapshot snapshot) {
     long expire = settings.secondaries().map(Secondaries::expireSeconds).orElse(3600L);
-    Rdata.Soa soa =
-        new Rdata.Soa(
+    Rdata soa =
+        Rdata.soa(
             DnsName.of(settings.nameServers().getFirst().name() + "."),
             DnsName.of(settings.contact() + "."),
             serial(snapshot),
@@ -390,17 +390,16 @@ public final class DnsTables {
     AnswerTtl live = new AnswerTtl.Lease(v.leaseEnd(), v.staleAfter(), settings.stale());
     zone.live(owner, settings.ttl(), live, addresses(s, site));
     zone.live(owner, settings.ttl(), live, state(s, v.agreed(), site));
-    stateReaders.ifPresent(who -> zone.readers(owner, RrType.TXT, who));
+    stateReaders.ifPresent(who -> zone.readers(owner, Type.TXT, who));
     zone.live(SRV + owner, settings.ttl(), live, srv(s, site, owner));
   }
 
   private static Rdata state(Service s, boolean serves, SiteId site) {
-    return new Rdata.Txt(
-        "epoch=" + s.entry().epoch() + " active=" + (serves ? site.name() : "none"));
+    return Rdata.txt("epoch=" + s.entry().epoch() + " active=" + (serves ? site.name() : "none"));
   }
 
   private static Rdata srv(Service s, SiteId site, String target) {
-    return new Rdata.Srv(0, 1, s.at(site).port(), DnsName.of(target));
+    return Rdata.srv(0, 1, s.at(site).port(), DnsName.of(target));
   }
 
   private static List<Rdata> addresses(Service s, SiteId site) {
@@ -451,7 +450,7 @@ public final class DnsTables {
         List<NodeAddress> servers = readers.servers(s, at);
         sites.put(id, servers.stream().map(n -> Rdata.address(n.host())).distinct().toList());
         // The site's name has the others, too.
-        servers.forEach(n -> targets.add(new Rdata.Srv(0, 1, n.port(), DnsName.of(owner))));
+        servers.forEach(n -> targets.add(Rdata.srv(0, 1, n.port(), DnsName.of(owner))));
       }
     }
     List<Rdata> all = sites.values().stream().flatMap(List::stream).distinct().toList();

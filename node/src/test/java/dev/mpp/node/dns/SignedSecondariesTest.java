@@ -13,7 +13,6 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.dns.DnsResponder;
 import dev.mpp.dns.DnsResponderConfig;
 import dev.mpp.dns.answer.DnsCounters;
-import dev.mpp.dns.dnssec.Dnskey;
 import dev.mpp.dns.dnssec.DnssecAlgorithm;
 import dev.mpp.dns.dnssec.KeyDirectory;
 import dev.mpp.dns.dnssec.SigningKey;
@@ -108,7 +107,7 @@ class SignedSecondariesTest {
     KeyDirectory keys = new KeyDirectory(dir.resolve("keys"));
     SigningKey key =
         keys.next(zone, true, DnssecAlgorithm.ECDSAP256SHA256, seconds(), OptionalLong.empty(), 90);
-    ds = key.key().dsText(zone, Dnskey.Digest.SHA256);
+    ds = key.dsText(SigningKey.Digest.SHA256);
     tables =
         new DnsTables(
             new DnsTables.Settings(

@@ -1,4 +1,0 @@
-package dev.mpp.dns.record;
-
-/** What a signer keeps beside a record set. */
-public interface Signatures {}

@@ -7,14 +7,22 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 
 /**
  * Runs every checkpoint on its own interval, each on a virtual thread of its own, so that one never
- * overlaps itself and waits for others only while as many run as may at once ({@link Lanes} says
- * for how long). The first run falls at random within the first interval; every later one is on the
- * grid of that first run, late by a random tenth of the interval at most. A run that outlasts its
- * cycle, waiting included, makes the cycles it covered skipped, not queued.
+ * overlaps itself and waits for others only while as many run as may at once. The first run falls
+ * at random within the first interval; every later one is on the grid of that first run, late by a
+ * random tenth of the interval at most. A run that outlasts its cycle, waiting included, makes the
+ * cycles it covered skipped, not queued.
+ *
+ * <p>Both queues for a place are first come, first served. A target that does not answer holds its
+ * place for the whole timeout, and a dead network makes most targets such. So checkpoints whose
+ * last probe failed may take at most half of the places together: the others always have the other
+ * half to themselves. A probe that waits has at most all the other checkpoints before it, each for
+ * its timeout and a second at most: with <i>k</i> of its kind and <i>p</i> places for them it
+ * starts within (k / p + 1) x (longest timeout + 1 s).
  */
 public final class CheckpointRunner implements AutoCloseable {
   private static final Logger LOG = System.getLogger(CheckpointRunner.class.getName());
@@ -32,14 +40,19 @@ public final class CheckpointRunner implements AutoCloseable {
    */
   public record Result(CheckpointSpec spec, Verdict verdict, long startedAt, long skipped) {}
 
-  private final Lanes lanes;
+  private final Semaphore places;
+  private final Semaphore placesOfFailing;
   private final Pacer pacer;
   private final Consumer<Result> consumer;
   private final List<Thread> threads = new ArrayList<>();
   private boolean closed;
 
-  private CheckpointRunner(Lanes lanes, Pacer pacer, Consumer<Result> consumer) {
-    this.lanes = lanes;
+  private CheckpointRunner(int atOnce, Pacer pacer, Consumer<Result> consumer) {
+    if (atOnce < 1) {
+      throw new IllegalArgumentException(atOnce + " probes at once; at least 1 is needed");
+    }
+    this.places = new Semaphore(atOnce, true);
+    this.placesOfFailing = new Semaphore(Math.max(1, atOnce / 2), true);
     this.pacer = pacer;
     this.consumer = consumer;
   }
@@ -58,7 +71,7 @@ public final class CheckpointRunner implements AutoCloseable {
       Pacer pacer,
       SplittableRandom random,
       Consumer<Result> consumer) {
-    CheckpointRunner runner = new CheckpointRunner(new Lanes(atOnce), pacer, consumer);
+    CheckpointRunner runner = new CheckpointRunner(atOnce, pacer, consumer);
     long now = pacer.nanos();
     for (Task task : tasks) {
       SplittableRandom own = random.split();
@@ -81,7 +94,7 @@ public final class CheckpointRunner implements AutoCloseable {
       for (long cycle = 0; open; ) {
         long jitter = cycle == 0 ? 0 : random.nextLong(interval / 10);
         pacer.sleepUntil(first + cycle * interval + jitter);
-        Asked asked = lanes.run(failed, () -> ask(task));
+        Asked asked = failed ? askAsFailing(task) : ask(task);
         failed = !asked.verdict().ok();
         long passed = Math.floorDiv(pacer.nanos() - first, interval);
         skipped += Math.max(0, passed - cycle);
@@ -95,17 +108,25 @@ public final class CheckpointRunner implements AutoCloseable {
 
   private record Asked(Verdict verdict, long startedAt) {}
 
-  private Asked ask(Task task) throws InterruptedException {
-    long startedAt = pacer.nanos();
-    return new Asked(verdict(task), startedAt);
+  private Asked askAsFailing(Task task) throws InterruptedException {
+    placesOfFailing.acquire();
+    try {
+      return ask(task);
+    } finally {
+      placesOfFailing.release();
+    }
   }
 
-  private static Verdict verdict(Task task) throws InterruptedException {
+  private Asked ask(Task task) throws InterruptedException {
+    places.acquire();
+    long startedAt = pacer.nanos();
     try {
-      return task.probe().run();
+      return new Asked(task.probe().run(), startedAt);
     } catch (RuntimeException e) {
       LOG.log(Logger.Level.WARNING, "probe of " + task.spec() + " broke", e);
-      return new Verdict(false, "the probe broke: " + e, 0);
+      return new Asked(new Verdict(false, "the probe broke: " + e, 0), startedAt);
+    } finally {
+      places.release();
     }
   }
 

@@ -2,21 +2,16 @@ package dev.mpp.checkpoints;
 
 import java.net.SocketTimeoutException;
 import java.time.Duration;
-import java.util.function.LongSupplier;
 
-/** A point of monotonic time. Immutable. */
-final class Deadline {
-  private final LongSupplier nanos;
-  private final long end;
-
-  Deadline(LongSupplier nanos, Duration in) {
-    this.nanos = nanos;
-    this.end = nanos.getAsLong() + in.toNanos();
+/** A point of {@link System#nanoTime}, the clock that sockets wait by. */
+record Deadline(long end) {
+  static Deadline in(Duration time) {
+    return new Deadline(System.nanoTime() + time.toNanos());
   }
 
   /** Zero or more. */
   Duration remaining() {
-    return Duration.ofNanos(Math.max(0, end - nanos.getAsLong()));
+    return Duration.ofNanos(Math.max(0, end - System.nanoTime()));
   }
 
   boolean passed() {
@@ -38,7 +33,7 @@ final class Deadline {
 
   /** A deadline after one of {@code parts} equal parts of what is left. */
   Deadline part(int parts) {
-    return new Deadline(nanos, remaining().dividedBy(parts));
+    return in(remaining().dividedBy(parts));
   }
 
   /** Until something unanswered is sent again: a fair part of what is left, at most a second. */
@@ -49,6 +44,6 @@ final class Deadline {
   /** The earlier of this one and {@code atMost} from now. */
   Deadline atMost(Duration atMost) {
     Duration left = remaining();
-    return new Deadline(nanos, left.compareTo(atMost) < 0 ? left : atMost);
+    return in(left.compareTo(atMost) < 0 ? left : atMost);
   }
 }

@@ -44,12 +44,7 @@ final class DnsQuery {
     this.wanted = spec.profile().dns();
   }
 
-  String run(Attempt attempt, List<InetAddress> addresses)
-      throws IOException, InterruptedException {
-    return attempt.firstOf(addresses, (server, share) -> ask(attempt, server, share));
-  }
-
-  private String ask(Attempt attempt, InetAddress server, Deadline share) throws IOException {
+  String ask(Attempt attempt, InetAddress server, Deadline share) throws IOException {
     Message query = query();
     Message answer = overUdp(attempt, server, share, query);
     if (answer.getHeader().getFlag(Flags.TC)) {
@@ -69,13 +64,23 @@ final class DnsQuery {
       throws IOException {
     DatagramSocket socket = attempt.track(new DatagramSocket());
     socket.connect(new InetSocketAddress(server, spec.port()));
-    byte[] wire = query.toWire();
     AtomicInteger ignored = new AtomicInteger();
-    for (int left = SENDINGS; left > 0; left--) {
-      Message answer = sendOnce(socket, wire, share.turn(left), query, ignored);
-      if (answer != null) {
-        return answer;
+    DnsExchange.Reader reader =
+        octets -> {
+          Message answer = answerTo(query, octets);
+          ignored.addAndGet(answer == null ? 1 : 0);
+          return answer;
+        };
+    try {
+      for (int left = SENDINGS; left > 0; left--) {
+        Message answer =
+            DnsExchange.udp(socket, query.toWire(), share.turn(left)::remaining, reader);
+        if (answer != null) {
+          return answer;
+        }
       }
+    } catch (PortUnreachableException e) {
+      throw new IOException("connection refused: nothing listens on the UDP port", e);
     }
     if (ignored.get() > 0) {
       throw new IOException(
@@ -84,47 +89,28 @@ final class DnsQuery {
     throw new SocketTimeoutException("no answer");
   }
 
-  private static @Nullable Message sendOnce(
-      DatagramSocket socket, byte[] wire, Deadline turn, Message query, AtomicInteger ignored)
-      throws IOException {
-    try {
-      return DnsExchange.udp(
-          socket,
-          wire,
-          turn::remaining,
-          octets -> {
-            Message answer = read(octets);
-            if (answer != null && answers(answer, query)) {
-              return answer;
-            }
-            ignored.incrementAndGet();
-            return null;
-          });
-    } catch (PortUnreachableException e) {
-      throw new IOException("connection refused: nothing listens on the UDP port", e);
-    }
-  }
-
   private Message overTcp(Attempt attempt, InetAddress server, Deadline share, Message query)
       throws IOException {
     BoundedSocket socket = attempt.connect(server, spec.port(), share);
     socket.until(share);
-    Message answer = read(DnsExchange.tcp(socket, query.toWire()));
-    if (answer == null || !answers(answer, query)) {
+    Message answer = answerTo(query, DnsExchange.tcp(socket, query.toWire()));
+    if (answer == null) {
       throw new IOException("the answer over TCP does not match the question");
     }
     return answer;
   }
 
-  static @Nullable Message read(byte[] wire) {
+  /** Null for what answers something else. */
+  static @Nullable Message answerTo(Message query, byte[] wire) {
     try {
-      return new Message(wire);
+      Message answer = new Message(wire);
+      return answers(answer, query) ? answer : null;
     } catch (IOException | RuntimeException e) {
       return null; // no DNS message: whoever sent it did not understand the question
     }
   }
 
-  static boolean answers(Message answer, Message query) {
+  private static boolean answers(Message answer, Message query) {
     var header = answer.getHeader();
     if (header.getID() != query.getHeader().getID()
         || !header.getFlag(Flags.QR)

@@ -25,7 +25,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
-import java.util.List;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -51,12 +50,7 @@ final class GrpcHealth {
     this.tls = tls;
   }
 
-  String run(Attempt attempt, List<InetAddress> addresses)
-      throws IOException, InterruptedException {
-    return attempt.firstOf(addresses, (address, share) -> ask(attempt, address, share));
-  }
-
-  private String ask(Attempt attempt, InetAddress address, Deadline share)
+  String ask(Attempt attempt, InetAddress address, Deadline share)
       throws IOException, InterruptedException {
     ThreadFactory threads = Thread.ofPlatform().daemon().name("checkpoint-grpc").factory();
     EventLoopGroup loop = new NioEventLoopGroup(1, threads);
@@ -64,7 +58,12 @@ final class GrpcHealth {
       ManagedChannel channel = channel(new InetSocketAddress(address, spec.port()), loop);
       try {
         attempt.track(channel::shutdownNow);
-        return judge(call(channel, share));
+        HealthCheckRequest request =
+            HealthCheckRequest.newBuilder().setService(wanted.service()).build();
+        return judge(
+            HealthGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(share.remaining().toNanos(), TimeUnit.NANOSECONDS)
+                .check(request));
       } catch (StatusRuntimeException e) {
         throw translate(e);
       } finally {
@@ -75,16 +74,10 @@ final class GrpcHealth {
     }
   }
 
-  private HealthCheckResponse call(ManagedChannel channel, Deadline share) {
-    return HealthGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(share.remaining().toNanos(), TimeUnit.NANOSECONDS)
-        .check(HealthCheckRequest.newBuilder().setService(wanted.service()).build());
-  }
-
   private ManagedChannel channel(InetSocketAddress address, EventLoopGroup loop) {
     NettyChannelBuilder builder =
         NettyChannelBuilder.forAddress(address)
-            .overrideAuthority(authority())
+            .overrideAuthority(Probes.host(spec) + ":" + spec.port())
             .eventLoopGroup(loop)
             .channelType(NioSocketChannel.class)
             .directExecutor()
@@ -97,11 +90,6 @@ final class GrpcHealth {
             .maxInboundMetadataSize(LARGEST_HEADERS);
     return (wanted.tls() ? builder.sslContext(overHttp2(tls.get())) : builder.usePlaintext())
         .build();
-  }
-
-  private String authority() {
-    String host = spec.host().indexOf(':') >= 0 ? "[" + spec.host() + "]" : spec.host();
-    return host + ":" + spec.port();
   }
 
   private static SslContext overHttp2(SSLContext tls) {
@@ -139,10 +127,7 @@ final class GrpcHealth {
   }
 
   private static String reason(StatusRuntimeException e) {
-    Throwable root = e;
-    while (root.getCause() != null) {
-      root = root.getCause();
-    }
+    Throwable root = Attempt.root(e);
     String text = root == e ? e.getStatus().getDescription() : root.getMessage();
     String line =
         text == null ? root.getClass().getSimpleName() : text.lines().findFirst().orElse("");

@@ -1,17 +1,26 @@
 package dev.mpp.checkpoints;
 
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
 import java.io.Closeable;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * A connected ICMP socket (icmp(7)): the unprivileged datagram kind where {@code
@@ -36,6 +45,20 @@ final class IcmpSocket implements Closeable {
           111, "refused by the target or a router",
           113, "no route to host");
 
+  // The numbers of Linux.
+  private static final int AF_INET = 2;
+  private static final int AF_INET6 = 10;
+  private static final int SOCK_DGRAM = 2;
+  private static final int SOCK_RAW = 3;
+
+  /** SOCK_NONBLOCK and SOCK_CLOEXEC. */
+  private static final int SOCK_FLAGS = 0x800 | 0x80000;
+
+  private static final int IPPROTO_ICMP = 1;
+  private static final int IPPROTO_ICMPV6 = 58;
+
+  private static final int MSG_DONTWAIT = 0x40;
+
   private final boolean raw;
   private final int fd;
   private final MemorySegment buffer = Arena.ofAuto().allocate(LARGEST);
@@ -54,7 +77,8 @@ final class IcmpSocket implements Closeable {
    */
   static IcmpSocket open(InetAddress target) throws IOException {
     IcmpSocket socket = open(target instanceof Inet6Address);
-    int result = Libc.connect(socket.fd, address(target));
+    MemorySegment address = address(target);
+    int result = (int) Libc.call(Libc.CONNECT, socket.fd, address, (int) address.byteSize());
     if (result < 0) {
       socket.close();
       throw failure("connect", -result);
@@ -66,13 +90,13 @@ final class IcmpSocket implements Closeable {
     if (!System.getProperty("os.name", "").equals("Linux")) {
       throw new IOException("icmp probes need Linux");
     }
-    int family = v6 ? Libc.AF_INET6 : Libc.AF_INET;
-    int protocol = v6 ? Libc.IPPROTO_ICMPV6 : Libc.IPPROTO_ICMP;
-    int datagram = Libc.socket(family, Libc.SOCK_DGRAM | Libc.SOCK_FLAGS, protocol);
+    int family = v6 ? AF_INET6 : AF_INET;
+    int protocol = v6 ? IPPROTO_ICMPV6 : IPPROTO_ICMP;
+    int datagram = (int) Libc.call(Libc.SOCKET, family, SOCK_DGRAM | SOCK_FLAGS, protocol);
     if (datagram >= 0) {
       return new IcmpSocket(false, datagram);
     }
-    int raw = Libc.socket(family, Libc.SOCK_RAW | Libc.SOCK_FLAGS, protocol);
+    int raw = (int) Libc.call(Libc.SOCKET, family, SOCK_RAW | SOCK_FLAGS, protocol);
     if (raw >= 0) {
       return new IcmpSocket(true, raw);
     }
@@ -105,7 +129,7 @@ final class IcmpSocket implements Closeable {
   synchronized void send(byte[] message) throws IOException {
     check();
     MemorySegment.copy(message, 0, buffer, ValueLayout.JAVA_BYTE, 0, message.length);
-    long sent = Libc.send(fd, buffer.asSlice(0, message.length));
+    long sent = Libc.call(Libc.SEND, fd, buffer, (long) message.length, MSG_DONTWAIT);
     if (sent < 0 && sent != -EAGAIN) {
       throw failure("send", (int) -sent);
     }
@@ -114,7 +138,7 @@ final class IcmpSocket implements Closeable {
   /** A message that has arrived; empty if none has. */
   synchronized byte[] receive() throws IOException {
     check();
-    long count = Libc.receive(fd, buffer);
+    long count = Libc.call(Libc.RECV, fd, buffer, buffer.byteSize(), MSG_DONTWAIT);
     if (count == -EAGAIN) {
       return new byte[0];
     }
@@ -134,7 +158,7 @@ final class IcmpSocket implements Closeable {
   public synchronized void close() {
     if (!closed) {
       closed = true;
-      Libc.close(fd);
+      Libc.call(Libc.CLOSE, fd);
     }
   }
 
@@ -143,7 +167,7 @@ final class IcmpSocket implements Closeable {
     byte[] address = target.getAddress();
     boolean v6 = target instanceof Inet6Address;
     MemorySegment out = Arena.ofAuto().allocate(v6 ? 28 : 16, 4);
-    out.set(ValueLayout.JAVA_SHORT, 0, (short) (v6 ? Libc.AF_INET6 : Libc.AF_INET));
+    out.set(ValueLayout.JAVA_SHORT, 0, (short) (v6 ? AF_INET6 : AF_INET));
     MemorySegment.copy(address, 0, out, ValueLayout.JAVA_BYTE, v6 ? 8 : 4, address.length);
     return out;
   }
@@ -161,6 +185,41 @@ final class IcmpSocket implements Closeable {
       return " (now \"" + range.strip().replaceAll("\\s+", " ") + "\")";
     } catch (IOException e) {
       return "";
+    }
+  }
+
+  /**
+   * The five calls of the C library, linked when the first is made. None is ever asked to block.
+   */
+  private static final class Libc {
+    static final MethodHandle SOCKET = link("socket", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
+    static final MethodHandle CONNECT = link("connect", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
+    static final MethodHandle SEND =
+        link("send", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
+    static final MethodHandle RECV =
+        link("recv", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
+    static final MethodHandle CLOSE = link("close", JAVA_INT, JAVA_INT);
+    static final MemoryLayout STATE = Linker.Option.captureStateLayout();
+    static final long ERRNO = STATE.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
+
+    static MethodHandle link(String name, MemoryLayout result, MemoryLayout... arguments) {
+      Linker linker = Linker.nativeLinker();
+      return linker.downcallHandle(
+          linker.defaultLookup().findOrThrow(name),
+          FunctionDescriptor.of(result, arguments),
+          Linker.Option.captureCallState("errno"));
+    }
+
+    /** What the call returns, or minus the error number. */
+    static long call(MethodHandle function, Object... arguments) {
+      try (Arena arena = Arena.ofConfined()) {
+        MemorySegment state = arena.allocate(STATE);
+        Object[] all = Stream.concat(Stream.of(state), Stream.of(arguments)).toArray();
+        long result = ((Number) function.invokeWithArguments(all)).longValue();
+        return result < 0 ? -state.get(JAVA_INT, ERRNO) : result;
+      } catch (Throwable e) {
+        throw new IllegalStateException(e);
+      }
     }
   }
 }

@@ -4,8 +4,12 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.mpp.core.text.PlainText;
-import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.time.Duration;
 
 /**
@@ -32,18 +36,28 @@ final class MySqlGreeting {
   private static final int UTF8 = 33;
   private static final Duration GOODBYE = Duration.ofMillis(500);
 
-  private MySqlGreeting() {}
+  /** A greeting or an error has well under 1 KiB. */
+  private static final int LARGEST = 4_096;
+
+  private final InputStream in;
+  private final OutputStream out;
+  private int sequence;
+
+  MySqlGreeting(InputStream in, OutputStream out) {
+    this.in = in;
+    this.out = out;
+  }
 
   static String run(Attempt attempt, BoundedSocket socket) throws IOException {
-    MySqlPackets packets = new MySqlPackets(socket);
-    String version = version(packets);
+    MySqlGreeting server = new MySqlGreeting(socket.getInputStream(), socket.getOutputStream());
+    String version = server.version();
     socket.until(attempt.deadline().atMost(GOODBYE));
-    leave(packets);
+    server.leave();
     return "server version " + version;
   }
 
-  static String version(MySqlPackets packets) throws IOException {
-    byte[] greeting = packets.read();
+  String version() throws IOException {
+    byte[] greeting = read();
     int first = greeting[0] & 0xff;
     if (first == ERROR) {
       throw new IOException(error(greeting));
@@ -72,17 +86,17 @@ final class MySqlGreeting {
   }
 
   /** Best effort: the greeting is the answer, whatever becomes of the rest. */
-  static void leave(MySqlPackets packets) {
+  void leave() {
     try {
-      packets.write(nobody());
-      byte[] answer = packets.read();
+      write(nobody());
+      byte[] answer = read();
       if ((answer[0] & 0xff) == SWITCH) {
-        packets.write(new byte[0]); // the empty password, in every plugin's form
-        answer = packets.read();
+        write(new byte[0]); // the empty password, in every plugin's form
+        answer = read();
       }
       if (answer[0] == 0) {
-        packets.restart();
-        packets.write(new byte[] {QUIT});
+        sequence = 0; // of a command
+        write(new byte[] {QUIT});
       }
     } catch (IOException e) {
       // Then the server counts an aborted connection.
@@ -91,16 +105,9 @@ final class MySqlGreeting {
 
   /** HandshakeResponse41 without a password. */
   private static byte[] nobody() {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    for (int shift = 0; shift < 32; shift += 8) {
-      out.write(CAPABILITIES >> shift);
-    }
-    out.writeBytes(new byte[] {0, 0, 0, 1, UTF8});
-    out.writeBytes(new byte[23]);
-    out.writeBytes((NOBODY + "\0").getBytes(US_ASCII));
-    out.write(0);
-    out.writeBytes("mysql_native_password\0".getBytes(US_ASCII));
-    return out.toByteArray();
+    byte[] rest = (NOBODY + "\0\0mysql_native_password\0").getBytes(US_ASCII);
+    ByteBuffer out = ByteBuffer.allocate(32 + rest.length).order(ByteOrder.LITTLE_ENDIAN);
+    return out.putInt(CAPABILITIES).putInt(1 << 24).put((byte) UTF8).put(32, rest).array();
   }
 
   /** {@code error 1040: Too many connections}; the SQL state is left out. */
@@ -110,13 +117,37 @@ final class MySqlGreeting {
     }
     int code = (packet[1] & 0xff) | (packet[2] & 0xff) << 8;
     int text = packet.length >= 9 && packet[3] == '#' ? 9 : 3;
-    return "error "
-        + code
-        + ": "
-        + printable(new String(packet, text, packet.length - text, UTF_8));
+    String said = new String(packet, text, packet.length - text, UTF_8);
+    return "error " + code + ": " + printable(said);
   }
 
   private static String printable(String text) {
     return PlainText.line(text, 200);
+  }
+
+  /**
+   * A packet: three bytes of length, one of sequence, payload (MySQL Internals, "Protocol Basics").
+   */
+  private byte[] read() throws IOException {
+    byte[] head = exactly(4);
+    int length = (head[0] & 0xff) | (head[1] & 0xff) << 8 | (head[2] & 0xff) << 16;
+    if (length == 0 || length > LARGEST) {
+      throw new IOException("not a MySQL server: its first packet claims " + length + " bytes");
+    }
+    sequence = (head[3] & 0xff) + 1;
+    return exactly(length);
+  }
+
+  private void write(byte[] payload) throws IOException {
+    ByteBuffer packet = ByteBuffer.allocate(4 + payload.length).order(ByteOrder.LITTLE_ENDIAN);
+    out.write(packet.putInt(sequence << 24 | payload.length).put(payload).array());
+  }
+
+  private byte[] exactly(int length) throws IOException {
+    byte[] bytes = in.readNBytes(length);
+    if (bytes.length < length) {
+      throw new EOFException("the connection ended in the middle of the greeting");
+    }
+    return bytes;
   }
 }

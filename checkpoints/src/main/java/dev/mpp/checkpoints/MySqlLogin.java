@@ -47,34 +47,27 @@ final class MySqlLogin {
   }
 
   /** With one password after the other, while the server refuses them and there are others. */
-  String run(Attempt attempt, List<InetAddress> addresses) throws IOException {
+  String run(Attempt attempt, List<InetAddress> addresses)
+      throws IOException, InterruptedException {
     Set<String> sent = new HashSet<>();
     while (true) {
-      Optional<String> next = password.next(sent);
-      if (next.isEmpty()) {
-        throw new IOException(refusal);
-      }
+      String next = password.next(sent).orElseThrow(() -> new IOException(refusal));
       try {
-        return run(attempt, addresses, next.get());
-      } catch (Denied e) {
-        refusal = String.valueOf(e.getMessage());
-        sent.add(next.get());
-        password.refused(next.get());
+        return run(attempt, addresses, next);
+      } catch (SQLException e) {
+        IOException said = translate(e);
+        if (!REFUSALS.contains(e.getErrorCode())) {
+          throw said;
+        }
+        refusal = String.valueOf(said.getMessage());
+        sent.add(next);
+        password.refused(next);
       }
-    }
-  }
-
-  /** The server refused the password. */
-  private static final class Denied extends IOException {
-    private static final long serialVersionUID = 1;
-
-    Denied(IOException as) {
-      super(as.getMessage(), as);
     }
   }
 
   private String run(Attempt attempt, List<InetAddress> addresses, String password)
-      throws IOException {
+      throws IOException, InterruptedException, SQLException {
     Duration left = Duration.ofMillis(attempt.deadline().remainingMillis());
     GuardedLogin login =
         new GuardedLogin(spec.host(), spec.port(), identity(), new Bounds(left, left, left, SHARE));
@@ -83,12 +76,6 @@ final class MySqlLogin {
       query(connection);
       return "logged in, server version "
           + MySqlGreeting.version(connection.getMetaData().getDatabaseProductVersion());
-    } catch (SQLException e) {
-      IOException said = translate(e);
-      throw REFUSALS.contains(e.getErrorCode()) ? new Denied(said) : said;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted", e);
     }
   }
 
@@ -130,9 +117,9 @@ final class MySqlLogin {
   }
 
   private static IOException translate(SQLException e) {
-    Throwable root = e;
+
     for (Throwable t = e; t != null; t = t.getCause()) {
-      root = t;
+
       if (t instanceof SocketTimeoutException timeout) {
         return timeout;
       }
@@ -140,7 +127,7 @@ final class MySqlLogin {
     if (e.getErrorCode() != 0) {
       return new IOException("error " + e.getErrorCode() + ": " + brief(e), e);
     }
-    return new IOException(brief(root), e);
+    return new IOException(brief(Attempt.root(e)), e);
   }
 
   private static String brief(Throwable t) {

@@ -8,7 +8,6 @@ import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 
@@ -19,33 +18,31 @@ import javax.net.ssl.SSLContext;
  * that it is for the target: whoever else answers in its place is not the target.
  */
 public final class Probes {
-  private final Watchdog watchdog;
   private final Resolver resolver;
   private final Supplier<SSLContext> tls;
 
   /**
    * Probes with the given surroundings.
    *
-   * @param nanos monotonic clock, nanoseconds
    * @param tls decides whom {@code https} and {@code grpc} trust; {@code mysql} trusts whom the
    *     platform does
    */
-  public Probes(LongSupplier nanos, Resolver resolver, SSLContext tls) {
-    this(nanos, resolver, () -> tls);
+  public Probes(Resolver resolver, SSLContext tls) {
+    this(resolver, () -> tls);
   }
 
-  private Probes(LongSupplier nanos, Resolver resolver, Supplier<SSLContext> tls) {
-    this.watchdog = new Watchdog(nanos);
+  private Probes(Resolver resolver, Supplier<SSLContext> tls) {
+
     this.resolver = resolver;
     this.tls = tls;
   }
 
   /**
-   * Probes with the platform's clock, resolver and trusted certificates. Those are read for the
-   * first probe that needs them: they take a megabyte for good.
+   * Probes with the platform's resolver and trusted certificates. Those are read for the first
+   * probe that needs them: they take a megabyte for good.
    */
   public static Probes platform() {
-    return new Probes(System::nanoTime, Resolver.platform(), Probes::trustedCertificates);
+    return new Probes(Resolver.platform(), Probes::trustedCertificates);
   }
 
   private static SSLContext trustedCertificates() {
@@ -95,15 +92,19 @@ public final class Probes {
     }
     OnAddresses exchange =
         switch (spec.method()) {
-          case SIMPLE -> (a, at) -> connect(spec, a, at);
-          case HTTP, HTTPS -> new HttpGet(spec, tls)::run;
+          case SIMPLE ->
+              (a, at) -> {
+                a.connect(at, spec.port());
+                return "connected";
+              };
+          case HTTP, HTTPS -> (a, at) -> HttpGet.run(spec, tls, a.connect(at, spec.port()));
           case MYSQL -> mysql(spec, password);
-          case DNS -> new DnsQuery(spec)::run;
-          case ICMP -> new IcmpEcho(spec)::run;
-          case GRPC -> new GrpcHealth(spec, tls)::run;
+          case DNS -> firstThatAnswers(new DnsQuery(spec)::ask);
+          case ICMP -> firstThatAnswers(IcmpEcho::ask);
+          case GRPC -> firstThatAnswers(new GrpcHealth(spec, tls)::ask);
         };
     return () ->
-        watchdog.watch(
+        Attempt.watch(
             timeout, a -> exchange.run(a, resolver.resolve(spec.host(), a.deadline().remaining())));
   }
 
@@ -113,10 +114,13 @@ public final class Probes {
         throws IOException, InterruptedException;
   }
 
-  private static String connect(CheckpointSpec spec, Attempt attempt, List<InetAddress> addresses)
-      throws IOException, InterruptedException {
-    attempt.connect(addresses, spec.port());
-    return "connected";
+  private static OnAddresses firstThatAnswers(Attempt.Ask<String> ask) {
+    return (attempt, addresses) -> attempt.firstOf(addresses, ask);
+  }
+
+  /** The target as a URL has it, without a port. */
+  static String host(CheckpointSpec spec) {
+    return spec.host().contains(":") ? "[" + spec.host() + "]" : spec.host();
   }
 
   private static OnAddresses mysql(CheckpointSpec spec, Optional<Password> password) {

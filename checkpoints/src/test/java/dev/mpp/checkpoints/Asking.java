@@ -56,7 +56,7 @@ final class Asking {
 
   /** A login as {@code user} with a password that is at hand. */
   static Probe login(CheckpointSpec spec, String password) throws NoSuchAlgorithmException {
-    return new Probes(System::nanoTime, Resolver.platform(), SSLContext.getDefault())
+    return new Probes(Resolver.platform(), SSLContext.getDefault())
         .of(spec, Optional.of(password(password)));
   }
 

@@ -106,7 +106,7 @@ class HttpsProbeTest {
       CheckpointSpec spec =
           Asking.spec(
               timeout, method, host, server.port(), p -> p.withGrpc(new Profile.Grpc("", true)));
-      return Asking.ask(timeout, new Probes(System::nanoTime, resolver, client).of(spec));
+      return Asking.ask(timeout, new Probes(resolver, client).of(spec));
     }
   }
 

@@ -5,11 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.mpp.checkpoints.IcmpEcho.Exchange;
 import dev.mpp.core.reach.CheckpointSpec;
 import dev.mpp.core.reach.Verdict;
 import java.net.InetAddress;
-import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
@@ -22,7 +20,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @ExtendWith(NoLeftovers.class)
 class IcmpProbeTest {
-  private static final SecureRandom RANDOM = new SecureRandom();
 
   private static Verdict ping(String host) throws Exception {
     return Asking.ask(
@@ -65,7 +62,7 @@ class IcmpProbeTest {
 
   @Test
   void onlyTheEchoOfThisRunCounts() {
-    Exchange exchange = new Exchange(InetAddress.ofLiteral("192.0.2.1"), RANDOM);
+    IcmpEcho exchange = new IcmpEcho(InetAddress.ofLiteral("192.0.2.1"));
     byte[] reply = exchange.request();
     assertFalse(exchange.answeredBy(reply, false), "the request itself");
     reply[0] = 0;
@@ -87,7 +84,7 @@ class IcmpProbeTest {
 
   @Test
   void theChecksumOfAMessageWithItsChecksumIsZero() {
-    byte[] request = new Exchange(InetAddress.ofLiteral("192.0.2.1"), RANDOM).request();
-    assertEquals(0, Exchange.checksum(request));
+    byte[] request = new IcmpEcho(InetAddress.ofLiteral("192.0.2.1")).request();
+    assertEquals(0, IcmpEcho.checksum(request));
   }
 }

@@ -269,7 +269,7 @@ class MySqlProbeTest {
         };
     try (HostileServer server = new HostileServer(denies)) {
       Probe probe =
-          new Probes(System::nanoTime, Resolver.platform(), SSLContext.getDefault())
+          new Probes(Resolver.platform(), SSLContext.getDefault())
               .of(withUser(Asking.PATIENT, server.port()), Optional.of(password));
       Verdict verdict = Asking.ask(Asking.PATIENT, probe);
       assertFalse(verdict.ok());

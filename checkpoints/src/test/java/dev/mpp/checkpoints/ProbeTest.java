@@ -291,7 +291,7 @@ class ProbeTest {
               }
               throw new UnknownHostException(host);
             });
-    Probes probes = new Probes(System::nanoTime, resolver, SSLContext.getDefault());
+    Probes probes = new Probes(resolver, SSLContext.getDefault());
     CheckpointSpec spec = spec("simple", "never.example", 80, "/", "200");
     for (int i = 0; i < 2; i++) {
       assertEquals("no answer from DNS for never.example", bounded(probes.of(spec)).message());
@@ -307,7 +307,7 @@ class ProbeTest {
             host -> {
               throw new UnknownHostException(host + " is unknown");
             });
-    Probes probes = new Probes(System::nanoTime, resolver, SSLContext.getDefault());
+    Probes probes = new Probes(resolver, SSLContext.getDefault());
     assertEquals(
         "cannot resolve no.example: no.example is unknown",
         bounded(probes.of(spec("http", "no.example", 80, "/", "200"))).message());
@@ -322,7 +322,7 @@ class ProbeTest {
                   new InetAddress[] {
                     InetAddress.ofLiteral("127.0.0.9"), InetAddress.ofLiteral("127.0.0.1")
                   });
-      Probes probes = new Probes(System::nanoTime, resolver, SSLContext.getDefault());
+      Probes probes = new Probes(resolver, SSLContext.getDefault());
       Verdict verdict =
           bounded(probes.of(spec("simple", "two.example", server.port(), "/", "200")));
       assertTrue(verdict.ok(), verdict.message());
@@ -334,21 +334,20 @@ class ProbeTest {
     CountDownLatch released = new CountDownLatch(1);
     Probe stubborn =
         () ->
-            new Watchdog(System::nanoTime)
-                .watch(
-                    TIMEOUT,
-                    attempt -> {
-                      boolean done = false;
-                      while (!done) {
-                        try {
-                          released.await();
-                          done = true;
-                        } catch (InterruptedException ignored) {
-                          done = false;
-                        }
-                      }
-                      return "late";
-                    });
+            Attempt.watch(
+                TIMEOUT,
+                attempt -> {
+                  boolean done = false;
+                  while (!done) {
+                    try {
+                      released.await();
+                      done = true;
+                    } catch (InterruptedException ignored) {
+                      done = false;
+                    }
+                  }
+                  return "late";
+                });
     assertEquals("no end within 400 ms, connection closed", bounded(stubborn).message());
     released.countDown();
   }
@@ -356,18 +355,18 @@ class ProbeTest {
   /** What a target writes reaches terminals and logs. */
   @Test
   void messagesAreOnePrintableLine() throws Exception {
-    Watchdog watchdog = new Watchdog(System::nanoTime);
+
     Verdict failed =
-        watchdog.watch(
+        Attempt.watch(
             TIMEOUT,
             attempt -> {
               throw new IOException("red \u001b[31m\nline\u202e" + "x".repeat(1000));
             });
     assertTrue(failed.message().startsWith("red  [31m line xxx"), failed.message());
     assertTrue(failed.message().length() <= 300, failed.message());
-    assertEquals("a b", watchdog.watch(TIMEOUT, attempt -> "a\r\nb").message());
+    assertEquals("a b", Attempt.watch(TIMEOUT, attempt -> "a\r\nb").message());
     Verdict blank =
-        watchdog.watch(
+        Attempt.watch(
             TIMEOUT,
             attempt -> {
               throw new IOException("\u0007");

@@ -6,9 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.reach.CheckpointSpec;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.Socket;
 import java.util.Map;
 import org.xbill.DNS.Message;
 
@@ -21,22 +19,12 @@ public final class CheckpointFuzz {
 
   /** A MySQL server that greets, or does not. */
   public static void greeting(byte[] input) {
-    Socket socket =
-        new Socket() {
-          @Override
-          public InputStream getInputStream() {
-            return new ByteArrayInputStream(input);
-          }
 
-          @Override
-          public OutputStream getOutputStream() {
-            return OutputStream.nullOutputStream();
-          }
-        };
     try {
-      MySqlPackets packets = new MySqlPackets(socket);
-      assertFalse(MySqlGreeting.version(packets).isEmpty());
-      MySqlGreeting.leave(packets);
+      MySqlGreeting server =
+          new MySqlGreeting(new ByteArrayInputStream(input), OutputStream.nullOutputStream());
+      assertFalse(server.version().isEmpty());
+      server.leave();
     } catch (IOException e) {
       assertFalse(String.valueOf(e.getMessage()).isBlank(), "refused without a reason");
     }
@@ -44,7 +32,7 @@ public final class CheckpointFuzz {
 
   public static void http(byte[] input) {
     try {
-      int status = HttpReply.read(new ByteArrayInputStream(input)).status();
+      int status = HttpGet.status(new ByteArrayInputStream(input));
       assertTrue(status >= 200 && status < 600, "status " + status);
     } catch (IOException e) {
       assertFalse(String.valueOf(e.getMessage()).isBlank(), "refused without a reason");
@@ -52,8 +40,8 @@ public final class CheckpointFuzz {
   }
 
   public static void dns(byte[] input) throws IOException {
-    Message answer = DnsQuery.read(input);
-    if (answer != null && DnsQuery.answers(answer, QUERY.query())) {
+    Message answer = DnsQuery.answerTo(QUERY.query(), input);
+    if (answer != null) {
       try {
         assertFalse(QUERY.judge(answer).isEmpty());
       } catch (IOException e) {

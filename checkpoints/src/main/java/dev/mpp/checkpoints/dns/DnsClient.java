@@ -15,9 +15,11 @@ import org.xbill.DNS.Flags;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Name;
 import org.xbill.DNS.OPTRecord;
+import org.xbill.DNS.Rcode;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.TSIG;
+import org.xbill.DNS.TSIGRecord;
 
 /**
  * Speaks to one name server: questions, updates, NOTIFY; signed both ways where a key is given (RFC
@@ -140,8 +142,39 @@ public record DnsClient(InetSocketAddress server, Duration timeout, Optional<TSI
       return null;
     }
     if (key.isPresent()) {
-      SignedAnswer.verify(key.get(), asked.getTSIG(), message, octets);
+      verify(key.get(), asked.getTSIG(), message, octets);
     }
     return message;
+  }
+
+  /**
+   * Returns if the answer is signed with the key (RFC 8945 section 5.4).
+   *
+   * @param sent the signature of what was asked
+   * @throws DnsExchange.Refusal if the server does not accept the key. That is not signed either,
+   *     but whoever forges it gains a retry and nothing else
+   * @throws IOException if anybody may have sent it
+   */
+  private static void verify(TSIG key, TSIGRecord sent, Message message, byte[] octets)
+      throws IOException {
+    TSIGRecord tsig = message.getTSIG();
+    if (tsig == null) {
+      throw new IOException(
+          "the server answers "
+              + Rcode.string(message.getRcode())
+              + " without a signature: does it know the key, with this name and algorithm?");
+    }
+    int error = tsig.getError();
+    if (error != 0) {
+      throw new DnsExchange.Refusal(
+          "the server answers "
+              + Rcode.TSIGstring(error)
+              + (error == Rcode.BADTIME
+                  ? ": its clock and this one differ by more than 300 s; look at NTP on both"
+                  : ": its key of that name is another; compare name, algorithm and secret"));
+    }
+    if (key.verify(message, octets, sent) != Rcode.NOERROR) {
+      throw new IOException("the signature of the answer is wrong: is the key the same there?");
+    }
   }
 }

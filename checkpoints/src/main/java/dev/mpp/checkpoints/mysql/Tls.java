@@ -80,25 +80,19 @@ final class Tls {
 
   private static SSLContext context(ServerIdentity identity) throws IOException {
     try {
+      TrustManager[] trusted = {ANYBODY};
+      if (identity instanceof ServerIdentity.Signed(Optional<Path> authority, _)) {
+        TrustManagerFactory factory =
+            TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        factory.init(authority.isEmpty() ? null : store(authority.get()));
+        trusted = factory.getTrustManagers();
+      }
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(
-          null,
-          identity instanceof ServerIdentity.Signed signed
-              ? signedBy(signed.authority())
-              : new TrustManager[] {ANYBODY},
-          null);
+      context.init(null, trusted, null);
       return context;
     } catch (GeneralSecurityException e) {
       throw new IOException(e);
     }
-  }
-
-  private static TrustManager[] signedBy(Optional<Path> authority)
-      throws IOException, GeneralSecurityException {
-    TrustManagerFactory factory =
-        TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-    factory.init(authority.isEmpty() ? null : store(authority.get()));
-    return factory.getTrustManagers();
   }
 
   private static KeyStore store(Path authority) throws IOException, GeneralSecurityException {

@@ -14,8 +14,10 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
 
 /** Runs one probe and holds it to the promise: its timeout and a second, whatever the target. */
 final class Asking {
@@ -50,28 +52,42 @@ final class Asking {
     long start = System.nanoTime();
     Verdict verdict = probe.run();
     Duration took = Duration.ofNanos(System.nanoTime() - start);
-    assertTrue(took.compareTo(timeout.plusSeconds(1)) <= 0, "took " + took + ": " + verdict);
+    assertTrue(took.compareTo(timeout.plusSeconds(1)) < 0, "took " + took + ": " + verdict);
+    assertTrue(verdict.micros() <= took.toNanos() / 1000, verdict.toString());
     return verdict;
   }
 
-  /** A login as {@code user} with a password that is at hand. */
-  static Probe login(CheckpointSpec spec, String password) throws NoSuchAlgorithmException {
-    return new Probes(Resolver.platform(), SSLContext.getDefault())
-        .of(spec, Optional.of(password(password)));
+  static Verdict ask(Duration timeout, String method, HostileServer.Behaviour behaviour)
+      throws Exception {
+    try (HostileServer server = new HostileServer(behaviour)) {
+      return ask(timeout, method, server.port());
+    }
   }
 
-  static Password password(String value) {
-    return new Password() {
-      @Override
-      public Optional<String> next(Set<String> sent) {
-        return sent.isEmpty() ? Optional.of(value) : Optional.empty();
-      }
+  /** Probes that look names up like this. */
+  static Probes probes(Resolver.Lookup lookup) throws NoSuchAlgorithmException {
+    return new Probes(new Resolver(lookup), SSLContext.getDefault());
+  }
 
-      @Override
-      public void refused(String password) {
-        // There is no other.
-      }
-    };
+  /** Gets the next password, or null when there is no other. */
+  @FunctionalInterface
+  interface Source {
+    @Nullable String after(Set<String> sent) throws IOException;
+  }
+
+  static Optional<Password> password(Source source, Consumer<String> refusals) {
+    return Optional.of(
+        new Password() {
+          @Override
+          public Optional<String> next(Set<String> sent) throws IOException {
+            return Optional.ofNullable(source.after(sent));
+          }
+
+          @Override
+          public void refused(String password) {
+            refusals.accept(password);
+          }
+        });
   }
 
   static int closedTcpPort() throws IOException {

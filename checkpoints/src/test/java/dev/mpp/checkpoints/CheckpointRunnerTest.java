@@ -12,8 +12,11 @@ import dev.mpp.core.reach.Profile;
 import dev.mpp.core.reach.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
@@ -27,6 +30,33 @@ import org.junit.jupiter.api.Test;
 class CheckpointRunnerTest {
   private static final long SECOND = 1_000_000_000L;
   private static final Verdict OK = new Verdict(true, "connected", 1);
+
+  private final BlockingQueue<Result> results = new LinkedBlockingQueue<>();
+
+  private CheckpointRunner start(int atOnce, long seed, List<Task> tasks) {
+    return CheckpointRunner.start(
+        tasks, atOnce, Pacer.system(), new SplittableRandom(seed), results::add);
+  }
+
+  private Result next() throws InterruptedException {
+    return Objects.requireNonNull(results.poll(10, TimeUnit.SECONDS), "no result");
+  }
+
+  private Result nextOf(String host) throws InterruptedException {
+    long end = System.nanoTime() + 10 * SECOND;
+    while (System.nanoTime() - end < 0) {
+      Result result = next();
+      if (result.spec().host().equals(host)) {
+        return result;
+      }
+    }
+    throw new AssertionError("no result of " + host);
+  }
+
+  /** Asked every 100 ms. */
+  private static Task task(String host, Probe probe) {
+    return new Task(spec(host, Duration.ofMillis(100)), probe);
+  }
 
   private static CheckpointSpec spec(String host, Duration interval) {
     Profile profile = Profile.DEFAULT.withPort(80).withTimes(Duration.ofSeconds(4), interval);
@@ -59,8 +89,7 @@ class CheckpointRunnerTest {
   }
 
   /** Runs {@code cycles} cycles of one checkpoint; the probe takes {@code takes} nanoseconds. */
-  private static List<Result> play(Jumping pacer, long takes, long seed) throws Exception {
-    BlockingQueue<Result> results = new LinkedBlockingQueue<>();
+  private List<Result> play(Jumping pacer, long takes, long seed) throws Exception {
     Task task =
         new Task(
             spec("10.0.0.1", Duration.ofSeconds(1)),
@@ -69,14 +98,12 @@ class CheckpointRunnerTest {
               return OK;
             });
     List<Result> taken = new ArrayList<>();
-    try (CheckpointRunner runner =
+    try (var _ =
         CheckpointRunner.start(
             List.of(task), 64, pacer, new SplittableRandom(seed), results::add)) {
-      assertTrue(runner != null);
+
       while (taken.size() < pacer.cycles) {
-        Result result = results.poll(10, TimeUnit.SECONDS);
-        assertTrue(result != null, "no result after " + taken);
-        taken.add(result);
+        taken.add(next());
       }
     }
     return taken;
@@ -120,65 +147,53 @@ class CheckpointRunnerTest {
 
   @Test
   void checkpointsDoNotWaitForEachOther() throws Exception {
-    BlockingQueue<Result> results = new LinkedBlockingQueue<>();
     CountDownLatch never = new CountDownLatch(1);
     Task stuck =
-        new Task(
-            spec("10.0.0.1", Duration.ofMillis(100)),
+        task(
+            "10.0.0.1",
             () -> {
               never.await();
               return OK;
             });
-    Task quick = new Task(spec("10.0.0.2", Duration.ofMillis(100)), () -> OK);
-    try (CheckpointRunner runner =
-        CheckpointRunner.start(
-            List.of(stuck, quick), 64, Pacer.system(), new SplittableRandom(1), results::add)) {
-      assertTrue(runner != null);
+    Task quick = task("10.0.0.2", () -> OK);
+    try (var _ = start(64, 1, List.of(stuck, quick))) {
+
       for (int i = 0; i < 3; i++) {
-        Result result = results.poll(10, TimeUnit.SECONDS);
-        assertTrue(result != null && result.spec().host().equals("10.0.0.2"), "" + result);
+        assertEquals("10.0.0.2", next().spec().host());
       }
     }
   }
 
   @Test
   void aCheckpointNeverOverlapsItself() throws Exception {
-    BlockingQueue<Result> results = new LinkedBlockingQueue<>();
     AtomicInteger inside = new AtomicInteger();
     AtomicBoolean overlapped = new AtomicBoolean();
     Task slow =
-        new Task(
-            spec("10.0.0.1", Duration.ofMillis(100)),
+        task(
+            "10.0.0.1",
             () -> {
               overlapped.compareAndSet(false, inside.incrementAndGet() > 1);
               TimeUnit.MILLISECONDS.sleep(250);
               inside.decrementAndGet();
               return OK;
             });
-    try (CheckpointRunner runner =
-        CheckpointRunner.start(
-            List.of(slow), 64, Pacer.system(), new SplittableRandom(1), results::add)) {
-      assertTrue(runner != null);
-      Result last = null;
-      for (int i = 0; i < 3; i++) {
-        last = results.poll(10, TimeUnit.SECONDS);
-        assertTrue(last != null);
-      }
-      assertTrue(last.skipped() >= 6, "" + last);
+    try (var _ = start(64, 1, List.of(slow))) {
+
+      Result third = List.of(next(), next(), next()).getLast();
+      assertTrue(third.skipped() >= 6, "" + third);
     }
     assertFalse(overlapped.get());
   }
 
   @Test
   void whatBreaksDoesNotStopTheSchedule() throws Exception {
-    BlockingQueue<Result> results = new LinkedBlockingQueue<>();
     Task broken =
-        new Task(
-            spec("10.0.0.1", Duration.ofMillis(100)),
+        task(
+            "10.0.0.1",
             () -> {
               throw new IllegalStateException("bug");
             });
-    try (CheckpointRunner runner =
+    try (var _ =
         CheckpointRunner.start(
             List.of(broken),
             64,
@@ -188,11 +203,9 @@ class CheckpointRunnerTest {
               results.add(result);
               throw new IllegalStateException("another bug");
             })) {
-      assertTrue(runner != null);
-      for (int i = 0; i < 2; i++) {
-        Result result = results.poll(10, TimeUnit.SECONDS);
-        assertTrue(result != null && !result.verdict().ok(), "" + result);
-      }
+
+      assertFalse(next().verdict().ok());
+      assertFalse(next().verdict().ok());
     }
   }
 
@@ -201,7 +214,7 @@ class CheckpointRunnerTest {
     for (int round = 0; round < 50; round++) {
       AtomicBoolean closed = new AtomicBoolean();
       AtomicBoolean late = new AtomicBoolean();
-      BlockingQueue<Result> results = new LinkedBlockingQueue<>();
+      results.clear();
       Jumping pacer = new Jumping(1_000_000);
       Task task = new Task(spec("10.0.0.1", Duration.ofSeconds(1)), () -> OK);
       CheckpointRunner runner =
@@ -214,7 +227,7 @@ class CheckpointRunnerTest {
                 late.compareAndSet(false, closed.get());
                 results.add(result);
               });
-      assertTrue(results.poll(10, TimeUnit.SECONDS) != null);
+      next();
       runner.close();
       closed.set(true);
       assertFalse(late.get());
@@ -251,19 +264,15 @@ class CheckpointRunnerTest {
     Gate gate = new Gate();
     List<Task> tasks = new ArrayList<>();
     for (int i = 0; i < 1000; i++) {
-      tasks.add(new Task(spec("host-" + i, Duration.ofMillis(100)), () -> gate.pass(OK)));
+      tasks.add(task("host-" + i, () -> gate.pass(OK)));
     }
-    BlockingQueue<Result> results = new LinkedBlockingQueue<>();
-    try (CheckpointRunner runner =
-        CheckpointRunner.start(tasks, 5, Pacer.system(), new SplittableRandom(1), results::add)) {
-      assertTrue(runner != null);
+    try (var _ = start(5, 1, tasks)) {
+
       gate.awaitInside(5);
       gate.open.countDown();
-      Map<String, Long> skipped = new java.util.HashMap<>();
-      while (skipped.size() < 1000) {
-        Result result = results.poll(10, TimeUnit.SECONDS);
-        assertTrue(result != null, "only " + skipped.size() + " of 1000 came up");
-        skipped.put(result.spec().host(), result.skipped());
+      Set<String> asked = new HashSet<>();
+      while (asked.size() < 1000) {
+        asked.add(next().spec().host());
       }
     }
     assertEquals(5, gate.most.get());
@@ -274,28 +283,22 @@ class CheckpointRunnerTest {
     CountDownLatch released = new CountDownLatch(1);
     CountDownLatch taken = new CountDownLatch(1);
     Task slow =
-        new Task(
-            spec("10.0.0.1", Duration.ofMillis(100)),
+        task(
+            "10.0.0.1",
             () -> {
               taken.countDown();
               released.await();
               return OK;
             });
     Task waits = new Task(spec("10.0.0.2", Duration.ofMillis(500)), () -> OK);
-    BlockingQueue<Result> results = new LinkedBlockingQueue<>();
-    try (CheckpointRunner runner =
-        CheckpointRunner.start(
-            List.of(slow, waits), 1, Pacer.system(), new SplittableRandom(8), results::add)) {
-      assertTrue(runner != null);
+    try (var _ = start(1, 8, List.of(slow, waits))) {
+
       assertTrue(taken.await(10, TimeUnit.SECONDS));
       results.clear();
       TimeUnit.MILLISECONDS.sleep(1600); // three intervals of the one that waits
       released.countDown();
-      Result late = results.poll(10, TimeUnit.SECONDS);
-      while (late != null && !late.spec().host().equals("10.0.0.2")) {
-        late = results.poll(10, TimeUnit.SECONDS);
-      }
-      assertTrue(late != null && late.skipped() >= 2, "" + late);
+      Result late = nextOf("10.0.0.2");
+      assertTrue(late.skipped() >= 2, "" + late);
     }
   }
 
@@ -307,29 +310,15 @@ class CheckpointRunnerTest {
     List<Task> tasks = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
       AtomicBoolean first = new AtomicBoolean(true);
-      tasks.add(
-          new Task(
-              spec("dead-" + i, Duration.ofMillis(100)),
-              () -> first.getAndSet(false) ? dead : gate.pass(dead)));
+      tasks.add(task("dead-" + i, () -> first.getAndSet(false) ? dead : gate.pass(dead)));
     }
-    tasks.add(new Task(spec("live", Duration.ofMillis(100)), () -> OK));
-    BlockingQueue<Result> live = new LinkedBlockingQueue<>();
-    try (CheckpointRunner runner =
-        CheckpointRunner.start(
-            tasks,
-            4,
-            Pacer.system(),
-            new SplittableRandom(1),
-            r -> {
-              if (r.verdict().ok()) {
-                live.add(r);
-              }
-            })) {
-      assertTrue(runner != null);
+    tasks.add(task("live", () -> OK));
+    try (var _ = start(4, 1, tasks)) {
+
       gate.awaitInside(2); // half of the places, and for as long as the gate is closed
-      live.clear();
+      results.clear();
       for (int i = 0; i < 5; i++) {
-        assertTrue(live.poll(10, TimeUnit.SECONDS) != null, "the live one waits for the dead");
+        assertTrue(nextOf("live").verdict().ok());
       }
       assertEquals(2, gate.most.get());
     }

@@ -1,5 +1,8 @@
 package dev.mpp.checkpoints;
 
+import static dev.mpp.checkpoints.HostileServer.repeats;
+import static dev.mpp.checkpoints.HostileServer.sends;
+import static dev.mpp.checkpoints.HostileServer.silence;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -15,6 +18,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -115,6 +119,13 @@ class DnsProbeTest {
         return answer.toWire();
       };
 
+  private static final Reply OTHER_ID =
+      question -> {
+        Message answer = answer(question, Rcode.NOERROR);
+        answer.getHeader().setID(question.getHeader().getID() ^ 1);
+        return answer.toWire();
+      };
+
   private static HostileServer.Behaviour overTcp(Reply reply) {
     return socket -> {
       DataInputStream in = new DataInputStream(socket.getInputStream());
@@ -140,7 +151,7 @@ class DnsProbeTest {
   }
 
   private static Verdict ask(Reply udp) throws Exception {
-    return ask(udp, HostileServer.silence(), Profile.Dns.DEFAULT);
+    return ask(udp, silence(), Profile.Dns.DEFAULT);
   }
 
   private static Profile.Dns wanting(String name, String type, String expect) {
@@ -177,10 +188,7 @@ class DnsProbeTest {
   })
   void whatIsExpectedIsFound(String type, String data, String expect) throws Exception {
     Verdict verdict =
-        ask(
-            says(Rcode.NOERROR, data),
-            HostileServer.silence(),
-            wanting("www.example.com", type, expect));
+        ask(says(Rcode.NOERROR, data), silence(), wanting("www.example.com", type, expect));
     assertTrue(verdict.ok(), verdict.message());
   }
 
@@ -189,18 +197,16 @@ class DnsProbeTest {
     Profile.Dns wanted = wanting("www.example.com", "A", "192.0.2.9");
     assertEquals(
         "www.example.com A: NOERROR, 192.0.2.1, expected 192.0.2.9",
-        ask(says(Rcode.NOERROR, "192.0.2.1"), HostileServer.silence(), wanted).message());
+        ask(says(Rcode.NOERROR, "192.0.2.1"), silence(), wanted).message());
     assertEquals(
         "www.example.com A: NXDOMAIN without an answer, expected 192.0.2.9",
-        ask(says(Rcode.NXDOMAIN), HostileServer.silence(), wanted).message());
-    assertFalse(
-        ask(says(Rcode.NOERROR), HostileServer.silence(), wanting("x.example", "A", "NXDOMAIN"))
-            .ok());
+        ask(says(Rcode.NXDOMAIN), silence(), wanted).message());
+    assertFalse(ask(says(Rcode.NOERROR), silence(), wanting("x.example", "A", "NXDOMAIN")).ok());
   }
 
   @Test
   void silenceIsBoundedAndTheQuestionIsRepeated() throws Exception {
-    try (Server server = new Server(NOTHING, HostileServer.silence())) {
+    try (Server server = new Server(NOTHING, silence())) {
       assertEquals(Asking.SILENCE, Asking.ask(Asking.HASTY, "dns", server.port()).message());
       assertEquals(3, server.datagrams.get());
     }
@@ -247,7 +253,7 @@ class DnsProbeTest {
           }
           return answer.toWire();
         };
-    Verdict verdict = ask(Asking.HASTY, reply, HostileServer.silence(), Profile.Dns.DEFAULT);
+    Verdict verdict = ask(Asking.HASTY, reply, silence(), Profile.Dns.DEFAULT);
     assertFalse(verdict.ok());
     // How many of its questions were answered within the time-out is the machine's business.
     assertTrue(
@@ -261,34 +267,23 @@ class DnsProbeTest {
   @Test
   void aForgedAnswerDoesNotKeepTheTrueOneOut() throws Exception {
     AtomicInteger seen = new AtomicInteger();
-    Reply forgedAtFirst =
-        question -> {
-          Message answer = answer(question, Rcode.NOERROR);
-          if (seen.incrementAndGet() == 1) {
-            answer.getHeader().setID(question.getHeader().getID() ^ 0x55);
-          }
-          return answer.toWire();
-        };
+    Reply forgedAtFirst = q -> (seen.incrementAndGet() == 1 ? OTHER_ID : says(Rcode.NOERROR)).to(q);
     assertTrue(ask(forgedAtFirst).ok());
   }
 
   @Test
   void aFloodOfGarbageIsBounded() throws Exception {
     try (DatagramSocket socket = new DatagramSocket(0, InetAddress.getByName("127.0.0.1"))) {
-      Thread flood =
-          Thread.ofVirtual()
-              .start(
-                  () -> {
-                    try {
-                      DatagramPacket in = new DatagramPacket(new byte[512], 512);
-                      socket.receive(in);
-                      while (true) {
-                        socket.send(new DatagramPacket(new byte[100], 100, in.getSocketAddress()));
-                      }
-                    } catch (IOException closed) {
-                      return;
-                    }
-                  });
+      FutureTask<Void> flooding =
+          new FutureTask<>(
+              () -> {
+                DatagramPacket in = new DatagramPacket(new byte[512], 512);
+                socket.receive(in);
+                while (true) {
+                  socket.send(new DatagramPacket(new byte[100], 100, in.getSocketAddress()));
+                }
+              });
+      Thread flood = Thread.ofVirtual().start(flooding);
       Verdict verdict = Asking.ask(Asking.HASTY, "dns", socket.getLocalPort());
       assertTrue(verdict.message().startsWith("no usable answer in time"), verdict.message());
       socket.close();
@@ -309,30 +304,13 @@ class DnsProbeTest {
   @Test
   void tcpThatStallsDripsOrLiesIsBounded() throws Exception {
     assertEquals(
-        Asking.SILENCE,
-        ask(Asking.HASTY, TRUNCATED, HostileServer.silence(), Profile.Dns.DEFAULT).message());
-    HostileServer.Behaviour drips =
-        socket -> {
-          socket.getOutputStream().write(new byte[] {(byte) 0xff, (byte) 0xff});
-          while (true) {
-            socket.getOutputStream().write(0);
-            Thread.sleep(20);
-          }
-        };
+        Asking.SILENCE, ask(Asking.HASTY, TRUNCATED, silence(), Profile.Dns.DEFAULT).message());
+    HostileServer.Behaviour drips = sends((byte) 0xff, (byte) 0xff).then(repeats(20, (byte) 0));
     assertEquals(
         Asking.SILENCE, ask(Asking.HASTY, TRUNCATED, drips, Profile.Dns.DEFAULT).message());
     assertEquals(
         "the answer over TCP does not match the question",
-        ask(
-                TRUNCATED,
-                overTcp(
-                    q -> {
-                      Message a = answer(q, Rcode.NOERROR);
-                      a.getHeader().setID(q.getHeader().getID() ^ 1);
-                      return a.toWire();
-                    }),
-                Profile.Dns.DEFAULT)
-            .message());
+        ask(TRUNCATED, overTcp(OTHER_ID), Profile.Dns.DEFAULT).message());
     HostileServer.Behaviour hangsUp = socket -> socket.getInputStream().read();
     assertFalse(ask(TRUNCATED, hangsUp, Profile.Dns.DEFAULT).ok());
   }

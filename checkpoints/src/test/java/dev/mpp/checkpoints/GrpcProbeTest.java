@@ -1,6 +1,7 @@
 package dev.mpp.checkpoints;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
+import static dev.mpp.checkpoints.HostileServer.repeats;
+import static dev.mpp.checkpoints.HostileServer.sends;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -20,6 +21,7 @@ import io.grpc.stub.StreamObserver;
 import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -118,36 +120,19 @@ class GrpcProbeTest {
   @ValueSource(booleans = {false, true})
   void aServerThatNeverSendsItsSettingsIsBounded(boolean tls) throws Exception {
     assertEquals(Asking.SILENCE, against(Asking.HASTY, HostileServer.silence(), tls).message());
-    Behaviour drips =
-        socket -> {
-          while (true) {
-            socket.getOutputStream().write(0);
-            Thread.sleep(1000);
-          }
-        };
-    assertFalse(against(Asking.HASTY, drips, tls).ok());
+
+    assertFalse(against(Asking.HASTY, repeats(1000, (byte) 0), tls).ok());
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"text", "pours", "hangs up", "endless settings"})
   void aServerThatSpeaksAnotherProtocolIsBounded(String what) throws Exception {
     Behaviour behaviour =
-        socket -> {
-          switch (what) {
-            case "text" ->
-                socket.getOutputStream().write("HTTP/1.1 400 Bad\r\n\r\n".getBytes(US_ASCII));
-            case "pours" -> {
-              while (true) {
-                socket.getOutputStream().write(new byte[65_536]);
-              }
-            }
-            case "endless settings" -> {
-              while (true) {
-                socket.getOutputStream().write(new byte[] {0, 0, 0, 4, 0, 0, 0, 0, 0});
-              }
-            }
-            default -> socket.close();
-          }
+        switch (what) {
+          case "text" -> sends("HTTP/1.1 400 Bad\r\n\r\n");
+          case "pours" -> repeats(0, new byte[65_536]);
+          case "endless settings" -> repeats(0, new byte[] {0, 0, 0, 4, 0, 0, 0, 0, 0});
+          default -> Socket::close;
         };
     assertFalse(against(Asking.HASTY, behaviour, false).ok());
   }
@@ -160,9 +145,7 @@ class GrpcProbeTest {
 
   @Test
   void plaintextWhereTlsIsDemandedIsAFailure() throws Exception {
-    Behaviour plain =
-        socket ->
-            socket.getOutputStream().write("hello, no TLS here\n".repeat(9).getBytes(US_ASCII));
+    Behaviour plain = sends("hello, no TLS here\n".repeat(9));
     assertFalse(against(Asking.PATIENT, plain, true).ok());
   }
 }

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
@@ -15,6 +16,13 @@ final class HostileServer implements Closeable {
   @FunctionalInterface
   interface Behaviour {
     void serve(Socket socket) throws IOException, InterruptedException;
+
+    default Behaviour then(Behaviour next) {
+      return socket -> {
+        serve(socket);
+        next.serve(socket);
+      };
+    }
   }
 
   private final ServerSocket listener;
@@ -89,24 +97,36 @@ final class HostileServer implements Closeable {
     }
   }
 
+  static Behaviour sends(byte... bytes) {
+    return socket -> socket.getOutputStream().write(bytes);
+  }
+
+  static Behaviour sends(String text) {
+    return sends(text.getBytes(StandardCharsets.US_ASCII));
+  }
+
   static Behaviour replies(String text) {
     return socket -> {
       readHead(socket);
-      socket.getOutputStream().write(text.getBytes(java.nio.charset.StandardCharsets.US_ASCII));
-      socket.getOutputStream().flush();
+      sends(text).serve(socket);
+    };
+  }
+
+  /** The same bytes for as long as anybody listens, with that pause after them. */
+  static Behaviour repeats(long pauseMillis, byte... bytes) {
+    return socket -> {
+      while (true) {
+        socket.getOutputStream().write(bytes);
+        Thread.sleep(pauseMillis);
+      }
     };
   }
 
   /** Sends {@code head}, then a byte every {@code everyMillis} for as long as anybody listens. */
   static Behaviour drips(String head, long everyMillis) {
-    return socket -> {
-      replies(head).serve(socket);
-      while (true) {
-        Thread.sleep(everyMillis);
-        socket.getOutputStream().write('a');
-        socket.getOutputStream().flush();
-      }
-    };
+    return replies(head)
+        .then(_ -> Thread.sleep(everyMillis))
+        .then(repeats(everyMillis, (byte) 'a'));
   }
 
   static Behaviour silence() {

@@ -1,10 +1,15 @@
 package dev.mpp.checkpoints;
 
+import static dev.mpp.checkpoints.HostileServer.repeats;
+import static dev.mpp.checkpoints.HostileServer.sends;
+import static dev.mpp.checkpoints.HostileServer.silence;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.mpp.checkpoints.HostileServer.Behaviour;
 import dev.mpp.core.reach.CheckpointSpec;
@@ -14,13 +19,14 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
-import javax.net.ssl.SSLContext;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,14 +52,10 @@ class MySqlProbeTest {
   }
 
   private static void send(Socket socket, int sequence, byte[] payload) throws IOException {
-    byte[] packet = new byte[4 + payload.length];
-    packet[0] = (byte) payload.length;
-    packet[1] = (byte) (payload.length >> 8);
-    packet[2] = (byte) (payload.length >> 16);
-    packet[3] = (byte) sequence;
-    System.arraycopy(payload, 0, packet, 4, payload.length);
-    socket.getOutputStream().write(packet);
-    socket.getOutputStream().flush();
+    ByteBuffer packet = ByteBuffer.allocate(4 + payload.length).order(ByteOrder.LITTLE_ENDIAN);
+    socket
+        .getOutputStream()
+        .write(packet.putInt(sequence << 24 | payload.length).put(payload).array());
   }
 
   private static byte[] receive(Socket socket) throws IOException {
@@ -72,13 +74,7 @@ class MySqlProbeTest {
   }
 
   private static Verdict greet(Behaviour behaviour) throws Exception {
-    return greet(Asking.PATIENT, behaviour);
-  }
-
-  private static Verdict greet(Duration timeout, Behaviour behaviour) throws Exception {
-    try (HostileServer server = new HostileServer(behaviour)) {
-      return Asking.ask(timeout, "mysql", server.port());
-    }
+    return Asking.ask(Asking.PATIENT, "mysql", behaviour);
   }
 
   private static Verdict login(Behaviour behaviour) throws Exception {
@@ -87,8 +83,9 @@ class MySqlProbeTest {
 
   private static Verdict login(Duration timeout, Behaviour behaviour) throws Exception {
     try (HostileServer server = new HostileServer(behaviour)) {
-      CheckpointSpec spec = withUser(timeout, server.port());
-      return Asking.ask(timeout, Asking.login(spec, "s3cret-word"));
+      Optional<Password> password =
+          Asking.password(sent -> sent.isEmpty() ? "s3cret-word" : null, _ -> {});
+      return Asking.ask(timeout, Probes.platform().of(withUser(timeout, server.port()), password));
     }
   }
 
@@ -125,11 +122,7 @@ class MySqlProbeTest {
         socket -> {
           send(socket, 0, GREETING);
           said.add(receive(socket));
-          send(
-              socket,
-              2,
-              "\u00fecaching_sha2_password\0abc"
-                  .getBytes(java.nio.charset.StandardCharsets.ISO_8859_1));
+          send(socket, 2, "\u00fecaching_sha2_password\0abc".getBytes(ISO_8859_1));
           said.add(receive(socket));
           send(socket, 4, error(1045, "#28000Access denied"));
         };
@@ -144,7 +137,7 @@ class MySqlProbeTest {
         greet(
             socket -> {
               send(socket, 0, GREETING);
-              HostileServer.silence().serve(socket);
+              silence().serve(socket);
             });
     assertTrue(verdict.ok(), verdict.message());
   }
@@ -174,29 +167,12 @@ class MySqlProbeTest {
   void stallingIsBounded(String how) throws Exception {
     Behaviour behaviour =
         switch (how) {
-          case "silence" -> HostileServer.silence();
-          case "drip" ->
-              socket -> {
-                while (true) {
-                  socket.getOutputStream().write(10);
-                  Thread.sleep(1000);
-                }
-              };
-          case "half a greeting" ->
-              socket -> {
-                socket.getOutputStream().write(new byte[] {60, 0, 0, 0, 10, '5', '.'});
-                HostileServer.silence().serve(socket);
-              };
-          default ->
-              socket -> {
-                socket.getOutputStream().write(new byte[] {(byte) 200, 0, 0, 0, 10});
-                while (true) {
-                  socket.getOutputStream().write('5');
-                  Thread.sleep(20);
-                }
-              };
+          case "silence" -> silence();
+          case "drip" -> repeats(1000, (byte) 10);
+          case "half a greeting" -> sends(new byte[] {60, 0, 0, 0, 10, '5', '.'}).then(silence());
+          default -> sends(new byte[] {(byte) 200, 0, 0, 0, 10}).then(repeats(20, (byte) '5'));
         };
-    assertEquals(Asking.SILENCE, greet(Asking.HASTY, behaviour).message());
+    assertEquals(Asking.SILENCE, Asking.ask(Asking.HASTY, "mysql", behaviour).message());
     assertEquals(Asking.SILENCE, login(Asking.HASTY, behaviour).message());
   }
 
@@ -204,22 +180,13 @@ class MySqlProbeTest {
   @ValueSource(strings = {"text", "huge", "zero", "no version", "old", "pours"})
   void garbageIsAFailure(String what) throws Exception {
     Behaviour behaviour =
-        socket -> {
-          switch (what) {
-            case "text" ->
-                socket.getOutputStream().write("HTTP/1.1 400 Bad\r\n\r\n".getBytes(US_ASCII));
-            case "huge" -> socket.getOutputStream().write(new byte[] {-1, -1, -1, 0, 10, 10, 10});
-            case "zero" -> socket.getOutputStream().write(new byte[8]);
-            case "no version" -> send(socket, 0, new byte[] {10, 0});
-            case "old" -> send(socket, 0, new byte[] {9, '3', '.', '2', 0});
-            default -> {
-              byte[] block = new byte[65_536];
-              java.util.Arrays.fill(block, (byte) 0xff);
-              while (true) {
-                socket.getOutputStream().write(block);
-              }
-            }
-          }
+        switch (what) {
+          case "text" -> sends("HTTP/1.1 400 Bad\r\n\r\n");
+          case "huge" -> sends(new byte[] {-1, -1, -1, 0, 10, 10, 10});
+          case "zero" -> sends(new byte[8]);
+          case "no version" -> socket -> send(socket, 0, new byte[] {10, 0});
+          case "old" -> socket -> send(socket, 0, new byte[] {9, '3', '.', '2', 0});
+          default -> repeats(0, "\u00ff".repeat(65_536).getBytes(ISO_8859_1));
         };
     Verdict verdict = greet(behaviour);
     assertFalse(verdict.ok());
@@ -240,7 +207,7 @@ class MySqlProbeTest {
           send(socket, 0, GREETING);
           receive(socket);
           send(socket, 2, new byte[] {0, 0, 0, 2, 0, 0, 0});
-          HostileServer.silence().serve(socket);
+          silence().serve(socket);
         };
     assertEquals(Asking.SILENCE, login(Asking.HASTY, stalls).message());
   }
@@ -254,23 +221,15 @@ class MySqlProbeTest {
           send(socket, 2, error(1045, "#28000Access denied for user 'ro'@'localhost'"));
         };
     BlockingQueue<String> calls = new ArrayBlockingQueue<>(8);
-    Password password =
-        new Password() {
-          @Override
-          public Optional<String> next(Set<String> sent) {
-            calls.add("next after " + sent.size());
-            return sent.size() > 1 ? Optional.empty() : Optional.of("s3cret-word" + sent.size());
-          }
-
-          @Override
-          public void refused(String password) {
-            calls.add("refused " + password.substring(11));
-          }
-        };
+    Optional<Password> password =
+        Asking.password(
+            sent -> {
+              calls.add("next after " + sent.size());
+              return sent.size() > 1 ? null : "s3cret-word" + sent.size();
+            },
+            refused -> calls.add("refused " + refused.substring(11)));
     try (HostileServer server = new HostileServer(denies)) {
-      Probe probe =
-          new Probes(Resolver.platform(), SSLContext.getDefault())
-              .of(withUser(Asking.PATIENT, server.port()), Optional.of(password));
+      Probe probe = Probes.platform().of(withUser(Asking.PATIENT, server.port()), password);
       Verdict verdict = Asking.ask(Asking.PATIENT, probe);
       assertFalse(verdict.ok());
       assertTrue(verdict.message().startsWith("error 1045: Access denied"), verdict.message());
@@ -283,57 +242,29 @@ class MySqlProbeTest {
 
   @Test
   void aPasswordThatCannotBeHadIsAFailureAndOneThatNeverComesIsBounded() throws Exception {
-    try (HostileServer server = new HostileServer(HostileServer.silence())) {
+    try (HostileServer server = new HostileServer(silence())) {
       CheckpointSpec spec = withUser(Asking.HASTY, server.port());
       Probes probes = Probes.platform();
+      Consumer<String> never = _ -> fail("nothing was refused");
+      Asking.Source missing =
+          _ -> {
+            throw new IOException("no such file");
+          };
       assertEquals(
           "no such file",
-          Asking.ask(
-                  Asking.HASTY,
-                  probes.of(
-                      spec,
-                      Optional.of(
-                          from(
-                              () -> {
-                                throw new IOException("no such file");
-                              }))))
-              .message());
-      Verdict verdict =
-          Asking.ask(
-              Asking.HASTY,
-              probes.of(
-                  spec,
-                  Optional.of(
-                      from(
-                          () -> {
-                            try {
-                              TimeUnit.HOURS.sleep(1);
-                            } catch (InterruptedException e) {
-                              throw new IOException(e);
-                            }
-                            return "";
-                          }))));
+          Asking.ask(Asking.HASTY, probes.of(spec, Asking.password(missing, never))).message());
+      Asking.Source stuck =
+          _ -> {
+            try {
+              TimeUnit.HOURS.sleep(1);
+            } catch (InterruptedException e) {
+              throw new IOException(e);
+            }
+            return "";
+          };
+      Verdict verdict = Asking.ask(Asking.HASTY, probes.of(spec, Asking.password(stuck, never)));
       assertEquals("no end within 300 ms, connection closed", verdict.message());
       assertThrows(IllegalArgumentException.class, () -> probes.of(spec));
     }
-  }
-
-  @FunctionalInterface
-  private interface Source {
-    String read() throws IOException;
-  }
-
-  private static Password from(Source source) {
-    return new Password() {
-      @Override
-      public Optional<String> next(Set<String> sent) throws IOException {
-        return Optional.of(source.read());
-      }
-
-      @Override
-      public void refused(String password) {
-        throw new AssertionError("nothing was refused");
-      }
-    };
   }
 }

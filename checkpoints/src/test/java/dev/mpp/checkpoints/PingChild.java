@@ -15,13 +15,7 @@ final class PingChild {
     long start = System.nanoTime();
     Verdict verdict = Probes.platform().of(spec).run();
     long millis = (System.nanoTime() - start) / 1_000_000;
-    System.out.println(
-        Probes.obstacle(spec).isPresent()
-            + "|"
-            + verdict.ok()
-            + "|"
-            + verdict.message()
-            + "|"
-            + millis);
+    boolean obstacle = Probes.obstacle(spec).isPresent();
+    System.out.println(obstacle + "|" + verdict.ok() + "|" + verdict.message() + "|" + millis);
   }
 }

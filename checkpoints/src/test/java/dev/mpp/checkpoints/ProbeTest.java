@@ -1,5 +1,9 @@
 package dev.mpp.checkpoints;
 
+import static dev.mpp.checkpoints.HostileServer.repeats;
+import static dev.mpp.checkpoints.HostileServer.replies;
+import static dev.mpp.checkpoints.HostileServer.sends;
+import static dev.mpp.checkpoints.HostileServer.silence;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -19,10 +23,9 @@ import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
-import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,16 +36,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ProbeTest {
   private static final Duration TIMEOUT = Duration.ofMillis(400);
 
-  /** The promise: one second above the timeout, whatever the target does. */
-  private static final Duration BOUND = TIMEOUT.plusSeconds(1);
-
   private static CheckpointSpec spec(String method, String host, int port, String path, String ok) {
-    Profile profile =
-        Profile.DEFAULT
-            .withPort(port)
-            .withTimes(TIMEOUT, Duration.ofSeconds(5))
-            .withHttp(new Profile.Http(path, StatusRange.parse(ok)));
-    return CheckpointSpec.parse("edge:" + method + ":" + host + ":p", Map.of("p", profile));
+    return Asking.spec(
+        TIMEOUT,
+        method,
+        host,
+        port,
+        p -> p.withHttp(new Profile.Http(path, StatusRange.parse(ok))));
   }
 
   private static Verdict run(CheckpointSpec spec) throws InterruptedException {
@@ -50,12 +50,7 @@ class ProbeTest {
   }
 
   private static Verdict bounded(Probe probe) throws InterruptedException {
-    long start = System.nanoTime();
-    Verdict verdict = probe.run();
-    Duration took = Duration.ofNanos(System.nanoTime() - start);
-    assertTrue(took.compareTo(BOUND) < 0, "took " + took + ": " + verdict);
-    assertTrue(verdict.micros() <= took.toNanos() / 1000, verdict.toString());
-    return verdict;
+    return Asking.ask(TIMEOUT, probe);
   }
 
   private static Verdict get(HostileServer.Behaviour behaviour, String expect)
@@ -67,19 +62,13 @@ class ProbeTest {
 
   @Test
   void aListeningPortIsEnoughForSimple() throws Exception {
-    try (HostileServer server = new HostileServer(HostileServer.silence())) {
-      assertTrue(run(spec("simple", "127.0.0.1", server.port(), "/", "200")).ok());
-    }
+    assertTrue(Asking.ask(TIMEOUT, "simple", silence()).ok());
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"simple", "http", "https"})
   void aClosedPortIsRefused(String method) throws Exception {
-    int port;
-    try (ServerSocket reserved = new ServerSocket(0)) {
-      port = reserved.getLocalPort();
-    }
-    Verdict verdict = run(spec(method, "127.0.0.1", port, "/", "200"));
+    Verdict verdict = Asking.ask(TIMEOUT, method, Asking.closedTcpPort());
     assertFalse(verdict.ok());
     assertTrue(verdict.message().contains("refused"), verdict.message());
   }
@@ -124,7 +113,7 @@ class ProbeTest {
           HTTP/1.1 302 Found\\r\\nLocation: /\\r\\nContent-Length: 0\\r\\n\\r\\n     | 200-399 | HTTP 302
           """)
   void goodAnswers(String reply, String expect, String message) throws Exception {
-    Verdict verdict = get(HostileServer.replies(wire(reply)), expect);
+    Verdict verdict = get(replies(wire(reply)), expect);
     assertTrue(verdict.ok(), verdict.message());
     assertEquals(message, verdict.message());
   }
@@ -143,7 +132,7 @@ class ProbeTest {
           HTTP/1.1 302 Found\\r\\nLocation: /\\r\\nContent-Length: 0\\r\\n\\r\\n | HTTP 302, expected 200
           """)
   void badAnswers(String reply, String message) throws Exception {
-    Verdict verdict = get(HostileServer.replies(wire(reply)), "200");
+    Verdict verdict = get(replies(wire(reply)), "200");
     assertFalse(verdict.ok());
     assertEquals(message, verdict.message());
   }
@@ -156,8 +145,7 @@ class ProbeTest {
   void aRedirectLoopIsNotEntered() throws Exception {
     try (HostileServer server =
         new HostileServer(
-            HostileServer.replies(
-                "HTTP/1.1 302 Found\r\nLocation: /\r\nContent-Length: 0\r\n\r\n"))) {
+            replies("HTTP/1.1 302 Found\r\nLocation: /\r\nContent-Length: 0\r\n\r\n"))) {
       assertTrue(run(spec("http", "127.0.0.1", server.port(), "/", "3xx")).ok());
       assertEquals(1, server.connections());
     }
@@ -166,10 +154,7 @@ class ProbeTest {
   @ParameterizedTest
   @ValueSource(strings = {"http", "https"})
   void silenceIsBounded(String method) throws Exception {
-    try (HostileServer server = new HostileServer(HostileServer.silence())) {
-      Verdict verdict = run(spec(method, "127.0.0.1", server.port(), "/", "200"));
-      assertEquals("no answer within 400 ms", verdict.message());
-    }
+    assertEquals("no answer within 400 ms", Asking.ask(TIMEOUT, method, silence()).message());
   }
 
   @ParameterizedTest
@@ -191,21 +176,13 @@ class ProbeTest {
 
   @Test
   void aHandshakeThatDripsIsBounded() throws Exception {
+    // The head of a handshake record of 16 KiB, then a byte now and then: every single read
+    // succeeds in time.
     HostileServer.Behaviour drips =
-        socket -> {
-          // The head of a handshake record of 16 KiB, then a byte now and then: every single read
-          // succeeds in time.
-          socket.getOutputStream().write(new byte[] {0x16, 3, 3, 0x40, 0});
-          while (true) {
-            socket.getOutputStream().write(0);
-            Thread.sleep(20);
-          }
-        };
-    try (HostileServer server = new HostileServer(drips)) {
-      Verdict verdict = run(spec("https", "127.0.0.1", server.port(), "/", "200"));
-      assertFalse(verdict.ok());
-      assertEquals("no answer within 400 ms", verdict.message());
-    }
+        sends(new byte[] {0x16, 3, 3, 0x40, 0}).then(repeats(20, (byte) 0));
+    Verdict verdict = Asking.ask(TIMEOUT, "https", drips);
+    assertFalse(verdict.ok());
+    assertEquals("no answer within 400 ms", verdict.message());
   }
 
   @Test
@@ -213,8 +190,7 @@ class ProbeTest {
     AtomicInteger sent = new AtomicInteger();
     HostileServer.Behaviour pours =
         socket -> {
-          HostileServer.replies("HTTP/1.1 200 OK\r\nContent-Length: 10485760\r\n\r\n")
-              .serve(socket);
+          replies("HTTP/1.1 200 OK\r\nContent-Length: 10485760\r\n\r\n").serve(socket);
           for (int i = 0; i < 160; i++) {
             socket.getOutputStream().write(new byte[65_536]);
             sent.incrementAndGet();
@@ -232,47 +208,26 @@ class ProbeTest {
         "HTTP/1.1 200 OK\\r\\nTransfer-Encoding: chunked\\r\\n\\r\\n7fffffff\\r\\n"
       })
   void anEndlessBodyIsCutShort(String head) throws Exception {
-    HostileServer.Behaviour pours =
-        socket -> {
-          HostileServer.replies(wire(head)).serve(socket);
-          while (true) {
-            socket.getOutputStream().write(new byte[65_536]);
-          }
-        };
-    assertTrue(get(pours, "200").ok());
+    assertTrue(get(replies(wire(head)).then(repeats(0, new byte[65_536])), "200").ok());
   }
 
   @Test
   void aLineWithoutEndIsCutShort() throws Exception {
-    HostileServer.Behaviour pours =
-        socket -> {
-          HostileServer.readHead(socket);
-          while (true) {
-            socket.getOutputStream().write("HTTP/1.1 200 OK".repeat(100).getBytes(US_ASCII));
-          }
-        };
-    assertEquals("a line is longer than 8192 bytes", get(pours, "200").message());
+    byte[] more = "HTTP/1.1 200 OK".repeat(100).getBytes(US_ASCII);
+    assertEquals(
+        "a line is longer than 8192 bytes",
+        get(replies("").then(repeats(0, more)), "200").message());
   }
 
   @Test
   void plaintextWhereTlsIsExpectedIsAFailure() throws Exception {
-    HostileServer.Behaviour plain =
-        socket ->
-            socket.getOutputStream().write("HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(US_ASCII));
-    try (HostileServer server = new HostileServer(plain)) {
-      assertFalse(run(spec("https", "127.0.0.1", server.port(), "/", "200")).ok());
-    }
+    assertFalse(Asking.ask(TIMEOUT, "https", sends("HTTP/1.1 400 Bad Request\r\n\r\n")).ok());
   }
 
   @Test
   void endlessHeadersAreCutShort() throws Exception {
-    HostileServer.Behaviour pours =
-        socket -> {
-          HostileServer.replies("HTTP/1.1 200 OK\r\n").serve(socket);
-          while (true) {
-            socket.getOutputStream().write("X: y\r\n".repeat(100).getBytes(US_ASCII));
-          }
-        };
+    byte[] more = "X: y\r\n".repeat(100).getBytes(US_ASCII);
+    HostileServer.Behaviour pours = replies("HTTP/1.1 200 OK\r\n").then(repeats(0, more));
     assertEquals("more than 200 header lines", get(pours, "200").message());
   }
 
@@ -280,8 +235,8 @@ class ProbeTest {
   void aStuckDnsIsBoundedAndCostsOneThread() throws Exception {
     CountDownLatch stuck = new CountDownLatch(1);
     AtomicInteger lookups = new AtomicInteger();
-    Resolver resolver =
-        new Resolver(
+    Probes probes =
+        Asking.probes(
             host -> {
               lookups.incrementAndGet();
               try {
@@ -291,7 +246,7 @@ class ProbeTest {
               }
               throw new UnknownHostException(host);
             });
-    Probes probes = new Probes(resolver, SSLContext.getDefault());
+
     CheckpointSpec spec = spec("simple", "never.example", 80, "/", "200");
     for (int i = 0; i < 2; i++) {
       assertEquals("no answer from DNS for never.example", bounded(probes.of(spec)).message());
@@ -302,12 +257,12 @@ class ProbeTest {
 
   @Test
   void anUnknownNameIsSaidSo() throws Exception {
-    Resolver resolver =
-        new Resolver(
+    Probes probes =
+        Asking.probes(
             host -> {
               throw new UnknownHostException(host + " is unknown");
             });
-    Probes probes = new Probes(resolver, SSLContext.getDefault());
+
     assertEquals(
         "cannot resolve no.example: no.example is unknown",
         bounded(probes.of(spec("http", "no.example", 80, "/", "200"))).message());
@@ -315,14 +270,14 @@ class ProbeTest {
 
   @Test
   void theSecondAddressIsTriedToo() throws Exception {
-    try (HostileServer server = new HostileServer(HostileServer.silence())) {
-      Resolver resolver =
-          new Resolver(
+    try (HostileServer server = new HostileServer(silence())) {
+      Probes probes =
+          Asking.probes(
               host ->
                   new InetAddress[] {
                     InetAddress.ofLiteral("127.0.0.9"), InetAddress.ofLiteral("127.0.0.1")
                   });
-      Probes probes = new Probes(resolver, SSLContext.getDefault());
+
       Verdict verdict =
           bounded(probes.of(spec("simple", "two.example", server.port(), "/", "200")));
       assertTrue(verdict.ok(), verdict.message());
@@ -331,25 +286,10 @@ class ProbeTest {
 
   @Test
   void theWatchdogDoesNotNeedTheExchangeToCooperate() throws Exception {
-    CountDownLatch released = new CountDownLatch(1);
-    Probe stubborn =
-        () ->
-            Attempt.watch(
-                TIMEOUT,
-                attempt -> {
-                  boolean done = false;
-                  while (!done) {
-                    try {
-                      released.await();
-                      done = true;
-                    } catch (InterruptedException ignored) {
-                      done = false;
-                    }
-                  }
-                  return "late";
-                });
+    CompletableFuture<String> late = new CompletableFuture<>();
+    Probe stubborn = () -> Attempt.watch(TIMEOUT, attempt -> late.join()); // heeds no interrupt
     assertEquals("no end within 400 ms, connection closed", bounded(stubborn).message());
-    released.countDown();
+    late.complete("late");
   }
 
   /** What a target writes reaches terminals and logs. */
@@ -376,7 +316,7 @@ class ProbeTest {
 
   @Test
   void anInterruptEndsARun() throws Exception {
-    try (HostileServer server = new HostileServer(HostileServer.silence())) {
+    try (HostileServer server = new HostileServer(silence())) {
       Probe probe = Probes.platform().of(spec("http", "127.0.0.1", server.port(), "/", "200"));
       Thread.currentThread().interrupt();
       assertThrows(InterruptedException.class, probe::run);

@@ -8,15 +8,11 @@ import dev.mpp.dns.limit.RateLimit;
 import dev.mpp.dns.record.AccessList;
 import dev.mpp.dns.socket.TcpLimits;
 import java.io.IOException;
-import java.net.DatagramPacket;
 import java.net.DatagramSocket;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
@@ -53,7 +49,7 @@ class AbuseTest {
     int served = 0;
     try (Loopback loopback = new Loopback(config)) {
       for (int i = 0; i < 16; i++) {
-        floods.add(socket("127.2." + i % 4 + "." + (1 + i), loopback.address()));
+        floods.add(Loopback.datagrams("127.2." + i % 4 + "." + (1 + i), loopback.address()));
       }
       for (int round = 0; round < ROUNDS; round++) {
         slow.add(drip(loopback));
@@ -64,13 +60,11 @@ class AbuseTest {
         assertTrue(loopback.responder.tcpConnections() <= CONNECTIONS);
       }
       assertTrue(served >= 2 * ROUNDS * 95 / 100, "served " + served + " of " + 2 * ROUNDS);
-      assertTrue(loopback.counters().events(Event.LIMITED) > 0, "nothing was limited");
-      assertTrue(loopback.counters().events(Event.SLIPPED) > 0, "nothing slipped");
-      long closed =
-          loopback.counters().events(Event.TCP_EVICTED)
-              + loopback.counters().events(Event.TCP_TIMED_OUT);
+      assertTrue(loopback.events(Event.LIMITED) > 0, "nothing was limited");
+      assertTrue(loopback.events(Event.SLIPPED) > 0, "nothing slipped");
+      long closed = loopback.events(Event.TCP_EVICTED) + loopback.events(Event.TCP_TIMED_OUT);
       assertTrue(closed > 0, "no slow connection was closed");
-      assertEquals(0, loopback.counters().events(Event.INTERNAL_ERROR));
+      assertEquals(0, loopback.events(Event.INTERNAL_ERROR));
     } finally {
       for (Socket socket : slow) {
         socket.close();
@@ -79,18 +73,11 @@ class AbuseTest {
     }
   }
 
-  private static DatagramSocket socket(String from, InetSocketAddress to) throws IOException {
-    DatagramSocket socket =
-        new DatagramSocket(new InetSocketAddress(InetAddress.ofLiteral(from), 0));
-    socket.connect(to);
-    return socket;
-  }
-
   private void flood(List<DatagramSocket> floods) throws IOException {
     for (int i = 0; i < FLOOD_A_ROUND; i++) {
       String label = random.nextBoolean() ? "db" : "x" + random.nextInt();
       byte[] query = Ask.query(label + ".vip.example.", Type.A).toWire();
-      floods.get(random.nextInt(floods.size())).send(new DatagramPacket(query, query.length));
+      Loopback.send(floods.get(random.nextInt(floods.size())), query);
     }
   }
 
@@ -104,17 +91,13 @@ class AbuseTest {
   /** As a resolver does: asks again, and over TCP when it is told to. */
   private static boolean overUdp(Loopback loopback) throws IOException {
     Message query = Ask.query("db.vip.example.", Type.A);
-    byte[] wire = query.toWire();
-    try (DatagramSocket socket = socket("127.9.9.9", loopback.address())) {
+
+    try (DatagramSocket socket = Loopback.datagrams("127.9.9.9", loopback.address())) {
       socket.setSoTimeout(PATIENCE_MILLIS);
       for (int i = 0; i < TRIES; i++) {
-        socket.send(new DatagramPacket(wire, wire.length));
-        DatagramPacket answer = new DatagramPacket(new byte[512], 512);
+        Loopback.send(socket, query.toWire());
         try {
-          socket.receive(answer);
-          return Ask.answers(new Message(Arrays.copyOf(answer.getData(), answer.getLength())))
-                  .size()
-              == 1;
+          return Ask.answers(Ask.decode(Loopback.receive(socket))).size() == 1;
         } catch (SocketTimeoutException e) {
           // lost behind the flood: once more
         }
@@ -127,10 +110,8 @@ class AbuseTest {
     for (int i = 0; i < TRIES; i++) {
       try (Socket socket = loopback.connect()) {
         socket.setSoTimeout(PATIENCE_MILLIS);
-        socket
-            .getOutputStream()
-            .write(Loopback.framed(Ask.query("db.vip.example.", Type.A).toWire()));
-        return Ask.answers(Loopback.readFramed(socket)).size() == 1;
+        return Ask.answers(Loopback.exchange(socket, Ask.query("db.vip.example.", Type.A))).size()
+            == 1;
       } catch (IOException e) {
         // Refused, or closed to make room: once more, and later, as resolvers do. Half-sent queries
         // give way only after a quarter of their time, and a fast machine has asked 8 times by

@@ -6,7 +6,10 @@ import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zone.AnswerTtl;
 import dev.mpp.dns.zone.Zone;
 import dev.mpp.dns.zone.ZoneBuilder;
+import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
+import org.xbill.DNS.Type;
 
 /** The zones that most tests ask about. Deadlines are on a clock that starts at 0. */
 public final class Example {
@@ -18,14 +21,8 @@ public final class Example {
   private Example() {}
 
   public static Rdata soa(long serial) {
-    return Rdata.soa(
-        DnsName.of("ns1.vip.example."),
-        DnsName.of("hostmaster.elsewhere.test."),
-        serial,
-        3600,
-        600,
-        86400,
-        60);
+    DnsName admin = DnsName.of("hostmaster.elsewhere.test.");
+    return Rdata.soa(DnsName.of("ns1.vip.example."), admin, serial, 3600, 600, 86400, 60);
   }
 
   public static ZoneBuilder emptyZone() {
@@ -59,6 +56,22 @@ public final class Example {
     return Rdata.cname(DnsName.of(target));
   }
 
+  public static Rdata ns(String host) {
+    return Rdata.ns(DnsName.of(host));
+  }
+
+  /** So many different ones. */
+  public static Rdata[] addresses(int count) {
+    return IntStream.range(0, count)
+        .mapToObj(i -> Rdata.address("192.0." + (2 + i / 256) + "." + i % 256))
+        .toArray(Rdata[]::new);
+  }
+
+  /** The data of a DS record. */
+  public static Rdata ds() {
+    return Rdata.opaque(Type.DS, Arrays.copyOf(new byte[] {0, 77, 13, 2}, 36));
+  }
+
   /** A zone inside the first one, whose names are two labels below its apex. */
   public static Zone subzone() {
     return Zone.builder("deep.sub.vip.example.", 300, soa(1))
@@ -69,7 +82,11 @@ public final class Example {
   }
 
   public static AnswerTable table() {
-    return AnswerTable.builder().zone(zone().build()).zone(subzone()).build();
+    return withSubzone(zone().build());
+  }
+
+  public static AnswerTable withSubzone(Zone zone) {
+    return AnswerTable.builder().zone(zone).zone(subzone()).build();
   }
 
   public static AnswerTable tableOf(Zone zone) {

@@ -8,9 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -50,15 +49,13 @@ public final class FuzzCorpus {
   }
 
   private static List<String> lines(Path folder) throws IOException {
-    List<Path> files = new ArrayList<>();
-    try (Stream<Path> all = Files.list(folder)) {
-      all.forEach(files::add);
+    List<String> lines = new ArrayList<>();
+    try (Stream<Path> files = Files.list(folder)) {
+      for (Path file : files.toList()) {
+        lines.add(Base64.getEncoder().encodeToString(Files.readAllBytes(file)));
+      }
     }
-    Map<Integer, List<String>> byLength = new TreeMap<>();
-    for (Path file : files) {
-      String line = Base64.getEncoder().encodeToString(Files.readAllBytes(file));
-      byLength.computeIfAbsent(line.length(), n -> new ArrayList<>()).add(line);
-    }
-    return byLength.values().stream().flatMap(same -> same.stream().sorted()).toList();
+    lines.sort(Comparator.comparing(String::length).thenComparing(Comparator.naturalOrder()));
+    return lines;
   }
 }

@@ -30,14 +30,11 @@ public final class FuzzTable {
   private static final String LONG = ("l".repeat(60) + ".").repeat(3);
 
   public static AnswerTable table() {
-    return AnswerTable.builder().zone(zone()).zone(Example.subzone()).build();
+    return Example.withSubzone(zone());
   }
 
   private static Zone zone() {
-    Rdata[] many = new Rdata[60];
-    for (int i = 0; i < many.length; i++) {
-      many[i] = Rdata.address("192.0.2." + i);
-    }
+
     return Example.zone()
         .records("ro.vip.example.", 5, SITE1, SITE2)
         .near(
@@ -46,12 +43,12 @@ public final class FuzzTable {
                 new Near("10.0.0.0/8", List.of(SITE1)), new Near("2001:db8::/32", List.of(SITE2))))
         .records("s.vip.example.", 5, SITE1, Rdata.txt("epoch=7"))
         .readers("s.vip.example.", Type.TXT, AccessList.of(List.of("10.1.0.0/16", "::1")))
-        .records("m.vip.example.", 5, many)
+        .records("m.vip.example.", 5, Example.addresses(60))
         .records(
             "c.vip.example.",
             600,
-            Rdata.ns(DnsName.of("ns.c.vip.example.")),
-            Rdata.ns(DnsName.of("ns.elsewhere.test.")))
+            Example.ns("ns.c.vip.example."),
+            Example.ns("ns.elsewhere.test."))
         .records("ns.c.vip.example.", 600, SITE1, Rdata.address("2001:db8::77"))
         .records("i.vip.example.", 60, Example.cname("www.c.vip.example."))
         .records("*.w.vip.example.", 60, SITE1, SITE2)

@@ -1,5 +1,7 @@
 package dev.mpp.dns;
 
+import static dev.mpp.dns.Refusals.assertMentions;
+import static dev.mpp.dns.Refusals.assertRefused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -41,7 +43,7 @@ class LifecycleTest {
     try (DnsResponder responder = responder(at("127.0.0.1", 0), address)) {
       String message = assertThrows(DnsBindException.class, responder::start).getMessage();
       for (String part : parts) {
-        assertTrue(String.valueOf(message).contains(part), message);
+        assertMentions(part, message);
       }
       assertEquals(List.of(), responder.addresses(), "the sockets that were bound are closed");
     }
@@ -98,8 +100,8 @@ class LifecycleTest {
     String message =
         new DnsBindException(Transport.UDP, at("127.0.0.1", port), new BindException(cause))
             .getMessage();
-    assertTrue(String.valueOf(message).contains(remedy), message);
-    assertTrue(String.valueOf(message).contains(cause), message);
+    assertMentions(remedy, message);
+    assertMentions(cause, message);
   }
 
   @Test
@@ -141,24 +143,17 @@ class LifecycleTest {
     List<InetSocketAddress> one = List.of(at("127.0.0.1", 0));
     List<InetSocketAddress> wildcard = List.of(at("0.0.0.0", 53));
     List<InetSocketAddress> named = List.of(InetSocketAddress.createUnresolved("ns.test", 53));
-    assertConfigRefused("no address", () -> DnsResponderConfig.listeningOn(List.of()));
-    assertConfigRefused(
+    assertRefused("no address", () -> DnsResponderConfig.listeningOn(List.of()));
+    assertRefused(
         "wildcard", () -> DnsResponderConfig.listeningOn(wildcard).withUdp(UdpIo.SINGLE, 1));
-    assertConfigRefused("not an address", () -> DnsResponderConfig.listeningOn(named));
+    assertRefused("not an address", () -> DnsResponderConfig.listeningOn(named));
     DnsResponderConfig config = DnsResponderConfig.listeningOn(one);
-    assertConfigRefused("udpWorkers", () -> config.withUdp(UdpIo.SINGLE, 0));
-    assertConfigRefused("tcp connections", () -> new TcpLimits(0, 1, ok, ok));
-    assertConfigRefused("per prefix", () -> new TcpLimits(2, 3, ok, ok));
-    assertConfigRefused("tcp idle", () -> new TcpLimits(1, 1, Duration.ZERO, ok));
-    assertConfigRefused("tcp exchange", () -> new TcpLimits(1, 1, ok, Duration.ofDays(1)));
-    assertConfigRefused("slip", () -> new RateLimit(1, 1, 1, 0, AccessList.loopback()));
-    assertConfigRefused(
-        "id", () -> new ServerIdentity(Optional.of("x".repeat(65)), Optional.empty()));
-  }
-
-  private static void assertConfigRefused(
-      String part, org.junit.jupiter.api.function.Executable construct) {
-    String message = assertThrows(IllegalArgumentException.class, construct).getMessage();
-    assertTrue(String.valueOf(message).contains(part), message);
+    assertRefused("udpWorkers", () -> config.withUdp(UdpIo.SINGLE, 0));
+    assertRefused("tcp connections", () -> new TcpLimits(0, 1, ok, ok));
+    assertRefused("per prefix", () -> new TcpLimits(2, 3, ok, ok));
+    assertRefused("tcp idle", () -> new TcpLimits(1, 1, Duration.ZERO, ok));
+    assertRefused("tcp exchange", () -> new TcpLimits(1, 1, ok, Duration.ofDays(1)));
+    assertRefused("slip", () -> new RateLimit(1, 1, 1, 0, AccessList.loopback()));
+    assertRefused("id", () -> new ServerIdentity(Optional.of("x".repeat(65)), Optional.empty()));
   }
 }

@@ -29,6 +29,10 @@ public final class Loopback implements AutoCloseable {
   public final AtomicReference<AnswerTable> table = new AtomicReference<>(Example.table());
   public final DnsResponder responder;
 
+  public Loopback() throws DnsBindException {
+    this(config("127.0.0.1"));
+  }
+
   public Loopback(DnsResponderConfig config) throws DnsBindException {
     responder = new DnsResponder(config, table::get, clock::get, () -> 0);
     responder.start();
@@ -69,18 +73,40 @@ public final class Loopback implements AutoCloseable {
   }
 
   public byte[] udp(byte[] query) throws IOException {
-    try (DatagramSocket socket = new DatagramSocket()) {
-      socket.setSoTimeout(PATIENCE_MILLIS);
-      socket.connect(address());
-      socket.send(new DatagramPacket(query, query.length));
-      DatagramPacket response = new DatagramPacket(new byte[65_535], 65_535);
-      socket.receive(response);
-      return Arrays.copyOf(response.getData(), response.getLength());
+    try (DatagramSocket socket = datagrams("", address())) {
+      send(socket, query);
+      return receive(socket);
     }
   }
 
+  /** A socket for one server that waits patiently, from that address if one is given. */
+  public static DatagramSocket datagrams(String from, InetSocketAddress to) throws IOException {
+    DatagramSocket socket =
+        new DatagramSocket(0, from.isEmpty() ? null : InetAddress.ofLiteral(from));
+    socket.setSoTimeout(PATIENCE_MILLIS);
+    socket.connect(to);
+    return socket;
+  }
+
+  public static void send(DatagramSocket socket, byte[] packet) throws IOException {
+    socket.send(new DatagramPacket(packet, packet.length));
+  }
+
+  public static byte[] receive(DatagramSocket socket) throws IOException {
+    DatagramPacket response = new DatagramPacket(new byte[65_535], 65_535);
+    socket.receive(response);
+    return Arrays.copyOf(response.getData(), response.getLength());
+  }
+
+  public long events(DnsCounters.Event event) {
+    return counters().events(event);
+  }
+
   public Socket connect() throws IOException {
-    Socket socket = new Socket();
+    return connect(new Socket());
+  }
+
+  public Socket connect(Socket socket) throws IOException {
     socket.setSoTimeout(PATIENCE_MILLIS);
     socket.connect(address(), PATIENCE_MILLIS);
     return socket;
@@ -100,10 +126,14 @@ public final class Loopback implements AutoCloseable {
     return Ask.decode(message);
   }
 
+  public static Message exchange(Socket socket, Message query) throws IOException {
+    socket.getOutputStream().write(framed(query.toWire()));
+    return readFramed(socket);
+  }
+
   public Message tcp(Message query) throws IOException {
     try (Socket socket = connect()) {
-      socket.getOutputStream().write(framed(query.toWire()));
-      return readFramed(socket);
+      return exchange(socket, query);
     }
   }
 

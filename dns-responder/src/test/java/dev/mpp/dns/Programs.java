@@ -3,6 +3,7 @@ package dev.mpp.dns;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -26,8 +27,16 @@ public final class Programs {
     return found.orElseThrow().toString();
   }
 
-  /** What it prints, both streams; it must end. */
-  public static String output(List<String> command) throws Exception {
+  /** What it prints with these words, which have no blanks, and then these files as arguments. */
+  public static String output(String name, String words, Path... files) throws Exception {
+    List<String> command = new ArrayList<>(List.of(need(name)));
+    command.addAll(List.of(words.split(" ")));
+    Arrays.stream(files).map(Path::toString).forEach(command::add);
+    return output(command);
+  }
+
+  /** Both streams; it must end. */
+  private static String output(List<String> command) throws Exception {
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     try {
       String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

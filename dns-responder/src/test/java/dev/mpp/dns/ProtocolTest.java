@@ -34,7 +34,7 @@ class ProtocolTest {
   }
 
   private Message formerr(byte[] packet) {
-    Message response = Ask.decode(ask.askRaw(packet));
+    Message response = ask.ask(packet);
     Ask.assertRcode(Rcode.FORMERR, response);
     assertFalse(Ask.authoritative(response));
     return response;
@@ -84,7 +84,7 @@ class ProtocolTest {
   void otherClassesAreRefused(int klass) {
     byte[] query = query();
     query[query.length - 1] = (byte) klass;
-    Ask.assertRcode(Rcode.REFUSED, Ask.decode(ask.askRaw(query)));
+    Ask.assertRcode(Rcode.REFUSED, ask.ask(query));
   }
 
   @ParameterizedTest
@@ -136,11 +136,8 @@ class ProtocolTest {
 
   @Test
   void aQueryWithAnswersIsMalformed() {
-    byte[] query = query();
-    byte[] record = {0, 0, 16, 0, 1, 0, 0, 0, 0, 0, 1, 0};
-    byte[] packet = Arrays.copyOf(query, query.length + record.length);
-    System.arraycopy(record, 0, packet, query.length, record.length);
-
+    byte[] packet = Ask.appended(query(), new byte[] {0, 0, 16, 0, 1, 0, 0, 0, 0, 0, 1, 0});
+    packet[ARCOUNT] = 0;
     packet[ANCOUNT] = 1;
     formerr(packet);
     packet[ANCOUNT] = 0;
@@ -148,6 +145,6 @@ class ProtocolTest {
     formerr(packet);
     packet[NSCOUNT] = 0;
     packet[ARCOUNT] = 1; // some other record there, as TSIG would be, is passed over
-    Ask.assertRcode(Rcode.NOERROR, Ask.decode(ask.askRaw(packet)));
+    Ask.assertRcode(Rcode.NOERROR, ask.ask(packet));
   }
 }

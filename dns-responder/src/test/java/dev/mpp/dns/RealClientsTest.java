@@ -7,9 +7,8 @@ import dev.mpp.dns.answer.ServerCookies;
 import dev.mpp.dns.socket.DnsBindException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,7 +30,7 @@ class RealClientsTest {
           "host.deep.sub.vip.example A");
 
   @TempDir private Path dir;
-  private Loopback server;
+  @AutoClose private Loopback server;
 
   @BeforeEach
   void serve() throws DnsBindException {
@@ -40,42 +39,26 @@ class RealClientsTest {
             Loopback.config("127.0.0.1").withCookies(ServerCookies.of(List.of(new byte[16]))));
   }
 
-  @AfterEach
-  void stop() {
-    server.close();
-  }
-
   @ParameterizedTest
   @CsvSource({
     "dig, +notcp", "dig, +tcp", "dig, +noedns", "dig, +dnssec", "dig, +cookie", "dig, +subnet=0/0",
     "kdig, +notcp", "kdig, +tcp", "kdig, +noedns", "kdig, +dnssec", "kdig, +cookie", "kdig, +nsid"
   })
   void digAndKdigPrintTheAnswerAndNoWarning(String program, String option) throws Exception {
-    String port = String.valueOf(server.address().getPort());
-    String said =
-        Programs.output(
-            List.of(
-                Programs.need(program),
-                "@127.0.0.1",
-                "-p",
-                port,
-                "+short",
-                option,
-                "DB.vip.example.",
-                "A"));
+    String words =
+        "@127.0.0.1 -p %s +short %s DB.vip.example. A"
+            .formatted(server.address().getPort(), option);
+    String said = Programs.output(program, words);
     assertEquals("198.51.100.7\n", said);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"udp", "tcp"})
   void dnsperfLosesNothingAndGetsNoError(String transport) throws Exception {
-    String dnsperf = Programs.need("dnsperf");
-    Path questions = Files.write(dir.resolve("questions"), ASKED);
-    List<String> command = new ArrayList<>(List.of(dnsperf, "-s", "127.0.0.1", "-m", transport));
-    command.addAll(List.of("-p", String.valueOf(server.address().getPort())));
-    command.addAll(List.of("-d", questions.toString(), "-n", String.valueOf(TIMES)));
-    command.addAll(List.of("-c", "4", "-T", "1", "-q", "50", "-t", "20", "-D"));
-    String said = Programs.output(command);
+    String words =
+        "-s 127.0.0.1 -m %s -p %s -n %s -c 4 -T 1 -q 50 -t 20 -D -d"
+            .formatted(transport, server.address().getPort(), TIMES);
+    String said = Programs.output("dnsperf", words, Files.write(dir.resolve("questions"), ASKED));
     int all = TIMES * ASKED.size();
     assertTrue(said.matches("(?s).*Queries completed: +" + all + " \\(100.00%\\).*"), said);
     assertTrue(said.matches("(?s).*Response codes: +NOERROR " + all + " \\(100.00%\\).*"), said);

@@ -21,7 +21,7 @@ class AliasTest {
   void followedWithinTheZone() {
     assertEquals(
         List.of("alias.vip.example. 120 CNAME db.vip.example.", "db.vip.example. 5 A 198.51.100.7"),
-        Ask.answers(ask.ask("alias.vip.example.", Type.A)));
+        ask.answers("alias.vip.example.", Type.A));
   }
 
   @Test
@@ -30,13 +30,13 @@ class AliasTest {
         List.of(
             "down.vip.example. 120 CNAME host.deep.sub.vip.example.",
             "host.deep.sub.vip.example. 30 A 192.0.2.9"),
-        Ask.answers(ask.ask("down.vip.example.", Type.A)));
+        ask.answers("down.vip.example.", Type.A));
     assertEquals(
         List.of(
             "back.deep.sub.vip.example. 30 CNAME alias.vip.example.",
             "alias.vip.example. 120 CNAME db.vip.example.",
             "db.vip.example. 5 A 198.51.100.7"),
-        Ask.answers(ask.ask("back.deep.sub.vip.example.", Type.A)));
+        ask.answers("back.deep.sub.vip.example.", Type.A));
   }
 
   @Test
@@ -81,7 +81,7 @@ class AliasTest {
       String next = "h" + (i + 1) + ".vip.example.";
       zone.records("h" + i + ".vip.example.", 60, Example.cname(next));
     }
-    Message response = new Ask(Example.tableOf(zone.build())).ask("h0.vip.example.", Type.AAAA);
+    Message response = new Ask(zone.build()).ask("h0.vip.example.", Type.AAAA);
     assertEquals(9, Ask.answers(response).size());
     assertEquals("h8.vip.example. 60 AAAA 0:0:0:0:0:0:0:1", Ask.answers(response).get(8));
   }
@@ -96,8 +96,8 @@ class AliasTest {
             .records("b.vip.example.", 60, Example.cname("a.vip.example."))
             .records("self.vip.example.", 60, Example.cname("self.vip.example."))
             .build();
-    Ask circles = new Ask(Example.tableOf(zone));
-    assertEquals(3, Ask.answers(circles.ask("into.vip.example.", Type.A)).size());
-    assertEquals(1, Ask.answers(circles.ask("self.vip.example.", Type.A)).size());
+    Ask circles = new Ask(zone);
+    assertEquals(3, circles.answers("into.vip.example.", Type.A).size());
+    assertEquals(1, circles.answers("self.vip.example.", Type.A).size());
   }
 }

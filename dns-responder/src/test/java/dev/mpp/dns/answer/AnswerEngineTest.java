@@ -57,7 +57,7 @@ class AnswerEngineTest {
     assertBare(soa);
     assertEquals(
         List.of("vip.example. 3600 NS ns1.vip.example.", "vip.example. 3600 NS ns.elsewhere.test."),
-        Ask.answers(ask.ask("vip.example.", Type.NS)));
+        ask.answers("vip.example.", Type.NS));
   }
 
   @ParameterizedTest
@@ -110,11 +110,10 @@ class AnswerEngineTest {
   @Test
   void anyGivesOneSet() {
     assertEquals(
-        List.of("ns1.vip.example. 3600 A 192.0.2.53"),
-        Ask.answers(ask.ask("ns1.vip.example.", Type.ANY)));
+        List.of("ns1.vip.example. 3600 A 192.0.2.53"), ask.answers("ns1.vip.example.", Type.ANY));
     assertEquals(
         List.of("alias.vip.example. 120 CNAME db.vip.example."),
-        Ask.answers(ask.ask("alias.vip.example.", Type.ANY)));
+        ask.answers("alias.vip.example.", Type.ANY));
   }
 
   @Test
@@ -125,25 +124,22 @@ class AnswerEngineTest {
             .records("ns.elsewhere.test.", 60, Rdata.address("192.0.2.1"))
             .records("alias.", 60, Example.cname("ns.elsewhere.test."))
             .build();
-    Ask asked = new Ask(Example.tableOf(root));
+    Ask asked = new Ask(root);
     assertEquals(
         List.of("alias. 60 CNAME ns.elsewhere.test.", "ns.elsewhere.test. 60 A 192.0.2.1"),
-        Ask.answers(asked.ask("alias.", Type.A)));
-    Ask.assertRcode(Rcode.NXDOMAIN, asked.ask("nope.", Type.A));
+        asked.answers("alias.", Type.A));
+    asked.assertRcode(Rcode.NXDOMAIN, "nope.", Type.A);
     assertEquals(1, asked.ask(".", Type.SOA).getSection(Section.ANSWER).size());
   }
 
   @Test
   void addressesTakeTurnsByQueryId() {
-    Rdata[] three = {
-      Rdata.address("192.0.2.1"), Rdata.address("192.0.2.2"), Rdata.address("192.0.2.3")
-    };
-    Zone zone = Example.emptyZone().records("ro.vip.example.", 1, three).build();
-    Ask asked = new Ask(Example.tableOf(zone));
+
+    Zone zone = Example.emptyZone().records("ro.vip.example.", 1, Example.addresses(3)).build();
+    Ask asked = new Ask(zone);
     Set<String> first = new HashSet<>();
     for (int id = 0; id < 3; id++) {
-      Message query = Ask.query("ro.vip.example.", Type.A);
-      query.getHeader().setID(id);
+      Message query = Ask.query("ro.vip.example.", Type.A, id);
       List<String> answers = Ask.answers(asked.ask(query));
       assertEquals(3, new HashSet<>(answers).size());
       first.add(answers.get(0));

@@ -1,31 +1,27 @@
 package dev.mpp.dns.answer;
 
+import static dev.mpp.dns.Refusals.assertRefused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.record.AccessList;
-import dev.mpp.dns.record.Client;
 import dev.mpp.dns.record.Near;
 import dev.mpp.dns.record.Network;
 import dev.mpp.dns.record.Rdata;
 import dev.mpp.dns.zone.Zone;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.xbill.DNS.ClientSubnetOption;
-import org.xbill.DNS.GenericEDNSOption;
 import org.xbill.DNS.Message;
-import org.xbill.DNS.OPTRecord;
-import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
 /** Answers that depend on who asks: access lists, nearest first, client subnet (RFC 7871). */
@@ -48,7 +44,7 @@ class ClientsTest {
             .records("db.vip.example.", 5, SITE1, Rdata.txt("epoch=7"))
             .readers("db.vip.example.", Type.TXT, AccessList.of(List.of("10.1.0.0/16", "::1")))
             .build();
-    return new Ask(Example.tableOf(zone));
+    return new Ask(zone);
   }
 
   private static String first(Message response) {
@@ -62,8 +58,7 @@ class ClientsTest {
   void nearestFirstByTheResolversAddress(String resolver, String expected) {
     Ask ask = asking().from(resolver);
     for (int id = 0; id < 6; id++) {
-      Message query = Ask.query(RO, Type.A);
-      query.getHeader().setID(id);
+      Message query = Ask.query(RO, Type.A, id);
       assertEquals(expected, first(ask.ask(query)));
     }
   }
@@ -71,23 +66,8 @@ class ClientsTest {
   @Test
   void theOthersTakeTurns() {
     Ask ask = asking().from("172.16.0.1");
-    List<String> heads =
-        java.util.stream.IntStream.range(0, 3)
-            .mapToObj(
-                id -> {
-                  Message query = Ask.query(RO, Type.A);
-                  query.getHeader().setID(id);
-                  return first(ask.ask(query));
-                })
-            .distinct()
-            .toList();
-    assertEquals(3, heads.size());
-  }
-
-  private static Message fromSubnet(String name, ClientSubnetOption subnet) {
-    Message query = Ask.query(name, Type.A);
-    query.addRecord(new OPTRecord(1232, 0, 0, 0, subnet), Section.ADDITIONAL);
-    return query;
+    Stream<String> heads = Stream.of(0, 1, 2).map(id -> first(ask.ask(Ask.query(RO, Type.A, id))));
+    assertEquals(3, heads.distinct().count());
   }
 
   @ParameterizedTest
@@ -100,13 +80,12 @@ class ClientsTest {
   void theClientsSubnetCountsAndItsScopeIsTold(
       String address, int bits, @Nullable String expected, int scope) {
     ClientSubnetOption subnet = new ClientSubnetOption(bits, InetAddress.ofLiteral(address));
-    Message response = asking().from("10.1.0.1").ask(fromSubnet(RO, subnet));
+    Message response = asking().from("10.1.0.1").ask(Ask.with(Ask.query(RO, Type.A), subnet));
     if (expected != null) {
       assertEquals(expected, first(response));
     }
-    @Nullable OPTRecord opt = response.getOPT();
-    assertNotNull(opt);
-    ClientSubnetOption told = (ClientSubnetOption) opt.getOptions(8).getFirst();
+
+    ClientSubnetOption told = (ClientSubnetOption) Ask.opt(response).getOptions(8).getFirst();
     assertEquals(bits, told.getSourcePrefixLength());
     assertEquals(scope, told.getScopePrefixLength());
     assertEquals(InetAddress.ofLiteral(address), told.getAddress());
@@ -115,10 +94,9 @@ class ClientsTest {
   @Test
   void anAnswerForEverybodySaysNothingOfSubnets() {
     ClientSubnetOption subnet = new ClientSubnetOption(24, InetAddress.ofLiteral("10.2.3.0"));
-    Message response = asking().ask(fromSubnet("db.vip.example.", subnet));
-    @Nullable OPTRecord opt = response.getOPT();
-    assertNotNull(opt);
-    assertEquals(0, opt.getOptions().size());
+    Message response = asking().ask(Ask.with(Ask.query("db.vip.example.", Type.A), subnet));
+
+    assertEquals(0, Ask.opt(response).getOptions().size());
   }
 
   @ParameterizedTest
@@ -133,21 +111,16 @@ class ClientsTest {
         "0009080001" // a family that nobody knows
       })
   void aSubnetOfAWrongShapeIsMalformed(String hex) {
-    Ask.assertRcode(Rcode.FORMERR, Ask.decode(asking().askRaw(withSubnet(hex))));
+    Ask.assertRcode(Rcode.FORMERR, asking().ask(withSubnet(hex)));
   }
 
   @Test
   void aSubnetOfNoBitsNeedsNoFamily() {
-    Ask.assertRcode(Rcode.NOERROR, Ask.decode(asking().askRaw(withSubnet("00000000"))));
+    Ask.assertRcode(Rcode.NOERROR, asking().ask(withSubnet("00000000")));
   }
 
-  private static byte[] withSubnet(String hex) {
-    Message query = Ask.query(RO, Type.A);
-    query.addRecord(
-        new OPTRecord(
-            1232, 0, 0, 0, new GenericEDNSOption(8, java.util.HexFormat.of().parseHex(hex))),
-        Section.ADDITIONAL);
-    return query.toWire();
+  private static Message withSubnet(String hex) {
+    return Ask.with(Ask.query(RO, Type.A), Ask.option(8, hex));
   }
 
   @Test
@@ -159,8 +132,8 @@ class ClientsTest {
     Message refused = ask.from("10.2.0.1").ask(name, Type.TXT);
     Ask.assertRcode(Rcode.REFUSED, refused);
     assertEquals(List.of(), Ask.answers(refused));
-    assertEquals(1, Ask.answers(ask.ask(name, Type.A)).size());
-    assertEquals(List.of("db.vip.example. 5 A 198.51.100.1"), Ask.answers(ask.ask(name, Type.ANY)));
+    assertEquals(1, ask.answers(name, Type.A).size());
+    assertEquals(List.of("db.vip.example. 5 A 198.51.100.1"), ask.answers(name, Type.ANY));
   }
 
   @ParameterizedTest
@@ -175,22 +148,15 @@ class ClientsTest {
         "a.b"
       })
   void networksAreRead(String text) {
-    String message =
-        assertThrows(IllegalArgumentException.class, () -> Network.of(text)).getMessage();
-    assertTrue(String.valueOf(message).contains(text), message);
+    assertRefused(text, () -> Network.of(text));
   }
 
   @Test
   void prefixesKeepNetworksApart() {
-    Client a = new Client().from(InetAddress.ofLiteral("192.0.2.1"));
-    Client b = new Client().from(InetAddress.ofLiteral("192.0.2.255"));
-    Client c = new Client().from(InetAddress.ofLiteral("192.0.3.1"));
-    Client d = new Client().from(InetAddress.ofLiteral("2001:db8:0:ff::1"));
-    Client e = new Client().from(InetAddress.ofLiteral("2001:db8:0:1::1"));
-    Client f = new Client().from(InetAddress.ofLiteral("2001:db8:0:101::1"));
-    assertEquals(a.prefix(), b.prefix());
-    assertNotEquals(a.prefix(), c.prefix());
-    assertEquals(d.prefix(), e.prefix());
-    assertNotEquals(e.prefix(), f.prefix());
+    ToLongFunction<String> prefix = address -> Ask.client(address).prefix();
+    assertEquals(prefix.applyAsLong("192.0.2.1"), prefix.applyAsLong("192.0.2.255"));
+    assertNotEquals(prefix.applyAsLong("192.0.2.1"), prefix.applyAsLong("192.0.3.1"));
+    assertEquals(prefix.applyAsLong("2001:db8:0:ff::1"), prefix.applyAsLong("2001:db8:0:1::1"));
+    assertNotEquals(prefix.applyAsLong("2001:db8:0:1::1"), prefix.applyAsLong("2001:db8:0:101::1"));
   }
 }

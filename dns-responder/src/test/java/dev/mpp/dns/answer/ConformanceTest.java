@@ -12,20 +12,21 @@ import dev.mpp.dns.Loopback;
 import dev.mpp.dns.socket.DnsBindException;
 import dev.mpp.dns.socket.UdpIo;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.NullSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.xbill.DNS.EDNSOption;
 import org.xbill.DNS.Flags;
 import org.xbill.DNS.GenericEDNSOption;
-import org.xbill.DNS.Header;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.OPTRecord;
 import org.xbill.DNS.Section;
@@ -39,13 +40,10 @@ import org.xbill.DNS.Type;
 class ConformanceTest {
   private static final String APEX = "vip.example.";
   private static final int UNASSIGNED = 1000;
-  private static final int UNKNOWN_OPTION = 100;
-  private static final int NSID = 3;
-  private static final int COOKIE = 10;
   private static final int Z = 9;
 
-  private @Nullable Loopback batched;
-  private @Nullable Loopback single;
+  @AutoClose private Loopback batched;
+  @AutoClose private Loopback single;
 
   @BeforeAll
   void start() throws DnsBindException {
@@ -55,31 +53,6 @@ class ConformanceTest {
             .withCookies(ServerCookies.of(List.of(new byte[16])));
     batched = new Loopback(config.withUdp(UdpIo.BATCHED, 1));
     single = new Loopback(config.withUdp(UdpIo.SINGLE, 1));
-  }
-
-  @AfterAll
-  void stop() {
-    for (Loopback l : loopbacks()) {
-      l.close();
-    }
-  }
-
-  private List<Loopback> loopbacks() {
-    return Stream.of(batched, single).filter(l -> l != null).map(l -> (Loopback) l).toList();
-  }
-
-  private interface Expectation {
-    void check(Message response);
-  }
-
-  /**
-   * @param name as in the compliance tests
-   */
-  private record Case(String name, Message query, Expectation expected) {
-    @Override
-    public String toString() {
-      return name;
-    }
   }
 
   private static Message soa(int... flags) {
@@ -92,152 +65,119 @@ class ConformanceTest {
   }
 
   private static Message edns(Message query, int version, int flags, EDNSOption... options) {
-    query.addRecord(new OPTRecord(4096, 0, version, flags, options), Section.ADDITIONAL);
-    return query;
-  }
-
-  private static GenericEDNSOption option(int code, int length) {
-    return new GenericEDNSOption(code, new byte[length]);
-  }
-
-  private static Message opcode(int opcode) {
-    Message query = new Message(4711);
-    query.getHeader().setOpcode(opcode);
-    return query;
+    return Ask.with(query, new OPTRecord(4096, 0, version, flags, options));
   }
 
   private static void answered(Message m) {
     Ask.assertRcode(Rcode.NOERROR, m);
     assertTrue(Ask.authoritative(m));
     assertEquals(1, m.getSection(Section.ANSWER).size());
-    Header h = m.getHeader();
-    assertFalse(h.getFlag(Flags.RA));
-    assertFalse(h.getFlag(Flags.AD));
-    assertFalse(h.getFlag(Flags.CD));
-    assertFalse(h.getFlag(Z));
-    assertFalse(h.getFlag(Flags.TC));
+    for (int flag : new int[] {Flags.RA, Flags.AD, Flags.CD, Z, Flags.TC}) {
+      assertFalse(m.getHeader().getFlag(flag), "flag " + flag);
+    }
   }
 
   private static OPTRecord opt(Message m) {
-    @Nullable OPTRecord opt = m.getOPT();
-    assertNotNull(opt);
+    OPTRecord opt = Ask.opt(m);
     assertEquals(0, opt.getVersion());
     assertEquals(1232, opt.getPayloadSize());
     return opt;
   }
 
-  private static void ednsAnswered(Message m, int flags, Integer... options) {
-    answered(m);
-    assertEquals(flags, opt(m).getFlags());
-    assertEquals(List.of(options), opt(m).getOptions().stream().map(EDNSOption::getCode).toList());
-  }
-
-  private static void badVersion(Message m) {
-    Ask.assertRcode(Rcode.BADVERS, m);
-    assertEquals(0, m.getSection(Section.ANSWER).size());
-    assertEquals(List.of(), opt(m).getOptions());
-  }
-
-  static List<Case> cases() {
-    List<Case> all = new ArrayList<>();
-    all.add(
-        new Case(
-            "dns",
-            soa(),
-            m -> {
-              answered(m);
-              assertNull(m.getOPT());
-              assertFalse(m.getHeader().getFlag(Flags.RD));
-            }));
-    all.add(
-        new Case(
-            "rd",
-            soa(Flags.RD),
-            m -> {
-              answered(m);
-              assertTrue(m.getHeader().getFlag(Flags.RD));
-            }));
-    all.add(new Case("aa", soa(Flags.AA), ConformanceTest::answered));
-    all.add(new Case("ad", soa(Flags.AD), ConformanceTest::answered));
-    all.add(new Case("cd", soa(Flags.CD), ConformanceTest::answered));
-    all.add(new Case("ra", soa(Flags.RA), ConformanceTest::answered));
-    all.add(new Case("tc", soa(Flags.TC), ConformanceTest::answered));
-    all.add(new Case("zflag", soa(Z), ConformanceTest::answered));
-    all.add(new Case("edns", edns(soa(), 0, 0), m -> ednsAnswered(m, 0)));
-    all.add(new Case("do", edns(soa(), 0, 0x8000), m -> ednsAnswered(m, 0x8000)));
-    all.add(new Case("ednsflags", edns(soa(), 0, 0x80), m -> ednsAnswered(m, 0)));
-    all.add(
-        new Case("ednsopt", edns(soa(), 0, 0, option(UNKNOWN_OPTION, 0)), m -> ednsAnswered(m, 0)));
-    all.add(new Case("ednsnsid", edns(soa(), 0, 0, option(NSID, 0)), m -> ednsAnswered(m, 0, 3)));
-    all.add(
-        new Case("ednscookie", edns(soa(), 0, 0, option(COOKIE, 8)), m -> ednsAnswered(m, 0, 10)));
-    all.add(
-        new Case(
-            "docookie",
-            edns(soa(), 0, 0x8000, option(COOKIE, 8)),
-            m -> ednsAnswered(m, 0x8000, 10)));
-    all.add(
-        new Case(
-            "optlist",
-            edns(
-                soa(),
-                0,
-                0,
-                option(NSID, 0),
-                option(9, 0),
-                option(COOKIE, 8),
-                option(UNKNOWN_OPTION, 40)),
-            m -> ednsAnswered(m, 0, 3, 10)));
-    all.add(
-        new Case("badcookie", edns(soa(), 0, 0, option(COOKIE, 24)), m -> ednsAnswered(m, 0, 10)));
-    all.add(new Case("edns1", edns(soa(), 1, 0), ConformanceTest::badVersion));
-    all.add(
-        new Case(
-            "edns1opt",
-            edns(soa(), 1, 0, option(UNKNOWN_OPTION, 0), option(COOKIE, 3)),
-            ConformanceTest::badVersion));
-    all.add(new Case("edns255", edns(soa(), 255, 0x8000), ConformanceTest::badVersion));
-    all.add(
-        new Case(
-            "type1000",
-            edns(Ask.query(APEX, UNASSIGNED), 0, 0),
-            m -> {
-              Ask.assertRcode(Rcode.NOERROR, m);
-              assertTrue(Ask.authoritative(m));
-              assertEquals(0, m.getSection(Section.ANSWER).size());
-              assertEquals(1, m.getSection(Section.AUTHORITY).size());
-            }));
-    all.add(
-        new Case(
-            "other zone",
-            edns(Ask.query("example.net.", Type.SOA), 0, 0),
-            m -> {
-              Ask.assertRcode(Rcode.REFUSED, m);
-              assertFalse(Ask.authoritative(m));
-              assertNotNull(m.getOPT());
-            }));
-    for (int opcode : new int[] {1, 2, 3, 4, 5, 6, 15}) {
-      all.add(
-          new Case(
-              "opcode " + opcode,
-              opcode(opcode),
-              m -> {
-                Ask.assertRcode(Rcode.NOTIMP, m);
-                assertEquals(opcode, m.getHeader().getOpcode());
-              }));
+  /** The responses by every way in. */
+  private List<Message> responses(Message query) throws IOException {
+    List<Message> all =
+        List.of(batched.udp(query), batched.tcp(query), single.udp(query), single.tcp(query));
+    for (Message response : all) {
+      assertEquals(query.getHeader().getID(), response.getHeader().getID());
+      assertTrue(response.getHeader().getFlag(Flags.QR));
     }
     return all;
   }
 
+  /** "dns" without a flag, "rd", "aa", "ad", "cd", "ra", "tc", "zflag". */
   @ParameterizedTest
-  @MethodSource("cases")
-  void answersAsTheStandardsSay(Case c) throws IOException {
-    for (Loopback server : loopbacks()) {
-      for (Message response : List.of(server.udp(c.query()), server.tcp(c.query()))) {
-        assertEquals(c.query().getHeader().getID(), response.getHeader().getID());
-        assertTrue(response.getHeader().getFlag(Flags.QR));
-        c.expected().check(response);
+  @NullSource
+  @ValueSource(ints = {Flags.RD, Flags.AA, Flags.AD, Flags.CD, Flags.RA, Flags.TC, Z})
+  void noFlagButRdComesBack(@Nullable Integer flag) throws IOException {
+    Message query = flag == null ? soa() : soa(flag);
+    for (Message m : responses(query)) {
+      answered(m);
+      assertNull(m.getOPT());
+      assertEquals(query.getHeader().getFlag(Flags.RD), m.getHeader().getFlag(Flags.RD));
+    }
+  }
+
+  /** Options are code:length; 3 is NSID, 10 a cookie, and nobody knows 100. */
+  @ParameterizedTest
+  @CsvSource({
+    "edns,       0,   0,      '',                  0,      []",
+    "do,         0,   0x8000, '',                  0x8000, []",
+    "ednsflags,  0,   0x80,   '',                  0,      []",
+    "ednsopt,    0,   0,      100:0,               0,      []",
+    "ednsnsid,   0,   0,      3:0,                 0,      [3]",
+    "ednscookie, 0,   0,      10:8,                0,      [10]",
+    "docookie,   0,   0x8000, 10:8,                0x8000, [10]",
+    "optlist,    0,   0,      3:0 9:0 10:8 100:40, 0,      '[3, 10]'",
+    "badcookie,  0,   0,      10:24,               0,      [10]",
+    "edns1,      1,   0,      '',                  0,      []",
+    "edns1opt,   1,   0,      100:0 10:3,          0,      []",
+    "edns255,    255, 0x8000, '',                  0x8000, []"
+  })
+  void ednsIsAnsweredAsTheStandardsSay(
+      String name, int version, int flags, String options, int flagsBack, String optionsBack)
+      throws IOException {
+    EDNSOption[] sent =
+        Pattern.compile("(\\d+):(\\d+)")
+            .matcher(options)
+            .results()
+            .map(
+                o ->
+                    new GenericEDNSOption(
+                        Integer.parseInt(o.group(1)), new byte[Integer.parseInt(o.group(2))]))
+            .toArray(EDNSOption[]::new);
+    for (Message m : responses(edns(soa(), version, flags, sent))) {
+      if (version == 0) {
+        answered(m);
+      } else {
+        Ask.assertRcode(Rcode.BADVERS, m);
+        assertEquals(List.of(), Ask.answers(m));
       }
+      assertEquals(flagsBack, opt(m).getFlags(), name);
+      assertEquals(
+          optionsBack,
+          opt(m).getOptions().stream().map(EDNSOption::getCode).toList().toString(),
+          name);
+    }
+  }
+
+  @Test
+  void aTypeThatNobodyKnowsHasNoData() throws IOException {
+    for (Message m : responses(edns(Ask.query(APEX, UNASSIGNED), 0, 0))) {
+      Ask.assertRcode(Rcode.NOERROR, m);
+      assertTrue(Ask.authoritative(m));
+      assertEquals(0, Ask.answers(m).size());
+      assertEquals(1, Ask.authority(m).size());
+    }
+  }
+
+  @Test
+  void anotherZoneIsRefused() throws IOException {
+    for (Message m : responses(edns(Ask.query("example.net.", Type.SOA), 0, 0))) {
+      Ask.assertRcode(Rcode.REFUSED, m);
+      assertFalse(Ask.authoritative(m));
+      assertNotNull(m.getOPT());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3, 4, 5, 6, 15})
+  void otherOpcodesAreNotImplemented(int opcode) throws IOException {
+    Message query = new Message(4711);
+    query.getHeader().setOpcode(opcode);
+    for (Message m : responses(query)) {
+      Ask.assertRcode(Rcode.NOTIMP, m);
+      assertEquals(opcode, m.getHeader().getOpcode());
     }
   }
 }

@@ -1,6 +1,5 @@
 package dev.mpp.dns.answer;
 
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -9,20 +8,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.record.Client;
-import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.xbill.DNS.EDNSOption;
-import org.xbill.DNS.GenericEDNSOption;
 import org.xbill.DNS.Message;
-import org.xbill.DNS.OPTRecord;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
@@ -42,7 +36,7 @@ class CookieTest {
   }
 
   private static Client client(String address, long seconds) {
-    return new Client().from(InetAddress.ofLiteral(address)).at(seconds);
+    return Ask.client(address).at(seconds);
   }
 
   private static boolean valid(ServerCookies cookies, String option, Client client) {
@@ -118,19 +112,7 @@ class CookieTest {
   }
 
   private static Message withCookie(String cookie) {
-    Message query = Ask.query("ns1.vip.example.", Type.A);
-    query.addRecord(
-        new OPTRecord(1232, 0, 0, 0, new GenericEDNSOption(COOKIE, hex(cookie))),
-        Section.ADDITIONAL);
-    return query;
-  }
-
-  private static @Nullable String cookieOf(Message response) {
-    @Nullable OPTRecord opt = response.getOPT();
-    List<EDNSOption> options = opt == null ? List.of() : opt.getOptions(COOKIE);
-    return options.isEmpty()
-        ? null
-        : HexFormat.of().formatHex(options.getFirst().toWire()).substring(8);
+    return Ask.with(Ask.query("ns1.vip.example.", Type.A), Ask.option(COOKIE, cookie));
   }
 
   @Test
@@ -138,14 +120,15 @@ class CookieTest {
     Message response = asking().ask(withCookie("2464c4abcf10c957"));
     Ask.assertRcode(Rcode.NOERROR, response);
     assertEquals(1, Ask.answers(response).size());
-    assertEquals("2464c4abcf10c957" + "010000005cf79f111f8130c3eee29480", cookieOf(response));
+    assertEquals(
+        "2464c4abcf10c957" + "010000005cf79f111f8130c3eee29480", Ask.optionOf(response, COOKIE));
   }
 
   @Test
   void withoutCookiesConfiguredTheOptionIsIgnored() {
     Message response = new Ask(Example.table()).ask(withCookie("2464c4abcf10c957"));
     Ask.assertRcode(Rcode.NOERROR, response);
-    assertEquals(null, cookieOf(response));
+    assertEquals(List.of(), Ask.opt(response).getOptions(COOKIE));
   }
 
   @ParameterizedTest
@@ -158,16 +141,13 @@ class CookieTest {
   /** RFC 7873 section 5.4. */
   @Test
   void aQueryWithoutAQuestionAsksForACookie() {
-    Message query = new Message(77);
-    query.addRecord(
-        new OPTRecord(1232, 0, 0, 0, new GenericEDNSOption(COOKIE, hex("2464c4abcf10c957"))),
-        Section.ADDITIONAL);
+    Message query = Ask.with(new Message(77), Ask.option(COOKIE, "2464c4abcf10c957"));
     Message response = asking().ask(query);
     Ask.assertRcode(Rcode.NOERROR, response);
     assertEquals(0, response.getSection(Section.QUESTION).size());
-    assertEquals("2464c4abcf10c957" + "010000005cf79f111f8130c3eee29480", cookieOf(response));
-    byte[] plain = new Ask(Example.table()).askRaw(query.toWire());
-    Ask.assertRcode(Rcode.FORMERR, Ask.decode(plain));
+    assertEquals(
+        "2464c4abcf10c957" + "010000005cf79f111f8130c3eee29480", Ask.optionOf(response, COOKIE));
+    Ask.assertRcode(Rcode.FORMERR, new Ask(Example.table()).ask(query));
   }
 
   /** The vectors of the SipHash paper's reference implementation: key 0…15, input 0…n-1. */
@@ -179,12 +159,9 @@ class CookieTest {
     }
     long key0 = SipHash.word(input, 0, 8);
     long key1 = SipHash.word(input, 8, 8);
-    long[] expected = {0x726fdb47dd0e0e31L, 0x74f839c593dc67fdL, 0x0d6c8009d9a94f5aL};
-    long[] actual = new long[expected.length];
-    for (int n = 0; n < expected.length; n++) {
-      actual[n] = SipHash.hash(key0, key1, input, n);
-    }
-    assertArrayEquals(expected, actual);
+    assertEquals(0x726fdb47dd0e0e31L, SipHash.hash(key0, key1, input, 0));
+    assertEquals(0x74f839c593dc67fdL, SipHash.hash(key0, key1, input, 1));
+    assertEquals(0x0d6c8009d9a94f5aL, SipHash.hash(key0, key1, input, 2));
     assertEquals(0xa129ca6149be45e5L, SipHash.hash(key0, key1, input, 15));
   }
 }

@@ -1,13 +1,13 @@
 package dev.mpp.dns.answer;
 
+import static dev.mpp.dns.Example.ns;
+import static dev.mpp.dns.Refusals.assertRefused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
-import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.Rdata;
 import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zone.AnswerTtl;
@@ -34,10 +34,6 @@ class DelegationTest {
           "ns.child.vip.example. 600 A 192.0.2.77",
           "ns.child.vip.example. 600 AAAA 2001:db8:0:0:0:0:0:77");
 
-  private static Rdata ns(String host) {
-    return Rdata.ns(DnsName.of(host));
-  }
-
   private static ZoneBuilder zone() {
     return Example.emptyZone()
         .records("child.vip.example.", 600, ns("ns.child.vip.example."), ns("ns.elsewhere.test."))
@@ -46,7 +42,7 @@ class DelegationTest {
         .records("into.vip.example.", 60, Example.cname("www.child.vip.example."));
   }
 
-  private final Ask ask = new Ask(Example.tableOf(zone().build()));
+  private final Ask ask = new Ask(zone().build());
 
   @ParameterizedTest
   @CsvSource({
@@ -87,8 +83,8 @@ class DelegationTest {
 
   @Test
   void namesBesideTheCutAreOurs() {
-    Ask.assertRcode(Rcode.NXDOMAIN, ask.ask("xchild.vip.example.", Type.A));
-    Ask.assertRcode(Rcode.NXDOMAIN, ask.ask("hild.vip.example.", Type.A));
+    ask.assertRcode(Rcode.NXDOMAIN, "xchild.vip.example.", Type.A);
+    ask.assertRcode(Rcode.NXDOMAIN, "hild.vip.example.", Type.A);
   }
 
   /** RFC 9471: all of the glue or TC. */
@@ -99,7 +95,7 @@ class DelegationTest {
         .mapToObj(i -> "ns" + i + ".child.vip.example.")
         .forEach(
             host -> zone.records("child.vip.example.", 60, ns(host)).records(host, 60, ADDRESS));
-    Ask asked = new Ask(Example.tableOf(zone.build()));
+    Ask asked = new Ask(zone.build());
     Message udp = asked.ask("child.vip.example.", Type.A);
     assertTrue(Ask.truncated(udp));
     assertEquals(0, Ask.authority(udp).size());
@@ -123,18 +119,13 @@ class DelegationTest {
     assertEquals(List.of("ns.child.vip.example. 600 A 192.0.2.77"), Ask.answers(response));
   }
 
-  private static void assertRefused(String reason, ZoneBuilder zone) {
-    String message = assertThrows(IllegalArgumentException.class, zone::build).getMessage();
-    assertTrue(String.valueOf(message).contains(reason), message);
-  }
-
   @Test
   void whatNobodyCouldEverGetIsRefused() {
     assertRefused(
-        "delegate", zone().live("x.child.vip.example.", 60, AnswerTtl.lease(1, 2), ADDRESS));
+        "delegate", zone().live("x.child.vip.example.", 60, AnswerTtl.lease(1, 2), ADDRESS)::build);
     assertRefused(
         "nobody could find it",
-        Example.emptyZone().records("lost.vip.example.", 60, ns("ns.lost.vip.example.")));
+        Example.emptyZone().records("lost.vip.example.", 60, ns("ns.lost.vip.example."))::build);
   }
 
   /** As with other name servers: secondaries get what lies there, and nobody else. */
@@ -147,7 +138,7 @@ class DelegationTest {
             .records("x.child.vip.example.", 60, txt)
             .records("b.child.vip.example.", 60, ns("ns.elsewhere.test."))
             .build();
-    Ask asked = new Ask(Example.tableOf(zone));
+    Ask asked = new Ask(zone);
     for (String name : List.of("child", "x.child", "b.child", "y.b.child")) {
       Message response = asked.ask(name + ".vip.example.", Type.TXT);
       assertEquals(List.of(), Ask.answers(response));
@@ -168,7 +159,7 @@ class DelegationTest {
             .records("ns.a.vip.example.", 60, ADDRESS)
             .records("ns.b.vip.example.", 60, ADDRESS)
             .build();
-    Message response = new Ask(Example.tableOf(zone)).ask("www.a.vip.example.", Type.A);
+    Message response = new Ask(zone).ask("www.a.vip.example.", Type.A);
     assertEquals(
         List.of("ns.b.vip.example. 60 A 192.0.2.77"), Ask.texts(response, Section.ADDITIONAL));
   }

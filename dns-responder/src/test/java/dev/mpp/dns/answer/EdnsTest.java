@@ -1,5 +1,6 @@
 package dev.mpp.dns.answer;
 
+import static dev.mpp.dns.Ask.opt;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -10,13 +11,9 @@ import dev.mpp.dns.Example;
 import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.Rdata;
 import dev.mpp.dns.zone.Zone;
-import java.util.Arrays;
-import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.xbill.DNS.GenericEDNSOption;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.OPTRecord;
 import org.xbill.DNS.Opcode;
@@ -28,15 +25,7 @@ class EdnsTest {
   private final Ask ask = new Ask(Example.table());
 
   private static Message withOpt(OPTRecord opt) {
-    Message query = Ask.query("ns1.vip.example.", Type.A);
-    query.addRecord(opt, Section.ADDITIONAL);
-    return query;
-  }
-
-  private static OPTRecord opt(Message response) {
-    @Nullable OPTRecord opt = response.getOPT();
-    assertNotNull(opt, "no OPT in the response");
-    return opt;
+    return Ask.with(Ask.query("ns1.vip.example.", Type.A), opt);
   }
 
   @Test
@@ -57,9 +46,7 @@ class EdnsTest {
 
   @Test
   void unknownOptionsAreIgnored() {
-    OPTRecord asked =
-        new OPTRecord(1232, 0, 0, 0, new GenericEDNSOption(65001, new byte[] {1, 2, 3}));
-    Message response = ask.ask(withOpt(asked));
+    Message response = ask.ask(withOpt(new OPTRecord(1232, 0, 0, 0, Ask.option(65001, "010203"))));
     Ask.assertRcode(Rcode.NOERROR, response);
     assertEquals(0, opt(response).getOptions().size());
   }
@@ -72,16 +59,6 @@ class EdnsTest {
     assertEquals(0, Ask.answers(response).size());
   }
 
-  /** The options of another version may look otherwise. */
-  @Test
-  void otherVersionsAreBadWhateverTheirOptionsLookLike() {
-    byte[] option = {1, 2, 3};
-    byte[] query =
-        withOpt(new OPTRecord(1232, 0, 1, 0, new GenericEDNSOption(65001, option))).toWire();
-    query[query.length - option.length - 1]++;
-    Ask.assertRcode(Rcode.BADVERS, Ask.decode(ask.askRaw(query)));
-  }
-
   @Test
   void whatCannotBeAnsweredGetsOptAllTheSame() {
     Message notify = withOpt(new OPTRecord(1232, 0, 0));
@@ -91,9 +68,7 @@ class EdnsTest {
     assertEquals(1232, opt(refused).getPayloadSize());
     assertEquals(0, refused.getSection(Section.QUESTION).size());
 
-    Message nothing = new Message(7);
-    nothing.addRecord(new OPTRecord(1232, 0, 0), Section.ADDITIONAL);
-    Message malformed = ask.ask(nothing);
+    Message malformed = ask.ask(Ask.with(new Message(7)));
     Ask.assertRcode(Rcode.FORMERR, malformed);
     assertEquals(1232, opt(malformed).getPayloadSize());
   }
@@ -117,23 +92,21 @@ class EdnsTest {
     assertNotNull(response.getOPT());
   }
 
-  @Test
-  void anOptionLongerThanItsRecordIsMalformed() {
-    byte[] option = {1, 2, 3};
+  /** The options of another version may look otherwise. */
+  @ParameterizedTest
+  @CsvSource({"0, FORMERR", "1, BADVERS"})
+  void anOptionLongerThanItsRecordIsMalformedInOurVersion(int version, Rcode expected) {
     byte[] query =
-        withOpt(new OPTRecord(1232, 0, 0, 0, new GenericEDNSOption(65001, option))).toWire();
-    query[query.length - option.length - 1]++;
-    Ask.assertRcode(Rcode.FORMERR, Ask.decode(ask.askRaw(query)));
+        withOpt(new OPTRecord(1232, 0, version, 0, Ask.option(65001, "010203"))).toWire();
+    query[query.length - 4]++;
+    Ask.assertRcode(expected, ask.ask(query));
   }
 
   @Test
   void anOptWithAnOwnerIsMalformed() {
     byte[] plain = Ask.query("ns1.vip.example.", Type.A).toWire();
     byte[] opt = {1, 'x', 0, 0, 41, 4, (byte) 0xd0, 0, 0, 0, 0, 0, 0};
-    byte[] query = Arrays.copyOf(plain, plain.length + opt.length);
-    System.arraycopy(opt, 0, query, plain.length, opt.length);
-    query[11] = 1;
-    Ask.assertRcode(Rcode.FORMERR, Ask.decode(ask.askRaw(query)));
+    Ask.assertRcode(Rcode.FORMERR, ask.ask(Ask.appended(plain, opt)));
   }
 
   /**
@@ -149,12 +122,10 @@ class EdnsTest {
     "74, 65535, 1226", "75, 65535, 0" // never more than ours
   })
   void longAnswersAreTruncatedWhole(int addresses, int payload, int length) {
-    Rdata[] data =
-        IntStream.range(0, addresses)
-            .mapToObj(i -> Rdata.address("192.0.2." + i))
-            .toArray(Rdata[]::new);
-    Zone zone = Example.emptyZone().records("n.vip.example.", 60, data).build();
-    Ask asked = new Ask(Example.tableOf(zone));
+
+    Zone zone =
+        Example.emptyZone().records("n.vip.example.", 60, Example.addresses(addresses)).build();
+    Ask asked = new Ask(zone);
     Message query =
         payload < 0
             ? Ask.query("n.vip.example.", Type.A)
@@ -180,7 +151,7 @@ class EdnsTest {
     DnsName mailbox = DnsName.of(label.repeat(3) + "test.");
     Rdata soa = Rdata.soa(mailbox, mailbox, 1, 1, 1, 1, 1);
     Zone zone = Zone.builder("e.", 60, soa).ns(60, "ns.test.").build();
-    Message response = new Ask(Example.tableOf(zone)).ask(label.repeat(3) + "e.", Type.A);
+    Message response = new Ask(zone).ask(label.repeat(3) + "e.", Type.A);
     Ask.assertRcode(Rcode.NXDOMAIN, response);
     assertTrue(Ask.truncated(response));
     assertEquals(0, Ask.authority(response).size());

@@ -1,22 +1,19 @@
 package dev.mpp.dns.answer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
 
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.xbill.DNS.DClass;
-import org.xbill.DNS.GenericEDNSOption;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Name;
-import org.xbill.DNS.OPTRecord;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.TXTRecord;
@@ -66,25 +63,18 @@ class IdentityTest {
   }
 
   private static Message askingWho() {
-    Message query = Ask.query("nope.vip.example.", Type.A);
-    query.addRecord(
-        new OPTRecord(1232, 0, 0, 0, new GenericEDNSOption(NSID, new byte[0])), Section.ADDITIONAL);
-    return query;
+    return Ask.with(Ask.query("nope.vip.example.", Type.A), Ask.option(NSID, ""));
   }
 
   private static int optionsOf(Message response) {
-    @Nullable OPTRecord opt = response.getOPT();
-    assertNotNull(opt);
-    return opt.getOptions().size();
+    return Ask.opt(response).getOptions().size();
   }
 
   @Test
   void nsidIsToldToWhoAsksForIt() {
     Message response = asking(KNOWN).ask(askingWho());
-    @Nullable OPTRecord opt = response.getOPT();
-    assertNotNull(opt);
-    byte[] option = opt.getOptions(NSID).getFirst().toWire();
-    assertEquals("site1-a", new String(option, 4, option.length - 4, StandardCharsets.UTF_8));
+    byte[] told = HexFormat.of().parseHex(Ask.optionOf(response, NSID));
+    assertEquals("site1-a", new String(told, StandardCharsets.UTF_8));
     assertEquals(0, optionsOf(asking(KNOWN).ask(Ask.ednsQuery("nope.vip.example.", Type.A, 1232))));
   }
 }

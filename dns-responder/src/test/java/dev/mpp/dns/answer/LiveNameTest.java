@@ -105,20 +105,19 @@ class LiveNameTest {
             .ns(60, "ns.elsewhere.test")
             .live("db.example", 1, lease, Rdata.address("192.0.2.1"))
             .build();
-    Ask asked = new Ask(Example.tableOf(zone)).at(2);
-    Ask.assertRcode(Rcode.SERVFAIL, asked.ask("db.example.", Type.A));
-    assertEquals(1, Ask.answers(asked.ask("db.example.", Type.SOA)).size());
-    assertEquals(1, Ask.answers(asked.ask("db.example.", Type.NS)).size());
+    Ask asked = new Ask(zone).at(2);
+    asked.assertRcode(Rcode.SERVFAIL, "db.example.", Type.A);
+    assertEquals(1, asked.answers("db.example.", Type.SOA).size());
+    assertEquals(1, asked.answers("db.example.", Type.NS).size());
     assertEquals(
-        List.of("db.example. 60 NS ns.elsewhere.test."),
-        Ask.answers(asked.ask("db.example.", Type.ANY)));
+        List.of("db.example. 60 NS ns.elsewhere.test."), asked.answers("db.example.", Type.ANY));
   }
 
   @Test
   void lastKnownAnswersForEverWithTtlZero() {
     AnswerTtl lease = new AnswerTtl.Lease(1, 2, StalePolicy.LAST_KNOWN);
     Zone zone = Example.emptyZone().live(DB, 5, lease, Rdata.address("192.0.2.1")).build();
-    Ask asked = new Ask(Example.tableOf(zone)).at(1000 * Example.SECOND);
-    assertEquals(List.of(DB + " 0 A 192.0.2.1"), Ask.answers(asked.ask(DB, Type.A)));
+    Ask asked = new Ask(zone).at(1000 * Example.SECOND);
+    assertEquals(List.of(DB + " 0 A 192.0.2.1"), asked.answers(DB, Type.A));
   }
 }

@@ -1,25 +1,36 @@
 package dev.mpp.dns.answer;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
+import dev.mpp.dns.FuzzTable;
 import dev.mpp.dns.record.Client;
 import dev.mpp.dns.record.Wire;
 import dev.mpp.dns.zone.AnswerTable;
-import java.io.IOException;
+import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.xbill.DNS.ClientSubnetOption;
+import org.xbill.DNS.DClass;
+import org.xbill.DNS.EDNSOption;
+import org.xbill.DNS.GenericEDNSOption;
 import org.xbill.DNS.Message;
+import org.xbill.DNS.Name;
+import org.xbill.DNS.OPTRecord;
 import org.xbill.DNS.Record;
-import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
 /**
@@ -28,6 +39,7 @@ import org.xbill.DNS.Type;
  * reads without a rest, and answers the question that the other decoder sees.
  */
 class RandomPacketsTest {
+  private static final int MUTATED = 60_000;
   private static final int PACKETS = 100_000;
   private static final int[] TYPES = {0, 1, 2, 5, 6, 16, 28, 33, 41, 43, 250, 251, 252, 255, 999};
   private static final int[] CLASSES = {1, 1, 1, 1, 3, 4, 254, 255, 0};
@@ -36,7 +48,6 @@ class RandomPacketsTest {
     "vip", "example", "db", "ns1", "alias", "deep", "sub", "version", "bind", "*", ""
   };
 
-  private final AnswerTable table = Example.table();
   private final AnswerEngine engine =
       new AnswerEngine(
           new ServerIdentity(Optional.of("x".repeat(64)), Optional.of("v")),
@@ -44,62 +55,125 @@ class RandomPacketsTest {
   private final Response response = new Response();
   private final Client client = new Client();
 
+  /**
+   * What the other decoder reads in the response, over either transport and at any phase of a
+   * lease; null without one.
+   */
+  private @Nullable Message answer(byte[] packet, AnswerTable table, Random random) {
+    Transport transport = random.nextBoolean() ? Transport.UDP : Transport.TCP;
+    long now = random.nextLong(2 * Example.STALE_AFTER);
+    byte[] given = packet.clone();
+    try {
+      boolean answered =
+          engine.answer(given, given.length, client, table, now, transport, response);
+      assertArrayEquals(packet, given, "the packet was changed");
+      assertFalse(
+          answered && (packet.length < Wire.HEADER || packet[2] < 0), "answered what is no query");
+      assertFalse(answered && response.length() > 1232, "too long");
+      return answered ? SecondDecoder.read(packet, response, transport) : null;
+    } catch (RuntimeException | AssertionError e) {
+      throw new AssertionError(
+          transport + " at " + now + ": " + HexFormat.of().formatHex(packet), e);
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(longs = {21, 22, 23})
   void everyResponseIsBoundedAndReadable(long seed) {
     Random random = new Random(seed);
+    AnswerTable table = Example.table();
     int agreed = 0;
     for (int i = 0; i < PACKETS; i++) {
       byte[] packet = packet(random);
-      Transport transport = random.nextBoolean() ? Transport.UDP : Transport.TCP;
       client.set(random.nextLong(), random.nextLong()).at(random.nextLong(1L << 33));
-      try {
-        agreed += check(packet, random.nextLong(2 * Example.STALE_AFTER), transport) ? 1 : 0;
-      } catch (RuntimeException | AssertionError e) {
-        String hex = HexFormat.of().formatHex(packet);
-        throw new AssertionError("seed " + seed + ", packet " + i + ": " + hex, e);
-      }
+      Message answer = answer(packet, table, random);
+      boolean understood =
+          answer != null && answer.getQuestion() != null && response.rcode() != Rcode.FORMERR;
+      agreed += understood && SecondDecoder.decoded(packet) != null ? 1 : 0;
     }
     assertTrue(agreed > PACKETS / 20, "hardly any packet was a query: " + agreed);
   }
 
-  /** Whether a question was answered that both decoders read alike. */
-  private boolean check(byte[] packet, long now, Transport transport) {
-    if (!engine.answer(packet, packet.length, client, table, now, transport, response)) {
-      return false;
+  /** Good queries that were broken a little. */
+  @ParameterizedTest
+  @ValueSource(longs = {11, 12, 13})
+  void noMutationBreaksTheEngine(long seed) {
+    Random random = new Random(seed);
+    AnswerTable table = FuzzTable.table();
+    List<byte[]> queries = queries();
+    // The engine alone turns nobody away for asking too much, and knows no keys.
+    Set<Rcode> unseen = EnumSet.complementOf(EnumSet.of(Rcode.BADCOOKIE, Rcode.NOTAUTH));
+    int silent = 0;
+    for (int i = 0; i < MUTATED; i++) {
+      byte[] packet = mutate(queries.get(random.nextInt(queries.size())), random, queries);
+      if (answer(packet, table, random) == null) {
+        silent++;
+      } else {
+        unseen.remove(response.rcode());
+      }
     }
-    byte[] wire = Arrays.copyOf(response.bytes(), response.length());
-    assertTrue(wire.length <= 1232, "length " + wire.length);
-    Message answer = Ask.decode(wire);
-    assertEquals(response.rcode().code(), answer.getRcode());
-    @Nullable Message query = decoded(packet);
-    if (query == null || answer.getSection(Section.QUESTION).isEmpty()) {
-      return false;
-    }
-    Record asked = query.getSection(Section.QUESTION).getFirst();
-    Record echoed = answer.getSection(Section.QUESTION).getFirst();
-    assertEquals(asked.getName().toString(), echoed.getName().toString());
-    assertEquals(asked.getType(), echoed.getType());
-    assertEquals(asked.getDClass(), echoed.getDClass());
-    if (answer.getRcode() != Rcode.FORMERR.code()) {
-      assertEquals(query.getOPT() != null, answer.getOPT() != null);
-    }
-    for (Record r : answer.getSection(Section.ANSWER)) {
-      assertEquals(asked.getDClass(), r.getDClass());
-    }
-    return answer.getRcode() != Rcode.FORMERR.code();
+    assertTrue(silent > 0, "no packet without an answer");
+    assertEquals(Set.of(), unseen, "mutations never led to these");
   }
 
-  /** Null where the other decoder reads nothing, or, because of TC, not to the end. */
-  private static @Nullable Message decoded(byte[] packet) {
-    if ((packet[2] & 0x02) != 0) {
-      return null;
+  private static List<byte[]> queries() {
+    List<Message> queries = new ArrayList<>();
+    for (String name : List.of("db", "alias", "down", "ns1", "nope", "very.deep", "fresh")) {
+      queries.add(Ask.query(name + ".vip.example.", Type.A));
+      queries.add(Ask.ednsQuery(name + ".vip.example.", Type.AAAA, 1232));
     }
-    try {
-      return new Message(packet);
-    } catch (IOException | RuntimeException e) {
-      return null;
+    queries.add(Ask.query("a".repeat(60) + ".d.vip.example.", Type.A));
+    queries.add(Ask.query("x.y.w.vip.example.", Type.A));
+    queries.add(Ask.query("vip.example.", Type.SOA));
+    queries.add(Ask.query("vip.example.", Type.ANY));
+    queries.add(Ask.query("elsewhere.test.", Type.A));
+    queries.add(Ask.query("a.".repeat(120) + "vip.example.", Type.TXT));
+    EDNSOption cookie = new GenericEDNSOption(10, new byte[8]);
+    queries.add(
+        Ask.with(
+            Ask.query("db.vip.example.", Type.TXT),
+            new OPTRecord(4096, 0, 0, 0x8000, cookie, cookie)));
+    EDNSOption subnet = new ClientSubnetOption(24, InetAddress.ofLiteral("198.51.100.0"));
+    queries.add(Ask.with(Ask.query("vip.example.", Type.NS), Ask.option(3, ""), subnet));
+    Name version = Name.fromConstantString("version.bind.");
+    queries.add(Message.newQuery(Record.newRecord(version, Type.TXT, DClass.CH)));
+    return queries.stream().map(Message::toWire).toList();
+  }
+
+  private static byte[] mutate(byte[] query, Random random, List<byte[]> others) {
+    byte[] packet = query.clone();
+    for (int n = random.nextInt(4); n > 0; n--) {
+      int at = packet.length == 0 ? 0 : random.nextInt(packet.length);
+      packet =
+          switch (random.nextInt(7)) {
+            case 0 -> Arrays.copyOf(packet, at);
+            case 1 -> Arrays.copyOf(packet, packet.length + 1 + random.nextInt(20));
+            case 2 -> splice(packet, at, others.get(random.nextInt(others.size())), random);
+            case 3 -> set(packet, random.nextInt(12), random.nextInt(3));
+            case 4 -> set(packet, at, random.nextInt(256));
+            case 5 -> set(packet, at, List.of(0, 0xc0, 0xff, 0x3f, 0x40).get(random.nextInt(5)));
+            default -> flip(packet, at, random);
+          };
     }
+    return packet;
+  }
+
+  private static byte[] set(byte[] packet, int at, int value) {
+    if (at < packet.length) {
+      packet[at] = (byte) value;
+    }
+    return packet;
+  }
+
+  private static byte[] flip(byte[] packet, int at, Random random) {
+    return at < packet.length ? set(packet, at, packet[at] ^ 1 << random.nextInt(8)) : packet;
+  }
+
+  private static byte[] splice(byte[] packet, int at, byte[] other, Random random) {
+    int from = random.nextInt(other.length);
+    byte[] joined = Arrays.copyOf(packet, at + other.length - from);
+    System.arraycopy(other, from, joined, at, other.length - from);
+    return joined;
   }
 
   private static int pick(int[] values, Random random) {

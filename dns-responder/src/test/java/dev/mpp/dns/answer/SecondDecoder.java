@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.record.Wire;
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.xbill.DNS.Message;
@@ -26,7 +25,7 @@ public final class SecondDecoder {
    * question that dnsjava sees in there.
    */
   public static Message read(byte[] packet, Response response, Transport transport) {
-    byte[] wire = Arrays.copyOf(response.bytes(), response.length());
+    byte[] wire = Ask.octets(response);
     Message answer = Ask.decode(wire);
     assertEquals(packet[0], wire[0]);
     assertEquals(packet[1], wire[1]);
@@ -60,12 +59,15 @@ public final class SecondDecoder {
     List<Record> answers = answer.getSection(Section.ANSWER);
     boolean transfer = asked.getType() == Type.AXFR || asked.getType() == Type.IXFR;
     if (!answers.isEmpty() && !transfer) {
-      assertEquals(asked.getName(), answers.getFirst().getName(), "the first answers the question");
+      Record first = answers.getFirst();
+      boolean above = first.getType() == Type.DNAME && asked.getName().subdomain(first.getName());
+      assertTrue(
+          above || asked.getName().equals(first.getName()), "the first answers the question");
     }
   }
 
   /** Null where the other decoder reads nothing, or, because of TC, not to the end. */
-  private static @Nullable Message decoded(byte[] packet) {
+  static @Nullable Message decoded(byte[] packet) {
     if (packet.length < Wire.HEADER || (packet[2] & 0x02) != 0) {
       return null;
     }

@@ -5,8 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
-import dev.mpp.dns.dnssec.DnssecAlgorithm;
-import dev.mpp.dns.dnssec.KeyRing;
 import dev.mpp.dns.dnssec.SignedExample;
 import dev.mpp.dns.dnssec.SigningPolicy;
 import dev.mpp.dns.dnssec.Validator;
@@ -15,7 +13,9 @@ import dev.mpp.dns.zone.Zone;
 import dev.mpp.dns.zonefile.ZoneFile;
 import dev.mpp.dns.zonefile.ZoneFileException;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,7 +49,7 @@ class WildcardTest {
       """;
 
   private final Zone zone = zone();
-  private final Ask ask = new Ask(Example.tableOf(zone)).over(Transport.TCP);
+  private final Ask ask = new Ask(zone).over(Transport.TCP);
 
   private static Zone zone() {
     try {
@@ -105,7 +105,7 @@ class WildcardTest {
             "moved.vip.example. 300 DNAME wild.vip.example.",
             "x.moved.vip.example. 300 CNAME x.wild.vip.example.",
             "x.wild.vip.example. 300 A 192.0.2.20"),
-        Ask.answers(ask.ask("x.moved.vip.example.", Type.A)));
+        ask.answers("x.moved.vip.example.", Type.A));
   }
 
   /** A flood of names that one record answers is limited like one of the same name. */
@@ -113,31 +113,22 @@ class WildcardTest {
   void allNamesOfAWildcardAreOneSubject() {
     AnswerEngine engine = new AnswerEngine();
     Ask counted = new Ask(Example.tableOf(zone), engine);
-    List<Integer> subjects =
-        IntStream.range(0, 20)
-            .map(
-                i -> {
-                  counted.ask("h" + i + ".wild.vip.example.", Type.A);
-                  return engine.subject();
-                })
-            .distinct()
-            .boxed()
-            .toList();
+    Set<Integer> subjects = new HashSet<>();
+    for (int i = 0; i < 20; i++) {
+      counted.ask("h" + i + ".wild.vip.example.", Type.A);
+      subjects.add(engine.subject());
+    }
     assertEquals(1, subjects.size());
   }
 
   private static Ask signed(Zone zone, int denials) {
     SigningPolicy policy = new SigningPolicy(SigningPolicy.DEFAULT.validity(), denials);
-    ZoneSigner signer =
-        new ZoneSigner(
-            new KeyRing(zone.apex(), List.of(SignedExample.csk(DnssecAlgorithm.ECDSAP256SHA256))),
-            policy,
-            () -> SignedExample.NOW);
-    return new Ask(Example.tableOf(zone.signedBy(signer))).over(Transport.TCP);
+    ZoneSigner signer = new SignedExample(List.of(SignedExample.csk()), policy).signer;
+    return new Ask(zone.signedBy(signer)).over(Transport.TCP);
   }
 
   private static Message secure(Ask ask, String name, int type) {
-    return ask.ask(SignedExample.query(name + "vip.example.", type, SignedExample.DO));
+    return ask.signed(name + "vip.example.", type);
   }
 
   /** Signed for the very name, so that a validator needs no proof that it does not exist. */

@@ -1,5 +1,6 @@
 package dev.mpp.dns.dnssec;
 
+import static dev.mpp.dns.Refusals.assertMentions;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -7,14 +8,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.dns.Programs;
 import dev.mpp.dns.record.DnsName;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,6 +37,18 @@ class KeyDirectoryTest {
     return new KeyDirectory(temporary.resolve("keys"));
   }
 
+  private SigningKey csk(DnssecAlgorithm algorithm) throws Exception {
+    return directory().next(ZONE, true, algorithm, NOW, OptionalLong.empty(), 90);
+  }
+
+  private Path file(SigningKey key, String ending) {
+    return directory().path().resolve(key.fileName() + ending);
+  }
+
+  private void assertUnreadable(String reason) {
+    assertProblem(reason, () -> directory().read(ZONE));
+  }
+
   private SigningKey csk(long now) throws Exception {
     return directory().next(ZONE, true, P256, now, OptionalLong.empty(), 90);
   }
@@ -44,8 +60,8 @@ class KeyDirectoryTest {
   @ParameterizedTest
   @EnumSource(DnssecAlgorithm.class)
   void whatIsWrittenIsRead(DnssecAlgorithm algorithm) throws Exception {
-    SigningKey made = directory().next(ZONE, true, algorithm, NOW, OptionalLong.empty(), 90);
-    Path secret = directory().path().resolve(made.fileName() + ".private");
+    SigningKey made = csk(algorithm);
+    Path secret = file(made, ".private");
     assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(secret)));
     assertEquals(
         "rwx------",
@@ -53,9 +69,7 @@ class KeyDirectoryTest {
     SigningKey read = directory().read(ZONE).keys().getFirst();
     assertEquals(made.key(), read.key());
     assertEquals(made.times(), read.times());
-    assertFalse(
-        made.toString()
-            .contains(java.util.Base64.getEncoder().encodeToString(made.secretOctets())));
+    assertFalse(made.toString().contains(Base64.getEncoder().encodeToString(made.secretOctets())));
   }
 
   @Test
@@ -72,28 +86,22 @@ class KeyDirectoryTest {
         IllegalArgumentException.class, () -> directory().next(ZONE, false, P256, NOW, soon, 90));
   }
 
-  private String problem(org.junit.jupiter.api.function.Executable action) {
+  private static void assertProblem(String reason, Executable action) {
     KeyFileException e = assertThrows(KeyFileException.class, action);
     assertFalse(String.valueOf(e.getMessage()).contains("PrivateKey: "), e.getMessage());
-    return String.join("\n", e.problems());
+    assertMentions(reason, String.join("\n", e.problems()));
   }
 
   @Test
   void whatCannotBeDoneIsRefused() throws Exception {
-    assertTrue(problem(() -> directory().read(ZONE)).contains("no such directory"));
-    assertTrue(problem(() -> zsk(NOW)).contains("make that first"));
-    assertTrue(problem(() -> csk(KeyTimes.BUILT - 1)).contains("clock"));
+    assertUnreadable("no such directory");
+    assertProblem("make that first", () -> zsk(NOW));
+    assertProblem("clock", () -> csk(KeyTimes.BUILT - 1));
     SigningKey only = csk(NOW);
-    assertTrue(
-        problem(
-                () ->
-                    directory()
-                        .next(ZONE, true, DnssecAlgorithm.ED25519, NOW, OptionalLong.empty(), 90))
-            .contains("another algorithm"));
-    assertTrue(
-        problem(() -> directory().retire(ZONE, only.tag(), NOW, 7 * DAY)).contains("is to stay"));
-    assertTrue(problem(() -> directory().retire(ZONE, 70_000, NOW, DAY)).contains("no key"));
-    assertTrue(problem(() -> directory().read(DnsName.of("other.test."))).contains("no key of"));
+    assertProblem("another algorithm", () -> csk(DnssecAlgorithm.ED25519));
+    assertProblem("is to stay", () -> directory().retire(ZONE, only.tag(), NOW, 7 * DAY));
+    assertProblem("no key", () -> directory().retire(ZONE, 70_000, NOW, DAY));
+    assertProblem("no key of", () -> directory().read(DnsName.of("other.test.")));
   }
 
   @Test
@@ -101,8 +109,7 @@ class KeyDirectoryTest {
     SigningKey old = csk(NOW);
     SigningKey next = csk(NOW + DAY);
     int tag = old.tag();
-    assertTrue(
-        problem(() -> directory().retire(ZONE, tag, NOW + 2 * DAY, 7 * DAY)).contains("may yet"));
+    assertProblem("may yet", () -> directory().retire(ZONE, tag, NOW + 2 * DAY, 7 * DAY));
     long later = NOW + 30 * DAY;
     directory().retire(ZONE, tag, later, 7 * DAY);
     KeyRing ring = directory().read(ZONE);
@@ -119,28 +126,26 @@ class KeyDirectoryTest {
   })
   void aFileThatOthersCanReadIsRefused(String mode, String told) throws Exception {
     SigningKey key = csk(NOW);
-    Files.setPosixFilePermissions(
-        directory().path().resolve(key.fileName() + ".private"),
-        PosixFilePermissions.fromString(mode));
-    assertTrue(problem(() -> directory().read(ZONE)).contains(told));
+    Files.setPosixFilePermissions(file(key, ".private"), PosixFilePermissions.fromString(mode));
+    assertUnreadable(told);
   }
 
   @Test
   void damagedFilesAreNamed() throws Exception {
     SigningKey key = csk(NOW);
-    Path secret = directory().path().resolve(key.fileName() + ".private");
-    Path open = directory().path().resolve(key.fileName() + ".key");
+    Path secret = file(key, ".private");
+    Path open = file(key, ".key");
     String good = Files.readString(secret);
-    String other = SignedExample.csk(P256).privateText();
+    String other = SignedExample.csk().privateText();
     Files.writeString(secret, other);
-    assertTrue(problem(() -> directory().read(ZONE)).contains("do not belong together"));
+    assertUnreadable("do not belong together");
     Files.writeString(secret, good.replaceAll("PrivateKey: .*", "PrivateKey: AAAA"));
-    assertTrue(problem(() -> directory().read(ZONE)).contains("not 32 octets"));
+    assertUnreadable("not 32 octets");
     Files.writeString(secret, good.replaceAll("Activate: .*", "Activate: tomorrow"));
-    assertTrue(problem(() -> directory().read(ZONE)).contains("YYYYMMDDHHMMSS"));
+    assertUnreadable("YYYYMMDDHHMMSS");
     Files.writeString(secret, good);
     Files.delete(open);
-    assertTrue(problem(() -> directory().read(ZONE)).contains(open + ": missing"));
+    assertUnreadable(open + ": missing");
   }
 
   @Test
@@ -154,7 +159,7 @@ class KeyDirectoryTest {
     assertEquals(1, signer.stage().published().size());
     signer.reread();
     assertEquals(2, signer.stage().published().size());
-    Path open = directory().path().resolve(second.fileName() + ".key");
+    Path open = file(second, ".key");
     Files.delete(open);
     signer.reread();
     assertEquals(2, signer.stage().published().size(), "what was read before is kept");
@@ -164,7 +169,7 @@ class KeyDirectoryTest {
   void troubleEndsWhenAChangeIsTakenBack() throws Exception {
     csk(NOW);
     ZoneSigner signer = ZoneSigner.open(directory(), ZONE, SigningPolicy.DEFAULT, () -> NOW);
-    Path half = directory().path().resolve(csk(NOW + 1).fileName() + ".key");
+    Path half = file(csk(NOW + 1), ".key");
     Files.delete(half);
     signer.reread();
     assertTrue(signer.filesTrouble().orElseThrow().contains(half + ": missing"));
@@ -176,9 +181,7 @@ class KeyDirectoryTest {
   private static String run(Path in, String... command) throws Exception {
     Process process =
         new ProcessBuilder(command).directory(in.toFile()).redirectErrorStream(true).start();
-    String said =
-        new String(
-            process.getInputStream().readAllBytes(), java.nio.charset.StandardCharsets.UTF_8);
+    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertEquals(0, process.waitFor(), said);
     return said;
   }
@@ -189,7 +192,7 @@ class KeyDirectoryTest {
     String keygen = Programs.need("dnssec-keygen");
     String settime = Programs.need("dnssec-settime");
     String dsfromkey = Programs.need("dnssec-dsfromkey");
-    SigningKey ours = directory().next(ZONE, true, algorithm, NOW, OptionalLong.empty(), 90);
+    SigningKey ours = csk(algorithm);
     Path keys = directory().path();
     String ds = run(keys, dsfromkey, "-a", "SHA-256", "-a", "SHA-384", ours.fileName());
     for (SigningKey.Digest digest : SigningKey.Digest.values()) {

@@ -2,6 +2,7 @@ package dev.mpp.dns.dnssec;
 
 import static dev.mpp.dns.dnssec.SignedExample.DAY;
 import static dev.mpp.dns.dnssec.SignedExample.NOW;
+import static dev.mpp.dns.dnssec.SignedExample.csk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -18,12 +19,6 @@ import org.junit.jupiter.api.Test;
 class KeyRingTest {
   /** How long a validator may hold what it was told before it validates with it. */
   private static final long HELD = KeyRing.MAX_TTL;
-
-  private static final DnssecAlgorithm P256 = DnssecAlgorithm.ECDSAP256SHA256;
-
-  private static SigningKey csk(long created, long activate) {
-    return SignedExample.key(true, P256, KeyTimes.activeFrom(created, activate));
-  }
 
   private static KeyRing ring(SigningKey... keys) {
     return new KeyRing(SignedExample.ZONE, List.of(keys));
@@ -78,10 +73,9 @@ class KeyRingTest {
   @Test
   void aRetiredEntryPointLeavesTheParentFirst() {
     SigningKey old =
-        SignedExample.key(
-            true,
-            P256,
-            KeyTimes.activeFrom(NOW - 100 * DAY, NOW - 100 * DAY).retired(NOW, NOW + 7 * DAY));
+        csk()
+            .timed(
+                KeyTimes.activeFrom(NOW - 100 * DAY, NOW - 100 * DAY).retired(NOW, NOW + 7 * DAY));
     SigningKey next = csk(NOW - 10 * DAY, NOW - 5 * DAY);
     KeyRing ring = ring(old, next);
     assertEquals(List.of(old, next), ring.at(NOW - 1).entryPoints());
@@ -97,9 +91,7 @@ class KeyRingTest {
     SigningKey csk = csk(NOW, NOW);
     SigningKey ed = SignedExample.csk(DnssecAlgorithm.ED25519);
     assertTrue(KeyRing.contradictions(List.of(csk, ed)).getFirst().contains("two algorithms"));
-    SigningKey ending =
-        SignedExample.key(
-            true, P256, KeyTimes.activeFrom(NOW, NOW).retired(NOW + DAY, NOW + 2 * DAY));
+    SigningKey ending = csk.timed(KeyTimes.activeFrom(NOW, NOW).retired(NOW + DAY, NOW + 2 * DAY));
     List<String> problems = KeyRing.contradictions(List.of(ending));
     assertEquals(2, problems.size(), problems::toString);
     assertTrue(problems.get(0).contains("is to stay"), problems::toString);
@@ -122,12 +114,7 @@ class KeyRingTest {
     }
     for (int plan = 0; plan < 100; plan++) {
       List<SigningKey> keys = new ArrayList<>();
-      keys.add(
-          points
-              .get(0)
-              .timed(
-                  new KeyTimes(
-                      NOW - 30 * DAY, none(), OptionalLong.of(NOW - 30 * DAY), none(), none())));
+      keys.add(points.get(0).timed(KeyTimes.activeFrom(NOW - 30 * DAY, NOW - 30 * DAY)));
       for (int i = 1; i < 3; i++) {
         if (random.nextBoolean()) {
           keys.add(points.get(i).timed(times(random, false)));
@@ -142,10 +129,6 @@ class KeyRingTest {
         assertNeverBogus(new KeyRing(SignedExample.ZONE, keys), random, plan);
       }
     }
-  }
-
-  private static OptionalLong none() {
-    return OptionalLong.empty();
   }
 
   private static KeyTimes times(Random random, boolean ends) {
@@ -180,16 +163,8 @@ class KeyRingTest {
           assertTrue(
               seen.published().contains(signer),
               () ->
-                  "plan "
-                      + plan
-                      + ": signed at "
-                      + (t - NOW)
-                      + " by "
-                      + signer.tag()
-                      + ", DNSKEY of "
-                      + (t + other + skew - NOW)
-                      + " has "
-                      + seen.published());
+                  "plan %s: signed at %s by %s, DNSKEY of %s has %s"
+                      .formatted(plan, t - NOW, signer, t + other + skew - NOW, seen.published()));
           assertFalse(seen.keySigners().isEmpty(), "the DNSKEY set is signed");
         }
       }

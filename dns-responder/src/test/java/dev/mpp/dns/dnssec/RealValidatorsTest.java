@@ -8,18 +8,15 @@ import dev.mpp.dns.Example;
 import dev.mpp.dns.Loopback;
 import dev.mpp.dns.Programs;
 import dev.mpp.dns.answer.Rcode;
-import dev.mpp.dns.zone.AnswerTable;
-import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -51,54 +48,30 @@ class RealValidatorsTest {
           "unsigned.vip.example. DS");
 
   @TempDir private Path dir;
-  private Loopback server;
+  @AutoClose private Loopback server;
   private SigningKey key;
 
   @BeforeEach
   void serve() throws Exception {
     long now = System.currentTimeMillis() / 1000;
-    SigningKey csk =
-        SignedExample.key(true, DnssecAlgorithm.ECDSAP256SHA256, KeyTimes.activeFrom(now, now));
-    SigningKey zsk =
-        SignedExample.key(
-            false,
-            DnssecAlgorithm.ECDSAP256SHA256,
-            KeyTimes.activeFrom(now - 40_000_000, now - 20_000_000));
-    KeyRing ring = new KeyRing(SignedExample.ZONE, List.of(csk, zsk));
+    key = SignedExample.csk(now, now);
+    SigningKey zsk = SignedExample.zsk(now - 40_000_000, now - 20_000_000);
+    KeyRing ring = new KeyRing(SignedExample.ZONE, List.of(key, zsk));
     ZoneSigner signer =
         new ZoneSigner(ring, SigningPolicy.DEFAULT, () -> System.currentTimeMillis() / 1000);
-    server = new Loopback(Loopback.config("127.0.0.1"));
-    server.table.set(
-        AnswerTable.builder()
-            .zone(SignedExample.zone().build().signedBy(signer))
-            .zone(Example.subzone())
-            .build());
-    key = csk;
+    server = new Loopback();
+    server.table.set(Example.withSubzone(SignedExample.zone().build().signedBy(signer)));
   }
 
-  @AfterEach
-  void stop() {
-    server.close();
-  }
-
-  private String delv(String program, Path anchor, String question) throws Exception {
-    String[] words = question.split(" ");
-    return Programs.output(
-        List.of(
-            program,
-            "@127.0.0.1",
-            "-p",
-            String.valueOf(server.address().getPort()),
-            "-a",
-            anchor.toString(),
-            "+root=vip.example.",
-            words[0],
-            words[1]));
+  private String delv(Path anchor, String question) throws Exception {
+    String words =
+        "@127.0.0.1 -p %s +root=vip.example. %s -a".formatted(server.address().getPort(), question);
+    return Programs.output("delv", words, anchor);
   }
 
   @Test
   void delvValidatesEverything() throws Exception {
-    String delv = Programs.need("delv");
+
     Path anchor = dir.resolve("anchor");
     Files.writeString(
         anchor,
@@ -106,14 +79,14 @@ class RealValidatorsTest {
             + Base64.getEncoder().encodeToString(key.key().getKey())
             + "\"; };\n");
     for (String question : POSITIVE) {
-      String said = delv(delv, anchor, question);
+      String said = delv(anchor, question);
       assertTrue(said.contains("; fully validated"), question + ": " + said);
     }
     for (String question : NEGATIVE) {
-      String said = delv(delv, anchor, question);
+      String said = delv(anchor, question);
       assertTrue(said.contains("; negative response, fully validated"), question + ": " + said);
     }
-    String insecure = delv(delv, anchor, "host.deep.sub.vip.example. A");
+    String insecure = delv(anchor, "host.deep.sub.vip.example. A");
     assertTrue(insecure.contains("; unsigned answer"), insecure);
   }
 
@@ -206,16 +179,14 @@ class RealValidatorsTest {
   private static Message ask(Unbound unbound, String question) throws Exception {
     String[] words = question.split(" ");
     Message query = SignedExample.query(words[0], Type.value(words[1]), SignedExample.DO);
-    byte[] wire = query.toWire();
+
     long deadline = System.nanoTime() + 60_000_000_000L;
     while (System.nanoTime() - deadline < 0 && unbound.process().isAlive()) {
-      try (DatagramSocket socket = new DatagramSocket()) {
-        socket.connect(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), unbound.port()));
+      try (DatagramSocket socket =
+          Loopback.datagrams("", new InetSocketAddress("127.0.0.1", unbound.port()))) {
         socket.setSoTimeout(2000);
-        socket.send(new DatagramPacket(wire, wire.length));
-        DatagramPacket packet = new DatagramPacket(new byte[4096], 4096);
-        socket.receive(packet);
-        return Ask.decode(Arrays.copyOf(packet.getData(), packet.getLength()));
+        Loopback.send(socket, query.toWire());
+        return Ask.decode(Loopback.receive(socket));
       } catch (SocketTimeoutException | java.net.PortUnreachableException e) {
         Thread.sleep(20); // it starts, or asks the responder
       }

@@ -1,5 +1,6 @@
 package dev.mpp.dns.dnssec;
 
+import static dev.mpp.dns.Refusals.assertRefused;
 import static dev.mpp.dns.dnssec.SignedExample.DAY;
 import static dev.mpp.dns.dnssec.SignedExample.NOW;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -11,7 +12,6 @@ import dev.mpp.dns.Example;
 import dev.mpp.dns.record.Rdata;
 import dev.mpp.dns.zone.AnswerTtl;
 import dev.mpp.dns.zone.Zone;
-import dev.mpp.dns.zone.ZoneBuilder;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,13 +29,12 @@ import org.xbill.DNS.Type;
 
 /** Rolls and renewals on a virtual clock, with real signatures. */
 class RollTest {
-  private static final int DO = SignedExample.DO;
 
   /** What a resolver was told, and when. */
   private record Told(long at, List<RRset> sets) {}
 
   private static Told ask(SignedExample example, String name, int type, int section) {
-    Message response = new Ask(example.table).ask(SignedExample.query(name, type, DO));
+    Message response = new Ask(example.table).signed(name, type);
     return new Told(example.clock.get(), response.getSectionRRsets(section));
   }
 
@@ -48,13 +47,10 @@ class RollTest {
   void atEveryInstantWhatCachesHoldValidates() throws Exception {
     List<SigningKey> keys =
         List.of(
-            SignedExample.csk(DnssecAlgorithm.ECDSAP256SHA256),
+            SignedExample.csk(),
             SignedExample.zsk(NOW, NOW + 10 * DAY),
             SignedExample.zsk(NOW, NOW + 40 * DAY),
-            SignedExample.key(
-                true,
-                DnssecAlgorithm.ECDSAP256SHA256,
-                KeyTimes.activeFrom(NOW + 20 * DAY, NOW + 27 * DAY)));
+            SignedExample.csk(NOW + 20 * DAY, NOW + 27 * DAY));
     SignedExample example = new SignedExample(keys);
     KeyRing ring = new KeyRing(SignedExample.ZONE, keys);
     TreeSet<Long> instants = new TreeSet<>();
@@ -125,7 +121,7 @@ class RollTest {
   /** The other site signs in the same windows with the same key, though in other octets. */
   @Test
   void sitesSignAlike() throws Exception {
-    List<SigningKey> keys = List.of(SignedExample.csk(DnssecAlgorithm.ECDSAP256SHA256));
+    List<SigningKey> keys = List.of(SignedExample.csk());
     SignedExample one = new SignedExample(keys);
     SignedExample other = new SignedExample(keys);
     other.clock.addAndGet(17);
@@ -150,10 +146,10 @@ class RollTest {
             .signedBy(example.signer);
     SigningSweep.sign(next);
     assertEquals(made + 2, example.signer.made(), "the address, and the NSEC of its name");
-    Ask ask = new Ask(Example.tableOf(next));
+    Ask ask = new Ask(next);
     for (int i = 0; i < 3; i++) {
-      ask.ask(SignedExample.query("more.vip.example.", Type.A, DO));
-      ask.ask(SignedExample.query("more.vip.example.", Type.AAAA, DO));
+      ask.signed("more.vip.example.", Type.A);
+      ask.signed("more.vip.example.", Type.AAAA);
     }
     assertEquals(made + 2, example.signer.made(), "nothing is signed for a query");
   }
@@ -176,25 +172,17 @@ class RollTest {
   void whatCannotBeSignedIsRefused() {
     SignedExample example = SignedExample.ofOneKey();
     for (int type : new int[] {Type.DNSKEY, Type.RRSIG, Type.NSEC, Type.CDS}) {
-      ZoneBuilder zone =
+      Zone zone =
           Example.emptyZone()
-              .records("x.vip.example.", 60, Rdata.opaque(type, new byte[] {1, 2, 3, 4}));
-      assertRefused("made while the zone is signed", zone, example.signer);
+              .records("x.vip.example.", 60, Rdata.opaque(type, new byte[] {1, 2, 3, 4}))
+              .build();
+      assertRefused("made while the zone is signed", () -> zone.signedBy(example.signer));
     }
-    ZoneBuilder lasting =
-        Example.emptyZone().records("x.vip.example.", 90_000, Rdata.address("192.0.2.1"));
-    assertRefused("shorten it", lasting, example.signer);
-    ZoneBuilder other =
-        Zone.builder("other.test.", 60, Example.soa(1)).ns(60, "ns.elsewhere.test.");
-    assertRefused("keys of vip.example.", other, example.signer);
-  }
-
-  private static void assertRefused(String reason, ZoneBuilder zone, ZoneSigner signer) {
-    Zone unsigned = zone.build();
-    String message =
-        org.junit.jupiter.api.Assertions.assertThrows(
-                IllegalArgumentException.class, () -> unsigned.signedBy(signer))
-            .getMessage();
-    assertTrue(String.valueOf(message).contains(reason), message);
+    Zone lasting =
+        Example.emptyZone().records("x.vip.example.", 90_000, Rdata.address("192.0.2.1")).build();
+    assertRefused("shorten it", () -> lasting.signedBy(example.signer));
+    Zone other =
+        Zone.builder("other.test.", 60, Example.soa(1)).ns(60, "ns.elsewhere.test.").build();
+    assertRefused("keys of vip.example.", () -> other.signedBy(example.signer));
   }
 }

@@ -1,5 +1,7 @@
 package dev.mpp.dns.dnssec;
 
+import static dev.mpp.dns.dnssec.SignedExample.DAY;
+import static dev.mpp.dns.dnssec.SignedExample.NOW;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -9,9 +11,13 @@ import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.answer.Rcode;
 import dev.mpp.dns.answer.Transport;
-import dev.mpp.dns.zone.AnswerTable;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
+import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,6 +27,7 @@ import org.xbill.DNS.Flags;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.NSECRecord;
 import org.xbill.DNS.Name;
+import org.xbill.DNS.OPTRecord;
 import org.xbill.DNS.RRSIGRecord;
 import org.xbill.DNS.RRset;
 import org.xbill.DNS.Section;
@@ -34,10 +41,6 @@ class SignedAnswersTest {
   private final SignedExample example = SignedExample.ofOneKey();
   private final Ask ask = new Ask(example.table);
   private final Validator validator = example.validator();
-
-  private Message signed(String name, int type) {
-    return ask.ask(SignedExample.query(name, type, DO));
-  }
 
   @ParameterizedTest
   @CsvSource({
@@ -69,7 +72,7 @@ class SignedAnswersTest {
   })
   void whatThereIsIsSigned(String name, String type) {
     for (Transport by : Transport.values()) {
-      Message response = ask.over(by).ask(SignedExample.query(name, Type.value(type), DO));
+      Message response = ask.over(by).signed(name, Type.value(type));
       Ask.assertRcode(Rcode.NOERROR, response);
       assertFalse(Ask.truncated(response));
       validator.assertAnswerSigned(response, example.instant());
@@ -82,7 +85,7 @@ class SignedAnswersTest {
   @EnumSource(DnssecAlgorithm.class)
   void bothAlgorithms(DnssecAlgorithm algorithm) {
     SignedExample other = new SignedExample(List.of(SignedExample.csk(algorithm)));
-    Message response = new Ask(other.table).ask(SignedExample.query("db.vip.example.", Type.A, DO));
+    Message response = new Ask(other.table).signed("db.vip.example.", Type.A);
     other.validator().assertAnswerSigned(response, other.instant());
     RRSIGRecord sig = response.getSectionRRsets(Section.ANSWER).getFirst().sigs().getFirst();
     assertEquals(algorithm.number(), sig.getAlgorithm());
@@ -103,7 +106,7 @@ class SignedAnswersTest {
     "ns1.vip.example., TYPE65280"
   })
   void whatThereIsNotOfANameIsDenied(String name, String type) throws Exception {
-    Message response = signed(name, Type.value(type));
+    Message response = ask.signed(name, Type.value(type));
     Ask.assertRcode(Rcode.NOERROR, response);
     Name owner =
         name.startsWith("alias") ? Name.fromString("db.vip.example.") : Name.fromString(name);
@@ -125,12 +128,12 @@ class SignedAnswersTest {
     Message plain = ask.ask(name, Type.A);
     Ask.assertRcode(Rcode.NXDOMAIN, plain);
     assertEquals(1, Ask.authority(plain).size());
-    Message response = signed(name, Type.A);
+    Message response = ask.signed(name, Type.A);
     Ask.assertRcode(Rcode.NOERROR, response);
     Name owner = Name.fromString(name);
     NSECRecord nsec = validator.assertDenied(response, owner, Type.A, example.instant());
     assertTrue(nsec.hasType(Type.NXNAME));
-    assertEquals("\\000." + name.toLowerCase(java.util.Locale.ROOT), nsec.getNext().toString());
+    assertEquals("\\000." + name.toLowerCase(Locale.ROOT), nsec.getNext().toString());
     assertEquals(0, response.getOPT().getFlags() & CO);
   }
 
@@ -146,12 +149,12 @@ class SignedAnswersTest {
     Ask.assertRcode(Rcode.NOERROR, exists);
     Message unwanted = ask.ask(SignedExample.query("nosuch.vip.example.", Type.A, CO));
     assertEquals(0, unwanted.getOPT().getFlags());
-    Ask.assertRcode(Rcode.FORMERR, signed("db.vip.example.", Type.NXNAME));
+    Ask.assertRcode(Rcode.FORMERR, ask.signed("db.vip.example.", Type.NXNAME));
   }
 
   @Test
   void anAliasWithoutATarget() throws Exception {
-    Message response = signed("nowhere-near.vip.example.", Type.A);
+    Message response = ask.signed("nowhere-near.vip.example.", Type.A);
     validator.assertAnswerSigned(response, example.instant());
     Name target = Name.fromString("a.b.c.vip.example.");
     NSECRecord nsec = validator.assertDenied(response, target, Type.A, example.instant());
@@ -160,13 +163,13 @@ class SignedAnswersTest {
 
   @Test
   void aReferralSaysWhetherTheChildIsSigned() {
-    Message response = signed("www.signed.vip.example.", Type.A);
+    Message response = ask.signed("www.signed.vip.example.", Type.A);
     List<RRset> authority = response.getSectionRRsets(Section.AUTHORITY);
     assertEquals(List.of(Type.NS, Type.DS), authority.stream().map(RRset::getType).toList());
     validator.assertSigned(authority.get(1), example.instant());
     assertEquals(List.of(), authority.getFirst().sigs()); // the child's to sign
 
-    Message unsigned = signed("www.unsigned.vip.example.", Type.A);
+    Message unsigned = ask.signed("www.unsigned.vip.example.", Type.A);
     authority = unsigned.getSectionRRsets(Section.AUTHORITY);
     assertEquals(List.of(Type.NS, Type.NSEC), authority.stream().map(RRset::getType).toList());
     validator.assertSigned(authority.get(1), example.instant());
@@ -183,18 +186,13 @@ class SignedAnswersTest {
   /** Whoever does not ask for signatures sees the zone as if nobody signed it. */
   @Test
   void nothingIsSignedUnasked() {
-    Ask plain =
-        new Ask(
-            AnswerTable.builder()
-                .zone(SignedExample.zone().build())
-                .zone(Example.subzone())
-                .build());
+    Ask plain = new Ask(Example.withSubzone(SignedExample.zone().build()));
     for (String name : List.of("db", "nosuch", "alias", "ro", "www.unsigned", "empty", "fresh")) {
       for (int type : new int[] {Type.A, Type.AAAA, Type.TXT, Type.ANY, Type.DS}) {
         Message query = Ask.ednsQuery(name + ".vip.example.", type, 1232);
         assertEquals(
-            java.util.HexFormat.of().formatHex(plain.askRaw(query.toWire())),
-            java.util.HexFormat.of().formatHex(ask.askRaw(query.toWire())));
+            HexFormat.of().formatHex(plain.askRaw(query.toWire())),
+            HexFormat.of().formatHex(ask.askRaw(query.toWire())));
       }
     }
     Message keys = ask.ask("vip.example.", Type.DNSKEY);
@@ -215,14 +213,12 @@ class SignedAnswersTest {
   @Test
   void theTtlOfALiveNameMayShrink() {
     Message response =
-        ask.at(Example.LEASE_END - 3 * Example.SECOND)
-            .ask(SignedExample.query("db.vip.example.", Type.A, DO));
+        ask.at(Example.LEASE_END - 3 * Example.SECOND).signed("db.vip.example.", Type.A);
     validator.assertAnswerSigned(response, example.instant());
     RRset set = response.getSectionRRsets(Section.ANSWER).getFirst();
     assertEquals(2, set.getTTL());
     assertEquals(5, set.sigs().getFirst().getOrigTTL());
-    Message unknown =
-        ask.at(Example.STALE_AFTER).ask(SignedExample.query("db.vip.example.", Type.A, DO));
+    Message unknown = ask.at(Example.STALE_AFTER).signed("db.vip.example.", Type.A);
     Ask.assertRcode(Rcode.SERVFAIL, unknown);
   }
 
@@ -239,38 +235,34 @@ class SignedAnswersTest {
 
   @Test
   void rrsigAskedForIsThatOfOneSet() {
-    Message response = signed("db.vip.example.", Type.RRSIG);
+    Message response = ask.signed("db.vip.example.", Type.RRSIG);
     List<org.xbill.DNS.Record> answers = response.getSection(Section.ANSWER);
     assertEquals(1, answers.size());
     assertEquals(Type.A, ((RRSIGRecord) answers.getFirst()).getTypeCovered());
-    Message none = signed("very.deep.vip.example.", Type.RRSIG);
+    Message none = ask.signed("very.deep.vip.example.", Type.RRSIG);
     RRSIGRecord ofDenial = (RRSIGRecord) none.getSection(Section.ANSWER).getFirst();
     assertEquals(Type.NSEC, ofDenial.getTypeCovered());
   }
 
   @Test
   void whatDoesNotFitIsTruncatedAndWholeOverTcp() {
-    Message query = Ask.query("nosuch.vip.example.", Type.A);
-    query.addRecord(new org.xbill.DNS.OPTRecord(512, 0, 0, DO), Section.ADDITIONAL);
+    Message query =
+        Ask.with(Ask.query("nosuch.vip.example.", Type.A), new OPTRecord(512, 0, 0, DO));
     SignedExample rolling =
         new SignedExample(
             List.of(
-                SignedExample.csk(DnssecAlgorithm.ECDSAP256SHA256),
-                SignedExample.csk(DnssecAlgorithm.ECDSAP256SHA256),
-                SignedExample.zsk(SignedExample.NOW - 90 * SignedExample.DAY, SignedExample.NOW),
-                SignedExample.zsk(
-                    SignedExample.NOW - 90 * SignedExample.DAY,
-                    SignedExample.NOW - 5 * SignedExample.DAY)));
-    Message keys = Ask.query("vip.example.", Type.DNSKEY);
-    keys.addRecord(new org.xbill.DNS.OPTRecord(512, 0, 0, DO), Section.ADDITIONAL);
+                SignedExample.csk(),
+                SignedExample.csk(),
+                SignedExample.zsk(NOW - 90 * DAY, NOW),
+                SignedExample.zsk(NOW - 90 * DAY, NOW - 5 * DAY)));
+    Message keys = Ask.with(Ask.query("vip.example.", Type.DNSKEY), new OPTRecord(512, 0, 0, DO));
     Ask asked = new Ask(rolling.table);
     Message cut = asked.ask(keys);
     assertTrue(Ask.truncated(cut));
     assertEquals(0, cut.getSection(Section.ANSWER).size());
     Message whole = asked.over(Transport.TCP).ask(keys);
     assertEquals(4 + 2, whole.getSection(Section.ANSWER).size());
-    Message udp =
-        asked.over(Transport.UDP).ask(SignedExample.query("vip.example.", Type.DNSKEY, DO));
+    Message udp = asked.over(Transport.UDP).signed("vip.example.", Type.DNSKEY);
     assertFalse(Ask.truncated(udp));
     assertTrue(udp.numBytes() <= 1232, () -> udp.numBytes() + " octets");
     assertFalse(Ask.truncated(ask.ask(query)), "a denial of a usual name fits 512 octets");
@@ -279,69 +271,58 @@ class SignedAnswersTest {
   @Test
   void aFloodOfNamesIsNotSignedBeyondItsBudget() {
     SignedExample small =
-        new SignedExample(
-            List.of(SignedExample.csk(DnssecAlgorithm.ECDSAP256SHA256)),
-            new SigningPolicy(Duration.ofDays(7), 10));
+        new SignedExample(List.of(SignedExample.csk()), new SigningPolicy(Duration.ofDays(7), 10));
     Ask flood = new Ask(small.table).at(Example.SECOND);
     for (int i = 0; i < 10; i++) {
-      Ask.assertRcode(
-          Rcode.NOERROR, flood.ask(SignedExample.query("x" + i + ".vip.example.", Type.A, DO)));
+      Ask.assertRcode(Rcode.NOERROR, flood.signed("x" + i + ".vip.example.", Type.A));
     }
-    Message over = flood.ask(SignedExample.query("x10.vip.example.", Type.A, DO));
+    Message over = flood.signed("x10.vip.example.", Type.A);
     Ask.assertRcode(Rcode.SERVFAIL, over);
     assertEquals(List.of(), Ask.authority(over));
     // What is known, what exists and what nobody wants signed is not affected.
-    Ask.assertRcode(Rcode.NOERROR, flood.ask(SignedExample.query("x9.vip.example.", Type.TXT, DO)));
-    Ask.assertRcode(
-        Rcode.NOERROR, flood.ask(SignedExample.query("db.vip.example.", Type.AAAA, DO)));
-    Ask.assertRcode(Rcode.NXDOMAIN, flood.ask("x10.vip.example.", Type.A));
+    Ask.assertRcode(Rcode.NOERROR, flood.signed("x9.vip.example.", Type.TXT));
+    Ask.assertRcode(Rcode.NOERROR, flood.signed("db.vip.example.", Type.AAAA));
+    flood.assertRcode(Rcode.NXDOMAIN, "x10.vip.example.", Type.A);
     flood.at(Example.SECOND + Example.SECOND / 10);
-    Ask.assertRcode(Rcode.NOERROR, flood.ask(SignedExample.query("x10.vip.example.", Type.A, DO)));
-    Ask.assertRcode(Rcode.SERVFAIL, flood.ask(SignedExample.query("x11.vip.example.", Type.A, DO)));
+    Ask.assertRcode(Rcode.NOERROR, flood.signed("x10.vip.example.", Type.A));
+    Ask.assertRcode(Rcode.SERVFAIL, flood.signed("x11.vip.example.", Type.A));
   }
 
   @Test
   void aClockBeforeTheBuildSignsNothing() {
     example.clock.set(KeyTimes.BUILT - 1);
-    Ask.assertRcode(Rcode.SERVFAIL, signed("db.vip.example.", Type.A));
-    Ask.assertRcode(Rcode.SERVFAIL, signed("nosuch.vip.example.", Type.A));
-    Ask.assertRcode(Rcode.NOERROR, ask.ask("db.vip.example.", Type.A));
-    example.clock.set(SignedExample.NOW);
-    Ask.assertRcode(Rcode.NOERROR, signed("db.vip.example.", Type.A));
+    Ask.assertRcode(Rcode.SERVFAIL, ask.signed("db.vip.example.", Type.A));
+    Ask.assertRcode(Rcode.SERVFAIL, ask.signed("nosuch.vip.example.", Type.A));
+    ask.assertRcode(Rcode.NOERROR, "db.vip.example.", Type.A);
+    example.clock.set(NOW);
+    Ask.assertRcode(Rcode.NOERROR, ask.signed("db.vip.example.", Type.A));
   }
 
   /** Any octets in names, any type: what is said is signed. */
   @Test
   void randomQueries() {
-    java.util.Random random = new java.util.Random(9824);
+    Random random = new Random(9824);
     int denied = 0;
     for (int i = 0; i < 200; i++) {
       Name name = randomName(random);
       int type = 1 + random.nextInt(random.nextBoolean() ? 70 : 300);
-      Message query = SignedExample.query("vip.example.", type, DO);
-      query.removeAllRecords(Section.QUESTION);
-      query.addRecord(
-          org.xbill.DNS.Record.newRecord(name, type, org.xbill.DNS.DClass.IN), Section.QUESTION);
-      Message response = ask.at(1L + i * Example.SECOND / 400).over(Transport.TCP).ask(query);
+      Message response =
+          ask.at(1L + i * Example.SECOND / 400).over(Transport.TCP).signed(name.toString(), type);
       if (response.getRcode() != org.xbill.DNS.Rcode.NOERROR
           || type == Type.RRSIG
           || name.labels() < 3) {
         continue;
       }
-      for (int section : new int[] {Section.ANSWER, Section.AUTHORITY}) {
-        for (RRset set : response.getSectionRRsets(section)) {
-          boolean referral = section == Section.AUTHORITY && set.getType() == Type.NS;
-          if (!referral && !set.getName().toString().endsWith("deep.sub.vip.example.")) {
-            validator.assertSigned(set, example.instant());
-            denied += set.getType() == Type.NSEC ? 1 : 0;
-          }
-        }
-      }
+      denied +=
+          (int)
+              validator.assertOursSigned(response, example.instant()).stream()
+                  .filter(set -> set.getType() == Type.NSEC)
+                  .count();
     }
     assertTrue(denied > 50, "only " + denied + " denials");
   }
 
-  private static Name randomName(java.util.Random random) {
+  private static Name randomName(Random random) {
     List<String> known = List.of("db", "ro", "alias", "unsigned", "signed", "a", "x.deep.sub", "*");
     StringBuilder text = new StringBuilder();
     for (int labels = random.nextInt(3); labels > 0; labels--) {
@@ -354,29 +335,20 @@ class SignedAnswersTest {
     if (random.nextBoolean()) {
       text.append(known.get(random.nextInt(known.size()))).append('.');
     }
-    try {
-      return Name.fromString(text + "vip.example.");
-    } catch (org.xbill.DNS.TextParseException e) {
-      throw new IllegalStateException(e);
-    }
+    return Name.fromConstantString(text + "vip.example.");
   }
 
   /** The longest names have no name below them. */
   @Test
   void theLongestNames() throws Exception {
     String labels = ("a".repeat(63) + ".").repeat(3) + "vip.example.";
-    for (int length : new int[] {1, 46, 47, 48, 49}) {
-      String name = "b".repeat(length) + "." + labels;
+    List<String> firsts =
+        new ArrayList<>(List.of("\\255".repeat(49), "\\255".repeat(48), "@".repeat(49)));
+    IntStream.of(1, 46, 47, 48, 49).mapToObj("b"::repeat).forEach(firsts::add);
+    for (String first : firsts) {
+      String name = first + "." + labels;
       validator.assertDenied(
-          signed(name, Type.A), Name.fromString(name), Type.A, example.instant());
-    }
-    for (String first : List.of("\\255".repeat(49), "\\255".repeat(48), "@".repeat(49))) {
-      Name name = Name.fromString(first + "." + labels);
-      Message query = SignedExample.query("nosuch.vip.example.", Type.A, DO);
-      query.removeAllRecords(Section.QUESTION);
-      query.addRecord(
-          org.xbill.DNS.Record.newRecord(name, Type.A, org.xbill.DNS.DClass.IN), Section.QUESTION);
-      validator.assertDenied(ask.ask(query), name, Type.A, example.instant());
+          ask.signed(name, Type.A), Name.fromString(name), Type.A, example.instant());
     }
   }
 }

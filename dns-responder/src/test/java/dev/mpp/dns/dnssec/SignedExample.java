@@ -1,5 +1,7 @@
 package dev.mpp.dns.dnssec;
 
+import static dev.mpp.dns.Example.ns;
+
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.record.DnsName;
@@ -7,13 +9,13 @@ import dev.mpp.dns.record.Rdata;
 import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zone.AnswerTtl;
 import dev.mpp.dns.zone.ZoneBuilder;
+import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.OPTRecord;
-import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
 /** A signed zone with one of everything, on a wall clock that the test sets. */
@@ -34,11 +36,7 @@ public final class SignedExample {
 
   public SignedExample(List<SigningKey> keys, SigningPolicy policy) {
     signer = new ZoneSigner(new KeyRing(ZONE, keys), policy, clock::get);
-    table =
-        AnswerTable.builder()
-            .zone(zone().build().signedBy(signer))
-            .zone(Example.subzone()) // nobody signs it
-            .build();
+    table = Example.withSubzone(zone().build().signedBy(signer)); // nobody signs the one below
   }
 
   public static SigningKey key(
@@ -54,12 +52,25 @@ public final class SignedExample {
     return key(true, algorithm, KeyTimes.activeFrom(NOW - 100 * DAY, NOW - 100 * DAY));
   }
 
+  public static SigningKey csk() {
+    return csk(DnssecAlgorithm.ECDSAP256SHA256);
+  }
+
+  public static SigningKey csk(long created, long activate) {
+    return key(true, DnssecAlgorithm.ECDSAP256SHA256, KeyTimes.activeFrom(created, activate));
+  }
+
   public static SigningKey zsk(long created, long activate) {
     return key(false, DnssecAlgorithm.ECDSAP256SHA256, KeyTimes.activeFrom(created, activate));
   }
 
   public static SignedExample ofOneKey() {
-    return new SignedExample(List.of(csk(DnssecAlgorithm.ECDSAP256SHA256)));
+    return new SignedExample(List.of(csk()));
+  }
+
+  /** A KSK, and a ZSK that signs the zone. */
+  public static List<SigningKey> twoKeys() {
+    return List.of(csk(), zsk(NOW - 90 * DAY, NOW - 80 * DAY));
   }
 
   public static ZoneBuilder zone() {
@@ -74,43 +85,23 @@ public final class SignedExample {
             Rdata.address("198.51.100.30"))
         .records("MiXeD.vip.example.", 60, Example.cname("DB.vip.example."))
         .records("mail.vip.example.", 60, Rdata.opaque(Type.MX, mx("MX.Vip.Example.")))
-        .records("srv.vip.example.", 60, srv("Host.Vip.Example."))
+        .records("srv.vip.example.", 60, Rdata.srv(1, 2, 3306, DnsName.of("Host.Vip.Example.")))
         .records("signed.vip.example.", 600, ns("ns.elsewhere.test."))
-        .records("signed.vip.example.", 600, Rdata.opaque(Type.DS, ds()))
+        .records("signed.vip.example.", 600, Example.ds())
         .records("unsigned.vip.example.", 600, ns("ns.unsigned.vip.example."))
         .records("ns.unsigned.vip.example.", 600, Rdata.address("192.0.2.77"))
         .records("into.vip.example.", 60, Example.cname("www.unsigned.vip.example."))
         .records("nowhere-near.vip.example.", 60, Example.cname("a.b.c.vip.example."));
   }
 
-  private static byte[] ds() {
-    byte[] ds = new byte[36];
-    ds[1] = 77;
-    ds[2] = 13;
-    ds[3] = 2;
-    return ds;
-  }
-
   private static byte[] mx(String host) {
-    var out = new java.io.ByteArrayOutputStream();
-    out.writeBytes(new byte[] {0, 10});
-    out.writeBytes(DnsName.of(host).wire());
-    return out.toByteArray();
-  }
-
-  private static Rdata srv(String host) {
-    return Rdata.srv(1, 2, 3306, DnsName.of(host));
-  }
-
-  private static Rdata ns(String host) {
-    return Rdata.ns(DnsName.of(host));
+    byte[] name = DnsName.of(host).wire();
+    return ByteBuffer.allocate(2 + name.length).putShort((short) 10).put(name).array();
   }
 
   /** With EDNS flags as given and 1232 octets. */
   public static Message query(String name, int type, int flags) {
-    Message query = Ask.query(name, type);
-    query.addRecord(new OPTRecord(1232, 0, 0, flags), Section.ADDITIONAL);
-    return query;
+    return Ask.with(Ask.query(name, type), new OPTRecord(1232, 0, 0, flags));
   }
 
   public Instant instant() {

@@ -21,9 +21,6 @@ import dev.mpp.dns.zone.AnswerTable;
 import java.util.Arrays;
 import java.util.List;
 import org.xbill.DNS.Message;
-import org.xbill.DNS.Name;
-import org.xbill.DNS.RRset;
-import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
 /**
@@ -33,7 +30,6 @@ import org.xbill.DNS.Type;
  * a share of the answers is verified while fuzzing.
  */
 public final class SignedFuzz implements FuzzTarget {
-  private static final Name UNSIGNED_CHILD = Name.fromConstantString("deep.sub.vip.example.");
   private static final List<Long> TIMES = List.of(0L, Example.LEASE_END - 1, Example.STALE_AFTER);
 
   /** Names that do not exist and may be signed until {@link #RENEWED} inputs were run. */
@@ -44,14 +40,8 @@ public final class SignedFuzz implements FuzzTarget {
   private static final SignedFuzz TARGET = new SignedFuzz(64);
 
   private final int share;
-  private final List<SigningKey> keys =
-      List.of(
-          SignedExample.csk(DnssecAlgorithm.ECDSAP256SHA256),
-          SignedExample.zsk(
-              SignedExample.NOW - 90 * SignedExample.DAY,
-              SignedExample.NOW - 80 * SignedExample.DAY));
-  private final AnswerTable twin =
-      AnswerTable.builder().zone(SignedExample.zone().build()).zone(Example.subzone()).build();
+  private final List<SigningKey> keys = SignedExample.twoKeys();
+  private final AnswerTable twin = Example.withSubzone(SignedExample.zone().build());
   private final AnswerEngine engine = FuzzTable.engine();
   private final AnswerEngine twinEngine = FuzzTable.engine();
   private final Response response = new Response();
@@ -98,16 +88,15 @@ public final class SignedFuzz implements FuzzTarget {
     WireQuery query = engine.query();
     if (!engine.readable() || !query.dnssecOk()) {
       if (!madeBySigner(query.type())) {
-        assertArrayEquals(octets(twinResponse), octets(response), "signed unasked");
+        assertArrayEquals(Ask.octets(twinResponse), Ask.octets(response), "signed unasked");
       }
     } else if (Math.floorMod(Arrays.hashCode(input), share) == 0) {
       compare(answer, query);
-      verify(answer, query);
+      // Not signatures without what they sign, nor texts about the server.
+      if (query.type() != Type.RRSIG && query.klass() == Wire.CLASS_IN) {
+        validator.assertOursSigned(answer, example.instant());
+      }
     }
-  }
-
-  private static byte[] octets(Response response) {
-    return Arrays.copyOf(response.bytes(), response.length());
   }
 
   private static boolean madeBySigner(int type) {
@@ -123,7 +112,7 @@ public final class SignedFuzz implements FuzzTarget {
     if (limited || madeBySigner(query.type()) || response.truncated()) {
       return;
     }
-    Message plain = Ask.decode(octets(twinResponse));
+    Message plain = Ask.decode(Ask.octets(twinResponse));
     if (answer.getRcode() != plain.getRcode()) {
       assertEquals(Rcode.NXDOMAIN.code(), plain.getRcode());
       assertEquals(Rcode.NOERROR.code(), answer.getRcode());
@@ -134,19 +123,5 @@ public final class SignedFuzz implements FuzzTarget {
 
   private static List<String> records(Message message) {
     return Ask.answers(message).stream().filter(text -> !text.contains(" RRSIG ")).toList();
-  }
-
-  private void verify(Message answer, WireQuery query) {
-    if (query.type() == Type.RRSIG || query.klass() != Wire.CLASS_IN) {
-      return; // signatures without what they sign; texts about the server
-    }
-    for (int section : new int[] {Section.ANSWER, Section.AUTHORITY}) {
-      for (RRset set : answer.getSectionRRsets(section)) {
-        boolean referral = section == Section.AUTHORITY && set.getType() == Type.NS;
-        if (!referral && !set.getName().subdomain(UNSIGNED_CHILD)) {
-          validator.assertSigned(set, example.instant());
-        }
-      }
-    }
   }
 }

@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.ZoneOffset;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -33,13 +34,7 @@ import org.xbill.DNS.dnssec.ValidatingResolver;
 
 /** A whole validator of another author judges whole answers, proofs included. */
 class ValidatingResolverTest {
-  private final SignedExample example =
-      new SignedExample(
-          List.of(
-              SignedExample.csk(DnssecAlgorithm.ECDSAP256SHA256),
-              SignedExample.zsk(
-                  SignedExample.NOW - 90 * SignedExample.DAY,
-                  SignedExample.NOW - 50 * SignedExample.DAY)));
+  private final SignedExample example = new SignedExample(SignedExample.twoKeys());
 
   private Message validated(String name, int type, UnaryOperator<Message> onTheWay)
       throws Exception {
@@ -104,12 +99,9 @@ class ValidatingResolverTest {
             "db.vip.example.",
             Type.A,
             m -> {
-              byte[] wire = m.toWire();
-              int at = indexOf(wire, new byte[] {(byte) 198, 51, 100, 7});
-              if (at >= 0) {
-                wire[at + 3] = 8;
-              }
-              return Ask.decode(wire);
+              String hex = HexFormat.of().formatHex(m.toWire());
+              return Ask.decode(
+                  HexFormat.of().parseHex(hex.replace("c6336407", "c6336408"))); // 198.51.100.7
             });
     Ask.assertRcode(Rcode.SERVFAIL, response);
     Message stripped =
@@ -126,22 +118,13 @@ class ValidatingResolverTest {
     Ask.assertRcode(Rcode.SERVFAIL, stripped);
   }
 
-  private static int indexOf(byte[] all, byte[] part) {
-    for (int i = 0; i + part.length <= all.length; i++) {
-      if (java.util.Arrays.equals(all, i, i + part.length, part, 0, part.length)) {
-        return i;
-      }
-    }
-    return -1;
-  }
-
   @Test
   void aSignatureOutlivesTheClockOfItsMaker() throws Exception {
     Message now = validated("db.vip.example.", Type.A, m -> m);
     assertTrue(now.getHeader().getFlag(Flags.AD));
     long signedAt = example.clock.get();
     Ask fresh = new Ask(example.table);
-    Message kept = fresh.ask(SignedExample.query("db.vip.example.", Type.A, SignedExample.DO));
+    Message kept = fresh.signed("db.vip.example.", Type.A);
     example.clock.set(signedAt + 2 * SignedExample.DAY);
     example.validator().assertAnswerSigned(kept, example.instant());
     assertEquals(1, kept.getSectionRRsets(Section.ANSWER).size());

@@ -57,6 +57,16 @@ public final class Validator {
     sets.forEach(set -> assertSigned(set, now));
   }
 
+  /** Every set but referrals and those of the zone that nobody signs; returns them. */
+  public List<RRset> assertOursSigned(Message message, Instant now) {
+    List<RRset> sets = new ArrayList<>(message.getSectionRRsets(Section.AUTHORITY));
+    sets.removeIf(set -> set.getType() == Type.NS);
+    sets.addAll(message.getSectionRRsets(Section.ANSWER));
+    sets.removeIf(set -> set.getName().subdomain(Name.fromConstantString("deep.sub.vip.example.")));
+    sets.forEach(set -> assertSigned(set, now));
+    return sets;
+  }
+
   public void assertSigned(RRset set, Instant now) {
     assertFalse(set.sigs().isEmpty(), "no signature of " + set);
     for (RRSIGRecord sig : set.sigs()) {

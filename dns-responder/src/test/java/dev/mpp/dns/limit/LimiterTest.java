@@ -1,6 +1,8 @@
 package dev.mpp.dns.limit;
 
+import static dev.mpp.dns.Ask.client;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.dns.Ask;
@@ -14,18 +16,13 @@ import dev.mpp.dns.limit.ResponseLimiter.Verdict;
 import dev.mpp.dns.record.AccessList;
 import dev.mpp.dns.record.Client;
 import dev.mpp.dns.socket.UdpIo;
-import java.net.DatagramPacket;
 import java.net.DatagramSocket;
-import java.net.InetAddress;
 import java.net.SocketTimeoutException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import org.xbill.DNS.GenericEDNSOption;
 import org.xbill.DNS.Message;
-import org.xbill.DNS.OPTRecord;
-import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
 /** How much one network can draw. */
@@ -36,10 +33,6 @@ class LimiterTest {
   private static final RateLimit LIMIT = new RateLimit(100, 20, ALL, 2, NOBODY);
 
   private final ResponseLimiter limiter = new ResponseLimiter(LIMIT);
-
-  private static Client client(String address) {
-    return new Client().from(InetAddress.ofLiteral(address));
-  }
 
   /** How many of {@code count} responses within one second are sent. */
   private int sent(Client client, Rcode rcode, int subject, long second, int count) {
@@ -155,43 +148,30 @@ class LimiterTest {
       assertTrue(Ask.truncated(turnedAway));
       assertEquals(0, Ask.answers(turnedAway).size());
       assertEquals(1, Ask.answers(loopback.tcp(query)).size());
-      assertEquals(1, loopback.counters().events(Event.SLIPPED));
+      assertEquals(1, loopback.events(Event.SLIPPED));
       assertDropped(loopback, query);
 
-      Message withCookie = cookieQuery(new byte[8]);
+      Message withCookie = cookieQuery("00".repeat(8));
       Message bad = loopback.udp(withCookie);
       Ask.assertRcode(Rcode.BADCOOKIE, bad);
-      byte[] cookie = cookieOf(bad);
+      String cookie = Ask.optionOf(bad, 10);
       for (int i = 0; i < 5; i++) {
         assertEquals(1, Ask.answers(loopback.udp(cookieQuery(cookie))).size());
       }
-      assertEquals(5, loopback.counters().events(Event.COOKIE_VALID));
+      assertEquals(5, loopback.events(Event.COOKIE_VALID));
     }
   }
 
-  private static Message cookieQuery(byte[] cookie) {
-    Message query = Ask.query("db.vip.example.", Type.A);
-    query.addRecord(
-        new OPTRecord(1232, 0, 0, 0, new GenericEDNSOption(10, cookie)), Section.ADDITIONAL);
-    return query;
-  }
-
-  private static byte[] cookieOf(Message response) {
-    OPTRecord opt = java.util.Objects.requireNonNull(response.getOPT());
-    byte[] option = opt.getOptions(10).getFirst().toWire();
-    return Arrays.copyOfRange(option, 4, option.length);
+  private static Message cookieQuery(String cookie) {
+    return Ask.with(Ask.query("db.vip.example.", Type.A), Ask.option(10, cookie));
   }
 
   private static void assertDropped(Loopback loopback, Message query) throws Exception {
-    byte[] wire = query.toWire();
-    try (DatagramSocket socket = new DatagramSocket()) {
-      socket.connect(loopback.address());
-      socket.send(new DatagramPacket(wire, wire.length));
-      Eventually.eventually("dropped", () -> loopback.counters().events(Event.LIMITED) == 1);
+    try (DatagramSocket socket = Loopback.datagrams("", loopback.address())) {
+      Loopback.send(socket, query.toWire());
+      Eventually.eventually("dropped", () -> loopback.events(Event.LIMITED) == 1);
       socket.setSoTimeout(1);
-      org.junit.jupiter.api.Assertions.assertThrows(
-          SocketTimeoutException.class,
-          () -> socket.receive(new DatagramPacket(new byte[512], 512)));
+      assertThrows(SocketTimeoutException.class, () -> Loopback.receive(socket));
     }
   }
 }

@@ -13,12 +13,10 @@ import dev.mpp.dns.answer.Transport;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -33,9 +31,15 @@ class TcpSocketTest {
   private static final int END = -1;
 
   private static byte[] framedQuery(int id) {
-    Message query = Ask.query("db.vip.example.", Type.A);
-    query.getHeader().setID(id);
-    return Loopback.framed(query.toWire());
+    return Loopback.framed(Ask.query("db.vip.example.", Type.A, id).toWire());
+  }
+
+  /** A connection from that address which has had an answer. */
+  private static Socket asked(Loopback loopback, String from) throws IOException {
+    Socket socket = new Socket();
+    socket.bind(new InetSocketAddress(from, 0));
+    assertTrue(answers(loopback.connect(socket), 1));
+    return socket;
   }
 
   @Test
@@ -82,7 +86,7 @@ class TcpSocketTest {
       assertThrows(SocketException.class, () -> dripUntilClosed(socket.getOutputStream()));
       long elapsed = System.nanoTime() - start;
       assertTrue(elapsed >= SHORT.toNanos() - SHORT.toNanos() / 10, "after " + elapsed + " ns");
-      assertEquals(1, loopback.counters().events(Event.TCP_TIMED_OUT));
+      assertEquals(1, loopback.events(Event.TCP_TIMED_OUT));
       assertEquals(0, loopback.counters().queries(Transport.TCP));
       eventually("connection gone", () -> loopback.responder.tcpConnections() == 0);
     }
@@ -101,10 +105,9 @@ class TcpSocketTest {
   void anIdleConnectionIsClosed() throws IOException {
     try (Loopback loopback = new Loopback(Loopback.config(8, SHORT, LONG));
         Socket socket = loopback.connect()) {
-      socket.getOutputStream().write(framedQuery(1));
-      Loopback.readFramed(socket);
+      assertTrue(answers(socket, 1));
       assertEquals(END, socket.getInputStream().read());
-      assertEquals(1, loopback.counters().events(Event.TCP_TIMED_OUT));
+      assertEquals(1, loopback.events(Event.TCP_TIMED_OUT));
     }
   }
 
@@ -121,28 +124,20 @@ class TcpSocketTest {
               socket.getOutputStream().write(query);
             }
           });
-      eventually("timed out", () -> loopback.counters().events(Event.TCP_TIMED_OUT) == 1);
+      eventually("timed out", () -> loopback.events(Event.TCP_TIMED_OUT) == 1);
     }
   }
 
   @Test
   void theCapEvictsTheLongestIdleOne() throws Exception {
-    try (Loopback loopback = new Loopback(Loopback.config(2, LONG, LONG))) {
-      List<Socket> sockets = new ArrayList<>();
-      for (int id = 0; id < 3; id++) {
-        Socket socket = loopback.connect();
-        sockets.add(socket);
-        socket.getOutputStream().write(framedQuery(id));
-        assertEquals(id, Loopback.readFramed(socket).getHeader().getID());
-      }
-      assertEquals(END, sockets.get(0).getInputStream().read());
-      assertEquals(1, loopback.counters().events(Event.TCP_EVICTED));
+    try (Loopback loopback = new Loopback(Loopback.config(2, LONG, LONG));
+        Socket first = asked(loopback, "127.0.0.1");
+        Socket _ = asked(loopback, "127.0.0.1");
+        Socket third = asked(loopback, "127.0.0.1")) {
+      assertEquals(END, first.getInputStream().read());
+      assertEquals(1, loopback.events(Event.TCP_EVICTED));
       assertEquals(2, loopback.responder.tcpConnections());
-      sockets.get(2).getOutputStream().write(framedQuery(9));
-      assertEquals(9, Loopback.readFramed(sockets.get(2)).getHeader().getID());
-      for (Socket socket : sockets) {
-        socket.close();
-      }
+      assertTrue(answers(third, 9));
     }
   }
 
@@ -164,7 +159,7 @@ class TcpSocketTest {
       try (Socket refused = loopback.connect()) {
         assertEquals(END, refused.getInputStream().read());
       }
-      assertEquals(1, loopback.counters().events(Event.TCP_REFUSED));
+      assertEquals(1, loopback.events(Event.TCP_REFUSED));
       busy.getOutputStream().write(query, 5, query.length - 5);
       assertEquals(1, Loopback.readFramed(busy).getHeader().getID());
     }
@@ -175,28 +170,15 @@ class TcpSocketTest {
   void aNetworkHasACapOfItsOwn() throws Exception {
     DnsResponderConfig config =
         Loopback.config("127.0.0.1").withTcp(new TcpLimits(8, 2, LONG, LONG));
-    try (Loopback loopback = new Loopback(config)) {
-      List<Socket> sockets = new ArrayList<>();
-      for (int id = 0; id < 3; id++) {
-        Socket socket = new Socket();
-        socket.setSoTimeout(Loopback.PATIENCE_MILLIS);
-        // 127.0.1.0/24 for the first, 127.0.0.0/24 for the others
-        socket.bind(
-            new InetSocketAddress(InetAddress.ofLiteral(id == 0 ? "127.0.1.1" : "127.0.0.1"), 0));
-        socket.connect(loopback.address(), Loopback.PATIENCE_MILLIS);
-        sockets.add(socket);
-        socket.getOutputStream().write(framedQuery(id));
-        assertEquals(id, Loopback.readFramed(socket).getHeader().getID());
-      }
+    try (Loopback loopback = new Loopback(config);
+        Socket other = asked(loopback, "127.0.1.1");
+        Socket first = asked(loopback, "127.0.0.1");
+        Socket second = asked(loopback, "127.0.0.1")) {
       // A connection counts as idle a moment after its client has the answer.
       eventually("a third one of that network is served", () -> served(loopback));
-      assertTrue(answers(sockets.get(1)) != answers(sockets.get(2)), "one of its own is closed");
-      assertEquals(1, loopback.counters().events(Event.TCP_EVICTED));
-      sockets.get(0).getOutputStream().write(framedQuery(9));
-      assertEquals(9, Loopback.readFramed(sockets.get(0)).getHeader().getID());
-      for (Socket socket : sockets) {
-        socket.close();
-      }
+      assertTrue(answers(first, 3) != answers(second, 3), "one of its own is closed");
+      assertEquals(1, loopback.events(Event.TCP_EVICTED));
+      assertTrue(answers(other, 9));
     }
   }
 
@@ -214,14 +196,14 @@ class TcpSocketTest {
       long start = System.nanoTime();
       eventually("a new client is served", () -> served(loopback));
       assertTrue(System.nanoTime() - start < exchange.toNanos(), "only by the deadline");
-      assertTrue(loopback.counters().events(Event.TCP_EVICTED) > 0);
+      assertTrue(loopback.events(Event.TCP_EVICTED) > 0);
     }
   }
 
-  private static boolean answers(Socket socket) {
+  private static boolean answers(Socket socket, int id) {
     try {
-      socket.getOutputStream().write(framedQuery(3));
-      return Loopback.readFramed(socket).getHeader().getID() == 3;
+      return Loopback.exchange(socket, Ask.query("db.vip.example.", Type.A, id)).getHeader().getID()
+          == id;
     } catch (IOException e) {
       return false;
     }
@@ -229,8 +211,7 @@ class TcpSocketTest {
 
   private static boolean served(Loopback loopback) {
     try (Socket socket = loopback.connect()) {
-      socket.getOutputStream().write(framedQuery(3));
-      return Loopback.readFramed(socket).getHeader().getID() == 3;
+      return answers(socket, 3);
     } catch (IOException e) {
       return false;
     }
@@ -253,7 +234,7 @@ class TcpSocketTest {
           assertEquals(END, socket.getInputStream().read());
         }
       }
-      assertEquals(3, loopback.counters().events(Event.TCP_PROTOCOL_ERROR));
+      assertEquals(3, loopback.events(Event.TCP_PROTOCOL_ERROR));
     }
   }
 }

@@ -11,14 +11,13 @@ import dev.mpp.dns.answer.DnsCounters;
 import dev.mpp.dns.answer.DnsCounters.Event;
 import dev.mpp.dns.answer.Rcode;
 import dev.mpp.dns.answer.Transport;
-import dev.mpp.dns.record.Rdata;
 import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zone.Zone;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
-import java.util.Arrays;
+import java.net.InetSocketAddress;
 import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -54,7 +53,7 @@ class UdpSocketTest {
   /** The publisher is frozen: nothing changes but the time. */
   @Test
   void aFrozenPublisherCannotKeepAnAddressAlive() throws IOException {
-    try (Loopback loopback = new Loopback(Loopback.config("127.0.0.1"))) {
+    try (Loopback loopback = new Loopback()) {
       loopback.clock.set(Example.LEASE_END - 3 * Example.SECOND);
       assertEquals(List.of("db.vip.example. 2 A 198.51.100.7"), Ask.answers(loopback.udp(QUERY)));
       loopback.clock.set(Example.LEASE_END);
@@ -66,7 +65,7 @@ class UdpSocketTest {
 
   @Test
   void aNewTableIsSeenByTheNextQuery() throws IOException {
-    try (Loopback loopback = new Loopback(Loopback.config("127.0.0.1"))) {
+    try (Loopback loopback = new Loopback()) {
       loopback.table.set(AnswerTable.empty());
       Ask.assertRcode(Rcode.REFUSED, loopback.udp(QUERY));
     }
@@ -74,17 +73,17 @@ class UdpSocketTest {
 
   @Test
   void whatDoesNotFitIsTruncatedAndComesOverTcp() throws IOException {
-    Rdata[] data =
-        IntStream.range(0, 200).mapToObj(i -> Rdata.address("192.0.2." + i)).toArray(Rdata[]::new);
-    Zone zone = Example.emptyZone().records("many.vip.example.", 60, data).build();
-    try (Loopback loopback = new Loopback(Loopback.config("127.0.0.1"))) {
+
+    Zone zone =
+        Example.emptyZone().records("many.vip.example.", 60, Example.addresses(200)).build();
+    try (Loopback loopback = new Loopback()) {
       loopback.table.set(Example.tableOf(zone));
       Message query = Ask.ednsQuery("many.vip.example.", Type.A, 4096);
       Message udp = loopback.udp(query);
       assertTrue(Ask.truncated(udp));
       assertEquals(List.of(), Ask.answers(udp));
       assertEquals(200, Ask.answers(loopback.tcp(query)).size());
-      assertEquals(1, loopback.counters().events(Event.TRUNCATED));
+      assertEquals(1, loopback.events(Event.TRUNCATED));
     }
   }
 
@@ -98,7 +97,7 @@ class UdpSocketTest {
       for (byte[] packet : List.of(new byte[0], new byte[11], response)) {
         socket.send(new DatagramPacket(packet, packet.length, loopback.address()));
       }
-      eventually("three unanswered", () -> loopback.counters().events(Event.UNANSWERED) == 3);
+      eventually("three unanswered", () -> loopback.events(Event.UNANSWERED) == 3);
       byte[] huge = new byte[20_000];
       assertEquals(12, loopback.udp(huge).length);
       Ask.assertRcode(Rcode.NOERROR, loopback.udp(QUERY));
@@ -121,7 +120,7 @@ class UdpSocketTest {
       Ask.assertRcode(Rcode.SERVFAIL, first);
       assertEquals(QUERY.getHeader().getID(), first.getHeader().getID());
       Ask.assertRcode(Rcode.NOERROR, loopback.udp(QUERY));
-      assertEquals(1, loopback.counters().events(Event.INTERNAL_ERROR));
+      assertEquals(1, loopback.events(Event.INTERNAL_ERROR));
       assertEquals(1, loopback.counters().responses(Rcode.SERVFAIL));
     }
   }
@@ -138,11 +137,9 @@ class UdpSocketTest {
   void atTheWildcardTheAnswerComesFromTheAddressThatWasAsked(String bound, String asked)
       throws IOException {
     try (Loopback loopback = new Loopback(Loopback.config(bound).withUdp(UdpIo.BATCHED, 2));
-        DatagramSocket socket = new DatagramSocket()) {
-      socket.setSoTimeout(Loopback.PATIENCE_MILLIS);
-      socket.connect(InetAddress.ofLiteral(asked), loopback.address().getPort());
-      byte[] query = QUERY.toWire();
-      socket.send(new DatagramPacket(query, query.length));
+        DatagramSocket socket =
+            Loopback.datagrams("", new InetSocketAddress(asked, loopback.address().getPort()))) {
+      Loopback.send(socket, QUERY.toWire());
       DatagramPacket response = new DatagramPacket(new byte[512], 512);
       socket.receive(response);
       assertEquals(InetAddress.ofLiteral(asked), response.getAddress());
@@ -155,21 +152,13 @@ class UdpSocketTest {
   void aBurstIsAnsweredWholeAndInBatches() throws Exception {
     int burst = 200;
     try (Loopback loopback = new Loopback(Loopback.config("127.0.0.1").withUdp(UdpIo.BATCHED, 1));
-        DatagramSocket socket = new DatagramSocket()) {
-      socket.setSoTimeout(Loopback.PATIENCE_MILLIS);
-      socket.connect(loopback.address());
+        DatagramSocket socket = Loopback.datagrams("", loopback.address())) {
       for (int id = 0; id < burst; id++) {
-        Message query = Ask.query("db.vip.example.", Type.A);
-        query.getHeader().setID(id);
-        byte[] packet = query.toWire();
-        socket.send(new DatagramPacket(packet, packet.length));
+        Loopback.send(socket, Ask.query("db.vip.example.", Type.A, id).toWire());
       }
       BitSet answered = new BitSet();
       for (int i = 0; i < burst; i++) {
-        DatagramPacket response = new DatagramPacket(new byte[512], 512);
-        socket.receive(response);
-        byte[] wire = Arrays.copyOf(response.getData(), response.getLength());
-        answered.set(Ask.decode(wire).getHeader().getID());
+        answered.set(Ask.decode(Loopback.receive(socket)).getHeader().getID());
       }
       assertEquals(burst, answered.cardinality());
       eventually(
@@ -203,8 +192,7 @@ class UdpSocketTest {
 
   private static int askMany(Loopback loopback, int client, int times) throws IOException {
     for (int i = 0; i < times; i++) {
-      Message query = Ask.query("ns1.vip.example.", Type.A);
-      query.getHeader().setID(client << 8 | i);
+      Message query = Ask.query("ns1.vip.example.", Type.A, client << 8 | i);
       assertEquals(client << 8 | i, loopback.udp(query).getHeader().getID());
     }
     return times;

@@ -1,15 +1,14 @@
 package dev.mpp.dns.transfer;
 
+import static dev.mpp.dns.Refusals.assertMentions;
+import static dev.mpp.dns.Refusals.assertRefused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
-import dev.mpp.dns.Loopback;
 import dev.mpp.dns.Programs;
-import dev.mpp.dns.answer.DnsCounters;
 import dev.mpp.dns.answer.Rcode;
 import dev.mpp.dns.dnssec.DnssecAlgorithm;
 import dev.mpp.dns.dnssec.KeyRing;
@@ -21,25 +20,16 @@ import dev.mpp.dns.dnssec.ZoneSigner;
 import dev.mpp.dns.record.AccessList;
 import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.Rdata;
-import dev.mpp.dns.socket.DnsBindException;
-import dev.mpp.dns.socket.TcpLimits;
-import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zone.AnswerTtl;
 import dev.mpp.dns.zone.Zone;
 import dev.mpp.dns.zone.ZoneBuilder;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Collectors;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.xbill.DNS.Message;
@@ -51,32 +41,13 @@ import org.xbill.DNS.Type;
 import org.xbill.DNS.ZoneTransferIn;
 
 /** Signed zones pulled by dnsjava, and judged by the verifiers of BIND and ldns. */
-class SignedTransferTest {
-  private static final Name APEX = Name.fromConstantString("vip.example.");
+class SignedTransferTest extends WithSecondaries {
   private static final long DAY = SignedExample.DAY;
   private static final List<String> PIECES =
       List.of("a", "b", "Z", "[", "`", "~", "0", "-", "\\000", "\\255");
 
   @TempDir private Path dir;
   private final AtomicLong wall = new AtomicLong(System.currentTimeMillis() / 1000);
-  private final TransferZones zones =
-      new TransferZones(
-          List.of(new TransferRule(Optional.of(AccessList.loopback()), Optional.empty())),
-          List.of(),
-          4);
-  private Loopback server;
-
-  @BeforeEach
-  void start() throws DnsBindException {
-    TcpLimits patient = new TcpLimits(64, 64, Duration.ofMinutes(2), Duration.ofMinutes(2));
-    server = new Loopback(Loopback.config("127.0.0.1").withTcp(patient), zones);
-  }
-
-  @AfterEach
-  void stop() {
-    assertEquals(0, server.counters().events(DnsCounters.Event.INTERNAL_ERROR));
-    server.close();
-  }
 
   private ZoneSigner signer(SigningKey... keys) {
     return new ZoneSigner(
@@ -104,33 +75,11 @@ class SignedTransferTest {
         .records("\\001.z.a.vip.example.", 120, Rdata.address("192.0.2.1"))
         .records("\\200.z.a.vip.example.", 120, Rdata.address("192.0.2.1"))
         .records("yljkjljk.a.vip.example.", 120, Rdata.address("2001:db8::1"))
-        .records("unsigned.vip.example.", 600, Rdata.ns(DnsName.of("ns.unsigned.vip.example.")))
+        .records("unsigned.vip.example.", 600, Example.ns("ns.unsigned.vip.example."))
         .records("ns.unsigned.vip.example.", 600, Rdata.address("192.0.2.77"))
-        .records("signed.vip.example.", 600, Rdata.ns(DnsName.of("ns.elsewhere.test.")))
-        .records("signed.vip.example.", 600, Rdata.opaque(Type.DS, ds()))
+        .records("signed.vip.example.", 600, Example.ns("ns.elsewhere.test."))
+        .records("signed.vip.example.", 600, Example.ds())
         .records("_25._tcp.vip.example.", 60, Rdata.opaque(Type.CAA, new byte[] {0, 1, 97}));
-  }
-
-  private static byte[] ds() {
-    byte[] ds = new byte[36];
-    ds[1] = 77;
-    ds[2] = 13;
-    ds[3] = 2;
-    return ds;
-  }
-
-  private boolean publish(Zone zone) {
-    return zones.publish(zone, OptionalLong.empty());
-  }
-
-  private ZoneTransferIn transfer(ZoneTransferIn in) throws Exception {
-    in.setTimeout(Duration.ofMillis(Loopback.PATIENCE_MILLIS));
-    in.run();
-    return in;
-  }
-
-  private List<Record> whole() throws Exception {
-    return transfer(ZoneTransferIn.newAXFR(APEX, server.address(), null)).getAXFR();
   }
 
   /** What independent programs say to the zone as it came over the wire, with one key for all. */
@@ -138,20 +87,17 @@ class SignedTransferTest {
     Path file = dir.resolve("zone");
     Files.write(
         file, records.subList(0, records.size() - 1).stream().map(Record::toString).toList());
-    String bind =
-        Programs.output(
-            List.of(Programs.need("dnssec-verify"), "-z", "-o", APEX.toString(), file.toString()));
-    assertTrue(bind.contains("Zone fully signed"), bind);
-    String ldns = Programs.output(List.of(Programs.need("ldns-verify-zone"), file.toString()));
-    assertTrue(ldns.contains("Zone is verified and complete"), ldns);
+    assertMentions("Zone fully signed", Programs.output("dnssec-verify", "-z -o " + APEX, file));
+    assertMentions(
+        "Zone is verified and complete", Programs.output("ldns-verify-zone", "-V 3", file));
   }
 
   @Test
   void verifiersAcceptTheCopy() throws Exception {
     publish(zone(7).build().signedBy(signer(csk(DnssecAlgorithm.ECDSAP256SHA256))));
-    assertVerified(whole());
+    assertVerified(whole(null));
     publish(zone(8).build().signedBy(signer(csk(DnssecAlgorithm.ED25519))));
-    assertVerified(whole());
+    assertVerified(whole(null));
   }
 
   @Test
@@ -161,7 +107,7 @@ class SignedTransferTest {
             .ns(3600, "ns.elsewhere.test.")
             .build()
             .signedBy(signer(csk(DnssecAlgorithm.ECDSAP256SHA256))));
-    assertVerified(whole());
+    assertVerified(whole(null));
   }
 
   /** At every stage of a roll, and the signatures are renewed long before they expire. */
@@ -177,7 +123,7 @@ class SignedTransferTest {
     for (long day = 0; day < 15; day++) {
       wall.set(began + day * DAY);
       publish(zone(serial++).build().signedBy(signer));
-      List<Record> records = whole();
+      List<Record> records = whole(null);
       long keys = records.stream().filter(r -> r.getType() == Type.DNSKEY).count();
       assertEquals(day < 9 || day >= 12 ? 2 : 3, keys, "day " + day);
       long left =
@@ -197,15 +143,14 @@ class SignedTransferTest {
     assertTrue(publish(zone(7).build().signedBy(signer)));
     assertFalse(publish(zone(7).build().signedBy(signer)));
     assertTrue(publish(zone(8).build().signedBy(signer)));
-    ZoneTransferIn in = transfer(ZoneTransferIn.newIXFR(APEX, 7, false, server.address(), null));
+    ZoneTransferIn in = since(7);
     assertTrue(in.isAXFR());
     assertVerified(in.getAXFR());
-    assertTrue(
-        transfer(ZoneTransferIn.newIXFR(APEX, 8, false, server.address(), null)).isCurrent());
+    assertTrue(since(8).isCurrent());
     publish(zone(9).build()); // the zone goes unsigned, and back
-    assertTrue(transfer(ZoneTransferIn.newIXFR(APEX, 8, false, server.address(), null)).isAXFR());
+    assertTrue(since(8).isAXFR());
     publish(zone(10).build().signedBy(signer));
-    assertTrue(transfer(ZoneTransferIn.newIXFR(APEX, 9, false, server.address(), null)).isAXFR());
+    assertTrue(since(9).isAXFR());
   }
 
   /**
@@ -224,13 +169,13 @@ class SignedTransferTest {
       }
       Zone zone = builder.build().signedBy(signer);
       publish(zone);
-      TreeMap<Name, NSECRecord> chain =
-          whole().stream()
-              .filter(r -> r instanceof NSECRecord)
-              .collect(
-                  Collectors.toMap(
-                      Record::getName, r -> (NSECRecord) r, (a, b) -> a, TreeMap::new));
-      Ask live = new Ask(Example.tableOf(zone));
+      TreeMap<Name, NSECRecord> chain = new TreeMap<>();
+      for (Record record : whole(null)) {
+        if (record instanceof NSECRecord nsec) {
+          chain.putIfAbsent(nsec.getName(), nsec);
+        }
+      }
+      Ask live = new Ask(zone);
       List<String> asked = new ArrayList<>();
       chain.keySet().forEach(n -> asked.add(n.toString()));
       for (int i = 0; i < 300; i++) {
@@ -281,22 +226,11 @@ class SignedTransferTest {
     ZoneSigner signer = signer(csk(DnssecAlgorithm.ECDSAP256SHA256));
     ZoneBuilder live =
         zone(7).live("live.vip.example.", 5, AnswerTtl.lease(1, 2), Rdata.address("192.0.2.1"));
-    assertRefused("live.vip.example.", live.build().signedBy(signer));
+    assertRefused("live.vip.example.", () -> publish(live.build().signedBy(signer)));
     ZoneBuilder secret = zone(7).readers("db.vip.example.", Type.TXT, AccessList.loopback());
-    assertRefused("db.vip.example.", secret.build().signedBy(signer));
-    Zone above =
-        AnswerTable.builder()
-            .zone(zone(7).build().signedBy(signer))
-            .zone(Example.subzone())
-            .build()
-            .zones()
-            .getFirst();
-    assertRefused("has no NS records for deep.sub.vip.example.", above);
-  }
-
-  private void assertRefused(String why, Zone zone) {
-    Exception e = assertThrows(IllegalArgumentException.class, () -> publish(zone));
-    assertTrue(String.valueOf(e.getMessage()).contains(why), e.getMessage());
+    assertRefused("db.vip.example.", () -> publish(secret.build().signedBy(signer)));
+    Zone above = Example.withSubzone(zone(7).build().signedBy(signer)).zones().getFirst();
+    assertRefused("has no NS records for deep.sub.vip.example.", () -> publish(above));
   }
 
   /** A clock that cannot be right signs nothing; secondaries keep what they have. */
@@ -309,6 +243,6 @@ class SignedTransferTest {
         dev.mpp.dns.answer.Rcode.SERVFAIL, server.tcp(Ask.query("vip.example.", Type.AXFR)));
     wall.set(now);
     assertTrue(publish(zone(7).build().signedBy(signer)));
-    assertVerified(whole());
+    assertVerified(whole(null));
   }
 }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.FuzzTable;
 import dev.mpp.dns.FuzzTarget;
@@ -104,7 +105,7 @@ public final class TransferFuzz implements FuzzTarget {
       TSIGRecord signature = signer.key.generate(id, packet, 0, null);
       // Octets behind the last record would become the beginning of the signature's.
       boolean sound = query.read(packet, packet.length) == WireQuery.Verdict.READABLE;
-      byte[] signed = with(signature, packet);
+      byte[] signed = Ask.appended(packet, signature.toWire(Section.ADDITIONAL));
       Signer judged = sound && query.tsigAt() == 0 && hasSignature(signed) ? signer : null;
       exchange(signed, transport, input[2] & 3, judged, signature);
     }
@@ -124,14 +125,6 @@ public final class TransferFuzz implements FuzzTarget {
     } catch (IOException e) {
       return false;
     }
-  }
-
-  private static byte[] with(TSIGRecord signature, byte[] packet) {
-    byte[] record = signature.toWire(Section.ADDITIONAL);
-    byte[] signed = Arrays.copyOf(packet, packet.length + record.length);
-    System.arraycopy(record, 0, signed, packet.length, record.length);
-    Wire.putU16(signed, 10, Wire.u16(signed, 10) + 1);
-    return signed;
   }
 
   private void exchange(

@@ -9,28 +9,23 @@ import dev.mpp.dns.Ask;
 import dev.mpp.dns.Eventually;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.Loopback;
-import dev.mpp.dns.answer.DnsCounters;
+import dev.mpp.dns.answer.DnsCounters.Event;
 import dev.mpp.dns.answer.Rcode;
 import dev.mpp.dns.record.AccessList;
 import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.Rdata;
-import dev.mpp.dns.socket.DnsBindException;
-import dev.mpp.dns.socket.TcpLimits;
 import dev.mpp.dns.zone.AnswerTtl;
 import dev.mpp.dns.zone.Zone;
 import dev.mpp.dns.zone.ZoneBuilder;
 import java.io.IOException;
 import java.net.Socket;
-import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -45,83 +40,27 @@ import org.xbill.DNS.ZoneTransferException;
 import org.xbill.DNS.ZoneTransferIn;
 
 /** Zones pulled by dnsjava over real sockets. */
-class TransferTest {
-  private static final Name APEX = Name.fromConstantString("vip.example.");
-  private static final TransferRule LOOPBACK =
-      new TransferRule(Optional.of(AccessList.loopback()), Optional.empty());
+class TransferTest extends WithSecondaries {
 
   private static final int HUGE = 4_000;
-
-  private TransferZones zones = new TransferZones(List.of(LOOPBACK), List.of(), 4);
-  private Loopback server;
-
-  @BeforeEach
-  void start() throws DnsBindException {
-    serve(zones);
-  }
-
-  @AfterEach
-  void stop() {
-    assertEquals(0, server.counters().events(DnsCounters.Event.INTERNAL_ERROR));
-    server.close();
-  }
-
-  private void serve(TransferZones what) throws DnsBindException {
-    if (server != null) {
-      server.close();
-    }
-    zones = what;
-    // No deadline ends a transfer while a slow machine looks away.
-    TcpLimits patient = new TcpLimits(64, 64, Duration.ofMinutes(2), Duration.ofMinutes(2));
-    server = new Loopback(Loopback.config("127.0.0.1").withTcp(patient), zones);
-  }
 
   private static ZoneBuilder zone(long serial) {
     return Zone.builder("vip.example.", 300, Example.soa(serial))
         .ns(3600, "ns1.vip.example.", "ns.elsewhere.test.")
         .records("ns1.vip.example.", 3600, Rdata.address("192.0.2.53"))
-        .records("child.vip.example.", 60, Rdata.ns(DnsName.of("ns.child.vip.example.")))
+        .records("child.vip.example.", 60, Example.ns("ns.child.vip.example."))
         .records("ns.child.vip.example.", 60, Rdata.address("2001:db8::53"))
         .records("db.vip.example.", 5, Rdata.address("198.51.100." + serial % 100));
   }
 
-  private boolean publish(ZoneBuilder zone) {
-    return zones.publish(zone.build(), OptionalLong.empty());
-  }
-
-  private ZoneTransferIn run(ZoneTransferIn transfer) throws Exception {
-    transfer.setTimeout(Duration.ofMillis(Loopback.PATIENCE_MILLIS));
-    transfer.run();
-    return transfer;
-  }
-
-  private ZoneTransferIn whole(@Nullable TSIG key) throws Exception {
-    return run(ZoneTransferIn.newAXFR(APEX, server.address(), key));
-  }
-
-  private ZoneTransferIn since(long serial) throws Exception {
-    return run(ZoneTransferIn.newIXFR(APEX, serial, false, server.address(), null));
-  }
-
   private static Set<String> texts(List<Record> records) {
-    Set<String> out = new HashSet<>();
-    records.forEach(
-        r ->
-            out.add(
-                r.getName()
-                    + " "
-                    + r.getTTL()
-                    + " "
-                    + Type.string(r.getType())
-                    + " "
-                    + r.rdataToString()));
-    return out;
+    return Set.copyOf(Ask.texts(records));
   }
 
   @Test
   void aWholeZoneArrives() throws Exception {
     publish(zone(7));
-    List<Record> records = whole(null).getAXFR();
+    List<Record> records = whole(null);
     assertEquals(Type.SOA, records.getFirst().getType());
     assertEquals(records.getFirst(), records.getLast());
     assertEquals(
@@ -134,7 +73,7 @@ class TransferTest {
             "ns.child.vip.example. 60 AAAA 2001:db8:0:0:0:0:0:53",
             "db.vip.example. 5 A 198.51.100.7"),
         texts(records));
-    assertEquals(1, server.counters().events(DnsCounters.Event.TRANSFER_WHOLE));
+    assertEquals(1, server.events(Event.TRANSFER_WHOLE));
   }
 
   @Test
@@ -146,8 +85,7 @@ class TransferTest {
             .readers("secret.vip.example.", Type.TXT, AccessList.loopback());
     publish(zone);
     assertTrue(
-        whole(null).getAXFR().stream()
-            .noneMatch(r -> r.getName().toString().matches("(live|secret)\\..*")));
+        whole(null).stream().noneMatch(r -> r.getName().toString().matches("(live|secret)\\..*")));
   }
 
   @ParameterizedTest
@@ -158,7 +96,7 @@ class TransferTest {
         new TransferZones(
             List.of(new TransferRule(Optional.empty(), Optional.of(key))), List.of(), 4));
     publish(large(7, 4000));
-    List<Record> records = whole(TsigTest.client("xfr.key.", algorithm)).getAXFR();
+    List<Record> records = whole(TsigTest.client("xfr.key.", algorithm));
     assertEquals(4000 + 8, records.size());
     assertEquals(4000 + 7, new HashSet<>(records).size());
     assertRefused(null);
@@ -175,13 +113,10 @@ class TransferTest {
 
   /** More than the kernel takes for a client that does not read: 8 MB. */
   private static ZoneBuilder huge(long serial) {
-    List<String> strings = new ArrayList<>();
-    for (int i = 0; i < 8; i++) {
-      strings.add(("of " + serial).repeat(50));
-    }
+    String[] strings = Collections.nCopies(8, ("of " + serial).repeat(50)).toArray(String[]::new);
     ZoneBuilder zone = zone(serial);
     for (int i = 0; i < HUGE; i++) {
-      zone.records("h" + i + ".vip.example.", 60, Rdata.txt(strings.toArray(String[]::new)));
+      zone.records("h" + i + ".vip.example.", 60, Rdata.txt(strings));
     }
     return zone;
   }
@@ -202,7 +137,7 @@ class TransferTest {
       Ask.assertRcode(Rcode.REFUSED, server.tcp(ixfr(name, 3)));
       Ask.assertRcode(Rcode.REFUSED, server.udp(ixfr(name, 3)));
     }
-    assertEquals(6, server.counters().events(DnsCounters.Event.TRANSFER_REFUSED));
+    assertEquals(6, server.events(Event.TRANSFER_REFUSED));
   }
 
   private static Message ixfr(String name, long serial) {
@@ -219,7 +154,7 @@ class TransferTest {
     assertTrue(publish(large(7, 100)));
     assertFalse(publish(large(7, 100)));
     ZoneBuilder next = large(7, 100).records("new.vip.example.", 60, Rdata.address("192.0.2.9"));
-    assertTrue(zones.publish(renumbered(next, 9), OptionalLong.empty()));
+    assertTrue(publish(next.serial(9)));
     ZoneTransferIn transfer = since(7);
     assertTrue(transfer.isIXFR());
     ZoneTransferIn.Delta delta = transfer.getIXFR().getFirst();
@@ -228,25 +163,16 @@ class TransferTest {
     assertEquals(
         Set.of("new.vip.example. 60 A 192.0.2.9"), texts(delta.adds.subList(1, delta.adds.size())));
     assertEquals(List.of(), delta.deletes.subList(1, delta.deletes.size()));
-    assertEquals(1, server.counters().events(DnsCounters.Event.TRANSFER_INCREMENTAL));
+    assertEquals(1, server.events(Event.TRANSFER_INCREMENTAL));
     assertTrue(since(9).isCurrent());
     assertTrue(since(10).isCurrent());
-  }
-
-  /** The same records under another serial. */
-  private static Zone renumbered(ZoneBuilder zone, long serial) {
-    return zone.serial(serial).build();
   }
 
   @Test
   void deletionsAndChangedTtlsAreDifferences() throws Exception {
     publish(large(7, 100).records("gone.vip.example.", 60, Rdata.address("192.0.2.9")));
-    zones.publish(
-        renumbered(large(7, 100).records("came.vip.example.", 60, Rdata.address("192.0.2.9")), 8),
-        OptionalLong.empty());
-    zones.publish(
-        renumbered(large(7, 100).records("came.vip.example.", 61, Rdata.address("192.0.2.9")), 9),
-        OptionalLong.empty());
+    publish(large(7, 100).records("came.vip.example.", 60, Rdata.address("192.0.2.9")).serial(8));
+    publish(large(7, 100).records("came.vip.example.", 61, Rdata.address("192.0.2.9")).serial(9));
     ZoneTransferIn.Delta two = since(7).getIXFR().getFirst();
     assertEquals(Set.of("gone.vip.example. 60 A 192.0.2.9"), rest(two.deletes));
     assertEquals(Set.of("came.vip.example. 61 A 192.0.2.9"), rest(two.adds));
@@ -272,7 +198,7 @@ class TransferTest {
   @Test
   void serialsWrapAround() throws Exception {
     publish(large(0xffff_ffffL, 10).records("x.vip.example.", 1, Rdata.address("192.0.2.9")));
-    zones.publish(renumbered(large(0xffff_ffffL, 10), 1), OptionalLong.empty());
+    publish(large(0xffff_ffffL, 10).serial(1));
     assertTrue(since(0xffff_ffffL).isIXFR());
     assertTrue(since(5).isCurrent());
   }
@@ -301,7 +227,7 @@ class TransferTest {
   void aStaleZoneIsNeitherHandedOutNorVouchedFor() throws Exception {
     zones.publish(zone(7).build(), OptionalLong.of(10));
     server.clock.set(9);
-    assertEquals(8, whole(null).getAXFR().size());
+    assertEquals(8, whole(null).size());
     Ask.assertRcode(Rcode.NOERROR, server.udp(Ask.query("vip.example.", Type.SOA)));
     server.clock.set(10);
     Ask.assertRcode(Rcode.SERVFAIL, server.tcp(Ask.query("vip.example.", Type.AXFR)));
@@ -309,7 +235,7 @@ class TransferTest {
     Ask.assertRcode(Rcode.SERVFAIL, server.udp(Ask.query("vip.example.", Type.SOA)));
     assertTrue(zones.confirm(DnsName.of("vip.example."), 7, 20));
     assertFalse(zones.confirm(DnsName.of("vip.example."), 8, 20));
-    assertEquals(8, whole(null).getAXFR().size());
+    assertEquals(8, whole(null).size());
   }
 
   /** Restarted where it is cut off, a server knows a serial and not whether that is the last. */
@@ -323,7 +249,7 @@ class TransferTest {
     assertTrue(publish(zone(7)));
     zones.expect(DnsName.of("vip.example."));
     Ask.assertRcode(Rcode.NOERROR, server.udp(Ask.query("vip.example.", Type.SOA)));
-    assertEquals(8, whole(null).getAXFR().size());
+    assertEquals(8, whole(null).size());
   }
 
   /** A transfer is the zone of the instant when it began, whatever is published meanwhile. */
@@ -332,11 +258,11 @@ class TransferTest {
     serve(new TransferZones(List.of(LOOPBACK), List.of(), 1));
     publish(huge(7));
     try (Socket slow = small()) {
-      slow.getOutputStream().write(Loopback.framed(Ask.query("vip.example.", Type.AXFR).toWire()));
+
       List<Record> records = new ArrayList<>(answers(slow));
       publish(huge(8));
       Ask.assertRcode(Rcode.SERVFAIL, server.tcp(Ask.query("vip.example.", Type.AXFR)));
-      assertEquals(1, server.counters().events(DnsCounters.Event.TRANSFER_BUSY));
+      assertEquals(1, server.events(Event.TRANSFER_BUSY));
       while (records.size() < HUGE + 8) {
         records.addAll(answers(slow));
       }
@@ -347,7 +273,7 @@ class TransferTest {
               .filter(r -> r.getType() == Type.TXT)
               .allMatch(r -> r.rdataToString().startsWith("\"of 7")));
     }
-    assertEquals(HUGE + 8, whole(null).getAXFR().size(), "the place was given back");
+    assertEquals(HUGE + 8, whole(null).size(), "the place was given back");
   }
 
   @Test
@@ -355,19 +281,21 @@ class TransferTest {
     serve(new TransferZones(List.of(LOOPBACK), List.of(), 1));
     publish(huge(7));
     try (Socket rude = small()) {
-      rude.getOutputStream().write(Loopback.framed(Ask.query("vip.example.", Type.AXFR).toWire()));
+
       assertFalse(answers(rude).isEmpty());
     }
     Eventually.eventually("the place is free", () -> zones.begin());
     zones.end();
   }
 
-  /** A connection of which the kernel takes little ahead of the reader. */
+  /** A transfer that has been asked for, of which the kernel takes little ahead of the reader. */
   private Socket small() throws IOException {
     Socket socket = new Socket();
     socket.setReceiveBufferSize(65_536);
-    socket.setSoTimeout(Loopback.PATIENCE_MILLIS);
-    socket.connect(server.address(), Loopback.PATIENCE_MILLIS);
+    server
+        .connect(socket)
+        .getOutputStream()
+        .write(Loopback.framed(Ask.query("vip.example.", Type.AXFR).toWire()));
     return socket;
   }
 
@@ -377,12 +305,10 @@ class TransferTest {
 
   @Test
   void theLettersOfTheZoneArriveNotThoseOfTheQuestion() throws Exception {
-    zones.publish(
+    publish(
         Zone.builder("VIP.Example.", 300, Example.soa(7))
             .ns(3600, "ns1.VIP.Example.")
-            .records("ns1.VIP.Example.", 3600, Rdata.address("192.0.2.53"))
-            .build(),
-        OptionalLong.empty());
+            .records("ns1.VIP.Example.", 3600, Rdata.address("192.0.2.53")));
     Message answer = server.tcp(Ask.query("vip.example.", Type.AXFR));
     assertEquals("vip.example.", answer.getQuestion().getName().toString());
     assertTrue(

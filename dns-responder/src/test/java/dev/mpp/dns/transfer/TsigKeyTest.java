@@ -1,12 +1,13 @@
 package dev.mpp.dns.transfer;
 
+import static dev.mpp.dns.Refusals.assertRefused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.dns.record.DnsName;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -72,10 +73,6 @@ class TsigKeyTest {
   void twoKeysOfOneNameAreRefused() {
     TsigKey one = TsigKey.parse("k hmac-sha256 " + SECRET);
     TsigKey other = TsigKey.parse("K hmac-sha512 " + SECRET);
-    var e =
-        assertThrows(
-            IllegalArgumentException.class,
-            () -> new TransferZones(java.util.List.of(), java.util.List.of(one, other), 1));
-    assertTrue(String.valueOf(e.getMessage()).contains("K."), e.getMessage());
+    assertRefused("K.", () -> new TransferZones(List.of(), List.of(one, other), 1));
   }
 }

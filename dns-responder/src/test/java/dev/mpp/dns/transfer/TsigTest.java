@@ -25,7 +25,6 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,25 +38,25 @@ import org.xbill.DNS.TSIGRecord;
 import org.xbill.DNS.Type;
 
 /** Signed queries over sockets. Node's SecondariesTest has the servers of other authors. */
-class TsigTest {
+class TsigTest extends WithSecondaries {
   private static final byte[] SECRET = new byte[64];
 
   static {
     new Random(7).nextBytes(SECRET);
   }
 
-  private Loopback server;
-
   static TsigKey key(String name, TsigAlgorithm algorithm) {
     return TsigKey.parse(name + " " + algorithm + " " + Base64.getEncoder().encodeToString(SECRET));
   }
 
   static TSIG client(String name, TsigAlgorithm algorithm) {
-    return client(name, algorithm, Duration.ZERO);
+    return client(name, algorithm, Clock.systemUTC());
   }
 
-  private static TSIG client(String name, TsigAlgorithm algorithm, Duration ahead) {
-    return client(name, algorithm, Clock.offset(Clock.systemUTC(), ahead));
+  /** A key that the server knows, on a clock that is so many seconds ahead. */
+  private static TSIG ours(int ahead) {
+    Clock clock = Clock.offset(Clock.systemUTC(), Duration.ofSeconds(ahead));
+    return client("hmac-sha256.key.", TsigAlgorithm.HMAC_SHA256, clock);
   }
 
   static TSIG client(String name, TsigAlgorithm algorithm, Clock clock) {
@@ -68,17 +67,12 @@ class TsigTest {
         clock);
   }
 
+  @Override
   @BeforeEach
   void start() throws DnsBindException {
     List<TsigKey> keys =
         Arrays.stream(TsigAlgorithm.values()).map(a -> key(a + ".key.", a)).toList();
-    server = new Loopback(Loopback.config("127.0.0.1"), new TransferZones(List.of(), keys, 1));
-  }
-
-  @AfterEach
-  void stop() {
-    assertEquals(0, server.counters().events(DnsCounters.Event.INTERNAL_ERROR));
-    server.close();
+    serve(new TransferZones(List.of(), keys, 1));
   }
 
   private static Message query() {
@@ -123,7 +117,7 @@ class TsigTest {
 
   @Test
   void aNegativeAnswerIsSignedToo() throws IOException {
-    TSIG key = client("hmac-sha256.key.", TsigAlgorithm.HMAC_SHA256);
+    TSIG key = ours(0);
     byte[] wire = signed(Ask.query("nowhere.vip.example.", Type.A), key);
     byte[] answer = server.udp(wire);
     Ask.assertRcode(Rcode.NXDOMAIN, Ask.decode(answer));
@@ -149,7 +143,7 @@ class TsigTest {
 
   @Test
   void aChangedQueryIsABadSignature() throws IOException {
-    byte[] wire = signed(query(), client("hmac-sha256.key.", TsigAlgorithm.HMAC_SHA256));
+    byte[] wire = signed(query(), ours(0));
     wire[13] ^= 1;
     refused(ask(wire), org.xbill.DNS.Rcode.BADSIG, 0);
   }
@@ -157,16 +151,16 @@ class TsigTest {
   @ParameterizedTest
   @ValueSource(ints = {-900, 900})
   void aClockThatIsOffIsToldSignedWithOurTime(int seconds) throws IOException {
-    TSIG key = client("hmac-sha256.key.", TsigAlgorithm.HMAC_SHA256, Duration.ofSeconds(seconds));
+    TSIG key = ours(seconds);
     byte[] wire = signed(query(), key);
     byte[] answer = server.udp(wire);
     Message message = Ask.decode(answer);
     refused(message, org.xbill.DNS.Rcode.BADTIME, 32);
     TSIGRecord tsig = message.getTSIG();
     assertEquals(new Message(wire).getTSIG().getTimeSigned(), tsig.getTimeSigned());
-    byte[] ours = tsig.getOther();
-    assertEquals(6, ours.length);
-    long server = (long) Wire.u16(ours, 0) << 32 | Wire.u32(ours, 2);
+    byte[] time = tsig.getOther();
+    assertEquals(6, time.length);
+    long server = (long) Wire.u16(time, 0) << 32 | Wire.u32(time, 2);
     assertTrue(Math.abs(Instant.now().getEpochSecond() - server) < 60, "server time " + server);
     // The code is right although the code says that something is wrong: it can be believed.
     byte[] unsigned = unsigned(answer);
@@ -177,13 +171,13 @@ class TsigTest {
   @ParameterizedTest
   @ValueSource(ints = {-240, 240})
   void withinTheFudgeAClockMayBeOff(int seconds) throws IOException {
-    TSIG key = client("hmac-sha256.key.", TsigAlgorithm.HMAC_SHA256, Duration.ofSeconds(seconds));
+    TSIG key = ours(seconds);
     Ask.assertRcode(Rcode.NOERROR, ask(signed(query(), key)));
   }
 
   @Test
   void aTruncatedCodeIsRight_butNotTaken() throws IOException {
-    byte[] wire = signed(query(), client("hmac-sha256.key.", TsigAlgorithm.HMAC_SHA256));
+    byte[] wire = signed(query(), ours(0));
     refused(ask(shortened(wire, 16)), org.xbill.DNS.Rcode.BADTRUNC, 32);
     for (int impossible : new int[] {23, 32}) { // 9 octets, none
       Ask.assertRcode(Rcode.FORMERR, ask(shortened(wire, impossible)));
@@ -192,29 +186,22 @@ class TsigTest {
 
   @Test
   void aSignatureIsTheLastRecord() throws IOException {
-    Message query = query();
-    client("hmac-sha256.key.", TsigAlgorithm.HMAC_SHA256).apply(query, null);
-    byte[] wire = query.toWire();
     byte[] record = {0, 0, 16, 0, 1, 0, 0, 0, 0, 0, 1, 0};
-    byte[] longer = Arrays.copyOf(wire, wire.length + record.length);
-    System.arraycopy(record, 0, longer, wire.length, record.length);
-    longer[11]++;
-    Message answer = ask(longer);
+    Message answer = ask(Ask.appended(signed(query(), ours(0)), record));
     Ask.assertRcode(Rcode.FORMERR, answer);
     assertNull(answer.getTSIG());
   }
 
   @Test
   void whatDoesNotFitWithItsSignatureIsTruncatedAndSigned() throws Exception {
-    Rdata[] many = new Rdata[28]; // 28 x 16 octets and the question: 512 without a signature
-    for (int i = 0; i < many.length; i++) {
-      many[i] = Rdata.address("192.0.2." + i);
-    }
+    Rdata[] many =
+        Example.addresses(28); // 28 x 16 octets and the question: 512 without a signature
+
     server.table.set(
         Example.tableOf(Example.emptyZone().records("many.vip.example.", 60, many).build()));
     Message plain = server.udp(Ask.query("many.vip.example.", Type.A));
     assertEquals(many.length, plain.getSection(Section.ANSWER).size());
-    TSIG key = client("hmac-sha256.key.", TsigAlgorithm.HMAC_SHA256);
+    TSIG key = ours(0);
     byte[] wire = signed(Ask.query("many.vip.example.", Type.A), key);
     byte[] answer = server.udp(wire);
     assertTrue(answer.length <= 512, "octets " + answer.length);
@@ -225,15 +212,11 @@ class TsigTest {
   /** Whatever is changed, cut or repeated: an answer of some kind, and no failure. */
   @Test
   void mutatedSignaturesDoNoHarm() {
-    byte[] wire = signed(query(), client("hmac-sha256.key.", TsigAlgorithm.HMAC_SHA256));
+    byte[] wire = signed(query(), ours(0));
     QueryHandler handler =
         new QueryHandler(
             QueryHandler.Shared.of(server.table::get, () -> 0, () -> 0, server.counters())
-                .withTransfers(
-                    new TransferZones(
-                        List.of(),
-                        List.of(key("hmac-sha256.key.", TsigAlgorithm.HMAC_SHA256)),
-                        1)));
+                .withTransfers(zones));
     Random random = new Random(20_260_101);
     int tsig = wire.length - 16 - 6 - 10 - 32 - 16 - 17;
     for (int i = 0; i < 20_000; i++) {
@@ -244,11 +227,10 @@ class TsigTest {
         packet[at] = (byte) random.nextInt(256);
       }
       if (handler.handle(packet, packet.length, new Client(), Transport.UDP)) {
-        var unused =
-            Ask.decode(Arrays.copyOf(handler.response().bytes(), handler.response().length()));
+        var unused = Ask.decode(Ask.octets(handler.response()));
       }
     }
-    assertTrue(server.counters().events(DnsCounters.Event.TSIG_REFUSED) > 1000);
+    assertTrue(server.events(DnsCounters.Event.TSIG_REFUSED) > 1000);
   }
 
   private static void refused(Message answer, int error, int macOctets) {

@@ -1,26 +1,18 @@
 package dev.mpp.dns.zone;
 
+import static dev.mpp.dns.Refusals.assertRefused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.record.Rdata;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.function.Executable;
 import org.xbill.DNS.Type;
 
 /** What cannot be answered correctly is refused when the table is built, with the reason. */
 class ZoneBuilderTest {
   private static final Rdata ADDRESS = Rdata.address("192.0.2.1");
-
-  private static void assertRefused(String reason, Executable build) {
-    String message = assertThrows(IllegalArgumentException.class, build).getMessage();
-    assertTrue(String.valueOf(message).contains(reason), message);
-  }
 
   @Test
   void aZoneNeedsNameServersWithAddresses() {
@@ -85,16 +77,13 @@ class ZoneBuilderTest {
             .build();
     assertEquals(
         List.of("x.vip.example. 60 A 192.0.2.1"),
-        Ask.answers(new Ask(Example.tableOf(zone)).ask("x.vip.example.", Type.A)));
+        Ask.answers(new Ask(zone).ask("x.vip.example.", Type.A)));
   }
 
   @Test
   void setsThatFitNoMessageAreRefused() {
-    Rdata[] many =
-        IntStream.range(0, 1500)
-            .mapToObj(i -> Rdata.address("10.0." + i / 256 + "." + i % 256))
-            .toArray(Rdata[]::new);
-    ZoneBuilder zone = Example.emptyZone().records("x.vip.example.", 60, many);
+
+    ZoneBuilder zone = Example.emptyZone().records("x.vip.example.", 60, Example.addresses(1500));
     assertRefused("at most 16384", zone::build);
   }
 

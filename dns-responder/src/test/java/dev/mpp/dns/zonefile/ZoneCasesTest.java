@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ZoneCasesTest {
   private static final Path CASES = Path.of("src/test/resources/zonefile");
   private static final Pattern OCTET = Pattern.compile("@@(..)@@");
-  private static final String BEGINNING =
+  static final String BEGINNING =
       """
       $ORIGIN t.test.
       $TTL 300

@@ -7,7 +7,6 @@ import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.FuzzTarget;
 import dev.mpp.dns.answer.Transport;
-import dev.mpp.dns.dnssec.DnssecAlgorithm;
 import dev.mpp.dns.dnssec.KeyRing;
 import dev.mpp.dns.dnssec.SignedExample;
 import dev.mpp.dns.dnssec.SigningKey;
@@ -16,13 +15,11 @@ import dev.mpp.dns.dnssec.Validator;
 import dev.mpp.dns.dnssec.ZoneSigner;
 import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.RecordSet;
-import dev.mpp.dns.record.Wire;
 import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zone.Zone;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.List;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Section;
@@ -36,11 +33,8 @@ public final class ZoneFileFuzz implements FuzzTarget {
   private static final ZoneFileFuzz TARGET = new ZoneFileFuzz(64);
   private static final String FILE = "fuzz.zone";
 
-  /** Root as owner, payload 1232, version 0, DO, no options. */
-  private static final byte[] OPT = {0, 0, Type.OPT, 4, (byte) 0xd0, 0, 0, (byte) 0x80, 0, 0, 0};
-
   private final int share;
-  private final List<SigningKey> keys = List.of(SignedExample.csk(DnssecAlgorithm.ECDSAP256SHA256));
+  private final List<SigningKey> keys = List.of(SignedExample.csk());
 
   /**
    * Signs one zone in so many, and verifies all of it.
@@ -77,7 +71,7 @@ public final class ZoneFileFuzz implements FuzzTarget {
     }
     Ask ask = new Ask(table).over(Transport.TCP);
     for (DnsName name : zone.owners().keySet()) {
-      byte[] response = ask.askRaw(query(name, Type.ANY));
+      byte[] response = ask.askRaw(Ask.query(name.toString(), Type.ANY).toWire());
       try {
         Ask.decode(response);
       } catch (UncheckedIOException e) {
@@ -103,34 +97,13 @@ public final class ZoneFileFuzz implements FuzzTarget {
     }
     Instant now = Instant.ofEpochSecond(SignedExample.NOW);
     Ask ask = new Ask(table).over(Transport.TCP);
-    Message apex = Ask.decode(ask.askRaw(signedQuery(zone.apex(), Type.DNSKEY)));
+    Message apex = ask.signed(zone.apex().toString(), Type.DNSKEY);
     Validator validator = Validator.of(apex, now);
-    zone.owners()
-        .forEach(
-            (name, owner) -> {
-              for (RecordSet set : owner.sets()) {
-                Message answer = Ask.decode(ask.askRaw(signedQuery(name, set.type())));
-                answer
-                    .getSectionRRsets(Section.ANSWER)
-                    .forEach(answered -> validator.assertSigned(answered, now));
-              }
-            });
-  }
-
-  private static byte[] signedQuery(DnsName name, int type) {
-    byte[] query = query(name, type);
-    byte[] signed = Arrays.copyOf(query, query.length + OPT.length);
-    System.arraycopy(OPT, 0, signed, query.length, OPT.length);
-    signed[11] = 1;
-    return signed;
-  }
-
-  private static byte[] query(DnsName name, int type) {
-    byte[] query = new byte[Wire.HEADER + name.length() + 4];
-    query[5] = 1;
-    System.arraycopy(name.wire(), 0, query, Wire.HEADER, name.length());
-    Wire.putU16(query, query.length - 4, type);
-    Wire.putU16(query, query.length - 2, Wire.CLASS_IN);
-    return query;
+    for (RecordSet set : zone.sets()) {
+      Message answer = ask.signed(set.owner().toString(), set.type());
+      answer
+          .getSectionRRsets(Section.ANSWER)
+          .forEach(answered -> validator.assertSigned(answered, now));
+    }
   }
 }

@@ -1,5 +1,6 @@
 package dev.mpp.dns.zonefile;
 
+import static dev.mpp.dns.Refusals.assertMentions;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -7,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.answer.Transport;
-import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zone.ExtraRecords;
 import dev.mpp.dns.zone.ZoneBuilder;
 import java.io.ByteArrayInputStream;
@@ -17,6 +17,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,13 +64,9 @@ class ZoneFileTest {
       a.b A 192.0.2.4
       """;
 
-  private static AnswerTable table(String text) throws ZoneFileException {
-    return Example.tableOf(ZoneFile.parse("test.zone", text));
-  }
-
   @Test
   void everyRecordThatAnotherParserReadsIsAnswered() throws Exception {
-    Ask ask = new Ask(table(GOOD)).over(Transport.TCP);
+    Ask ask = new Ask(ZoneFile.parse("test.zone", GOOD)).over(Transport.TCP);
     int records = 0;
     try (Master master =
         new Master(new ByteArrayInputStream(GOOD.getBytes(StandardCharsets.UTF_8)))) {
@@ -165,14 +163,17 @@ class ZoneFileTest {
     assertTrue(problems.getFirst().contains(expected), problems.getFirst());
   }
 
-  @Test
-  void aFileNeedsAnOriginASoaAndATtl() {
-    assertTrue(problems("www 60 A 192.0.2.1\n").getFirst().contains("relative"));
-    assertTrue(problems("www.x. 60 A 192.0.2.1\n").getFirst().contains("no SOA"));
-    assertTrue(problems("www.x. A 192.0.2.1\n").getFirst().contains("no TTL"));
-    assertTrue(problems("  A 192.0.2.1\n").getFirst().contains("starts with a blank"));
-    assertTrue(problems("").getFirst().contains("no SOA"));
-    assertTrue(problems("x. 1 SOA ns.x. y.x. 1 1 1 1 1\n").getFirst().contains("has no NS"));
+  @ParameterizedTest
+  @CsvSource({
+    "www 60 A 192.0.2.1, relative",
+    "www.x. 60 A 192.0.2.1, no SOA",
+    "www.x. A 192.0.2.1, no TTL",
+    "'  A 192.0.2.1', starts with a blank",
+    "'', no SOA",
+    "x. 1 SOA ns.x. y.x. 1 1 1 1 1, has no NS"
+  })
+  void aFileNeedsAnOriginASoaAndATtl(String file, String problem) {
+    assertMentions(problem, problems(file).getFirst());
   }
 
   @Test
@@ -191,7 +192,7 @@ class ZoneFileTest {
     ZoneFile.extra("x", "$TTL 60\nwww A 192.0.2.1\n@ MX 5 www\n", "vip.example.").addTo(zone);
     assertEquals(
         List.of("www.vip.example. 60 A 192.0.2.1"),
-        Ask.answers(new Ask(Example.tableOf(zone.build())).ask("www.vip.example.", Type.A)));
+        Ask.answers(new Ask(zone.build()).ask("www.vip.example.", Type.A)));
     ZoneFileException refused =
         assertThrows(
             ZoneFileException.class,
@@ -205,5 +206,33 @@ class ZoneFileTest {
         assertThrows(IllegalArgumentException.class, () -> against.addTo(Example.emptyZone()))
             .getMessage();
     assertTrue(String.valueOf(message).startsWith("z:1: ns1.vip.example."), message);
+  }
+
+  private static void refused(String text, String why) {
+    assertMentions(why, String.join("\n", problems(ZoneCasesTest.BEGINNING + text)));
+  }
+
+  @Test
+  void longWordsAreProblemsAndNoEndOfTheProcess() {
+    refused("a " + "1s".repeat(50_000) + " A 192.0.2.1\n", "is no TTL, class or type");
+    refused("a SVCB 1 . key7=\"" + "x".repeat(60_000) + "\"\n", "z:6");
+  }
+
+  @Test
+  void nothingIsDelegatedBelowADname() {
+    refused("d DNAME example.net.\nx.d NS ns.example.net.\n", "whose DNAME replaces");
+  }
+
+  /** They are built anew whenever the ledger moves. */
+  @Test
+  void fewRecordsJoinTheZoneOfANode() {
+    String many =
+        IntStream.rangeClosed(1, 1_001)
+            .mapToObj(i -> "h" + i + " 60 IN A 192.0.2.1\n")
+            .collect(Collectors.joining());
+    ZoneFileException e =
+        assertThrows(
+            ZoneFileException.class, () -> ZoneFile.extra("dns.records", many, "example.com."));
+    assertMentions("at most 1000", e.getMessage());
   }
 }

@@ -1,11 +1,11 @@
 package dev.mpp.dns.zonefile;
 
+import static dev.mpp.dns.zonefile.ZoneCasesTest.BEGINNING;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.dns.Ask;
-import dev.mpp.dns.Example;
 import dev.mpp.dns.zone.Zone;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,14 +21,6 @@ import org.xbill.DNS.Type;
 
 /** {@code $INCLUDE}: what it makes, and what it must not. */
 class ZoneIncludeTest {
-  private static final String BEGINNING =
-      """
-      $ORIGIN t.test.
-      $TTL 300
-      @ SOA ns1 hostmaster 1 3600 900 604800 60
-      @ NS ns1
-      ns1 A 192.0.2.1
-      """;
 
   private Path folder = Path.of(".");
 
@@ -47,7 +39,7 @@ class ZoneIncludeTest {
   }
 
   private static List<String> ask(Zone zone, String name, int type) {
-    return Ask.answers(new Ask(Example.tableOf(zone)).ask(name, type));
+    return new Ask(zone).answers(name, type);
   }
 
   @Test

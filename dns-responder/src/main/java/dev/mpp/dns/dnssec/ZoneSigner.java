@@ -101,7 +101,6 @@ public final class ZoneSigner implements Signer {
 
   /** Signs with these keys for good. */
   public ZoneSigner(KeyRing ring, SigningPolicy policy, LongSupplier unixSeconds) {
-
     this.zone = ring.zone();
     this.ring = ring;
     this.policy = policy;

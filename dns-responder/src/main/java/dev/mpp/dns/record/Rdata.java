@@ -41,9 +41,10 @@ public final class Rdata {
     }
     this.type = type;
     this.data = data;
-    this.canonical = data.clone();
+    int names = namesAt();
+    this.canonical = names < data.length ? data.clone() : data;
     // Length octets are at most 63, which is no letter: they may be lowered with the labels.
-    for (int i = namesAt(); i < data.length - (type == Type.SOA ? SOA_TAIL : 0); i++) {
+    for (int i = names; i < data.length - (type == Type.SOA ? SOA_TAIL : 0); i++) {
       canonical[i] = DnsName.toLower(data[i]);
     }
   }

@@ -49,9 +49,7 @@ public final class ZoneFile {
   private static final int MOST_OCTETS = 4 << 20;
 
   private static final int DEEPEST = 16;
-
   private static final int MOST_PROBLEMS = 1000;
-
   private static final long TTL_MOST = Integer.MAX_VALUE;
 
   private final List<String> problems = new ArrayList<>();

@@ -8,12 +8,11 @@ import dev.mpp.dns.Ask;
 import dev.mpp.dns.answer.Rcode;
 import dev.mpp.dns.answer.Transport;
 import java.io.ByteArrayInputStream;
+import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
-import java.time.Duration;
 import java.time.ZoneOffset;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -21,14 +20,13 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.xbill.DNS.EDNSOption;
 import org.xbill.DNS.Flags;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.OPTRecord;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.Resolver;
 import org.xbill.DNS.Section;
-import org.xbill.DNS.TSIG;
+import org.xbill.DNS.SimpleResolver;
 import org.xbill.DNS.Type;
 import org.xbill.DNS.dnssec.ValidatingResolver;
 
@@ -39,8 +37,19 @@ class ValidatingResolverTest {
   private Message validated(String name, int type, UnaryOperator<Message> onTheWay)
       throws Exception {
     Clock clock = Clock.fixed(example.instant(), ZoneOffset.UTC);
-    ValidatingResolver validating =
-        new ValidatingResolver(new Direct(new Ask(example.table), onTheWay), clock);
+    Ask ask = new Ask(example.table).over(Transport.TCP);
+    Resolver direct =
+        new SimpleResolver(InetAddress.getLoopbackAddress()) {
+          @Override
+          public CompletionStage<Message> sendAsync(Message query, Executor executor) {
+            Message asked =
+                query.getOPT() != null
+                    ? query
+                    : Ask.with(query.clone(), new OPTRecord(1232, 0, 0, SignedExample.DO));
+            return CompletableFuture.completedFuture(onTheWay.apply(ask.ask(asked)));
+          }
+        };
+    ValidatingResolver validating = new ValidatingResolver(direct, clock);
     SigningKey key = example.signer.stage().keySigners().getFirst();
     String anchor = key.dsText(SigningKey.Digest.SHA256);
     validating.loadTrustAnchors(
@@ -128,53 +137,5 @@ class ValidatingResolverTest {
     example.clock.set(signedAt + 2 * SignedExample.DAY);
     example.validator().assertAnswerSigned(kept, example.instant());
     assertEquals(1, kept.getSectionRRsets(Section.ANSWER).size());
-  }
-
-  /** Hands queries to the engine, as over TCP. */
-  private record Direct(Ask ask, UnaryOperator<Message> onTheWay) implements Resolver {
-    @Override
-    public CompletionStage<Message> sendAsync(Message query, Executor executor) {
-      Message asked = query.clone();
-      if (asked.getOPT() == null) {
-        asked.addRecord(new OPTRecord(1232, 0, 0, SignedExample.DO), Section.ADDITIONAL);
-      }
-      Message response = onTheWay.apply(ask.over(Transport.TCP).ask(asked));
-      return CompletableFuture.completedFuture(response);
-    }
-
-    @Override
-    public CompletionStage<Message> sendAsync(Message query) {
-      return sendAsync(query, Runnable::run);
-    }
-
-    @Override
-    public void setPort(int port) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void setTCP(boolean flag) {
-      // always
-    }
-
-    @Override
-    public void setIgnoreTruncation(boolean flag) {
-      // nothing is truncated
-    }
-
-    @Override
-    public void setEDNS(int version, int size, int flags, List<EDNSOption> options) {
-      // always the same
-    }
-
-    @Override
-    public void setTSIGKey(TSIG key) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void setTimeout(Duration timeout) {
-      // nothing takes any
-    }
   }
 }

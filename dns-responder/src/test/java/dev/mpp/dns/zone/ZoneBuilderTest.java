@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.record.Rdata;
+import dev.mpp.dns.zonefile.ZoneFile;
+import dev.mpp.dns.zonefile.ZoneFileException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.xbill.DNS.Type;
@@ -78,6 +80,15 @@ class ZoneBuilderTest {
     assertEquals(
         List.of("x.vip.example. 60 A 192.0.2.1"),
         Ask.answers(new Ask(zone).ask("x.vip.example.", Type.A)));
+  }
+
+  @Test
+  void namesInDataAreTheSameInLettersOfAnyCase() throws ZoneFileException {
+    ZoneBuilder zone = Example.emptyZone();
+    ZoneFile.extra("x", "x 60 MX 5 Mail\nx 60 MX 5 mail\n", "vip.example.").addTo(zone);
+    assertEquals(
+        List.of("x.vip.example. 60 MX 5 Mail.vip.example."),
+        new Ask(zone.build()).answers("x.vip.example.", Type.MX));
   }
 
   @Test

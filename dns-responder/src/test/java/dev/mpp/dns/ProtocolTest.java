@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.mpp.dns.answer.Rcode;
 import dev.mpp.dns.answer.Transport;
-import dev.mpp.dns.record.RrType;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.xbill.DNS.Message;
+import org.xbill.DNS.Type;
 
 /** Headers, refusals and malformed queries. */
 class ProtocolTest {
@@ -24,7 +24,7 @@ class ProtocolTest {
   private final Ask ask = new Ask(Example.table());
 
   private static byte[] query() {
-    return Ask.query("ns1.vip.example.", RrType.A).toWire();
+    return Ask.query("ns1.vip.example.", Type.A).toWire();
   }
 
   private static byte[] with(int at, int value) {
@@ -34,7 +34,7 @@ class ProtocolTest {
   }
 
   private Message formerr(byte[] packet) {
-    Message response = Ask.decode(ask.askRaw(packet));
+    Message response = ask.ask(packet);
     Ask.assertRcode(Rcode.FORMERR, response);
     assertFalse(Ask.authoritative(response));
     return response;
@@ -42,7 +42,7 @@ class ProtocolTest {
 
   @Test
   void theQuestionComesBackInTheCaseItWasSent() {
-    byte[] query = Ask.query("nS1.ViP.exAMPle.", RrType.A).toWire();
+    byte[] query = Ask.query("nS1.ViP.exAMPle.", Type.A).toWire();
     byte[] response = ask.askRaw(query);
     assertArrayEquals(
         Arrays.copyOfRange(query, 12, query.length),
@@ -84,7 +84,7 @@ class ProtocolTest {
   void otherClassesAreRefused(int klass) {
     byte[] query = query();
     query[query.length - 1] = (byte) klass;
-    Ask.assertRcode(Rcode.REFUSED, Ask.decode(ask.askRaw(query)));
+    Ask.assertRcode(Rcode.REFUSED, ask.ask(query));
   }
 
   @ParameterizedTest
@@ -136,11 +136,8 @@ class ProtocolTest {
 
   @Test
   void aQueryWithAnswersIsMalformed() {
-    byte[] query = query();
-    byte[] record = {0, 0, 16, 0, 1, 0, 0, 0, 0, 0, 1, 0};
-    byte[] packet = Arrays.copyOf(query, query.length + record.length);
-    System.arraycopy(record, 0, packet, query.length, record.length);
-
+    byte[] packet = Ask.appended(query(), new byte[] {0, 0, 16, 0, 1, 0, 0, 0, 0, 0, 1, 0});
+    packet[ARCOUNT] = 0;
     packet[ANCOUNT] = 1;
     formerr(packet);
     packet[ANCOUNT] = 0;
@@ -148,6 +145,6 @@ class ProtocolTest {
     formerr(packet);
     packet[NSCOUNT] = 0;
     packet[ARCOUNT] = 1; // some other record there, as TSIG would be, is passed over
-    Ask.assertRcode(Rcode.NOERROR, Ask.decode(ask.askRaw(packet)));
+    Ask.assertRcode(Rcode.NOERROR, ask.ask(packet));
   }
 }

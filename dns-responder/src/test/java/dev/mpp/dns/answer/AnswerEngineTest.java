@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.record.Rdata;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zone.Zone;
 import java.util.HashSet;
@@ -53,12 +52,12 @@ class AnswerEngineTest {
 
   @Test
   void answersForTheApex() {
-    Message soa = ask.ask("vip.example.", RrType.SOA);
+    Message soa = ask.ask("vip.example.", Type.SOA);
     assertEquals(List.of(SOA_60.replace(" 60 SOA", " 300 SOA")), Ask.answers(soa));
     assertBare(soa);
     assertEquals(
         List.of("vip.example. 3600 NS ns1.vip.example.", "vip.example. 3600 NS ns.elsewhere.test."),
-        Ask.answers(ask.ask("vip.example.", RrType.NS)));
+        ask.answers("vip.example.", Type.NS));
   }
 
   @ParameterizedTest
@@ -104,18 +103,17 @@ class AnswerEngineTest {
 
   @Test
   void theEmptyTableRefusesEverything() {
-    Message response = new Ask(AnswerTable.empty()).ask("db.vip.example.", RrType.A);
+    Message response = new Ask(AnswerTable.empty()).ask("db.vip.example.", Type.A);
     Ask.assertRcode(Rcode.REFUSED, response);
   }
 
   @Test
   void anyGivesOneSet() {
     assertEquals(
-        List.of("ns1.vip.example. 3600 A 192.0.2.53"),
-        Ask.answers(ask.ask("ns1.vip.example.", RrType.ANY)));
+        List.of("ns1.vip.example. 3600 A 192.0.2.53"), ask.answers("ns1.vip.example.", Type.ANY));
     assertEquals(
         List.of("alias.vip.example. 120 CNAME db.vip.example."),
-        Ask.answers(ask.ask("alias.vip.example.", RrType.ANY)));
+        ask.answers("alias.vip.example.", Type.ANY));
   }
 
   @Test
@@ -126,25 +124,22 @@ class AnswerEngineTest {
             .records("ns.elsewhere.test.", 60, Rdata.address("192.0.2.1"))
             .records("alias.", 60, Example.cname("ns.elsewhere.test."))
             .build();
-    Ask asked = new Ask(Example.tableOf(root));
+    Ask asked = new Ask(root);
     assertEquals(
         List.of("alias. 60 CNAME ns.elsewhere.test.", "ns.elsewhere.test. 60 A 192.0.2.1"),
-        Ask.answers(asked.ask("alias.", RrType.A)));
-    Ask.assertRcode(Rcode.NXDOMAIN, asked.ask("nope.", RrType.A));
-    assertEquals(1, asked.ask(".", RrType.SOA).getSection(Section.ANSWER).size());
+        asked.answers("alias.", Type.A));
+    asked.assertRcode(Rcode.NXDOMAIN, "nope.", Type.A);
+    assertEquals(1, asked.ask(".", Type.SOA).getSection(Section.ANSWER).size());
   }
 
   @Test
   void addressesTakeTurnsByQueryId() {
-    Rdata[] three = {
-      Rdata.address("192.0.2.1"), Rdata.address("192.0.2.2"), Rdata.address("192.0.2.3")
-    };
-    Zone zone = Example.emptyZone().records("ro.vip.example.", 1, three).build();
-    Ask asked = new Ask(Example.tableOf(zone));
+
+    Zone zone = Example.emptyZone().records("ro.vip.example.", 1, Example.addresses(3)).build();
+    Ask asked = new Ask(zone);
     Set<String> first = new HashSet<>();
     for (int id = 0; id < 3; id++) {
-      Message query = Ask.query("ro.vip.example.", RrType.A);
-      query.getHeader().setID(id);
+      Message query = Ask.query("ro.vip.example.", Type.A, id);
       List<String> answers = Ask.answers(asked.ask(query));
       assertEquals(3, new HashSet<>(answers).size());
       first.add(answers.get(0));

@@ -7,13 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.answer.Rcode;
 import dev.mpp.dns.answer.Transport;
-import dev.mpp.dns.record.RrType;
 import java.io.ByteArrayInputStream;
+import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
-import java.time.Duration;
 import java.time.ZoneOffset;
-import java.util.List;
+import java.util.HexFormat;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -21,34 +20,38 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.xbill.DNS.EDNSOption;
 import org.xbill.DNS.Flags;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.OPTRecord;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.Resolver;
 import org.xbill.DNS.Section;
-import org.xbill.DNS.TSIG;
+import org.xbill.DNS.SimpleResolver;
 import org.xbill.DNS.Type;
 import org.xbill.DNS.dnssec.ValidatingResolver;
 
 /** A whole validator of another author judges whole answers, proofs included. */
 class ValidatingResolverTest {
-  private final SignedExample example =
-      new SignedExample(
-          List.of(
-              SignedExample.csk(DnssecAlgorithm.ECDSAP256SHA256),
-              SignedExample.zsk(
-                  SignedExample.NOW - 90 * SignedExample.DAY,
-                  SignedExample.NOW - 50 * SignedExample.DAY)));
+  private final SignedExample example = new SignedExample(SignedExample.twoKeys());
 
   private Message validated(String name, int type, UnaryOperator<Message> onTheWay)
       throws Exception {
     Clock clock = Clock.fixed(example.instant(), ZoneOffset.UTC);
-    ValidatingResolver validating =
-        new ValidatingResolver(new Direct(new Ask(example.table), onTheWay), clock);
-    Dnskey key = example.signer.stage().keySigners().getFirst().key();
-    String anchor = key.dsText(SignedExample.ZONE, Dnskey.Digest.SHA256);
+    Ask ask = new Ask(example.table).over(Transport.TCP);
+    Resolver direct =
+        new SimpleResolver(InetAddress.getLoopbackAddress()) {
+          @Override
+          public CompletionStage<Message> sendAsync(Message query, Executor executor) {
+            Message asked =
+                query.getOPT() != null
+                    ? query
+                    : Ask.with(query.clone(), new OPTRecord(1232, 0, 0, SignedExample.DO));
+            return CompletableFuture.completedFuture(onTheWay.apply(ask.ask(asked)));
+          }
+        };
+    ValidatingResolver validating = new ValidatingResolver(direct, clock);
+    SigningKey key = example.signer.stage().keySigners().getFirst();
+    String anchor = key.dsText(SigningKey.Digest.SHA256);
     validating.loadTrustAnchors(
         new ByteArrayInputStream(anchor.getBytes(StandardCharsets.US_ASCII)));
     Message query = Ask.query(name, type);
@@ -103,20 +106,17 @@ class ValidatingResolverTest {
     Message response =
         validated(
             "db.vip.example.",
-            RrType.A,
+            Type.A,
             m -> {
-              byte[] wire = m.toWire();
-              int at = indexOf(wire, new byte[] {(byte) 198, 51, 100, 7});
-              if (at >= 0) {
-                wire[at + 3] = 8;
-              }
-              return Ask.decode(wire);
+              String hex = HexFormat.of().formatHex(m.toWire());
+              return Ask.decode(
+                  HexFormat.of().parseHex(hex.replace("c6336407", "c6336408"))); // 198.51.100.7
             });
     Ask.assertRcode(Rcode.SERVFAIL, response);
     Message stripped =
         validated(
             "nosuch.vip.example.",
-            RrType.A,
+            Type.A,
             m -> {
               m.getSection(Section.AUTHORITY).stream()
                   .filter(r -> r.getType() == Type.NSEC)
@@ -127,72 +127,15 @@ class ValidatingResolverTest {
     Ask.assertRcode(Rcode.SERVFAIL, stripped);
   }
 
-  private static int indexOf(byte[] all, byte[] part) {
-    for (int i = 0; i + part.length <= all.length; i++) {
-      if (java.util.Arrays.equals(all, i, i + part.length, part, 0, part.length)) {
-        return i;
-      }
-    }
-    return -1;
-  }
-
   @Test
   void aSignatureOutlivesTheClockOfItsMaker() throws Exception {
-    Message now = validated("db.vip.example.", RrType.A, m -> m);
+    Message now = validated("db.vip.example.", Type.A, m -> m);
     assertTrue(now.getHeader().getFlag(Flags.AD));
     long signedAt = example.clock.get();
     Ask fresh = new Ask(example.table);
-    Message kept = fresh.ask(SignedExample.query("db.vip.example.", RrType.A, SignedExample.DO));
+    Message kept = fresh.signed("db.vip.example.", Type.A);
     example.clock.set(signedAt + 2 * SignedExample.DAY);
     example.validator().assertAnswerSigned(kept, example.instant());
     assertEquals(1, kept.getSectionRRsets(Section.ANSWER).size());
-  }
-
-  /** Hands queries to the engine, as over TCP. */
-  private record Direct(Ask ask, UnaryOperator<Message> onTheWay) implements Resolver {
-    @Override
-    public CompletionStage<Message> sendAsync(Message query, Executor executor) {
-      Message asked = query.clone();
-      if (asked.getOPT() == null) {
-        asked.addRecord(new OPTRecord(1232, 0, 0, SignedExample.DO), Section.ADDITIONAL);
-      }
-      Message response = onTheWay.apply(ask.over(Transport.TCP).ask(asked));
-      return CompletableFuture.completedFuture(response);
-    }
-
-    @Override
-    public CompletionStage<Message> sendAsync(Message query) {
-      return sendAsync(query, Runnable::run);
-    }
-
-    @Override
-    public void setPort(int port) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void setTCP(boolean flag) {
-      // always
-    }
-
-    @Override
-    public void setIgnoreTruncation(boolean flag) {
-      // nothing is truncated
-    }
-
-    @Override
-    public void setEDNS(int version, int size, int flags, List<EDNSOption> options) {
-      // always the same
-    }
-
-    @Override
-    public void setTSIGKey(TSIG key) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void setTimeout(Duration timeout) {
-      // nothing takes any
-    }
   }
 }

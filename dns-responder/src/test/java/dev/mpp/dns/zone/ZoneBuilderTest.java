@@ -1,26 +1,20 @@
 package dev.mpp.dns.zone;
 
+import static dev.mpp.dns.Refusals.assertRefused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.record.Rdata;
-import dev.mpp.dns.record.RrType;
+import dev.mpp.dns.zonefile.ZoneFile;
+import dev.mpp.dns.zonefile.ZoneFileException;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.function.Executable;
+import org.xbill.DNS.Type;
 
 /** What cannot be answered correctly is refused when the table is built, with the reason. */
 class ZoneBuilderTest {
   private static final Rdata ADDRESS = Rdata.address("192.0.2.1");
-
-  private static void assertRefused(String reason, Executable build) {
-    String message = assertThrows(IllegalArgumentException.class, build).getMessage();
-    assertTrue(String.valueOf(message).contains(reason), message);
-  }
 
   @Test
   void aZoneNeedsNameServersWithAddresses() {
@@ -41,9 +35,9 @@ class ZoneBuilderTest {
   @Test
   void recordsThatMeanSomethingElseHereAreRefused() {
     assertRefused("SOA", () -> Example.emptyZone().records("vip.example.", 60, Example.SOA));
-    assertRefused("opaque", () -> new Rdata.Opaque(RrType.CNAME, new byte[2]));
-    assertRefused("opaque", () -> new Rdata.Opaque(RrType.OPT, new byte[2]));
-    assertRefused("0..65535", () -> new Rdata.Opaque(70_000, new byte[2]));
+    assertRefused("opaque", () -> Rdata.opaque(Type.CNAME, new byte[2]));
+    assertRefused("opaque", () -> Rdata.opaque(Type.OPT, new byte[2]));
+    assertRefused("0..65535", () -> Rdata.opaque(70_000, new byte[2]));
   }
 
   @Test
@@ -85,16 +79,22 @@ class ZoneBuilderTest {
             .build();
     assertEquals(
         List.of("x.vip.example. 60 A 192.0.2.1"),
-        Ask.answers(new Ask(Example.tableOf(zone)).ask("x.vip.example.", RrType.A)));
+        Ask.answers(new Ask(zone).ask("x.vip.example.", Type.A)));
+  }
+
+  @Test
+  void namesInDataAreTheSameInLettersOfAnyCase() throws ZoneFileException {
+    ZoneBuilder zone = Example.emptyZone();
+    ZoneFile.extra("x", "x 60 MX 5 Mail\nx 60 MX 5 mail\n", "vip.example.").addTo(zone);
+    assertEquals(
+        List.of("x.vip.example. 60 MX 5 Mail.vip.example."),
+        new Ask(zone.build()).answers("x.vip.example.", Type.MX));
   }
 
   @Test
   void setsThatFitNoMessageAreRefused() {
-    Rdata[] many =
-        IntStream.range(0, 1500)
-            .mapToObj(i -> Rdata.address("10.0." + i / 256 + "." + i % 256))
-            .toArray(Rdata[]::new);
-    ZoneBuilder zone = Example.emptyZone().records("x.vip.example.", 60, many);
+
+    ZoneBuilder zone = Example.emptyZone().records("x.vip.example.", 60, Example.addresses(1500));
     assertRefused("at most 16384", zone::build);
   }
 

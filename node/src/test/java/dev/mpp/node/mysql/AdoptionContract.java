@@ -2,9 +2,11 @@ package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.node.mysql.MySqlServer.Done;
+import dev.mpp.node.mysql.MySqlServer.Poll;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -13,42 +15,31 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 
 /** A server in production that is prepared, taken over, kept and let go of, under a writer. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-public abstract class AdoptionContract {
-  private static final Duration BUDGET = Duration.ofSeconds(10);
-  private static final Duration GENEROUS = Duration.ofSeconds(60);
+abstract class AdoptionContract extends RealServers {
 
-  ServerProcess db;
-  private MySqlServer server;
+  private ServerProcess db;
+  private Managed server;
 
-  public abstract ServerProcess start(int serverId) throws Exception;
+  AdoptionContract() {
+    super(seconds(60));
+  }
 
   @BeforeAll
   void start() throws Exception {
     db = start(31);
   }
 
-  @AfterAll
-  void stop() {
-    db.close();
-  }
-
   /** Production: writable, and no MPP has ever held it. */
   @BeforeEach
   void manage() throws Exception {
     // The fence that the test before waited for may still be ending sessions.
-    Eventually.within(
-        GENEROUS,
+    await(
         "it is as in production",
         () -> {
           try {
@@ -59,51 +50,27 @@ public abstract class AdoptionContract {
             return false;
           }
         });
-    server = db.manage(Duration.ofSeconds(1));
-    Eventually.within(
-        GENEROUS, "it answers", () -> server.poll() instanceof MySqlServer.Poll.Answered);
-  }
-
-  @AfterEach
-  void release() throws Exception {
-    server.close();
-  }
-
-  private boolean readOnly() {
-    try {
-      return db.ask("SELECT @@global.read_only").equals("1");
-    } catch (SQLException e) {
-      return false; // The dead-man kills whoever asks as well.
-    }
+    server = manage(db).answering();
   }
 
   private boolean armed() throws SQLException {
-    return db.ask("SELECT COUNT(*) FROM mpp.armed").equals("1");
+    return db.count("mpp.armed") == 1;
   }
 
   /** The event has run so often that it would have acted. */
   private void awaitRuns(int count) throws Exception {
     Set<String> runs = new HashSet<>();
-    Eventually.within(
-        GENEROUS,
+    await(
         count + " runs of the event",
         () -> {
-          runs.add(
-              db.ask(
-                  "SELECT LAST_EXECUTED FROM information_schema.EVENTS"
-                      + " WHERE EVENT_SCHEMA = 'mpp' AND EVENT_NAME = 'dead_man'"));
+          runs.add(db.deadManRan());
           return runs.size() > count;
         });
   }
 
-  private void hold() {
-    server.holdDeadManUntil(System.nanoTime() + Duration.ofMinutes(5).toNanos());
-  }
-
   private void adopt() {
-    hold();
-    Done adopted = server.perform(new ServerCommand.Adopt("orders", 1, "paris"), BUDGET);
-    assertTrue(adopted.ok(), adopted.detail());
+    server.hold();
+    Done adopted = server.does(new ServerCommand.Adopt("orders", 1, "paris"));
     Figures.note("adopt, us", adopted.micros());
   }
 
@@ -114,25 +81,20 @@ public abstract class AdoptionContract {
   void whenTheSchemaOfMppIsDroppedItIsSaidAndTheDeadManIsArmedAgain() throws Exception {
     adopt();
     db.run("DROP DATABASE mpp");
-    Eventually.within(
-        GENEROUS,
+    await(
         "it is said",
         () ->
             switch (server.poll()) {
-              case MySqlServer.Poll.ConnectFailed f -> f.error().contains("schema mpp is gone");
-              case MySqlServer.Poll.Answered a -> !a.facts().deadMan();
+              case Poll.ConnectFailed f -> f.error().contains("schema mpp is gone");
+              case Poll.Answered a -> !a.facts().deadMan();
             });
-    try (Connection root = db.root()) {
-      db.prepareSql().apply(root);
-    }
-    Eventually.within(
-        GENEROUS,
+    db.prepareAgain();
+    await(
         "it works again",
-        () ->
-            server.poll() instanceof MySqlServer.Poll.Answered a && a.facts().deadMan() && armed());
-    assertFalse(readOnly(), "it took writes all the while");
+        () -> server.poll() instanceof Poll.Answered a && a.facts().deadMan() && armed());
+    assertFalse(db.shows("@@global.read_only"), "it took writes all the while");
     server.dropDeadMan();
-    Eventually.within(GENEROUS, "it closes itself", this::readOnly);
+    await("it closes itself", db::isFenced);
   }
 
   /** Of every new session, MPP's own among them. */
@@ -143,9 +105,7 @@ public abstract class AdoptionContract {
             + " 1, GLOBAL group_concat_max_len = 4, GLOBAL sql_mode = 'ANSI'");
     try {
       server.close();
-      server = db.manage(Duration.ofSeconds(1));
-      Eventually.within(
-          GENEROUS, "it answers", () -> server.poll() instanceof MySqlServer.Poll.Answered);
+      server = manage(db).answering();
       adopt();
     } finally {
       db.run(
@@ -158,99 +118,82 @@ public abstract class AdoptionContract {
 
   @Test
   void fromProductionToMppAndBackWithoutAFailedWrite() throws Exception {
-    db.run(
-        "SET GLOBAL %1$s_timeout = 4321, GLOBAL %1$s_wait_point = 'AFTER_COMMIT'"
-            .formatted(source()));
-    Optional<String> count =
-        Optional.of(source() + "_wait_for_replica_count").filter(c -> c.contains("source"));
-    if (count.isPresent()) {
-      db.run("SET GLOBAL " + count.get() + " = 2");
+    db.tell("SET GLOBAL rpl_semi_sync_master_timeout = 4321");
+    db.tell("SET GLOBAL rpl_semi_sync_master_wait_point = 'AFTER_COMMIT'");
+    if (!mariaDb) {
+      db.run("SET GLOBAL rpl_semi_sync_source_wait_for_replica_count = 2");
     }
-    try (SteadyWriter writer = new SteadyWriter(db)) {
+    try (Writers writer = Writers.calm(db, 1)) {
       awaitRuns(4);
       assertFalse(armed());
-      String before = db.ask("SELECT " + db.position());
+      String before = db.logged();
       adopt();
       assertTrue(armed());
-      assertFalse(before.equals(db.ask("SELECT " + db.position())), "the canary is replicated");
+      assertNotEquals(before, db.logged(), "the canary is replicated");
       assertEquals("1", db.ask("SELECT epoch FROM mpp.canary WHERE service = 'orders'"));
       awaitRuns(3);
-      assertTrue(server.perform(new ServerCommand.Acknowledged(true), BUDGET).ok());
-      assertTrue(server.perform(new ServerCommand.Acknowledged(false), BUDGET).ok());
+      server.waitsForAcks(true);
+      server.waitsForAcks(false);
 
-      Done released = server.perform(new ServerCommand.Release(), BUDGET);
-      assertTrue(released.ok(), released.detail());
-      assertEquals("4321", db.ask("SELECT @@global." + source() + "_timeout"));
-      assertEquals("AFTER_COMMIT", db.ask("SELECT @@global." + source() + "_wait_point"));
-      if (count.isPresent()) {
-        assertEquals("2", db.ask("SELECT @@global." + count.get()));
+      server.does(new ServerCommand.Release());
+      assertEquals("4321", db.ask(db.dialect("SELECT @@rpl_semi_sync_master_timeout")));
+      assertEquals("AFTER_COMMIT", db.ask(db.dialect("SELECT @@rpl_semi_sync_master_wait_point")));
+      if (!mariaDb) {
+        assertEquals("2", db.ask("SELECT @@rpl_semi_sync_source_wait_for_replica_count"));
       }
       server.dropDeadMan();
       server.close();
       awaitRuns(4);
       writer.awaitWrites(20);
-      assertEquals(List.of(), writer.failures());
       assertFalse(armed());
     }
-  }
-
-  private String source() {
-    return db.dialect("rpl_semi_sync_master");
   }
 
   @Test
   void whatWasTakenOverIsFencedWithoutItsManager() throws Exception {
     adopt();
     server.close();
-    Eventually.within(GENEROUS, "the dead-man fences", this::readOnly);
+    await("the dead-man fences", db::isFenced);
     assertTrue(armed(), "it stays armed until it is let go of");
   }
 
   @Test
   void whatIsRefusedLeavesTheServerWritableAndUnarmed() throws Exception {
-    try (SteadyWriter writer = new SteadyWriter(db)) {
-      Done unlocked =
-          server.perform(new ServerCommand.Adopt("orders", 1, "paris"), Duration.ofMillis(500));
-      assertFalse(unlocked.ok());
-      assertTrue(unlocked.detail().contains("lock is not held"), unlocked.detail());
+    try (Writers writer = Writers.calm(db, 1)) {
+      server.fails(new ServerCommand.Adopt("orders", 1, "paris"), millis(500), "lock is not held");
 
-      hold();
+      server.hold();
       server.dropDeadMan();
       awaitRuns(3);
       writer.awaitWrites(5);
       assertFalse(armed());
     }
     db.run(db.setReadOnly());
-    hold();
-    Done closed = server.perform(new ServerCommand.Adopt("orders", 8, "paris"), BUDGET);
-    assertFalse(closed.ok());
-    assertTrue(closed.detail().contains("read-only"), closed.detail());
+    server.hold();
+    server.fails(new ServerCommand.Adopt("orders", 8, "paris"), "read-only");
     assertFalse(armed());
-    assertTrue(readOnly());
+    assertTrue(db.isReadOnly());
   }
 
   /** A planned restart: nobody holds the lock, and the next process takes it. */
   @Test
   void aMissingLockIsToleratedForAsLongAsWasAgreed() throws Exception {
     adopt();
-    try (SteadyWriter writer = new SteadyWriter(db)) {
-      assertFalse(server.perform(new ServerCommand.Tolerate(Duration.ofHours(1)), BUDGET).ok());
-      Done tolerated = server.perform(new ServerCommand.Tolerate(Duration.ofMinutes(5)), BUDGET);
-      assertTrue(tolerated.ok(), tolerated.detail());
+    try (Writers writer = Writers.calm(db, 1)) {
+      server.fails(new ServerCommand.Tolerate(Duration.ofHours(1)));
+      server.does(new ServerCommand.Tolerate(Duration.ofMinutes(5)));
       server.close();
       awaitRuns(5);
-      server = db.manage(Duration.ofSeconds(1));
-      hold();
-      Eventually.within(
-          GENEROUS,
+      server = manage(db);
+      server.hold();
+      await(
           "the new process ends it",
           () -> db.ask("SELECT COUNT(grace_until) FROM mpp.armed").equals("0"));
       writer.awaitWrites(5);
-      assertEquals(List.of(), writer.failures());
-      assertTrue(server.perform(new ServerCommand.Tolerate(Duration.ofSeconds(4)), BUDGET).ok());
+      server.does(new ServerCommand.Tolerate(seconds(4)));
       long from = System.nanoTime();
       server.close();
-      Eventually.within(GENEROUS, "the dead-man fences", this::readOnly);
+      await("the dead-man fences", db::isFenced);
       long millis = (System.nanoTime() - from) / 1_000_000;
       Figures.note("tolerated for 4 s -> read-only, ms", millis);
       assertTrue(millis >= 3_900, millis + " ms");
@@ -276,19 +219,14 @@ public abstract class AdoptionContract {
     }
   }
 
-  private void withoutLog(String... statements) throws SQLException {
-    db.run("SET SESSION sql_log_bin = 0; " + String.join("; ", statements));
-  }
-
   @Test
   void preparingInterruptedAnywhereCostsNoWrite() throws Exception {
-    withoutLog("DROP DATABASE mpp");
-    try (SteadyWriter writer = new SteadyWriter(db)) {
+    db.unlogged("DROP DATABASE mpp");
+    try (Writers writer = Writers.calm(db, 1)) {
       prepareInPieces();
       prepareInPieces();
       awaitRuns(4);
       writer.awaitWrites(5);
-      assertEquals(List.of(), writer.failures());
       assertFalse(armed());
     }
   }
@@ -296,44 +234,40 @@ public abstract class AdoptionContract {
   @Test
   void aServerThatIsManagedStaysProtectedWhenItIsPreparedAgain() throws Exception {
     adopt();
-    withoutLog("DROP TABLE mpp.version", "ALTER EVENT mpp.dead_man DO SET @mpp = 1");
-    try (SteadyWriter writer = new SteadyWriter(db)) {
+    db.unlogged("DROP TABLE mpp.version; ALTER EVENT mpp.dead_man DO SET @mpp = 1");
+    try (Writers writer = Writers.calm(db, 1)) {
       prepareInPieces();
       assertTrue(armed());
       prepareInPieces();
       awaitRuns(3);
       writer.awaitWrites(5);
-      assertEquals(List.of(), writer.failures());
     }
     server.close();
-    Eventually.within(GENEROUS, "the dead-man fences", this::readOnly);
+    await("the dead-man fences", db::isFenced);
   }
 
   /** A replica that is let go of stays as closed as it is. */
   @Test
   void aReadOnlyServerIsLetGoOfAndStaysReadOnly() throws Exception {
     adopt();
-    assertTrue(server.perform(new ServerCommand.Fence("test", false), BUDGET).ok());
-    Done released = server.perform(new ServerCommand.Release(), BUDGET);
-    assertTrue(released.ok(), released.detail());
+    server.fence();
+    server.does(new ServerCommand.Release());
     assertFalse(armed());
-    assertEquals("1", db.ask("SELECT " + db.readOnly()));
+    assertTrue(db.isReadOnly());
     server.close();
     db.run("SET GLOBAL read_only = 0");
     awaitRuns(4);
-    assertFalse(readOnly(), "an administrator opens it for good");
+    assertFalse(db.shows("@@global.read_only"), "an administrator opens it for good");
   }
 
   @Test
   void anOpeningArmsTheDeadManBeforeAnybodyWrites() throws Exception {
     db.run(db.setReadOnly());
-    String before = db.ask("SELECT " + db.position());
-    hold();
-    Done opened = server.perform(new ServerCommand.Open("orders", 3, "paris", false), BUDGET);
-    assertTrue(opened.ok(), opened.detail());
+    String before = db.logged();
+    server.open(3);
     assertTrue(armed());
-    assertFalse(before.equals(db.ask("SELECT " + db.position())));
+    assertNotEquals(before, db.logged());
     server.close();
-    Eventually.within(GENEROUS, "the dead-man fences", this::readOnly);
+    await("the dead-man fences", db::isFenced);
   }
 }

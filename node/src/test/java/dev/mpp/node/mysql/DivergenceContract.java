@@ -8,12 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeType;
-import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.OperatorServer;
 import dev.mpp.node.api.Snapshots;
+import dev.mpp.node.mysql.MySqlServer.Poll;
 import dev.mpp.node.mysql.admin.TakeBack;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
@@ -25,13 +25,10 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,8 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A former ACTIVE comes back with transactions of its own: they are found, never merged, and taken
  * back; or the server gets a copy of the data. What it has afterwards the servers themselves say.
  */
-public abstract class DivergenceContract {
-  protected static final Duration BUDGET = Duration.ofSeconds(20);
+abstract class DivergenceContract extends RealPair {
 
   /** A column of each kind, and a table without a key. */
   private static final String TABLES =
@@ -57,84 +53,43 @@ public abstract class DivergenceContract {
           + " x'00ff27', 1e-300, 18446744073709551615, 'it''s \\\\ 😀', REPEAT('long', 200),"
           + " '{\"k\": [1, null]}', 1.5, 'pad')";
 
-  private static final String MANAGED =
-      "replication: managed\n    replication-account: {user: repl, password-file: repl, tls: false}";
-
   @TempDir private Path dir;
-  protected ServerProcess first;
-  protected ServerProcess second;
-  protected MySqlServer one;
-  protected MySqlServer two;
-  protected Mpp mpp;
+  Mpp mpp;
 
   /** What the first has and the second lacks. */
-  protected String lost = "";
-
-  protected abstract ServerProcess start(int serverId) throws Exception;
+  String lost;
 
   /** The first is ACTIVE, the second follows; then the second misses what the first still does. */
   @BeforeEach
   void start() throws Exception {
-    first = start(1);
-    second = start(2);
-    second.replicateFrom(first);
-    first.replicateFrom(second);
-    one = first.manage(Duration.ofSeconds(1));
-    two = second.manage(Duration.ofSeconds(1));
+    startPair(option());
     mpp = new Mpp(dir, first, second);
-    facts(one);
-    ok(two.perform(new ServerCommand.StartReplication(), BUDGET));
-    promote(one, 1);
+    one.open(1);
     first.run("INSERT INTO app.t (v) VALUES (1)");
-    follows(two, one);
-    ok(two.perform(new ServerCommand.StopReplication(), BUDGET));
+    secondCatchesUp();
   }
 
-  @AfterEach
-  void stop() {
-    one.close();
-    two.close();
-    first.close();
-    second.close();
+  private String option() {
+    return either("--ssl", "--binlog-rows-query-log-events=ON");
   }
 
-  protected static ServerFacts facts(MySqlServer server) throws Exception {
-    Eventually.within(
-        Duration.ofSeconds(30),
-        "a poll is answered",
-        () -> server.poll() instanceof MySqlServer.Poll.Answered);
-    return assertInstanceOf(MySqlServer.Poll.Answered.class, server.poll()).facts();
+  private void secondCatchesUp() throws Exception {
+    two.startReplication();
+    two.awaitAllOf(one);
+    two.stopReplication();
   }
 
-  protected static void promote(MySqlServer server, long epoch) throws Exception {
-    facts(server);
-    server.holdDeadManUntil(System.nanoTime() + Duration.ofSeconds(240).toNanos());
-    MySqlServer.Done promoted =
-        server.perform(new ServerCommand.Open("orders", epoch, "site" + epoch, false), BUDGET);
-    assertTrue(promoted.ok(), promoted.detail());
-  }
-
-  protected static void ok(MySqlServer.Done change) {
-    assertTrue(change.ok(), change.detail());
-  }
-
-  protected static void follows(MySqlServer replica, MySqlServer source) throws Exception {
-    GtidSet goal = facts(source).executed();
-    Eventually.within(BUDGET, "it follows", () -> facts(replica).executed().contains(goal));
-  }
-
-  protected void fenceFirst() {
-    MySqlServer.Done fence = one.perform(new ServerCommand.Fence("test", false), BUDGET);
-    assertEquals(MySqlServer.Done.Outcome.FENCED, fence.outcome(), fence.detail());
+  void fenceFirst() {
+    one.fence();
     one.dropDeadMan();
   }
 
-  protected String errant() throws Exception {
-    return facts(one).executed().missingFrom(facts(two).executed());
+  String errant() throws Exception {
+    return one.executed().missingFrom(two.executed());
   }
 
   /** Its last transactions never left; the second was opened without them. */
-  protected void diverge(String... more) throws Exception {
+  void diverge(String... more) throws Exception {
     first.run("INSERT INTO app.t (v) VALUES (100)");
     first.run("UPDATE app.locks SET v = 101 WHERE id = 1");
     for (String sql : more) {
@@ -142,14 +97,24 @@ public abstract class DivergenceContract {
     }
     fenceFirst();
     lost = errant();
-    promote(two, 2);
+    two.open(2);
     // Another key: a conflict would stop the applier, and this must not be needed.
     second.run("INSERT INTO app.t (id, v) VALUES (1000, 200)");
   }
 
-  protected void nothingCameToTheActive() throws Exception {
-    assertEquals("0", second.ask("SELECT COUNT(*) FROM app.t WHERE v = 100"));
-    assertEquals("0", second.ask("SELECT COUNT(*) FROM app.locks WHERE v = 101"));
+  private void followsWithTheSameRows(String... tables) throws Exception {
+    second.run("INSERT INTO app.t (id, v) VALUES (1001, 201)");
+    one.awaitAllOf(two);
+    assertEquals("", errant());
+    for (String table : tables) {
+      String sum = "CHECKSUM TABLE app." + table;
+      assertEquals(second.rows(sum), first.rows(sum), table);
+    }
+  }
+
+  void nothingCameToTheActive() throws Exception {
+    assertEquals(0, second.count("app.t WHERE v = 100"));
+    assertEquals(0, second.count("app.locks WHERE v = 101"));
   }
 
   @Test
@@ -157,63 +122,54 @@ public abstract class DivergenceContract {
     diverge();
     assertFalse(lost.isEmpty());
     assertEquals(lost, errant());
-    assertFalse(facts(one).replication().orElseThrow().receiverStarted(), "it stays stopped");
+    assertFalse(one.replication().receiverStarted(), "it stays stopped");
     nothingCameToTheActive();
-    assertEquals("0", first.ask("SELECT COUNT(*) FROM app.t WHERE v = 200"));
+    assertEquals(0, first.count("app.t WHERE v = 200"));
   }
 
   @Test
   void aCleanOneFollowsByItself() throws Exception {
     fenceFirst();
-    promote(two, 2);
+    two.open(2);
     assertEquals("", errant());
-    Mpp.Result none = mpp.run("errant", first.address().toString());
-    assertEquals(0, none.exit(), none.out() + none.err());
-    Mpp.Result rejoined = whileMppRuns("rejoin", first.address().toString());
-    assertEquals(0, rejoined.exit(), rejoined.out() + rejoined.err());
-    follows(one, two);
+    mpp.run("errant", first.name()).exits(0);
+    whileMppRuns("rejoin", first.name()).exits(0);
+    one.awaitAllOf(two);
   }
 
   @Test
   void aFlushIsNoReasonForACopy() throws Exception {
     fenceFirst();
     first.run("FLUSH TABLES");
-    promote(two, 2);
-    String node = first.address().toString();
-    Mpp.Result settled = mpp.asRoot("rejoin", node, "--wait", "1");
-    assertTrue(settled.out().contains("FLUSH TABLES"), settled.out() + settled.err());
-    assertTrue(settled.out().contains("no copy of the data"), settled.out());
-    assertEquals(0, mpp.asRoot("errant", node).exit());
+    two.open(2);
+    String node = first.name();
+    mpp.asRoot("rejoin", node, "--wait", "1").says("FLUSH TABLES", "no copy of the data");
+    mpp.asRoot("errant", node).exits(0);
   }
 
   @Test
   void theOperatorSeesTheExactTransactions() throws Exception {
     diverge();
-    String node = first.address().toString();
+    String node = first.name();
     Path file = mpp.file("errant.sql");
-    Mpp.Result blind = mpp.run("errant", node, "--out", file.toString());
-    assertEquals(1, blind.exit());
-    assertTrue(blind.out().contains(lost), blind.out());
-    assertTrue(blind.err().contains("--out " + file + " --admin root"), blind.err());
+    mpp.run("errant", node, "--out", file.toString())
+        .exits(1)
+        .says(lost)
+        .complains("--out " + file + " --admin root");
     assertFalse(Files.exists(file), "a file without them is worse than none");
-    Mpp.Result listed = mpp.asRoot("errant", node, "--out", file.toString());
-    assertEquals(1, listed.exit(), listed.err());
+    Mpp.Result listed = mpp.asRoot("errant", node, "--out", file.toString()).exits(1);
     assertEquals("", listed.err());
-    assertTrue(listed.out().contains("2 written to"), listed.out());
+    listed.says("2 written to");
     String text = Files.readString(file);
-    assertTrue(text.contains("INSERT INTO app.t (v) VALUES (100);"), text);
-    assertTrue(text.contains("UPDATE app.locks SET v = 101 WHERE id = 1;"), text);
+    assertContains(
+        text, "INSERT INTO app.t (v) VALUES (100);", "UPDATE app.locks SET v = 101 WHERE id = 1;");
     assertTrue(
         text.matches("(?s).*UPDATE `app`.`locks` \\(id=1, v=\\d+\\) -> \\(v=101\\)\n.*"), text);
     assertFalse(text.contains("VALUES (1);"), "only the errant ones\n" + text);
     assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
-    Mpp.Result twice = mpp.asRoot("errant", node, "--out", file.toString());
-    assertEquals(1, twice.exit());
-    assertTrue(twice.err().contains("exists"), twice.err());
+    mpp.asRoot("errant", node, "--out", file.toString()).exits(1).complains("exists");
     assertEquals(text, Files.readString(file));
-    Mpp.Result refused = mpp.run("rejoin", node);
-    assertEquals(1, refused.exit());
-    assertTrue(refused.err().contains("--discard-errant"), refused.err());
+    mpp.run("rejoin", node).exits(1).complains("--discard-errant");
   }
 
   @Test
@@ -223,34 +179,21 @@ public abstract class DivergenceContract {
       first.run(ROW.formatted(id));
     }
     first.run("INSERT INTO app.nokey VALUES (1, 'a'), (1, 'a'), (2, NULL)");
-    ok(two.perform(new ServerCommand.StartReplication(), BUDGET));
-    follows(two, one);
-    ok(two.perform(new ServerCommand.StopReplication(), BUDGET));
+    secondCatchesUp();
     diverge(
         "UPDATE app.kinds SET a = a + 1, o = CONCAT(o, b), k = 0, q = NULL ORDER BY a DESC",
         "DELETE FROM app.kinds WHERE a IN (3, 201)",
         ROW.formatted(77),
         "BEGIN; UPDATE app.nokey SET b = 'c'; DELETE FROM app.nokey WHERE a = 2; COMMIT");
-    String[] discard = discard();
-    Mpp.Result unsure = mpp.asRoot(discard);
-    assertEquals(1, unsure.exit());
-    assertTrue(unsure.err().contains("not confirmed"), unsure.err());
+    mpp.asRoot(discard()).exits(1).complains("not confirmed");
     assertFalse(Files.exists(mpp.file("discarded.sql")));
     assertEquals(lost, errant(), "nothing was done");
 
-    Mpp.Result done = whileMppRuns(asRootWithoutQuestions(discard));
-    assertEquals(0, done.exit(), done.out() + done.err());
-    assertTrue(done.out().contains("taken back"), done.out());
+    Mpp.Result done = whileMppRuns(asRootWithoutQuestions(discard())).exits(0).says("taken back");
     assertTrue(done.out().matches("(?s).*compared with .*: \\d\\d of the rows, all the same.*"));
     assertTrue(Files.readString(mpp.file("discarded.sql")).contains("VALUES (100);"));
-    second.run("INSERT INTO app.t (id, v) VALUES (1001, 201)");
-    follows(one, two);
-    assertEquals("", errant());
-    for (String table : List.of("t", "locks", "kinds", "nokey")) {
-      String sum = "CHECKSUM TABLE app." + table;
-      assertEquals(second.ask(sum), first.ask(sum), table);
-    }
-    assertEquals("1", first.ask("SELECT " + first.readOnly()));
+    followsWithTheSameRows("t", "locks", "kinds", "nokey");
+    assertTrue(first.isReadOnly());
     nothingCameToTheActive();
   }
 
@@ -260,71 +203,58 @@ public abstract class DivergenceContract {
    */
   @Test
   void replicasThatAppliedThemTakeThemBackToo() throws Exception {
-    try (ServerProcess sibling = start(3);
-        ServerProcess chained = start(4);
-        MySqlServer three = sibling.manage(Duration.ofSeconds(1));
-        MySqlServer four = chained.manage(Duration.ofSeconds(1))) {
-      mpp =
-          new Mpp(
-              dir,
-              MANAGED,
-              first.address(),
-              second.address(),
-              sibling.address(),
-              chained.address());
-      sibling.replicateFrom(first);
-      chained.replicateFrom(sibling);
-      for (MySqlServer replica : List.of(three, four)) {
-        facts(replica);
-        ok(replica.perform(new ServerCommand.StartReplication(), BUDGET));
-      }
-      first.run("DELETE FROM app.locks WHERE id = 2");
-      first.run("UPDATE app.locks SET v = 7");
-      first.run("INSERT INTO app.t (v) VALUES (99)");
-      follows(four, one);
-      sibling.run(sibling.dialect("STOP SLAVE SQL_THREAD"));
-      diverge();
-      GtidSet last = facts(one).executed();
-      Eventually.within(
-          BUDGET,
-          "it has received all",
-          () -> facts(three).replication().orElseThrow().received().contains(last));
+    ServerProcess sibling = start(3, option());
+    ServerProcess chained = start(4, option());
+    Managed three = manage(sibling);
+    Managed four = manage(chained);
+    mpp =
+        new Mpp(
+            dir,
+            Mpp.MANAGED,
+            first.address(),
+            second.address(),
+            sibling.address(),
+            chained.address());
+    sibling.replicateFrom(first);
+    chained.replicateFrom(sibling);
+    three.answering().startReplication();
+    four.answering().startReplication();
+    first.run("DELETE FROM app.locks WHERE id = 2");
+    first.run("UPDATE app.locks SET v = 7");
+    first.run("INSERT INTO app.t (v) VALUES (99)");
+    four.awaitAllOf(one);
+    sibling.tell("STOP SLAVE SQL_THREAD");
+    diverge();
+    three.awaitReceived(one.executed());
 
-      List<ServerProcess> all = List.of(sibling, first, chained);
-      List<MySqlServer> managed = List.of(three, one, four);
-      for (ServerProcess server : all) {
-        Path file = mpp.file(server.address().port() + ".sql");
-        Mpp.Result done = rejoin(server, file, managed);
-        String said = done.out() + done.err();
-        assertTrue(said.contains("they are taken back") && !said.contains("copy"), said);
-        assertTrue(Files.readString(file).contains("DELETE FROM `app`.`locks` (id=2, v=0)"));
-        // Of MySQL none follows before the last one has taken them back.
-        boolean waits = server.stopsAdministrators() && server != chained;
-        assertEquals(waits ? 1 : 0, done.exit(), said);
-        assertEquals(waits, said.contains(chained.address() + " has them, too"), said);
-        assertEquals(
-            waits,
-            !facts(two).executed().contains(facts(managed.get(all.indexOf(server))).executed()));
-      }
-      second.run("INSERT INTO app.t (id, v) VALUES (1001, 201)");
-      for (ServerProcess server : all) {
-        Mpp.Result again = rejoin(server, mpp.file("none.sql"), managed);
-        assertEquals(0, again.exit(), again.out() + again.err());
-        follows(managed.get(all.indexOf(server)), two);
-        for (String sum : List.of("SUM(id * v) FROM app.t", "SUM(id * (v + 1)) FROM app.locks")) {
-          assertEquals(second.ask("SELECT " + sum), server.ask("SELECT " + sum), sum);
-        }
-      }
-      assertEquals("3", second.ask("SELECT COUNT(*) FROM app.locks WHERE v = 0"));
+    List<ServerProcess> all = List.of(sibling, first, chained);
+    List<Managed> managed = List.of(three, one, four);
+    for (ServerProcess server : all) {
+      Path file = mpp.file(server.address().port() + ".sql");
+      Mpp.Result done = rejoin(server, file, managed).neverSays("copy");
+      String said = done.out() + done.err();
+      assertContains(said, "they are taken back");
+      assertTrue(Files.readString(file).contains("DELETE FROM `app`.`locks` (id=2, v=0)"));
+      // Of MySQL none follows before the last one has taken them back.
+      boolean waits = !mariaDb && server != chained;
+      assertEquals(waits ? 1 : 0, done.exit(), said);
+      assertEquals(waits, said.contains(chained + " has them, too"), said);
+      assertEquals(waits, !two.executed().contains(managed.get(all.indexOf(server)).executed()));
     }
+    second.run("INSERT INTO app.t (id, v) VALUES (1001, 201)");
+    for (ServerProcess server : all) {
+      rejoin(server, mpp.file("none.sql"), managed).exits(0);
+      managed.get(all.indexOf(server)).awaitAllOf(two);
+      for (String sum : List.of("SUM(id * v) FROM app.t", "SUM(id * (v + 1)) FROM app.locks")) {
+        assertEquals(second.ask("SELECT " + sum), server.ask("SELECT " + sum), sum);
+      }
+    }
+    assertEquals(3, second.count("app.locks WHERE v = 0"));
   }
 
-  private Mpp.Result rejoin(ServerProcess server, Path out, List<MySqlServer> managed)
+  private Mpp.Result rejoin(ServerProcess server, Path out, List<Managed> managed)
       throws Exception {
-    String address = server.address().toString();
-    return whileMppRuns(
-        managed,
-        asRootWithoutQuestions("rejoin", address, "--discard-errant", "--out", out.toString()));
+    return whileMppRuns(managed, asRootWithoutQuestions(discard(server, out)));
   }
 
   /** MPP ends the idle sessions of all who may write, at a former ACTIVE, three times. */
@@ -333,7 +263,7 @@ public abstract class DivergenceContract {
     AtomicInteger begun = new AtomicInteger();
     String answer =
         TakeBack.at(
-            () -> ServerSession.open(first.address(), ServerProcess.MANAGER, BUDGET),
+            () -> ServerSession.open(first.address(), MANAGER, BUDGET),
             session -> {
               if (begun.incrementAndGet() == 1) {
                 first.run("KILL " + Rows.value(session.connection(), "SELECT CONNECTION_ID()"));
@@ -347,10 +277,8 @@ public abstract class DivergenceContract {
   void aRowThatIsNotAsTheLogHasItLeavesAllAsTheyAre() throws Exception {
     diverge("INSERT INTO app.t (v) VALUES (102)");
     first.locally("DELETE FROM app.t WHERE v = 100");
-    Mpp.Result failed = mpp.run(asRootWithoutQuestions(discard()));
-    assertEquals(1, failed.exit(), failed.out());
-    assertTrue(failed.err().contains("nothing was taken back"), failed.err());
-    assertEquals("1", first.ask("SELECT COUNT(*) FROM app.t WHERE v = 102"));
+    mpp.run(asRootWithoutQuestions(discard())).exits(1).complains("nothing was taken back");
+    assertEquals(1, first.count("app.t WHERE v = 102"));
     assertEquals("101", first.ask("SELECT v FROM app.locks WHERE id = 1"));
     assertEquals(lost, errant());
   }
@@ -362,80 +290,52 @@ public abstract class DivergenceContract {
             + " INSERT INTO shop_schema.t VALUES (1);"
             + " CREATE FUNCTION app.seven() RETURNS INT DETERMINISTIC RETURN 7;"
             + " CREATE VIEW app.sevens AS SELECT app.seven() AS v");
-    ok(two.perform(new ServerCommand.StartReplication(), BUDGET));
-    follows(two, one);
-    ok(two.perform(new ServerCommand.StopReplication(), BUDGET));
+    secondCatchesUp();
     diverge(
         "ALTER TABLE app.t ADD COLUMN w INT",
         "CREATE DATABASE elsewhere",
         "INSERT INTO shop_schema.t VALUES (2)");
     FakeControl control = new FakeControl();
     control.answer = FakeControl.done("done");
-    control.snapshot =
-        Snapshots.snapshot(
-            List.of(
-                Snapshots.node(
-                    first.address(), NodeType.PRIMARY, 0, Status.OK, State.FAILED_ONLINE, "")),
-            false);
-    Mpp.Result done;
-    try (OperatorServer site =
-        new OperatorServer(
-            GrpcTransport.plaintext()
-                .server(
-                    new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                    "operator",
-                    PeerRule.anyOperator("test")),
-            control,
-            () -> Snapshots.NOW,
-            () -> Snapshots.WALL)) {
-      site.start();
-      List<String> go = new ArrayList<>(List.of("--node", "127.0.0.1:" + site.port()));
-      go.addAll(List.of(asRootWithoutQuestions(discard())));
-      done = whileMppRuns(go.toArray(String[]::new));
-    }
-    assertEquals(0, done.exit(), done.out() + done.err());
-    assertTrue(done.out().contains("is no change of rows: ALTER TABLE app.t"), done.out());
+    var failed =
+        Snapshots.node(first.address(), NodeType.PRIMARY, 0, Status.OK, State.FAILED_ONLINE, "");
+    control.snapshot = Snapshots.snapshot(List.of(failed), false);
+    var anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    var door = GrpcTransport.plaintext().server(anyPort, "operator", PeerRule.anyOperator("test"));
+    var site = keep(new OperatorServer(door, control, () -> Snapshots.NOW, () -> Snapshots.WALL));
+    site.start();
+    String[] node = {"--node", "127.0.0.1:" + site.port()};
+    whileMppRuns(Mpp.with(node, asRootWithoutQuestions(discard())))
+        .exits(0)
+        .says("is no change of rows: ALTER TABLE app.t");
     assertInstanceOf(SiteEvent.DryRun.class, control.orders.getFirst());
-    assertTrue(
-        assertInstanceOf(SiteEvent.OperatorOverride.class, control.orders.get(1))
-            .reason()
-            .contains("discards " + lost),
-        control.orders.toString());
+    var override = assertInstanceOf(SiteEvent.OperatorOverride.class, control.orders.get(1));
+    assertContains(override.reason(), "discards " + lost);
     assertInstanceOf(SiteEvent.OperatorLift.class, control.orders.get(control.orders.size() - 2));
     var recover = assertInstanceOf(SiteEvent.OperatorRecover.class, control.orders.getLast());
     assertTrue(recover.copied() && !recover.force(), recover::toString);
-    second.run("INSERT INTO app.t (id, v) VALUES (1001, 201)");
-    follows(one, two);
-    assertEquals("", errant());
-    for (String table : List.of("t", "locks")) {
-      String sum = "CHECKSUM TABLE app." + table;
-      assertEquals(second.ask(sum), first.ask(sum), table);
-    }
+    followsWithTheSameRows("t", "locks");
     assertEquals("", first.ask("SHOW DATABASES LIKE 'elsewhere'"));
-    assertEquals("1", first.ask("SELECT COUNT(*) FROM shop_schema.t"));
+    assertEquals(1, first.count("shop_schema.t"));
     assertEquals("7", first.ask("SELECT v FROM app.sevens"));
-    assertTrue(facts(one).readOnly());
+    assertTrue(one.facts().readOnly());
     // It counts once it was seen to run, which it does every second.
-    Eventually.within(BUDGET, "the dead-man came with the data", () -> facts(one).deadMan());
+    await("the dead-man came with the data", () -> one.facts().deadMan());
 
     nothingCameToTheActive();
   }
 
-  protected String[] discard() {
-    return new String[] {
-      "rejoin",
-      first.address().toString(),
-      "--discard-errant",
-      "--out",
-      mpp.file("discarded.sql").toString()
-    };
+  String[] discard() {
+    return discard(first, mpp.file("discarded.sql"));
+  }
+
+  private static String[] discard(ServerProcess server, Path out) {
+    return new String[] {"rejoin", server.name(), "--discard-errant", "--out", out.toString()};
   }
 
   private String[] asRootWithoutQuestions(String... words) {
-    List<String> all = new ArrayList<>(List.of(words));
-    all.addAll(
-        List.of("--yes", "--admin", "root", "--admin-password-file", mpp.file("root").toString()));
-    return all.toArray(String[]::new);
+    return Mpp.with(
+        words, "--yes", "--admin", "root", "--admin-password-file", mpp.file("root").toString());
   }
 
   private Mpp.Result whileMppRuns(String... words) throws Exception {
@@ -443,25 +343,23 @@ public abstract class DivergenceContract {
   }
 
   /** It closes a server that it finds writable, and starts its replication, every 2 s. */
-  private Mpp.Result whileMppRuns(List<MySqlServer> servers, String... words) throws Exception {
+  private Mpp.Result whileMppRuns(List<Managed> servers, String... words) throws Exception {
     FutureTask<Mpp.Result> command = new FutureTask<>(() -> mpp.run(words));
     Thread.startVirtualThread(command);
     while (!command.isDone()) {
       if (!first.isAlive()) {
         first.restart(); // after a CLONE, without systemd
       }
-      for (MySqlServer server : servers) {
-        if (server.poll() instanceof MySqlServer.Poll.Answered a) {
+      for (Managed server : servers) {
+        if (server.poll() instanceof Poll.Answered a) {
           if (!a.facts().readOnly()) {
-            MySqlServer.Done unused =
-                server.perform(new ServerCommand.Fence("not ACTIVE and writable", false), BUDGET);
+            server.perform(new ServerCommand.Fence("not ACTIVE and writable", false), BUDGET);
           }
           var channel = a.facts().replication();
           GtidSet has = channel.map(r -> r.received()).orElse(a.facts().executed());
-          if (channel.filter(r -> r.source().equals(second.address().toString())).isPresent()
-              && facts(two).executed().contains(has)) {
-            MySqlServer.Done unused =
-                server.perform(new ServerCommand.StartReplication(), Duration.ofSeconds(2));
+          if (channel.filter(r -> r.source().equals(second.name())).isPresent()
+              && two.executed().contains(has)) {
+            server.perform(new ServerCommand.StartReplication(), seconds(2));
           }
         }
       }

@@ -2,7 +2,9 @@ package dev.mpp.node.mysql;
 
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 
 /** Waits for a condition, with a deadline. */
 public final class Eventually {
@@ -27,5 +29,23 @@ public final class Eventually {
       LockSupport.parkNanos(Math.max(waited, Math.min(250 * MILLI, 2 * (now - asked))));
     }
     return System.nanoTime() - start;
+  }
+
+  /** Looks until it sees what is wanted, and returns that; a failure shows what it saw last. */
+  static <T> T value(Duration limit, String what, Callable<T> look, Predicate<T> wanted)
+      throws Exception {
+    AtomicReference<T> last = new AtomicReference<>();
+    try {
+      within(
+          limit,
+          what,
+          () -> {
+            last.set(look.call());
+            return wanted.test(last.get());
+          });
+    } catch (AssertionError e) {
+      throw new AssertionError(e.getMessage() + "; seen last: " + last, e);
+    }
+    return last.get();
   }
 }

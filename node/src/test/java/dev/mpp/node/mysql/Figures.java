@@ -7,4 +7,11 @@ public final class Figures {
   public static void note(String what, Object value) {
     System.out.println("figure: " + what + ": " + value);
   }
+
+  /**
+   * @param start of {@code System.nanoTime}
+   */
+  static void since(String what, long start) {
+    note(what + ", ms", (System.nanoTime() - start) / 1_000_000);
+  }
 }

@@ -1,29 +1,25 @@
 package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.node.mysql.MySqlServer.Done;
+import dev.mpp.node.mysql.MySqlServer.Poll;
 import dev.mpp.node.mysql.account.FenceOptions;
 import dev.mpp.node.mysql.account.FenceOptions.Account;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.AfterEach;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** What keeps applications from logging in at a fenced server, and that it ends. */
-public abstract class LoginBlockContract {
-  static final Duration BUDGET = Duration.ofSeconds(5);
-  private static final Duration POLL = Duration.ofSeconds(1);
+abstract class LoginBlockContract extends RealServers {
 
   /** ER_ACCOUNT_HAS_BEEN_LOCKED of both families. */
   private static final Set<Integer> LOCKED = Set.of(3118, 4151);
@@ -37,11 +33,9 @@ public abstract class LoginBlockContract {
               new Account("nobody", "10.%")),
           false);
 
-  public ServerProcess db;
-  MySqlServer server;
+  ServerProcess db;
+  Managed server;
   private long epoch;
-
-  public abstract ServerProcess start(int serverId) throws Exception;
 
   @BeforeEach
   void start() throws Exception {
@@ -54,64 +48,42 @@ public abstract class LoginBlockContract {
             + " CREATE USER shut@'%' IDENTIFIED BY 'shut' ACCOUNT LOCK");
   }
 
-  @AfterEach
-  void stop() {
-    server.close();
-    db.close();
-  }
-
-  public void manage(FenceOptions options) throws Exception {
-    server = db.manage(POLL, options);
-    Eventually.within(
-        Duration.ofSeconds(10),
-        "the server answers a poll",
-        () -> server.poll() instanceof MySqlServer.Poll.Answered);
+  void manage(FenceOptions options) throws Exception {
+    server = managed(db.manage(seconds(1), options)).answering();
     // Its sessions are open then, as in a process that runs.
-    Eventually.within(Duration.ofSeconds(60), "it can be fenced", () -> attempt().ok());
-  }
-
-  private Done attempt() {
-    return server.perform(new ServerCommand.Fence("test", false), Duration.ofMillis(1500));
+    await(seconds(60), "it can be fenced", () -> server.perform(Managed.FENCE, millis(1500)).ok());
   }
 
   /**
    * Opened and fenced, again where a starved server had no time for more than the fence; none of it
    * is in the binary log.
    */
-  public Done fencedWith(String detail) throws Exception {
-    AtomicReference<Done> last = new AtomicReference<>();
-    Eventually.within(
-        Duration.ofSeconds(60),
-        detail,
+  Done fencedWith(String detail) throws Exception {
+    Callable<Done> fenced =
         () -> {
           promote();
-          String at = db.ask("SELECT " + db.position());
-          last.set(fence());
-          assertEquals(at, db.ask("SELECT " + db.position()), "nothing is in the binary log");
-          return last.get().detail().contains(detail);
-        });
-    return last.get();
+          String at = db.logged();
+          Done fence = fence();
+          assertEquals(at, db.logged(), "nothing is in the binary log");
+          return fence;
+        };
+    return Eventually.value(seconds(60), detail, fenced, fence -> fence.detail().contains(detail));
   }
 
   /** Again where a fence that a starved server had no time for has not ended. */
-  public void promote() throws Exception {
-    AtomicReference<Done> last = new AtomicReference<>();
-    Eventually.within(
-        Duration.ofSeconds(30),
-        "the fence before has ended",
-        () -> {
-          server.holdDeadManUntil(System.nanoTime() + Duration.ofSeconds(60).toNanos());
-          last.set(
-              server.perform(new ServerCommand.Open("orders", ++epoch, "paris", false), BUDGET));
-          return !last.get().detail().contains("has not ended");
-        });
-    assertTrue(last.get().ok(), last.get().detail());
+  void promote() throws Exception {
+    server.hold();
+    Done opened =
+        Eventually.value(
+            seconds(30),
+            "the fence before has ended",
+            () -> server.perform(opening(++epoch), seconds(5)),
+            done -> !done.detail().contains("has not ended"));
+    assertTrue(opened.ok(), opened.detail());
   }
 
-  public Done fence() {
-    Done fence = attempt();
-    assertEquals(Done.Outcome.FENCED, fence.outcome(), fence.detail());
-    return fence;
+  Done fence() {
+    return server.fence(millis(1500));
   }
 
   private void refused(String user) {
@@ -120,13 +92,8 @@ public abstract class LoginBlockContract {
   }
 
   /** What polls say, soon. */
-  public void closed(String by) throws Exception {
-    Eventually.within(
-        Duration.ofSeconds(10),
-        "logins closed: " + by,
-        () ->
-            server.poll() instanceof MySqlServer.Poll.Answered a
-                && a.facts().loginsClosed().equals(by));
+  void closed(String by) throws Exception {
+    server.awaitFacts("logins closed: " + by, f -> f.loginsClosed().equals(by));
   }
 
   private String blocked() throws SQLException {
@@ -137,8 +104,7 @@ public abstract class LoginBlockContract {
   void locksThoseAndTheOpeningUnlocksExactlyThose() throws Exception {
     manage(ACCOUNTS);
     Done fence = fencedWith("locked: app@%, boss@%");
-    assertTrue(fence.detail().contains("locked before: shut@%"), fence.detail());
-    assertTrue(fence.detail().contains("no such account: nobody@10.%"), fence.detail());
+    assertContains(fence.detail(), "locked before: shut@%", "no such account: nobody@10.%");
     assertEquals("app@%,boss@%", blocked());
     refused("app");
     refused("boss");
@@ -170,7 +136,7 @@ public abstract class LoginBlockContract {
     promote();
     db.app().close();
     assertEquals("", blocked());
-    Done unused = fencedWith("locked: app@%");
+    fencedWith("locked: app@%");
     refused("app");
   }
 
@@ -183,7 +149,7 @@ public abstract class LoginBlockContract {
       long start = System.nanoTime();
       Done fence = fence();
       long late = writers.lastAck() - start - fence.micros() * 1000;
-      assertTrue(late < Duration.ofMillis(100).toNanos(), late / 1_000_000 + " ms late");
+      assertTrue(late < millis(100).toNanos(), late / 1_000_000 + " ms late");
       Figures.note("fence with four administrators, locked, ms", fence.micros() / 1000);
       assertEquals(0, writers.missingOn(db).size());
     }
@@ -194,9 +160,9 @@ public abstract class LoginBlockContract {
   void aServerThatIsNotPreparedIsFencedAllTheSame() throws Exception {
     db.locally("DROP PROCEDURE mpp.block_account");
     manage(ACCOUNTS);
-    Done unused = fencedWith("mpp mysql prepare");
+    fencedWith("mpp mysql prepare");
     db.app().close();
-    assertInstanceOf(MySqlServer.Poll.Answered.class, server.poll());
-    assertFalse(db.ask("SELECT " + db.readOnly()).equals("0"));
+    assertInstanceOf(Poll.Answered.class, server.poll());
+    assertTrue(db.isReadOnly());
   }
 }

@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -72,13 +71,8 @@ public final class MariaDbProcess extends ServerProcess {
   }
 
   @Override
-  public void forAdministrators(Statement s, boolean open) {
-    // They have READ ONLY ADMIN.
-  }
-
-  @Override
   public void locally(String sql) throws SQLException {
-    run("SET SESSION sql_log_bin = 0; " + sql);
+    unlogged(sql);
   }
 
   @Override
@@ -97,21 +91,6 @@ public final class MariaDbProcess extends ServerProcess {
   }
 
   @Override
-  public List<String> backupLock() {
-    return List.of("BACKUP STAGE START", "BACKUP STAGE BLOCK_COMMIT");
-  }
-
-  @Override
-  public boolean stopsAdministrators() {
-    return false;
-  }
-
-  @Override
-  public boolean commitsXaWhenReadOnly() {
-    return false;
-  }
-
-  @Override
   public String dialect(String statement) {
     return statement;
   }
@@ -123,11 +102,6 @@ public final class MariaDbProcess extends ServerProcess {
             + source.address().port()
             + ", MASTER_USER='repl', MASTER_PASSWORD='repl', MASTER_USE_GTID=slave_pos,"
             + " MASTER_CONNECT_RETRY=1, MASTER_SSL=0, MASTER_SSL_VERIFY_SERVER_CERT=0");
-  }
-
-  @Override
-  public void sourcePort(int port) throws SQLException {
-    run("STOP SLAVE; CHANGE MASTER TO MASTER_PORT = " + port + "; START SLAVE");
   }
 
   private static InstalledServer server() {

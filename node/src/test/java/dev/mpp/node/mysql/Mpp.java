@@ -1,6 +1,9 @@
 package dev.mpp.node.mysql;
 
 import static java.util.stream.Collectors.joining;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.Screen;
 import dev.mpp.core.model.NodeAddress;
@@ -10,17 +13,46 @@ import java.io.IOException;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
 /** The command line, with a configuration for one server at each of two sites. */
 public final class Mpp {
+  /** A line of the service, with the account that every prepared server has. */
+  static final String MANAGED =
+      "replication: managed\n    replication-account: {user: repl, password-file: repl, tls: false}";
+
   private final Path dir;
   private final Path config;
 
   /** What a command did. */
-  public record Result(int exit, String out, String err) {}
+  public record Result(int exit, String out, String err) {
+    Result exits(int status) {
+      assertEquals(status, exit, out + err);
+      return this;
+    }
+
+    Result says(String... parts) {
+      return that(out, parts);
+    }
+
+    Result complains(String... parts) {
+      return that(err, parts);
+    }
+
+    private Result that(String stream, String... parts) {
+      for (String part : parts) {
+        assertTrue(stream.contains(part), () -> "no '" + part + "' in:\n" + out + err);
+      }
+      return this;
+    }
+
+    /** On neither stream. */
+    Result neverSays(String text) {
+      assertFalse((out + err).contains(text), () -> "'" + text + "' in:\n" + out + err);
+      return this;
+    }
+  }
 
   public Mpp(Path dir, ServerProcess first, ServerProcess second) throws Exception {
     this(dir, "", first.address(), second.address());
@@ -74,10 +106,7 @@ public final class Mpp {
    * @param out grows while the command runs
    */
   public Result typing(String input, StringWriter out, String... args) {
-    List<String> all = new ArrayList<>(List.of(args));
-    all.add("--config");
-    all.add(config.toString());
-    return execute(input, out, all);
+    return execute(input, out, List.of(with(args, "--config", config.toString())));
   }
 
   /** An order to a node, which takes no configuration. */
@@ -94,9 +123,21 @@ public final class Mpp {
 
   /** As root, whose password is empty. */
   public Result asRoot(String... args) {
-    List<String> all = new ArrayList<>(List.of(args));
-    all.addAll(List.of("--admin", "root", "--admin-password-file", file("root").toString()));
-    return run(all.toArray(String[]::new));
+    return run(with(args, "--admin", "root", "--admin-password-file", file("root").toString()));
+  }
+
+  /** {@code mpp mysql prepare}, as root. */
+  Result prepare(ServerProcess server, String... options) {
+    return asRoot(with(new String[] {"mysql", "prepare", server.name()}, options));
+  }
+
+  /** {@code mpp mysql check}, as root. */
+  Result check(ServerProcess server, String... options) {
+    return asRoot(with(new String[] {"mysql", "check", server.name()}, options));
+  }
+
+  static String[] with(String[] words, String... more) {
+    return Stream.concat(Stream.of(words), Stream.of(more)).toArray(String[]::new);
   }
 
   public Path file(String name) {

@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,11 +71,6 @@ public final class MySqlProcess extends ServerProcess {
   }
 
   @Override
-  public void forAdministrators(Statement s, boolean open) throws SQLException {
-    s.execute("SET GLOBAL super_read_only = " + (open ? 0 : 1));
-  }
-
-  @Override
   public void locally(String sql) throws SQLException {
     run(
         "SET SESSION sql_log_bin = 0; DO GET_LOCK('mpp_lease', 1); SET GLOBAL super_read_only = 0; "
@@ -100,23 +94,9 @@ public final class MySqlProcess extends ServerProcess {
   }
 
   @Override
-  public List<String> backupLock() {
-    return List.of("LOCK INSTANCE FOR BACKUP");
-  }
-
-  @Override
-  public boolean stopsAdministrators() {
-    return true;
-  }
-
-  @Override
-  public boolean commitsXaWhenReadOnly() {
-    return true;
-  }
-
-  @Override
   public String dialect(String statement) {
     return statement
+        .replace("CHANGE MASTER", "CHANGE REPLICATION SOURCE")
         .replace("_slave", "_replica")
         .replace("_master", "_source")
         .replace("SLAVE", "REPLICA")
@@ -130,11 +110,6 @@ public final class MySqlProcess extends ServerProcess {
             + source.address().port()
             + ", SOURCE_USER='repl', SOURCE_PASSWORD='repl', SOURCE_AUTO_POSITION=1,"
             + " SOURCE_CONNECT_RETRY=1, SOURCE_SSL=0, GET_SOURCE_PUBLIC_KEY=1");
-  }
-
-  @Override
-  public void sourcePort(int port) throws SQLException {
-    run("STOP REPLICA; CHANGE REPLICATION SOURCE TO SOURCE_PORT = " + port + "; START REPLICA");
   }
 
   /** For {@link WithMySql}. */
@@ -154,16 +129,16 @@ public final class MySqlProcess extends ServerProcess {
             List.of(
                 server.program().toString(),
                 "--no-defaults",
-                "--basedir=" + server.base(),
-                // Containers run out of places for asynchronous writes.
+                "--basedir="
+                    + server.base(), // Containers run out of places for asynchronous writes.
                 "--innodb-use-native-aio=0",
                 "--innodb-redo-log-capacity=8M",
                 "--mysqlx=OFF",
-                "--secure-file-priv=NULL",
-                // Half of what a start takes goes into memory that no test needs.
+                "--secure-file-priv=NULL", // Half of what a start takes goes into memory that no
+                // test needs.
                 "--innodb-log-buffer-size=1M",
-                "--table-open-cache=200",
-                // Of 16 parts each would be too small for the tables of the dictionary.
+                "--table-open-cache=200", // Of 16 parts each would be too small for the tables of
+                // the dictionary.
                 "--table-open-cache-instances=1",
                 "--performance-schema-digests-size=200",
                 "--performance-schema-events-waits-history-long-size=100",
@@ -184,8 +159,8 @@ public final class MySqlProcess extends ServerProcess {
                 "--performance-schema-max-file-instances=0",
                 "--performance-schema-max-table-instances=0",
                 "--performance-schema-max-table-handles=0",
-                "--innodb-buffer-pool-load-at-startup=OFF",
-                // A dozen servers share the processors: none spins, or has threads that do.
+                "--innodb-buffer-pool-load-at-startup=OFF", // A dozen servers share the processors:
+                // none spins, or has threads that do.
                 "--innodb-log-writer-threads=OFF",
                 "--innodb-sync-spin-loops=0",
                 "--innodb-read-io-threads=1",

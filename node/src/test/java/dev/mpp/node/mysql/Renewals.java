@@ -4,15 +4,15 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /** Moves the permitted instant of a server's dead-man lock on, as the renewals of a lease do. */
-public final class Renewals implements AutoCloseable {
+final class Renewals implements AutoCloseable {
   private static final Duration EVERY = Duration.ofMillis(200);
   private static final Duration AHEAD = Duration.ofSeconds(4);
 
-  private final MySqlServer server;
+  private final Managed server;
   private final Thread thread;
   private volatile boolean closed;
 
-  public Renewals(MySqlServer server) {
+  Renewals(Managed server) {
     this.server = server;
     renew();
     thread = Thread.ofVirtual().start(this::run);
@@ -30,7 +30,7 @@ public final class Renewals implements AutoCloseable {
   }
 
   private void renew() {
-    server.holdDeadManUntil(System.nanoTime() + AHEAD.toNanos());
+    server.hold(AHEAD);
   }
 
   @Override

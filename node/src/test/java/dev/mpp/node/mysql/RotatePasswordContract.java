@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.config.PasswordFile;
 import dev.mpp.node.mysql.admin.PasswordChange;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.ServerProcess;
@@ -14,16 +14,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code mpp mysql rotate-password}, on two read-only servers of which one follows the other. */
-public abstract class RotatePasswordContract {
-  private static final String OLD = ServerProcess.MANAGER.password().get();
+abstract class RotatePasswordContract extends RealServers {
+  private static final String OLD = MANAGER.password().get();
 
   @TempDir private Path dir;
   private ServerProcess first;
@@ -31,26 +29,12 @@ public abstract class RotatePasswordContract {
   private Mpp mpp;
   private Path file;
 
-  public abstract ServerProcess start(int serverId) throws Exception;
-
   @BeforeEach
   void start() throws Exception {
     first = start(51);
     second = start(52);
-    mpp =
-        new Mpp(
-            dir,
-            "replication: managed\n"
-                + "    replication-account: {user: repl, password-file: repl, tls: false}",
-            first.address(),
-            second.address());
+    mpp = new Mpp(dir, Mpp.MANAGED, first.address(), second.address());
     file = dir.resolve("password");
-  }
-
-  @AfterEach
-  void stop() {
-    first.close();
-    second.close();
   }
 
   private List<ServerProcess> servers() {
@@ -71,30 +55,23 @@ public abstract class RotatePasswordContract {
   }
 
   private Mpp.Result rotate(int exit, String... more) {
-    String[] args = new String[2 + more.length];
-    args[0] = "mysql";
-    args[1] = "rotate-password";
-    System.arraycopy(more, 0, args, 2, more.length);
-    Mpp.Result result = mpp.asRoot(args);
-    assertEquals(exit, result.exit(), result.out() + result.err());
-    assertFalse(result.out().contains(OLD), result.out());
-    return result;
+    String[] command = {"mysql", "rotate-password"};
+    return mpp.asRoot(Mpp.with(command, more)).exits(exit).neverSays(OLD);
   }
 
   @Test
   void theOldOneWorksUntilItIsTakenAway() throws Exception {
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
-    String position = first.ask("SELECT " + first.position());
+    String position = first.logged();
     first.run("SET GLOBAL log_output = 'TABLE'; SET GLOBAL general_log = ON");
 
-    assertTrue(rotate(0, "--dry-run").out().contains("ALTER USER 'mpp'@'%'"));
+    rotate(0, "--dry-run").says("ALTER USER 'mpp'@'%'");
     assertEquals(OLD, present());
 
     Mpp.Result result = rotate(0);
     String made = present();
     assertNotEquals(OLD, made);
-    assertFalse(result.out().contains(made), result.out());
-    assertTrue(result.out().contains("--finish"), result.out());
+    result.neverSays(made).says("--finish");
     assertFalse(Files.exists(dir.resolve("password.new")));
     assertEquals("rw-r-----", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
     for (ServerProcess s : servers()) {
@@ -102,18 +79,18 @@ public abstract class RotatePasswordContract {
     }
     assertTrue(rotate(1).err().contains("--finish"), "a third password would displace one");
 
-    result = rotate(0, "--finish");
+    rotate(0, "--finish");
     for (ServerProcess s : servers()) {
       assertTrue(takes(s, "mpp", made));
       assertFalse(takes(s, "mpp", OLD));
-      assertEquals("1", s.ask("SELECT " + s.readOnly()));
+      assertTrue(s.isReadOnly());
     }
-    assertTrue(rotate(0, "--finish").out().contains("already"));
-    assertEquals(position, first.ask("SELECT " + first.position()), "nothing in the binary log");
+    rotate(0, "--finish").says("already");
+    assertEquals(position, first.logged(), "nothing in the binary log");
     assertEquals(
-        "0",
-        first.ask(
-            "SELECT COUNT(*) FROM mysql.general_log WHERE LOCATE('"
+        0,
+        first.count(
+            "mysql.general_log WHERE LOCATE('"
                 + made
                 + "', CONVERT(argument USING utf8mb4)) > 0 AND argument NOT LIKE '%LOCATE%'"));
   }
@@ -121,23 +98,19 @@ public abstract class RotatePasswordContract {
   @Test
   void aServerThatDoesNotAnswerKeepsItFromBeginning() throws Exception {
     second.kill();
-    String said = rotate(3).err();
-    assertTrue(said.contains("nothing was changed"), said);
+    rotate(3).complains("nothing was changed");
     assertEquals(OLD, present());
     assertTrue(takes(first, "mpp", OLD));
   }
 
   @Test
   void interruptedItGoesOnWithTheSamePassword() throws Exception {
-    var pending = new dev.mpp.node.config.PasswordFile(file);
-    pending.prepare("Half-way-1234");
-    try (ServerSession root =
-        ServerSession.open(
-            first.address(), new Credentials("root", () -> ""), Duration.ofSeconds(20))) {
+    new PasswordFile(file).prepare("Half-way-1234");
+    try (ServerSession root = first.administrator()) {
       PasswordChange change = PasswordChange.of(root, "mpp");
       change.apply(change.adding("Half-way-1234"));
     }
-    assertTrue(rotate(1, "--finish").err().contains("interrupted"));
+    rotate(1, "--finish").complains("interrupted");
     rotate(0);
     assertEquals("Half-way-1234", present());
     for (ServerProcess s : servers()) {
@@ -150,14 +123,12 @@ public abstract class RotatePasswordContract {
   @Test
   void serversThatFollowGetTheNewOneOfTheReplicationAccount() throws Exception {
     second.replicateFrom(first);
-    second.run(second.dialect("START SLAVE"));
-    Eventually.within(Duration.ofSeconds(60), "it follows", () -> !second.follows().isEmpty());
-    String said = rotate(0, "--replication").out();
-    assertTrue(said.contains(second.address() + " has the new password for its source"), said);
+    second.tell("START SLAVE");
+    await(seconds(60), "it follows", () -> !second.follows().isEmpty());
+    rotate(0, "--replication").says(second + " has the new password for its source");
     rotate(0, "--replication", "--finish");
     assertFalse(takes(first, "repl", "repl"));
-    second.run(second.dialect("STOP SLAVE") + "; " + second.dialect("START SLAVE"));
-    Eventually.within(
-        Duration.ofSeconds(60), "it logs in with it", () -> !second.follows().isEmpty());
+    second.tell("STOP SLAVE; START SLAVE");
+    await(seconds(60), "it logs in with it", () -> !second.follows().isEmpty());
   }
 }

@@ -7,7 +7,6 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.node.mysql.account.ServerOptions;
-import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.poll.NodePoller;
 import dev.mpp.node.poll.PollClock;
 import java.time.Duration;
@@ -17,26 +16,17 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** A real server whose answers take longer than the interval: 350 ms at 300 ms. */
-class SlowPollTest {
-  private static final Duration INTERVAL = Duration.ofMillis(300);
+class SlowPollTest extends RealServers {
+  private static final Duration INTERVAL = millis(300);
   private static final int POLLS = 12;
 
   @Test
   void everyCycleIsEitherPolledOrCountedAsSkipped() throws Exception {
-    try (MariaDbProcess mariadb = MariaDbProcess.start(61);
-        DelayingProxy proxy = new DelayingProxy(mariadb.address().port())) {
-      NodeAddress address = new NodeAddress("127.0.0.1", proxy.port());
-      ServerOptions options =
-          ServerOptions.of(address, "orders", MariaDbProcess.MANAGER, Duration.ofSeconds(5));
-      try (MySqlServer server = MySqlServers.open(options)) {
-        Eventually.within(
-            Duration.ofSeconds(10),
-            "the server answers",
-            () -> server.poll() instanceof MySqlServer.Poll.Answered);
-        proxy.delay(Duration.ofMillis(350));
-        poll(server);
-      }
-    }
+    DelayingProxy proxy = keep(new DelayingProxy(start(61).address().port()));
+    NodeAddress address = new NodeAddress("127.0.0.1", proxy.port());
+    Managed server = manage(ServerOptions.of(address, "orders", MANAGER, seconds(5))).answering();
+    proxy.delay(millis(350));
+    poll(server.mpp);
   }
 
   private static void poll(MySqlServer server) throws Exception {

@@ -6,7 +6,10 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.condition.EnabledIf;
 
-/** Skipped as a whole where no MySQL is installed, before anything is begun that would need it. */
+/**
+ * Its {@link RealServers} are MySQL. Skipped as a whole where none is installed, before anything is
+ * begun that would need it.
+ */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 @EnabledIf(

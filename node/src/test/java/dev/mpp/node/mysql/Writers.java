@@ -1,17 +1,20 @@
 package dev.mpp.node.mysql;
 
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -29,7 +32,7 @@ public final class Writers implements AutoCloseable {
   private final AtomicInteger next = new AtomicInteger();
   private final Set<Integer> acknowledged = ConcurrentHashMap.newKeySet();
   private final AtomicLong lastAck = new AtomicLong(Long.MIN_VALUE);
-  private final AtomicInteger failures = new AtomicInteger();
+  private final Queue<String> failures = new ConcurrentLinkedQueue<>();
   private volatile boolean stop;
 
   public Writers(ServerProcess server, int count) throws Exception {
@@ -68,7 +71,7 @@ public final class Writers implements AutoCloseable {
           LockSupport.parkNanos(pause.toNanos());
         }
       } catch (SQLException e) {
-        failures.incrementAndGet();
+        failures.add(e.getErrorCode() + " " + e.getMessage());
         LockSupport.parkNanos(2_000_000);
       }
     }
@@ -81,23 +84,25 @@ public final class Writers implements AutoCloseable {
 
   /** How often a client lost its session or was refused a write. */
   public int failures() {
-    return failures.get();
+    return failures.size();
   }
 
   public int count() {
     return acknowledged.size();
   }
 
+  /** Waits until that many more writes were acknowledged; none has failed so far. */
+  void awaitWrites(int more) throws Exception {
+    int goal = count() + more;
+    Eventually.within(
+        Duration.ofSeconds(60), more + " writes", () -> count() >= goal || failures() > 0);
+    assertNull(failures.peek());
+  }
+
   /** The acknowledged values that a server does not have. */
   public Set<Integer> missingOn(ServerProcess other) throws SQLException {
     Set<Integer> missing = new HashSet<>(acknowledged);
-    try (Connection c = other.root();
-        Statement s = c.createStatement();
-        ResultSet r = s.executeQuery("SELECT v FROM app.t")) {
-      while (r.next()) {
-        missing.remove(r.getInt(1));
-      }
-    }
+    other.rows("SELECT v FROM app.t").forEach(row -> missing.remove((int) Rows.number(row, "v")));
     return missing;
   }
 

@@ -1,6 +1,7 @@
 package dev.mpp.node.mysql.connection;
 
 import dev.mpp.node.mysql.Eventually;
+import dev.mpp.node.mysql.MariaDbProcess;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -60,12 +61,12 @@ public final class Blockers implements AutoCloseable {
         block("ALTER TABLE app.locks COMMENT = 'changed'");
       }
       case GLOBAL_READ_LOCK -> administrator().execute("FLUSH TABLES WITH READ LOCK");
-      case BACKUP_LOCK -> {
-        Statement s = administrator();
-        for (String sql : server.backupLock()) {
-          s.execute(sql);
-        }
-      }
+      case BACKUP_LOCK ->
+          administrator()
+              .execute(
+                  server instanceof MariaDbProcess
+                      ? "BACKUP STAGE START; BACKUP STAGE BLOCK_COMMIT"
+                      : "LOCK INSTANCE FOR BACKUP");
       case XA_OPEN -> xa("open", 3);
       case XA_PREPARED -> xa("half", 3).execute("XA PREPARE 'half'");
     }
@@ -120,16 +121,8 @@ public final class Blockers implements AutoCloseable {
             // Killed, as it should be.
           }
         });
-    Eventually.within(
-        Duration.ofSeconds(5),
-        sql,
-        () ->
-            !server
-                .ask(
-                    "SELECT ID FROM information_schema.PROCESSLIST WHERE USER='app' AND INFO = '"
-                        + sql.replace("'", "''")
-                        + "'")
-                .isEmpty());
+    String shown = "USER = 'app' AND INFO = '" + sql.replace("'", "''") + "'";
+    Eventually.within(Duration.ofSeconds(5), sql, () -> server.sessions(shown) > 0);
   }
 
   /** Breaks the sessions: one that waits does not notice a polite end. */

@@ -1,5 +1,7 @@
 package dev.mpp.node.mysql.sql;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import dev.mpp.checkpoints.mysql.Fingerprint;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.FreePorts;
@@ -11,6 +13,7 @@ import dev.mpp.node.mysql.account.FenceOptions;
 import dev.mpp.node.mysql.account.KnownServers;
 import dev.mpp.node.mysql.account.KnownServersFile;
 import dev.mpp.node.mysql.account.ServerOptions;
+import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.servers.InstalledServer;
 import dev.mpp.servers.InstalledServer.Maker;
@@ -57,7 +60,7 @@ public abstract class ServerProcess implements AutoCloseable {
   public static final Encryption TLS = Encryption.PREFERRED.with(KNOWN);
   public static final Credentials MANAGER =
       new Credentials("mpp", () -> "manager's \\ secret", TLS);
-  static final Credentials APP = new Credentials("app", () -> "app");
+  public static final Credentials ROOT = new Credentials("root", () -> "");
 
   private static final List<String> APPLICATION =
       List.of(
@@ -99,8 +102,8 @@ public abstract class ServerProcess implements AutoCloseable {
     this.command = new ArrayList<>(base);
     command.addAll(
         List.of(
-            "--datadir=" + data,
-            // One that starts deletes temporary files of others in the same folder.
+            "--datadir="
+                + data, // One that starts deletes temporary files of others in the same folder.
             "--tmpdir=" + data,
             "--socket=" + shortSocket(),
             "--pid-file=" + data.resolve("pid"),
@@ -154,7 +157,7 @@ public abstract class ServerProcess implements AutoCloseable {
     }
   }
 
-  static String fingerprint(Path certificate) {
+  public static String fingerprint(Path certificate) {
     try (InputStream in = Files.newInputStream(certificate)) {
       return Fingerprint.of(
           (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in));
@@ -187,7 +190,8 @@ public abstract class ServerProcess implements AutoCloseable {
         work.resolve(name),
         copy -> {
           try (ServerProcess server = bare.in(DataFolders.fresh())) {
-            server.prepare();
+            server.locally(String.join("; ", APPLICATION));
+            server.prepareAgain();
             server.process.destroy(); // in order, so that no start has anything to recover
             if (!server.process.waitFor(5, TimeUnit.MINUTES) || server.process.exitValue() != 0) {
               throw new IllegalStateException(server.log());
@@ -202,25 +206,9 @@ public abstract class ServerProcess implements AutoCloseable {
         });
   }
 
-  private void prepare() throws SQLException {
-    try (Connection root = root();
-        Statement s = root.createStatement()) {
-      s.execute("SET SESSION sql_log_bin = 0");
-      forAdministrators(s, true);
-      for (String sql : APPLICATION) {
-        s.execute(sql);
-      }
-      forAdministrators(s, false);
-      prepareSql().apply(root);
-    }
-  }
-
   // ---- what differs between the families ----------------------------------------------------
 
   public abstract PrepareSql prepareSql();
-
-  /** Lets administrators write although the server boots read-only, and ends that. */
-  public abstract void forAdministrators(Statement s, boolean open) throws SQLException;
 
   /** Statements as an administrator, past a read-only flag and the binary log. */
   public abstract void locally(String sql) throws SQLException;
@@ -234,23 +222,16 @@ public abstract class ServerProcess implements AutoCloseable {
   /** Sets every flag. */
   public abstract String setReadOnly();
 
-  /** Statements that hold a backup's lock. */
-  public abstract List<String> backupLock();
-
-  /** Whether a fence holds for those who may do everything, too. */
-  public abstract boolean stopsAdministrators();
-
-  /** Whether XA COMMIT works on a fenced server. */
-  public abstract boolean commitsXaWhenReadOnly();
-
   /** The words of this family's replication statements for SLAVE and MASTER. */
   public abstract String dialect(String statement);
 
   public abstract void replicateFrom(ServerProcess source) throws SQLException;
 
-  public abstract void sourcePort(int port) throws SQLException;
-
   // ---- what does not ------------------------------------------------------------------------
+
+  public void sourcePort(int port) throws SQLException {
+    tell("STOP SLAVE; CHANGE MASTER TO MASTER_PORT = " + port + "; START SLAVE");
+  }
 
   public NodeAddress address() {
     return new NodeAddress("127.0.0.1", port);
@@ -271,7 +252,7 @@ public abstract class ServerProcess implements AutoCloseable {
   }
 
   public Connection root() throws SQLException {
-    return connect("root", "");
+    return as(ROOT);
   }
 
   public Connection app() throws SQLException {
@@ -310,6 +291,106 @@ public abstract class ServerProcess implements AutoCloseable {
       String value = r.next() ? r.getString(1) : "";
       return value == null ? "" : value;
     }
+  }
+
+  /** The rows as root. */
+  public List<Map<String, String>> rows(String sql) throws SQLException {
+    try (Connection c = root()) {
+      return Rows.list(c, sql);
+    }
+  }
+
+  /**
+   * @param from what follows that word
+   */
+  public long count(String from) throws SQLException {
+    return Long.parseLong(ask("SELECT COUNT(*) FROM " + from));
+  }
+
+  public long sessions(String where) throws SQLException {
+    return count("information_schema.PROCESSLIST WHERE " + where);
+  }
+
+  /** As {@link #run}, past the binary log but not past a read-only flag. */
+  public void unlogged(String sql) throws SQLException {
+    run("SET SESSION sql_log_bin = 0; " + sql);
+  }
+
+  /** As {@link #run}, for statements in MariaDB's words. */
+  public void tell(String sql) throws SQLException {
+    run(dialect(sql));
+  }
+
+  /** {@code host:port}. */
+  public String name() {
+    return address().toString();
+  }
+
+  @Override
+  public String toString() {
+    return name();
+  }
+
+  /** What is in the binary log. */
+  public String logged() throws SQLException {
+    return ask("SELECT " + position());
+  }
+
+  public boolean isReadOnly() throws SQLException {
+    return ask("SELECT " + readOnly()).equals("1");
+  }
+
+  /** To wait for: a fence or the dead-man also ends the session that asks. */
+  public boolean isFenced() {
+    return shows(readOnly());
+  }
+
+  /** Whether that expression is true; false also when there is no answer. */
+  public boolean shows(String expression) {
+    try {
+      return ask("SELECT " + expression).equals("1");
+    } catch (SQLException e) {
+      return false;
+    }
+  }
+
+  /** When the dead-man ran last, in UTC; empty before the first time. */
+  public String deadManRan() throws SQLException {
+    return ask("SELECT LAST_EXECUTED FROM information_schema.EVENTS WHERE EVENT_NAME = 'dead_man'");
+  }
+
+  /** Whoever has logged in as MPP loses every session. */
+  public void killManager() throws SQLException {
+    try (Connection root = root()) {
+      killManager(root);
+    }
+  }
+
+  public static void killManager(Connection root) throws SQLException {
+    for (String id :
+        Rows.column(root, "SELECT ID FROM information_schema.PROCESSLIST WHERE USER = 'mpp'")) {
+      try {
+        Rows.query(root, "KILL " + id);
+      } catch (SQLException e) {
+        assertEquals(1094, e.getErrorCode(), "it ended by itself");
+      }
+    }
+  }
+
+  /** Once it has seen a password, a server may let the account in without asking for it. */
+  public void forgetPasswords() throws SQLException {
+    run("FLUSH NO_WRITE_TO_BINLOG PRIVILEGES");
+  }
+
+  public void prepareAgain() throws SQLException {
+    try (Connection root = root()) {
+      prepareSql().apply(root);
+    }
+  }
+
+  /** Root's session, as a command of mpp opens it. */
+  public ServerSession administrator() throws IOException {
+    return ServerSession.open(address(), ROOT, Duration.ofSeconds(20));
   }
 
   /** {@code host:port} of the server it replicates from without an error; otherwise empty. */

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.FenceContract;
-import dev.mpp.node.mysql.MySqlProcess;
 import dev.mpp.node.mysql.WithMySql;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
@@ -18,10 +17,6 @@ import org.junit.jupiter.api.Test;
 /** With MySQL. */
 @WithMySql
 class MySqlFenceTest extends FenceContract {
-  @Override
-  public ServerProcess start(int serverId) throws Exception {
-    return MySqlProcess.start(serverId);
-  }
 
   /** With a full disk there is only the one; with room both must say the same. */
   @Test

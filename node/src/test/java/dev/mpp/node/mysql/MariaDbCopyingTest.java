@@ -1,0 +1,88 @@
+package dev.mpp.node.mysql;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mpp.node.mysql.MySqlServer.Poll;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** With MariaDB. */
+class MariaDbCopyingTest extends CopyingContract {
+
+  @Override
+  Map<String, String> filters() {
+    Map<String, String> all = new LinkedHashMap<>();
+    for (String what :
+        List.of(
+            "do_db",
+            "ignore_db",
+            "do_table",
+            "ignore_table",
+            "wild_do_table",
+            "wild_ignore_table")) {
+      String name = "replicate_" + what;
+      String value = name.endsWith("db") ? "scratch" : "scratch.t";
+      all.put("SET GLOBAL " + name + " = '" + value + "'", name + "=" + value);
+    }
+    all.put("CHANGE MASTER TO DO_DOMAIN_IDS = (7)", "replicate_do_domain_ids=7");
+    all.put("CHANGE MASTER TO IGNORE_DOMAIN_IDS = (7)", "replicate_ignore_domain_ids=7");
+    all.put("CHANGE MASTER TO IGNORE_SERVER_IDS = (7)", "replicate_ignore_server_ids=7");
+    all.put("SET GLOBAL slave_exec_mode = 'IDEMPOTENT'", "slave_exec_mode=IDEMPOTENT");
+    all.put(
+        "SET GLOBAL replicate_events_marked_for_skip = 'FILTER_ON_SLAVE'",
+        "replicate_events_marked_for_skip=FILTER_ON_SLAVE");
+    all.put("SET GLOBAL sql_slave_skip_counter = 1", "sql_slave_skip_counter=1");
+    return all;
+  }
+
+  @Override
+  String unfiltered() {
+    return "SET GLOBAL replicate_do_db = '', replicate_ignore_db = '', replicate_do_table = '',"
+        + " replicate_ignore_table = '', replicate_wild_do_table = '',"
+        + " replicate_wild_ignore_table = '', slave_exec_mode = 'STRICT',"
+        + " replicate_events_marked_for_skip = 'REPLICATE', sql_slave_skip_counter = 0;"
+        + " CHANGE MASTER TO DO_DOMAIN_IDS = (), IGNORE_SERVER_IDS = ();"
+        + " CHANGE MASTER TO IGNORE_DOMAIN_IDS = ()";
+  }
+
+  @Test
+  void aFlushOnAReplicaStopsNothing() throws Exception {
+    firstRowArrives();
+    assertTrue(note().isEmpty());
+    // As mpp mysql prepare --repair-logs does it.
+    replica.locally("GRANT BINLOG MONITOR ON *.* TO mpp@'%'");
+    replica.locally("GRANT EXECUTE ON PROCEDURE mpp.forget TO mpp@'%'");
+    server.close();
+    server = manage(replica).answering();
+    replica.run("FLUSH HOSTS; ANALYZE TABLE a.t");
+    source.run("INSERT INTO a.t VALUES (2)");
+    StringBuilder told = new StringBuilder();
+    await("it is told", () -> !told.append(note()).isEmpty());
+    assertContains(told.toString(), "FLUSH HOSTS");
+    await("the applier goes on", () -> has(2));
+    assertEquals(source.ask("SELECT @@gtid_binlog_pos"), replica.ask("SELECT @@gtid_binlog_state"));
+
+    replica.run("FLUSH HOSTS; INSERT INTO a.t VALUES (77)");
+    source.run("INSERT INTO a.t VALUES (3)");
+    await("the applier stops", () -> server.replication().error().contains("out-of-order"));
+    assertEquals("", note(), "a row of its own is nobody's to forget");
+    assertTrue(replica.ask("SELECT @@gtid_binlog_state").contains("-2-"));
+  }
+
+  private String note() {
+    return server.poll() instanceof Poll.Answered a ? a.note() : "";
+  }
+
+  @Override
+  void skipLast() throws Exception {
+    replica.run("SET GLOBAL gtid_slave_pos = '" + source.ask("SELECT @@gtid_binlog_pos") + "'");
+  }
+
+  @Override
+  void skipFailed() throws Exception {
+    replica.run("STOP SLAVE; SET GLOBAL sql_slave_skip_counter = 1; START SLAVE");
+  }
+}

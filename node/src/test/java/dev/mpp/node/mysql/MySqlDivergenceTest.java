@@ -1,0 +1,77 @@
+package dev.mpp.node.mysql;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.ServerFacts;
+import org.junit.jupiter.api.Test;
+
+/** With MySQL, which merges silently whatever it is told to replicate. */
+@WithMySql
+class MySqlDivergenceTest extends DivergenceContract {
+
+  /** Somebody started it: the source serves it, and only the comparison shows anything. */
+  @Test
+  void isFoundWhileTheReceiverRuns() throws Exception {
+    diverge();
+    first.run("START REPLICA");
+    one.awaitAllOf(two);
+    ServerFacts.Replication r = one.replication();
+    assertTrue(r.receiverRunning() && r.applierRunning() && r.error().isEmpty(), r.toString());
+    assertEquals(lost, errant());
+    one.stopReplication();
+    assertFalse(one.replication().receiverStarted());
+    nothingCameToTheActive();
+  }
+
+  @Test
+  void isFoundAfterAReconnect() throws Exception {
+    diverge();
+    first.run("START REPLICA");
+    one.awaitAllOf(two);
+    first.restart();
+    assertFalse(one.replication().receiverStarted(), "skip-replica-start");
+    assertEquals(lost, errant());
+    assertTrue(first.isReadOnly(), "it boots fenced");
+    nothingCameToTheActive();
+  }
+
+  @Test
+  void withoutThePluginItIsSaidWhatIsMissing() throws Exception {
+    diverge();
+    first.locally("UNINSTALL PLUGIN clone");
+    mpp.asRoot(Mpp.with(discard(), "--copy", "--yes"))
+        .exits(1)
+        .complains("mpp mysql prepare --all loads it");
+    Mpp.Result prepared = mpp.prepare(first);
+    assertEquals(
+        "ACTIVE",
+        first.ask(
+            "SELECT PLUGIN_STATUS FROM information_schema.PLUGINS WHERE PLUGIN_NAME = 'clone'"),
+        prepared::toString);
+    assertEquals(lost, errant(), "nothing was done");
+  }
+
+  /** The server refuses all else while it is closed, to administrators, too. */
+  @Test
+  void aFlushOnAStandbyBarsNobodyAndADropDoes() throws Exception {
+    GtidSet active = one.executed();
+    GtidSet before = two.executed();
+    await("what it wrote itself is known", () -> active.contains(two.facts().changes()));
+    letPass(millis(2_100)); // until what is read seldom is read
+    assertTrue(active.contains(two.facts().changes()));
+    second.run("FLUSH TABLES");
+    second.run("FLUSH PRIVILEGES");
+    ServerFacts flushed = two.facts();
+    assertFalse(before.contains(flushed.executed()), flushed.toString());
+    assertTrue(active.contains(flushed.changes()), flushed.toString());
+    second.run(
+        "DO GET_LOCK('mpp_lease', 1); SET GLOBAL super_read_only = 0; DROP TABLE app.locks;"
+            + " SET GLOBAL super_read_only = 1");
+    second.run("FLUSH TABLES");
+    ServerFacts dropped = two.facts();
+    assertFalse(active.contains(dropped.changes()), dropped.toString());
+  }
+}

@@ -1,0 +1,66 @@
+package dev.mpp.node.mysql;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import dev.mpp.node.mysql.MySqlServer.Done;
+import dev.mpp.node.mysql.MySqlServer.Poll;
+import dev.mpp.node.mysql.account.FenceOptions;
+import dev.mpp.node.mysql.sql.ServerProcess;
+import java.sql.SQLException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** With MySQL. */
+@WithMySql
+class MySqlLoginBlockTest extends LoginBlockContract {
+  private static final FenceOptions OFFLINE = new FenceOptions(List.of(), true);
+
+  private static final String READERS =
+      "SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%'";
+
+  /** ER_SERVER_OFFLINE_MODE. */
+  private static final int OFF = 3032;
+
+  private String offline() throws SQLException {
+    return db.ask("SELECT @@global.offline_mode");
+  }
+
+  @Test
+  void offlineModeEndsWithTheOpening() throws Exception {
+    manage(OFFLINE);
+    fencedWith("offline_mode set");
+    SQLException e = assertThrows(SQLException.class, () -> db.app().close());
+    assertEquals(OFF, e.getErrorCode(), e.getMessage());
+    closed("offline_mode=1");
+    promote();
+    closed("");
+    assertEquals("0", offline());
+    db.app().close();
+  }
+
+  @Test
+  void offlineModeWaitsForTheReplicas() throws Exception {
+    manage(OFFLINE);
+    promote();
+    try (ServerProcess replica = start(42);
+        Managed other = manage(replica)) {
+      replica.replicateFrom(db);
+      await(
+          seconds(30),
+          "it replicates",
+          () ->
+              other.poll() instanceof Poll.Answered
+                  && other.perform(new ServerCommand.StartReplication(), seconds(2)).ok()
+                  && !db.ask(READERS).isEmpty());
+      Done fence = fence();
+      assertContains(fence.detail(), "a replica reads here");
+      assertEquals("0", offline());
+    }
+    // Its session here is noticed to be gone at the next heartbeat only.
+    db.run("KILL " + db.ask(READERS));
+    await("MPP asks again by itself", () -> offline().equals("1"));
+    promote();
+    assertEquals("0", offline());
+  }
+}

@@ -1,0 +1,143 @@
+package dev.mpp.node.mysql;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.mpp.node.mysql.MySqlServer.Poll;
+import dev.mpp.node.mysql.sql.ServerProcess;
+import dev.mpp.node.mysql.statements.Events;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+
+@WithMySql
+class MySqlPrepareAndCheckTest extends PrepareAndCheckContract {
+  @Override
+  void hasOnlyItsUsualFindings(Mpp.Result checked) {
+    assertEquals(
+        List.of(
+            "UNSEEN BYPASS",
+            "UNSEEN FENCE_ACCOUNT",
+            "UNSEEN READ_ONLY_AT_BOOT",
+            "UNSEEN TABLES",
+            "WARNING BINLOG_ROWS_QUERY_LOG_EVENTS",
+            "WARNING SOURCE",
+            "WARNING SOURCES"),
+        wrong(checked));
+  }
+
+  @Override
+  void spoil(ServerProcess db) throws SQLException {
+    db.locally(
+        """
+        DROP EVENT mpp.dead_man;
+        CREATE DEFINER = mppfence@localhost EVENT mpp.dead_man ON SCHEDULE EVERY 1 SECOND DO SET @mpp = 1;
+        DROP PROCEDURE mpp.open_server;
+        REVOKE CONNECTION_ADMIN ON *.* FROM mpp@'%';
+        GRANT SYSTEM_VARIABLES_ADMIN ON *.* TO batch@'%';
+        SET GLOBAL rpl_semi_sync_replica_enabled = OFF;
+        CHANGE REPLICATION SOURCE TO SOURCE_HOST='192.0.2.7', SOURCE_AUTO_POSITION=0,
+          SOURCE_CONNECT_RETRY=60, SOURCE_RETRY_COUNT=10\
+        """);
+  }
+
+  @Override
+  void namesWhatWasSpoilt(Mpp.Result checked) {
+    finds(checked, "ERROR", "RPL_SEMI_SYNC_REPLICA_ENABLED", "PROCEDURES");
+    finds(checked, "WARNING", "CONNECT_RETRY", "RETRY_COUNT");
+    checked.says("lacks CONNECTION ADMIN ON *.*", "not the one of this version");
+    checked.neverSays("'root'@"); // it is on every server
+  }
+
+  @Test
+  void aServerThatRefusesTheClonePluginIsPreparedAllTheSame() throws Exception {
+    isPreparedWithoutClone(bare(27, "--clone=OFF"));
+  }
+
+  @Test
+  void aServerWithoutTheCloneLibraryIsPreparedAllTheSame() throws Exception {
+    Path plugins = Files.createDirectory(dir.resolve("plugins"));
+    try (var all = Files.newDirectoryStream(Path.of(bare.ask("SELECT @@plugin_dir")), "*.so")) {
+      for (Path library : all) {
+        Files.createSymbolicLink(plugins.resolve(library.getFileName()), library);
+      }
+    }
+    Files.delete(plugins.resolve("mysql_clone.so"));
+    isPreparedWithoutClone(bare(28, "--plugin-dir=" + plugins));
+  }
+
+  private void isPreparedWithoutClone(ServerProcess db) throws Exception {
+    Mpp own = new Mpp(dir, db, bare);
+    String before = db.logged();
+    own.prepare(db).exits(0).says("mpp rejoin cannot copy data: ", "is ready for MPP");
+    assertUntouched(db, before);
+    finds(own.check(db).exits(0), "WARNING", "CLONE");
+    own.prepare(db).exits(0).says("nothing to do", "mpp rejoin cannot copy data: ");
+    assertUntouched(db, before);
+  }
+
+  /** A dry run of a switchover says what becomes of them, and prepare arranges that they go on. */
+  @Test
+  void eventsOfTheApplicationGoWithTheRoleUnlessTheyAreLeft() throws Exception {
+    ServerProcess other = start(25);
+    Managed server = manage(other);
+    Mpp own = new Mpp(dir, other, bare);
+    other.locally("CREATE EVENT app.nightly ON SCHEDULE EVERY 1 DAY DO DO 1");
+    server.facts();
+    own.prepare(other, "--leave-events").exits(0);
+    await(
+        "it is told that they run nowhere",
+        () -> told(server).contains("nightly of the application would run nowhere"));
+    String remedy = told(server).replaceFirst(".*: run mpp (mysql prepare .*), on every.*", "$1");
+    own.asRoot(Mpp.with(remedy.split(" ", -1), other.name())).exits(0);
+    await("they go with the role", () -> told(server).contains("would run there"));
+    own.prepare(other).says("nothing to do");
+  }
+
+  @Test
+  void byDefaultEventsGoWithTheRole() throws Exception {
+    ServerProcess other = start(26);
+    Mpp own = new Mpp(dir, other, bare);
+    other.locally("CREATE EVENT app.nightly ON SCHEDULE EVERY 1 DAY DO DO 1");
+    own.prepare(other).says(Events.privilege(keep(other.root())));
+  }
+
+  private static String told(Managed server) {
+    server.poll();
+    return String.join("; ", server.mpp.events());
+  }
+
+  /** A node of MPP that polls meanwhile closes the server again and again. */
+  @Test
+  void aServerThatMppClosesMeanwhileIsPreparedAllTheSame() throws Exception {
+    ServerProcess other = start(23);
+    Managed server = manage(other);
+    Mpp own = new Mpp(dir, other, bare);
+    String before = other.logged();
+    other.locally("DROP EVENT mpp.dead_man; DROP PROCEDURE mpp.open_server");
+    AtomicBoolean done = new AtomicBoolean();
+    Thread closing =
+        Thread.startVirtualThread(
+            () -> {
+              while (!done.get()) {
+                if (server.poll() instanceof Poll.Answered a && !a.facts().readOnly()) {
+                  server.perform(Managed.FENCE, BUDGET);
+                }
+              }
+            });
+    Mpp.Result first = own.prepare(other);
+    await("MPP closed it", other::isFenced);
+    done.set(true);
+    closing.join();
+    Mpp.Result last = first;
+    if (first.exit() != 0) {
+      // A fence may also end the administrator's session, and that is said.
+      first.complains(other.name());
+      last = own.prepare(other);
+    }
+    last.exits(0);
+    assertUntouched(other, before);
+  }
+}

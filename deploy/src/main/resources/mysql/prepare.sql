@@ -1222,6 +1222,9 @@ DELIMITER ;
 -- The first attempt does not wait (an idle server is read-only within a millisecond); when a
 -- session is in the way every client is killed and the next attempt waits 1 s, during which no new
 -- write can start. Spared: replication, system threads, and the manager unless it is writing.
+-- MariaDB pauses 2 ms after ending a session in SLEEP() (see mpp.end_sessions): after 50 clients at most,
+-- and after every listener. Those need no limit: each process of MPP has one, and what a process leaves
+-- behind ends at the next run or within a minute. It would take 300 to use up the budget of a second.
 -- On MySQL a commit that waits for a semi-synchronous acknowledgement cannot be killed: it holds the flag
 -- up, and is not acknowledged. Waiting is not switched off here.
 DELIMITER ;;

@@ -1221,7 +1221,8 @@ DELIMITER ;
 -- in between. While somebody keeps it from reading mpp.armed it does nothing, and tries again.
 -- The first attempt does not wait (an idle server is read-only within a millisecond); when a
 -- session is in the way every client is killed and the next attempt waits 1 s, during which no new
--- write can start. Spared: replication, system threads, and the manager unless it is writing.
+-- write can start. MySQL cannot try without waiting that second, which is the whole budget: there the
+-- clients are killed first. Spared: replication, system threads, and the manager unless it is writing.
 -- MariaDB pauses 2 ms after ending a session in SLEEP() (see mpp.end_sessions): after 50 clients at most,
 -- and after every listener. Those need no limit: each process of MPP has one, and what a process leaves
 -- behind ends at the next run or within a minute. It would take 300 to use up the budget of a second.
@@ -1373,8 +1374,8 @@ DO BEGIN
   IF armed = 1 AND excused = 0 /*!80000 AND prepared = 0*/ AND NOT held
       AND (@@GLOBAL.read_only = 0 /*!80000 OR @@GLOBAL.super_read_only = 0*/) THEN
     IF GET_LOCK('mpp_lease', 0) = 1 OR intruder = 1 THEN
-      SET SESSION lock_wait_timeout = /*M! 0*//*!80000 1*/;
-      /*M! SET GLOBAL read_only = 1; *//*!80000 SET GLOBAL super_read_only = 1; */
+      /*M! SET SESSION lock_wait_timeout = 0; SET GLOBAL read_only = 1; */
+      /*!80000 IF @@GLOBAL.read_only = 1 THEN SET GLOBAL super_read_only = 1; END IF; */
       WHILE (@@GLOBAL.read_only = 0 /*!80000 OR @@GLOBAL.super_read_only = 0*/) AND rounds < 30 DO
         SET rounds = rounds + 1;
         SET more = 1;
@@ -1397,7 +1398,7 @@ DO BEGIN
 END;;
 DELIMITER ;
 
-REPLACE INTO mpp.version (id, version) VALUES (1, 5);
+REPLACE INTO mpp.version (id, version) VALUES (1, 6);
 
 /*!80000 SET GLOBAL super_read_only =
   IF(IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(), @mpp_before, @@GLOBAL.super_read_only)*/;

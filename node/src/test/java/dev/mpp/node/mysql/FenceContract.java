@@ -315,8 +315,7 @@ public abstract class FenceContract extends RealServers {
     long took = await("the dead-man fences", db::isFenced);
     Figures.note("dead-man past 20 that sleep, ms", took / 1_000_000);
     Duration allowed = DeadManTimings.DEFAULT.period().plus(DeadManTimings.DEFAULT.killBudget());
-    // MySQL cannot try without waiting: a second passes before anybody is ended (docs/safety.md).
-    assertTrue(took < allowed.plusSeconds(either(0, 1)).toNanos(), took / 1_000_000 + " ms");
+    assertTrue(took < allowed.toNanos(), took / 1_000_000 + " ms");
     await(seconds(5), "those that slept are ended", () -> db.sessions("USER = 'app'") == 0);
   }
 

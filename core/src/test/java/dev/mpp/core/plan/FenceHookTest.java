@@ -1,239 +1,185 @@
 package dev.mpp.core.plan;
 
+import static dev.mpp.core.Asserts.only;
+import static dev.mpp.core.plan.Facts.replica;
+import static dev.mpp.core.plan.Facts.writable;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.event.HookPolicy;
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteCommand.FenceHook;
+import dev.mpp.core.event.SiteCommand.FenceNode;
+import dev.mpp.core.event.SiteCommand.FenceRemote;
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.lease.LedgerCommand;
-import dev.mpp.core.lease.Origin;
 import dev.mpp.core.model.State;
 import java.util.List;
-import java.util.Optional;
-import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
 /** When the operator's commands fence, and what their word counts for. */
-final class FenceHookTest {
+final class FenceHookTest extends HandPlay {
+  FenceHookTest() {
+    hooks(false);
+  }
 
-  abstract static class Play extends HandPlay {
-    Play(HookPolicy hooks) {
-      super(false, Optional.empty(), hooks, NODE);
-    }
+  /** There are hooks for a fence that has failed, or for every fence. */
+  private void hooks(boolean always) {
+    start(
+        draft -> {
+          draft.rpoZero = false;
+          draft.hooks = new HookPolicy(true, always);
+        },
+        NODE);
+  }
 
-    List<SiteCommand.FenceHook> hooks() {
-      return take(SiteCommand.FenceHook.class);
-    }
+  /** The ACTIVE server answers nothing any more, and its fence ends so. */
+  private void lost(String outcome, boolean safe) {
+    becomeActive();
+    silent(NODE, 4);
+    assertNo(FenceHook.class, "first the other tiers");
+    fenceEnds(outcome, safe);
+  }
 
-    /** The ACTIVE server answers nothing any more. */
-    void lost() {
-      for (int i = 0; i < 4; i++) {
-        event(new SiteEvent.NodeUnreachable(S, NODE, "no answer", false, 0));
-      }
-    }
-
-    void answer(String outcome, boolean safe) {
-      for (SiteCommand.FenceNode f : take(SiteCommand.FenceNode.class)) {
-        event(
-            new SiteEvent.FenceDone(S, f.node(), f.commandId(), safe, outcome, 1_500_000, "test"));
-      }
-    }
-
-    void tick(long millis) {
-      now += millis * MS;
-      event(new SiteEvent.Tick());
-    }
-
-    boolean released() {
-      return take(SiteCommand.Propose.class).stream()
-          .anyMatch(p -> p.command() instanceof LedgerCommand.Release);
-    }
-
-    void done(SiteCommand.FenceHook h, boolean verified) {
-      event(new SiteEvent.HookDone(S, h.node(), h.commandId(), verified, "power-off: test"));
+  private void fenceEnds(String outcome, boolean safe) {
+    for (FenceNode f : take(FenceNode.class)) {
+      event(new SiteEvent.FenceDone(S, f.node(), f.commandId(), safe, outcome, 1_500_000, "test"));
     }
   }
 
-  @Nested
-  final class OnFailure extends Play {
-    OnFailure() {
-      super(new HookPolicy(true, false));
-    }
-
-    @Test
-    void aVerifiedHookFencesWhatTheOtherTiersCouldNot() {
-      becomeActive();
-      lost();
-      assertTrue(hooks().isEmpty(), "first the other tiers");
-      answer("FAILED", false);
-      SiteCommand.FenceHook h = hooks().getFirst();
-      assertEquals(NODE, h.node());
-      assertEquals(A, h.site());
-      assertEquals(1, h.epoch());
-      assertEquals("FAILED", h.result());
-      assertTrue(h.failed());
-      tick(200);
-      answer("FAILED", false);
-      assertTrue(hooks().isEmpty(), "one at a time");
-      assertFalse(released());
-      done(h, true);
-      tick(20);
-      assertTrue(released(), "its server can write no more");
-      assertTrue(
-          take(SiteCommand.Journal.class).stream()
-              .anyMatch(
-                  j ->
-                      j.kind().equals("fence")
-                          && j.to().equals("FENCED")
-                          && j.reason().contains("FENCED by a hook: power-off")));
-    }
-
-    @Test
-    void aHookThatDidNotFenceChangesNothingAndIsTriedAgainLater() {
-      becomeActive();
-      lost();
-      answer("FAILED", false);
-      done(hooks().getFirst(), false);
-      tick(200);
-      assertFalse(released());
-      answer("FAILED", false);
-      assertTrue(hooks().isEmpty());
-      int runs = 0;
-      for (int i = 0; i < 200; i++) {
-        tick(200);
-        answer("FAILED", false);
-        for (SiteCommand.FenceHook h : hooks()) {
-          runs++;
-          done(h, false);
-        }
-      }
-      assertEquals(1, runs, "within 40 s, after 30 s");
-    }
-
-    @Test
-    void anAnswerOfAnEarlierDutyFencesNothing() {
-      becomeActive();
-      lost();
-      answer("FAILED", false);
-      SiteCommand.FenceHook old = hooks().getFirst();
-      tick(200);
-      answer("FENCED", true);
-      commit();
-      poll(facts(false, true, false));
-      assertFalse(take(SiteCommand.FenceNode.class).isEmpty(), "found writable: a new duty");
-      commands.clear();
-      done(old, true);
-      tick(200);
-      assertFalse(
-          take(SiteCommand.Journal.class).stream()
-              .anyMatch(j -> j.reason().contains("FENCED by a hook")));
-    }
-
-    @Test
-    void aFenceThatSucceedsNeedsNone() {
-      becomeActive();
-      lost();
-      answer("DOWN", true);
-      assertTrue(hooks().isEmpty());
-    }
-
-    @Test
-    void nothingCommitsInAQuiescedServerAndTheHookEndsIt() {
-      becomeActive();
-      lost();
-      answer("QUIESCED", true);
-      assertEquals("QUIESCED", hooks().getFirst().result());
-      tick(20);
-      assertTrue(released(), "the role does not wait for it");
-    }
-
-    @Test
-    void theFenceAtTheStartIsNoReasonToCutAnybodysPower() {
-      event(new SiteEvent.LedgerRestored(Former.active(S, A)));
-      commit();
-      for (int i = 0; i < 20; i++) {
-        answer("FAILED", false);
-        tick(200);
-      }
-      assertTrue(hooks().isEmpty());
-    }
-
-    @Test
-    void aServerWhoseSiteGaveTheRoleUpIsFencedAsSuch() {
-      standby(facts(true, true, true));
-      apply(new LedgerCommand.Claim(new Origin(B, "b1", 1), S, 0, 0));
-      apply(new LedgerCommand.ConfirmActive(new Origin(B, "b1", 2), S, 1));
-      apply(new LedgerCommand.Release(new Origin(B, "b1", 3), S, 1));
-      commands.clear();
-      List<SiteCommand.FenceRemote> remote = List.of();
-      for (int i = 0; i < 100 && remote.isEmpty(); i++) {
-        now += 100 * MS;
-        poll(facts(true, true, true));
-        commit();
-        remote = take(SiteCommand.FenceRemote.class);
-      }
-      assertEquals(List.of(OTHER), remote.stream().map(SiteCommand.FenceRemote::node).toList());
-      assertTrue(remote.getFirst().released());
-    }
-
-    @Test
-    void theFormerActivesServerIsFencedByAHookTooAndThePromotionDoesNotWait() {
-      standby(facts(true, true, true));
-      apply(new LedgerCommand.Claim(new Origin(B, "b1", 1), S, 0, 0));
-      apply(new LedgerCommand.ConfirmActive(new Origin(B, "b1", 2), S, 1));
-      commands.clear();
-      for (int i = 0; i < 100 && take(SiteCommand.Prepare.class).isEmpty(); i++) {
-        now += 100 * MS;
-        poll(facts(true, true, true));
-        List<SiteCommand.FenceRemote> remote = take(SiteCommand.FenceRemote.class);
-        for (SiteCommand.FenceRemote f : remote) {
-          assertFalse(f.released(), "its lease has run out, which says nothing of its server");
-          event(
-              new SiteEvent.FenceDone(S, f.node(), f.commandId(), false, "FAILED", 1, "no answer"));
-        }
-        if (!remote.isEmpty()) {
-          SiteCommand.FenceHook h = hooks().getFirst();
-          assertEquals(OTHER, h.node());
-          assertEquals(B, h.site());
-          assertEquals(2, h.epoch());
-          SiteCommand.Prepare p = take(SiteCommand.Prepare.class).getFirst();
-          event(new SiteEvent.PrepareDone(S, NODE, p.commandId(), true, Optional.empty(), ""));
-          commit();
-          tick(20);
-          for (SiteCommand.SemiSync c : take(SiteCommand.SemiSync.class)) {
-            event(new SiteEvent.ChangeDone(S, NODE, c.commandId(), true, ""));
-          }
-          assertFalse(take(SiteCommand.MakeWritable.class).isEmpty());
-          done(h, true);
-          assertTrue(
-              take(SiteCommand.Journal.class).stream()
-                  .anyMatch(j -> j.reason().startsWith("another site's server: power-off")));
-          return;
-        }
-        commit();
-      }
-      throw new AssertionError("it never claimed: " + controller.sentence(S, now));
-    }
+  private void ran(FenceHook hook, boolean verified) {
+    done(hook, verified, "power-off: test");
   }
 
-  @Nested
-  final class Always extends Play {
-    Always() {
-      super(new HookPolicy(true, true));
-    }
+  @Test
+  void aVerifiedHookFencesWhatTheOtherTiersCouldNot() {
+    lost("FAILED", false);
+    FenceHook h = first(FenceHook.class);
+    assertEquals(new FenceHook(S, A, NODE, h.commandId(), 1, true, "FAILED"), h);
+    tick(200);
+    fenceEnds("FAILED", false);
+    assertNo(FenceHook.class, "one at a time");
+    assertFalse(releases());
 
-    @Test
-    void isRunAfterAFenceThatSucceeded() {
-      becomeActive();
-      lost();
-      answer("FENCED", true);
-      SiteCommand.FenceHook h = hooks().getFirst();
-      assertFalse(h.failed());
-      assertEquals("FENCED", h.result());
-      done(h, true);
-      assertEquals(State.FAILED_OFFLINE, state());
+    ran(h, true);
+    tick(20);
+    assertTrue(releases(), "its server can write no more");
+    assertTrue(
+        journal("fence").stream()
+            .anyMatch(
+                j ->
+                    j.to().equals("FENCED") && j.reason().contains("FENCED by a hook: power-off")));
+  }
+
+  @Test
+  void aHookThatDidNotFenceChangesNothingAndIsTriedAgainLater() {
+    lost("FAILED", false);
+    ran(first(FenceHook.class), false);
+    tick(200);
+    assertFalse(releases());
+    fenceEnds("FAILED", false);
+    assertNo(FenceHook.class);
+
+    int runs = 0;
+    for (int i = 0; i < 200; i++) {
+      tick(200);
+      fenceEnds("FAILED", false);
+      for (FenceHook h : take(FenceHook.class)) {
+        runs++;
+        ran(h, false);
+      }
     }
+    assertEquals(1, runs, "within 40 s, after 30 s");
+  }
+
+  @Test
+  void anAnswerOfAnEarlierDutyFencesNothing() {
+    lost("FAILED", false);
+    FenceHook old = first(FenceHook.class);
+    tick(200);
+    fenceEnds("FENCED", true);
+    commit();
+    poll(writable());
+    assertFalse(take(FenceNode.class).isEmpty(), "found writable: a new duty");
+    commands.clear();
+
+    ran(old, true);
+    tick(200);
+    assertFalse(told().contains("FENCED by a hook"));
+  }
+
+  @Test
+  void aFenceThatSucceedsNeedsNone() {
+    lost("DOWN", true);
+    assertNo(FenceHook.class);
+  }
+
+  @Test
+  void nothingCommitsInAQuiescedServerAndTheHookEndsIt() {
+    lost("QUIESCED", true);
+    assertEquals("QUIESCED", first(FenceHook.class).result());
+    tick(20);
+    assertTrue(releases(), "the role does not wait for it");
+  }
+
+  @Test
+  void theFenceAtTheStartIsNoReasonToCutAnybodysPower() {
+    event(new SiteEvent.LedgerRestored(ledger));
+    commit();
+    for (int i = 0; i < 20; i++) {
+      fenceEnds("FAILED", false);
+      tick(200);
+    }
+    assertNo(FenceHook.class);
+  }
+
+  /** B serves no more: this site takes the role, and returns the fence of B's server. */
+  private FenceRemote takesTheRole() {
+    commands.clear();
+    for (int i = 0; i < 100 && commands.stream().noneMatch(FenceRemote.class::isInstance); i++) {
+      commit();
+      pollAfter(100, replica());
+    }
+    return only(take(FenceRemote.class));
+  }
+
+  @Test
+  void aServerWhoseSiteGaveTheRoleUpIsFencedAsSuch() {
+    standby(replica());
+    serves(b());
+    release(b());
+    FenceRemote fence = takesTheRole();
+    assertEquals(OTHER, fence.node());
+    assertTrue(fence.released());
+  }
+
+  @Test
+  void theFormerActivesServerIsFencedByAHookTooAndThePromotionDoesNotWait() {
+    standby(replica());
+    serves(b());
+    FenceRemote fence = takesTheRole();
+    assertFalse(fence.released(), "its lease has run out, which says nothing of its server");
+    done(fence, false, "no answer");
+    FenceHook h = first(FenceHook.class);
+    assertEquals(List.of(OTHER, B, 2L), List.of(h.node(), h.site(), h.epoch()));
+
+    done(first(SiteCommand.Prepare.class));
+    commit();
+    tick(20);
+    carryOut(SiteCommand.SemiSync.class);
+    assertFalse(take(SiteCommand.MakeWritable.class).isEmpty());
+    ran(h, true);
+    assertTrue(told().lines().anyMatch(l -> l.startsWith("another site's server: power-off")));
+  }
+
+  @Test
+  void oneForEveryFenceIsRunAfterAFenceThatSucceeded() {
+    hooks(true);
+    lost("FENCED", true);
+    FenceHook h = first(FenceHook.class);
+    assertFalse(h.failed());
+    assertEquals("FENCED", h.result());
+    ran(h, true);
+    assertEquals(State.FAILED_OFFLINE, state());
   }
 }

@@ -1,38 +1,51 @@
 package dev.mpp.core.plan;
 
+import static dev.mpp.core.plan.Facts.replica;
+import static dev.mpp.core.plan.Facts.stopped;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.core.event.HookPolicy;
-import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteCommand.Journal;
+import dev.mpp.core.event.SiteCommand.MakeWritable;
+import dev.mpp.core.event.SiteCommand.Prepare;
+import dev.mpp.core.event.SiteCommand.Propose;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.event.SiteEvent.ChangeDone;
 import dev.mpp.core.event.SiteSettings;
+import dev.mpp.core.event.SiteSettings.Draft;
+import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerState;
-import dev.mpp.core.model.Cause;
+import dev.mpp.core.lease.Origin;
+import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
-import dev.mpp.core.model.NodeType;
-import dev.mpp.core.model.Reach;
-import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.NodeOverride;
+import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
+import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.core.pool.PoolConfig;
-import dev.mpp.core.site.CheckpointBoard;
+import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.site.SiteController;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Consumer;
 
-/** One site's controller, event by event; the other site is played by hand. */
+/**
+ * The controller of site A, event by event; site B, the witness, the ledger and the servers are
+ * played by hand. Time passes only when a test says so, and commands pile up until it takes them.
+ */
 public abstract class HandPlay {
   public static final long MS = 1_000_000L;
   public static final ServiceName S = new ServiceName("mysql.eraser.test");
@@ -44,127 +57,249 @@ public abstract class HandPlay {
   public static final SiteId B = new SiteId("b");
   public static final SiteId W = new SiteId("w");
   public static final NodeAddress NODE = NodeAddress.parse("10.0.0.1:3306");
+  public static final NodeAddress SECOND = NodeAddress.parse("10.0.0.2:3306");
+  public static final NodeAddress THIRD = NodeAddress.parse("10.0.0.3:3306");
+
+  /** The server of B. */
   public static final NodeAddress OTHER = NodeAddress.parse("10.0.1.1:3306");
+
   public static final LeaseTiming TIMING =
       new LeaseTiming(6000 * MS, 500 * MS, 1500 * MS, 0.001, 300 * MS, 4000 * MS);
 
-  public final SiteController controller;
-
-  /** What it began with. */
-  public final SiteSettings settings;
+  /** The process of A before this one. */
+  public static final Origin FORMER_A = new Origin(A, "a0", 1);
 
   public final List<SiteCommand> commands = new ArrayList<>();
-  public LedgerState ledger = Former.active(S, A);
+  public LedgerState ledger = Sites.servedLastBy(S, A);
+  public LeaseTiming timing = TIMING;
+  public SiteController controller;
+
+  /** What it began with. */
+  public SiteSettings settings;
+
   public long now;
 
-  public HandPlay() {
-    this(NODE);
+  /** The number of the last view of B or the witness. */
+  public long views;
+
+  private long proposalsOfB;
+
+  protected HandPlay() {
+    start(NODE);
   }
+
+  // ---- the process ----------------------------------------------------------------------------
 
   /**
-   * @param local the nodes of A, the PRIMARY first
+   * Begins anew with these servers, the PRIMARY first: under rpo zero if it is one, otherwise under
+   * rpo availability.
    */
-  public HandPlay(NodeAddress... local) {
-    this(false, local);
+  public final void start(NodeAddress... servers) {
+    start(draft -> {}, servers);
   }
 
-  /**
-   * @param managed MPP decides who follows whom; without semi-sync then, and under rpo
-   *     availability, as with several servers here
-   * @param local the nodes of A, the PRIMARY first
-   */
-  public HandPlay(boolean managed, NodeAddress... local) {
-    this(!managed && local.length == 1, Optional.empty(), HookPolicy.NONE, managed, local);
-  }
-
-  public HandPlay(
-      boolean rpoZero, Optional<RpoBound> bound, HookPolicy hooks, NodeAddress... local) {
-    this(rpoZero, bound, hooks, false, local);
-  }
-
-  HandPlay(LeaseTiming timing) {
-    this(timing, true, Optional.empty(), HookPolicy.NONE, false, NODE);
-  }
-
-  private HandPlay(
-      boolean rpoZero,
-      Optional<RpoBound> bound,
-      HookPolicy hooks,
-      boolean managed,
-      NodeAddress... local) {
-    this(TIMING, rpoZero, bound, hooks, managed, local);
-  }
-
-  private HandPlay(
-      LeaseTiming timing,
-      boolean rpoZero,
-      Optional<RpoBound> bound,
-      HookPolicy hooks,
-      boolean managed,
-      NodeAddress... local) {
-    List<PoolConfig.Member> members = new ArrayList<>();
-    for (NodeAddress n : local) {
-      members.add(
-          new PoolConfig.Member(n, members.isEmpty() ? NodeType.PRIMARY : NodeType.SECONDARY));
-    }
-    settings =
-        new SiteSettings(
+  public final void start(Consumer<Draft> otherwise, NodeAddress... servers) {
+    Consumer<Draft> usual =
+        draft -> {
+          draft.rpoZero = servers.length == 1;
+          draft.siteFailback = true;
+          draft.semiSync = true;
+          draft.holdDown = 5000 * MS;
+          draft.pollInterval = 1000 * MS;
+          draft.retryInterval = 200 * MS;
+        };
+    var members =
+        Map.of(
             A,
-            "a1",
-            false,
-            "test",
-            "",
-            timing,
-            Map.of(
-                A,
-                new SiteSettings.Member(false, 100),
-                B,
-                new SiteSettings.Member(false, 50),
-                W,
-                new SiteSettings.Member(true, 0)),
-            List.of(
-                SiteSettings.Service.of(
-                    S,
-                    PoolConfig.failover("p", members),
-                    Map.of(A, List.of(local), B, List.of(OTHER)),
-                    draft -> {
-                      draft.rpoZero = rpoZero;
-                      draft.siteFailback = true;
-                      draft.semiSync = !managed;
-                      draft.holdDown = 5000 * MS;
-                      draft.bound = bound;
-                      draft.hooks = hooks;
-                      draft.managed = managed;
-                      draft.pollInterval = 1000 * MS;
-                      draft.retryInterval = 200 * MS;
-                    })),
-            List.of(OBSERVED),
-            Optional.empty(),
-            Set.of());
-    controller =
-        new SiteController(settings, new CheckpointBoard(List.of(), true), Map.of(), Map.of(), 0);
+            new SiteSettings.Member(false, 100),
+            B,
+            new SiteSettings.Member(false, 50),
+            W,
+            new SiteSettings.Member(true, 0));
+    settings = settings("", members, List.of(service(usual.andThen(otherwise), servers)));
+    commands.clear();
+    now = 0;
+    controller = Sites.controller(settings, now);
+  }
+
+  /** MPP decides who follows whom; without semi-sync. */
+  public static void managed(Draft draft) {
+    draft.managed = true;
+    draft.semiSync = false;
+  }
+
+  public static SiteSettings.Service service(Consumer<Draft> set, NodeAddress... servers) {
+    PoolConfig pool = PoolConfig.failover("p", Sites.members(List.of(servers)));
+    return SiteSettings.Service.of(S, pool, Map.of(A, List.of(servers), B, List.of(OTHER)), set);
+  }
+
+  public final SiteSettings settings(
+      String hash, Map<SiteId, SiteSettings.Member> members, List<SiteSettings.Service> services) {
+    return new SiteSettings(
+        A,
+        "a1",
+        false,
+        "test",
+        hash,
+        timing,
+        members,
+        services,
+        List.of(OBSERVED),
+        Optional.empty(),
+        Set.of());
   }
 
   public void event(SiteEvent e) {
     commands.addAll(controller.on(e, now));
   }
 
-  public void at(long millis) {
-    now = millis * MS;
+  public void tick() {
     event(new SiteEvent.Tick());
   }
 
-  public <T extends SiteCommand> List<T> take(Class<T> kind) {
-    List<T> found = commands.stream().filter(kind::isInstance).map(kind::cast).toList();
-    commands.removeAll(found);
-    return found;
+  /** A tick so much later. */
+  public void tick(long millis) {
+    now += millis * MS;
+    tick();
   }
 
-  /** Commits everything proposed so far and applies it here. */
-  public void commit() {
-    for (SiteCommand.Propose p : take(SiteCommand.Propose.class)) {
-      apply(p.command());
+  /** A tick so long after the start. */
+  public void at(long millis) {
+    now = millis * MS;
+    tick();
+  }
+
+  /** Time passes while every renewal is committed. */
+  public void renewed(long millis) {
+    for (long end = now + millis * MS; now < end; ) {
+      tick(100);
+      commit();
     }
+  }
+
+  public static void repeat(int times, Runnable step) {
+    for (int i = 0; i < times; i++) {
+      step.run();
+    }
+  }
+
+  // ---- how stories begin ----------------------------------------------------------------------
+
+  /** It has read the ledger, knows that its copy is fresh, and has fenced its servers. */
+  public void caughtUp() {
+    event(new SiteEvent.LedgerRestored(ledger));
+    commit();
+    fenced(true);
+  }
+
+  public void standby(Facts facts) {
+    caughtUp();
+    poll(facts);
+    poll(facts);
+  }
+
+  /** The role is granted, as B was not heard within the grace, and the poll for it is answered. */
+  public void granted() {
+    standby(stopped());
+    at(4000);
+    at(4001);
+    commit();
+    pollAfter(1, stopped());
+  }
+
+  /** The server is prepared and the ledger knows it; returns the command that opens it. */
+  public MakeWritable opening() {
+    done(first(Prepare.class));
+    commit();
+    tick();
+    return first(MakeWritable.class);
+  }
+
+  public void becomeActive() {
+    granted();
+    done(opening());
+    commit();
+    assertEquals(State.ACTIVE, state());
+    assertTrue(entry().serving());
+    commands.clear();
+  }
+
+  // ---- the servers ----------------------------------------------------------------------------
+
+  public void poll(Facts facts) {
+    poll(NODE, facts);
+  }
+
+  public void poll(NodeAddress node, Facts facts) {
+    event(new SiteEvent.NodeAnswered(S, node, facts.build(), now, 0));
+  }
+
+  public void pollAfter(long millis, Facts facts) {
+    now += millis * MS;
+    poll(facts);
+  }
+
+  /** So many polls get no answer. */
+  public void silent(NodeAddress node, int polls) {
+    repeat(polls, () -> event(new SiteEvent.NodeUnreachable(S, node, "no answer", false, 0)));
+  }
+
+  /** So many polls find that nothing listens. */
+  public void refused(NodeAddress node, int polls) {
+    repeat(polls, () -> event(new SiteEvent.NodeUnreachable(S, node, "refused", true, 0)));
+  }
+
+  public void done(SiteCommand command) {
+    done(command, true, "");
+  }
+
+  /** A server answers the command. */
+  public void done(SiteCommand command, boolean ok, String detail) {
+    String fence = ok ? "FENCED" : "FAILED";
+    event(
+        switch (command) {
+          case SiteCommand.FenceNode c ->
+              new SiteEvent.FenceDone(S, c.node(), c.commandId(), ok, fence, 1000, detail);
+          case SiteCommand.FenceRemote c ->
+              new SiteEvent.FenceDone(S, c.node(), c.commandId(), ok, fence, 1000, detail);
+          case SiteCommand.FenceHook c ->
+              new SiteEvent.HookDone(S, c.node(), c.commandId(), ok, detail);
+          case Prepare c ->
+              new SiteEvent.PrepareDone(S, c.node(), c.commandId(), ok, Optional.empty(), detail);
+          case MakeWritable c -> new SiteEvent.WritableDone(S, c.node(), c.commandId(), ok, detail);
+          case SiteCommand.SemiSync c -> new ChangeDone(S, c.node(), c.commandId(), ok, detail);
+          case SiteCommand.StartReplication c ->
+              new ChangeDone(S, c.node(), c.commandId(), ok, detail);
+          case SiteCommand.StopReplication c ->
+              new ChangeDone(S, c.node(), c.commandId(), ok, detail);
+          case SiteCommand.FollowSource c -> new ChangeDone(S, c.node(), c.commandId(), ok, detail);
+          default -> throw new AssertionError("no server answers " + command);
+        });
+  }
+
+  /** Every command of that kind succeeds, if there is any. */
+  public void carryOut(Class<? extends SiteCommand> kind) {
+    take(kind).forEach(this::done);
+  }
+
+  public void fenced(boolean safe) {
+    take(SiteCommand.FenceNode.class).forEach(f -> done(f, safe, "test"));
+  }
+
+  /** The server has applied all that it received, and has this now. */
+  public void prepared(Prepare p, boolean ok, String executed, String detail) {
+    Optional<GtidSet> has = Optional.of(GtidSet.parse(executed));
+    event(new SiteEvent.PrepareDone(S, p.node(), p.commandId(), ok, has, detail));
+  }
+
+  // ---- the ledger -----------------------------------------------------------------------------
+
+  public LeaseEntry entry() {
+    return ledger.entry(S);
+  }
+
+  public void assertInSync(SiteId... sites) {
+    assertEquals(Set.of(sites), entry().inSync());
   }
 
   public void apply(LedgerCommand c) {
@@ -173,208 +308,233 @@ public abstract class HandPlay {
     event(new SiteEvent.LedgerApplied(c, a.outcome(), ledger));
   }
 
-  public static ServerFacts facts(boolean readOnly, boolean deadMan, boolean receiver) {
-    return facts("0-1-10", readOnly, deadMan, receiver);
+  /** Commits everything proposed so far and applies it here. */
+  public void commit() {
+    proposed(LedgerCommand.class).forEach(this::apply);
   }
 
-  public static ServerFacts facts(
-      String executed, boolean readOnly, boolean deadMan, boolean receiver) {
-    GtidSet gtids = GtidSet.parse(executed);
-    return new ServerFacts(
-        "11.4",
-        readOnly,
-        gtids,
-        Optional.of(
-            new ServerFacts.Replication(
-                OTHER.toString(), receiver, receiver, receiver, "", OptionalLong.of(0), gtids)),
-        ServerFacts.SemiSync.OFF,
-        deadMan);
+  /** Commits likewise, and says whether a command of that kind was among it. */
+  public boolean commits(Class<? extends LedgerCommand> kind) {
+    boolean any = proposes(kind);
+    commit();
+    return any;
   }
 
-  /** A replica that acknowledges what it receives. */
-  public static ServerFacts acknowledging(ServerFacts f) {
-    return new ServerFacts(
-        f.version(),
-        f.readOnly(),
-        f.executed(),
-        f.replication(),
-        new ServerFacts.SemiSync(false, 0, 0, false, true),
-        f.deadMan());
+  /** Whether such a proposal waits; it stays. */
+  public boolean proposes(Class<? extends LedgerCommand> kind) {
+    return commands.stream().anyMatch(c -> c instanceof Propose p && kind.isInstance(p.command()));
   }
 
-  public void poll(ServerFacts facts) {
-    poll(NODE, facts);
+  /** Takes all proposals, which are lost then, and returns those of that kind. */
+  public <T extends LedgerCommand> List<T> proposed(Class<T> kind) {
+    return ofKind(kind, take(Propose.class).stream().map(Propose::command).toList());
   }
 
-  /** The answer of a poll that began earlier. */
-  void poll(ServerFacts facts, long askedAt) {
-    event(new SiteEvent.NodeAnswered(S, NODE, facts, askedAt, 0));
+  /** Whether it has asked for the role; all proposals are lost. */
+  public boolean claims() {
+    return !proposed(LedgerCommand.Claim.class).isEmpty();
   }
 
-  public void poll(NodeAddress node, ServerFacts facts) {
-    event(new SiteEvent.NodeAnswered(S, node, facts, now, 0));
+  /** Whether it has given the role up; all proposals are lost. */
+  public boolean releases() {
+    return !proposed(LedgerCommand.Release.class).isEmpty();
   }
 
-  /** Whoever is to be opened is ready for it. */
-  void prepared() {
-    for (SiteCommand.Prepare p : take(SiteCommand.Prepare.class)) {
-      event(new SiteEvent.PrepareDone(S, p.node(), p.commandId(), true, Optional.empty(), ""));
+  /** The origin of B's next proposal. */
+  public Origin b() {
+    return new Origin(B, "b1", ++proposalsOfB);
+  }
+
+  /** Another process is granted the role. */
+  public void claim(Origin by) {
+    apply(new LedgerCommand.Claim(by, S, entry().epoch(), entry().renewal()));
+  }
+
+  /**
+   * Another process is granted the role and opens its server; it lists these sites as in sync, if
+   * any.
+   */
+  public void serves(Origin by, SiteId... inSync) {
+    serves(by, RelayLog.UNKNOWN, inSync);
+  }
+
+  public void serves(Origin by, RelayLog listed, SiteId... inSync) {
+    claim(by);
+    if (inSync.length > 0) {
+      apply(new LedgerCommand.SetInSyncSites(by, S, entry().epoch(), Set.of(inSync), listed));
     }
+    apply(new LedgerCommand.ConfirmActive(by, S, entry().epoch()));
   }
 
-  /** How many of the commands that were not committed yet are of that kind. */
-  public int proposals(Class<? extends LedgerCommand> kind) {
-    return (int)
-        commands.stream()
-            .filter(c -> c instanceof SiteCommand.Propose p && kind.isInstance(p.command()))
-            .count();
+  public void bLists(SiteId... inSync) {
+    apply(new LedgerCommand.SetInSyncSites(b(), S, entry().epoch(), Set.of(inSync)));
   }
 
-  public void fenced(boolean safe) {
-    for (SiteCommand.FenceNode f : take(SiteCommand.FenceNode.class)) {
-      event(
-          new SiteEvent.FenceDone(
-              S, f.node(), f.commandId(), safe, safe ? "FENCED" : "FAILED", 1000, "test"));
-    }
+  public void bRenews(LedgerCommand.Heard... heard) {
+    apply(
+        new LedgerCommand.Renew(
+            b(), List.of(new LedgerCommand.Held(S, entry().epoch())), List.of(heard)));
   }
 
-  public void standby(ServerFacts facts) {
-    event(new SiteEvent.LedgerRestored(Former.active(S, A)));
-    commit();
-    fenced(true);
-    poll(facts);
-    poll(facts);
+  public void release(Origin by) {
+    apply(new LedgerCommand.Release(by, S, entry().epoch()));
   }
 
-  public void becomeActive() {
-    standby(facts(true, true, false));
-    at(4000); // the other site was not heard within the grace
-    claimed();
-    SiteCommand.Prepare p = take(SiteCommand.Prepare.class).getFirst();
-    event(new SiteEvent.PrepareDone(S, NODE, p.commandId(), true, Optional.empty(), ""));
-    commit();
-    event(new SiteEvent.Tick());
-    SiteCommand.MakeWritable w = take(SiteCommand.MakeWritable.class).getFirst();
-    event(new SiteEvent.WritableDone(S, NODE, w.commandId(), true, ""));
-    commit();
-    assertEquals(State.ACTIVE, state());
-    assertTrue(ledger.entry(S).serving());
-    commands.clear();
+  // ---- the other sites ------------------------------------------------------------------------
+
+  /** B is ready to take over; its server has this, and acknowledges. */
+  public void viewOfB(String executed) {
+    viewOfB(true, State.STANDBY, replica(executed).acknowledging());
   }
 
-  /** The claim is committed, and the poll it asks for is answered. */
-  public void claimed() {
-    at(4001);
-    commit();
-    now += MS;
-    poll(facts(true, true, false));
-  }
-
-  public State state() {
-    return controller.pool(S).nodes().getFirst().state();
-  }
-
-  /** B's view: eligible or not, its server's executed transactions. */
-  public void viewOfB(long sequence, boolean eligible, String executed) {
-    viewOfB(sequence, eligible, acknowledging(facts(executed, true, true, true)));
-  }
-
-  public void viewOfB(long sequence, boolean eligible, ServerFacts f) {
-    viewOfB(sequence, eligible, f, State.STANDBY);
-  }
-
-  public void viewOfB(long sequence, boolean eligible, ServerFacts f, State shown) {
-    viewOfB(sequence, eligible, f, shown, OTHER);
+  public void viewOfB(boolean eligible, State shown, Facts facts) {
+    viewOfB(eligible, shown, facts, OTHER, SiteView.Name.NONE);
   }
 
   /**
    * @param server by its own mpp.yml
-   */
-  void viewOfB(long sequence, boolean eligible, ServerFacts f, State shown, NodeAddress server) {
-    viewOfB(sequence, eligible, f, shown, server, SiteView.Name.NONE);
-  }
-
-  /**
    * @param after the newest view of A that B had heard before it polled its server
    */
   void viewOfB(
-      long sequence,
-      boolean eligible,
-      ServerFacts f,
-      State shown,
-      NodeAddress server,
-      SiteView.Name after) {
-    SiteView.NodeView node =
-        new SiteView.NodeView(
-            server,
-            NodeType.PRIMARY,
-            0,
+      boolean eligible, State shown, Facts facts, NodeAddress server, SiteView.Name after) {
+    var nodes = List.of(Sites.node(server, shown, facts, ++views, after));
+    var best = Optional.of(facts.build().executed());
+    long advance = eligible ? facts.build().advance() : -1;
+    String why = eligible ? "ready to take over" : "its disk is full";
+    PoolView pool =
+        new PoolView(
+            S,
+            "p",
             Status.OK,
-            Status.OK,
-            shown,
+            eligible,
+            why,
+            best,
+            advance,
+            nodes,
             "",
-            sequence,
-            0,
-            Optional.of(f),
-            Optional.empty(),
-            Optional.empty(),
-            Cause.NONE,
-            after);
+            List.of(),
+            Optional.empty());
     event(new SiteEvent.PeerLink(B, true, 1000));
-    event(
-        new SiteEvent.PeerHeard(
-            new SiteView(
-                B,
-                "b1",
-                sequence,
-                false,
-                "test",
-                "",
-                Reach.GLOBAL,
-                List.of(),
-                List.of(
-                    new SiteView.PoolView(
-                        S,
-                        "p",
-                        Status.OK,
-                        eligible,
-                        eligible ? "ready to take over" : "its disk is full",
-                        Optional.of(f.executed()),
-                        eligible ? f.advance() : -1,
-                        List.of(node),
-                        "",
-                        List.of(),
-                        Optional.empty())),
-                List.of(),
-                List.of(),
-                Optional.empty(),
-                Optional.empty(),
-                "",
-                false)));
+    event(new SiteEvent.PeerHeard(Sites.view(B, views, List.of(pool), List.of())));
   }
 
-  public void viewOfWitness(long sequence) {
-    viewOfWitness(sequence, List.of());
+  public void viewOfWitness(SiteView.LinkView... links) {
+    event(new SiteEvent.PeerHeard(Sites.view(W, ++views, List.of(), List.of(links))));
   }
 
-  void viewOfWitness(long sequence, List<SiteView.LinkView> links) {
-    event(
-        new SiteEvent.PeerHeard(
-            new SiteView(
-                W,
-                "w1",
-                sequence,
-                true,
-                "test",
-                "",
-                Reach.GLOBAL,
-                List.of(),
-                List.of(),
-                links,
-                List.of(),
-                Optional.empty(),
-                Optional.empty(),
-                "",
-                false)));
+  // ---- operators ------------------------------------------------------------------------------
+
+  /** Gives the order, and returns the first answer. */
+  public Answer order(SiteEvent order) {
+    event(order);
+    return last(SiteCommand.Answered.class).answers().getFirst();
+  }
+
+  /** {@code mpp takeover --force}; returns the answer. */
+  public String takeover() {
+    return order(new SiteEvent.OperatorTakeover(S, "ann", "b burnt down")).line();
+  }
+
+  public void recover(NodeAddress node, boolean copied) {
+    event(new SiteEvent.OperatorRecover(S, Optional.of(node), false, copied, "ann", "mended"));
+  }
+
+  public void hold(NodeAddress node, State state) {
+    NodeOverride what = NodeOverride.parse("state", state.name());
+    event(new SiteEvent.OperatorOverride(S, node, what, 0, 0, "ann", "its disk is slow"));
+  }
+
+  // ---- what it does and says ------------------------------------------------------------------
+
+  /** Takes the commands of that kind from the pile. */
+  public <T extends SiteCommand> List<T> take(Class<T> kind) {
+    List<T> found = ofKind(kind, commands);
+    commands.removeIf(kind::isInstance);
+    return found;
+  }
+
+  /** Takes likewise; there has to be one. */
+  public <T extends SiteCommand> T first(Class<T> kind) {
+    return some(kind).getFirst();
+  }
+
+  public <T extends SiteCommand> T last(Class<T> kind) {
+    return some(kind).getLast();
+  }
+
+  private <T extends SiteCommand> List<T> some(Class<T> kind) {
+    List<T> found = take(kind);
+    assertFalse(found.isEmpty(), () -> "no " + kind.getSimpleName() + ": " + sentence());
+    return found;
+  }
+
+  public void assertNo(Class<? extends SiteCommand> kind, String why) {
+    assertEquals(List.of(), take(kind), why);
+  }
+
+  public void assertNo(Class<? extends SiteCommand> kind) {
+    assertNo(kind, sentence());
+  }
+
+  private static <T> List<T> ofKind(Class<T> kind, List<?> all) {
+    return all.stream().filter(kind::isInstance).map(kind::cast).toList();
+  }
+
+  /** Takes the wishes for polls, and returns the servers that are to be polled at once. */
+  public List<NodeAddress> polledAtOnce() {
+    return take(SiteCommand.PollWithin.class).stream()
+        .filter(p -> p.delay() == 0)
+        .map(p -> p.node())
+        .toList();
+  }
+
+  /** The journal's entries of that kind on the pile; they stay. */
+  public List<Journal> journal(String kind) {
+    return ofKind(Journal.class, commands).stream().filter(j -> j.kind().equals(kind)).toList();
+  }
+
+  /** The reasons of all entries on the pile, a line each. */
+  public String told() {
+    return String.join(
+        "\n", ofKind(Journal.class, commands).stream().map(Journal::reason).toList());
+  }
+
+  public String sentence() {
+    return controller.sentence(S, now);
+  }
+
+  public PoolView view() {
+    return controller.view(now, Map.of()).pool(S).orElseThrow();
+  }
+
+  /** What {@code mpp status} says of the first server. */
+  public String shown() {
+    return view().nodes().getFirst().message();
+  }
+
+  /** What {@code mpp why-not} would say of this site, by kind. */
+  public List<Guard.Kind> guards() {
+    return view().guards().stream().map(Guard::kind).toList();
+  }
+
+  /** The first of that kind; there has to be one. */
+  public Guard guard(Guard.Kind kind) {
+    List<Guard> all = view().guards();
+    return all.stream()
+        .filter(g -> g.kind() == kind)
+        .findFirst()
+        .orElseThrow(() -> new AssertionError("no " + kind + " in " + all));
+  }
+
+  public void assertGuarded(Guard.Kind kind, boolean expected) {
+    assertEquals(expected, guards().contains(kind), () -> kind + " in " + view().guards());
+  }
+
+  public PoolState.Node node(NodeAddress server) {
+    return controller.pool(S).node(server).orElseThrow();
+  }
+
+  public State state() {
+    return node(NODE).state();
   }
 }

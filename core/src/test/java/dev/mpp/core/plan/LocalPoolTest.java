@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.pool.Failback;
 import dev.mpp.core.pool.RoleRule;
-import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -45,18 +44,12 @@ final class LocalPoolTest {
       }
       pool.heal();
       pool.run(60_000);
-      assertEquals(List.of(), pool.violations, "seed " + seed + " " + rule);
-      long writable = pool.servers.values().stream().filter(LocalPool.Server::writable).count();
-      int expected = rule instanceof RoleRule.Cluster c ? c.max() : 1;
+
+      pool.assertSafe("seed " + seed + " " + rule);
       assertEquals(
-          expected,
-          writable,
-          () ->
-              rule
-                  + "\n"
-                  + String.join("\n", pool.story)
-                  + "\n"
-                  + pool.controller.pool(LocalPool.S));
+          pool.mostWritable,
+          pool.writable(),
+          () -> rule + "\n" + pool.story() + "\n" + pool.controller.pool(HandPlay.S));
       reloads += pool.reloads;
     }
     assertTrue(reloads > seeds, reloads + " changes of the servers were accepted");

@@ -1,17 +1,29 @@
 package dev.mpp.core.plan;
 
+import static dev.mpp.core.Asserts.assertContains;
+import static dev.mpp.core.Asserts.assertStartsWith;
+import static dev.mpp.core.Asserts.only;
+import static dev.mpp.core.plan.Facts.replica;
+import static dev.mpp.core.plan.Facts.stopped;
+import static dev.mpp.core.plan.Facts.writable;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteCommand.MakeWritable;
+import dev.mpp.core.event.SiteCommand.Prepare;
+import dev.mpp.core.event.SiteCommand.StartReplication;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LedgerCommand;
+import dev.mpp.core.lease.LedgerCommand.Handover;
+import dev.mpp.core.lease.LedgerCommand.SetInSyncSites;
 import dev.mpp.core.lease.Origin;
 import dev.mpp.core.lease.SiteOrder;
 import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.State;
 import java.util.List;
 import java.util.Map;
@@ -21,73 +33,67 @@ import org.junit.jupiter.api.Test;
 
 /** A planned switchover at the holder's site and at the target, step by step. */
 final class SwitchoverTest extends HandPlay {
-  private static final Origin FROM_B = new Origin(B, "b1", 100);
-  private long views = 1;
-
-  private void order() {
-    event(
-        new SiteEvent.OperatorSwitchover(S, "m1", B, 5_000 * MS, false, "ann", "rack maintenance"));
-  }
-
-  private String answer() {
-    return take(SiteCommand.Answered.class).getLast().answers().getFirst().line();
+  private String switchover() {
+    return order(
+            new SiteEvent.OperatorSwitchover(S, "m1", B, 5_000 * MS, false, "ann", "new racks"))
+        .line();
   }
 
   /** A is ACTIVE and counts on B; everybody is heard. */
   private void steady() {
     becomeActive();
-    long stated = ledger.entry(S).stated() + 1;
-    apply(new LedgerCommand.SetInSyncSites(new Origin(A, "a1", stated), S, 1, Set.of(A, B)));
+    apply(new SetInSyncSites(new Origin(A, "a1", entry().stated() + 1), S, 1, Set.of(A, B)));
     everybody();
-    poll(facts(false, true, false));
+    poll(writable());
   }
 
   private void everybody() {
-    viewOfB(views++, true, "0-1-10");
-    viewOfWitness(views++);
+    viewOfB("0-1-10");
+    viewOfWitness();
   }
 
-  private List<LedgerCommand> proposed(Class<? extends LedgerCommand> kind) {
-    return take(SiteCommand.Propose.class).stream()
-        .map(SiteCommand.Propose::command)
-        .filter(kind::isInstance)
-        .toList();
-  }
-
-  private void fenceAtOnce() {
-    order();
+  /** The switchover to B has begun, and the server is fenced. */
+  private void fencedForB() {
+    steady();
+    switchover();
     commit();
     fenced(true);
+  }
+
+  private void assertNotProposed(Class<? extends LedgerCommand> kind, String why) {
+    assertEquals(List.of(), proposed(kind), why);
+  }
+
+  private String phase() {
+    return view().phase();
   }
 
   @Test
   void theHolderFencesReadsItsPositionAndHandsOver() {
     steady();
-    order();
-    assertEquals("OK: moving mysql.eraser.test to b", answer());
+    assertEquals("OK: moving mysql.eraser.test to b", switchover());
     commit();
-    assertEquals("m1", ledger.entry(S).switchover().orElseThrow().id());
+    assertEquals("m1", entry().switchover().orElseThrow().id());
     assertEquals("FENCE", phase());
     fenced(true);
     assertEquals(State.STANDBY, state());
     assertEquals("POSITION", phase());
-    assertTrue(proposed(LedgerCommand.Handover.class).isEmpty(), "a poll from after the fence");
-    now += MS;
-    poll(facts("0-1-12", true, true, false));
+    assertNotProposed(Handover.class, "a poll from after the fence");
+
+    pollAfter(1, stopped("0-1-12"));
     assertEquals("DRAIN", phase());
-    assertTrue(proposed(LedgerCommand.Handover.class).isEmpty(), "b has executed 10 of 12");
-    viewOfB(views++, true, "0-1-12");
-    LedgerCommand.Handover h =
-        (LedgerCommand.Handover) proposed(LedgerCommand.Handover.class).getFirst();
+    assertNotProposed(Handover.class, "b has executed 10 of 12");
+    viewOfB("0-1-12");
+    Handover h = proposed(Handover.class).getFirst();
     assertEquals(GtidSet.parse("0-1-12"), h.position());
     apply(h);
-    assertTrue(ledger.entry(S).holder().isEmpty());
+    assertTrue(entry().holder().isEmpty());
     assertEquals("", phase());
-    at(now / MS + 300);
-    assertTrue(proposed(LedgerCommand.Claim.class).isEmpty(), "the role is meant for b");
-    apply(new LedgerCommand.Claim(FROM_B, S, 1, ledger.entry(S).renewal()));
-    apply(new LedgerCommand.ConfirmActive(FROM_B, S, 2));
-    assertTrue(ledger.entry(S).settings().lastSwitchover().orElseThrow().done());
+
+    tick(300);
+    assertFalse(claims(), "the role is meant for b");
+    serves(b());
+    assertTrue(entry().settings().lastSwitchover().orElseThrow().done());
     assertFalse(controller.lease(S).holds(now));
   }
 
@@ -95,308 +101,246 @@ final class SwitchoverTest extends HandPlay {
   @Test
   void writesGoOnWhileTheTargetAppliesLate() {
     steady();
-    viewOfB(views++, true, applying(5, 10));
-    order();
+    bApplies("0-1-5", "0-1-10");
+    switchover();
     commit();
     assertEquals("CATCH_UP", phase());
-    at(now / MS + 1_100);
-    viewOfB(views++, true, applying(10, 20));
+    tick(1_100);
+    bApplies("0-1-10", "0-1-20");
     assertEquals("CATCH_UP", phase(), "that took too long");
-    at(now / MS + 200);
-    viewOfB(views++, true, applying(20, 22));
+    tick(200);
+    bApplies("0-1-20", "0-1-22");
     assertEquals("FENCE", phase());
   }
 
-  private ServerFacts applying(long executed, long received) {
-    ServerFacts f = acknowledging(facts("0-1-" + received, true, true, true));
-    GtidSet applied = GtidSet.parse("0-1-" + executed);
-    return new ServerFacts(f.version(), true, applied, f.replication(), f.semiSync(), true);
+  private void bApplies(String executed, String received) {
+    viewOfB(true, State.STANDBY, replica(executed).received(received).acknowledging());
   }
 
   @Test
   void aPollThatBeganBeforeTheFenceMayNotKnowTheLastWrite() {
-    steady();
-    fenceAtOnce();
+    fencedForB();
     long before = now - MS;
     now += MS;
-    poll(facts("0-1-10", true, true, false), before);
+    event(new SiteEvent.NodeAnswered(S, NODE, stopped().build(), before, 0));
     assertEquals("POSITION", phase());
-    assertTrue(proposed(LedgerCommand.Handover.class).isEmpty(), "b has 10");
-    poll(facts("0-1-12", true, true, false));
+    assertNotProposed(Handover.class, "b has 10");
+    poll(stopped("0-1-12"));
     assertEquals("DRAIN", phase());
-  }
-
-  private String phase() {
-    return controller.view(now, Map.of()).pools().getFirst().phase();
   }
 
   @Test
   void aTargetThatDoesNotCatchUpLeavesTheRoleAndEndsTheMove() {
-    steady();
-    fenceAtOnce();
-    now += MS;
-    poll(facts("0-1-12", true, true, false));
+    fencedForB();
+    pollAfter(1, stopped("0-1-12"));
     assertEquals("DRAIN", phase());
     for (int i = 0; i < 7; i++) {
-      at(now / MS + 500);
+      tick(500);
       commit();
       everybody();
     }
-    assertFalse(ledger.entry(S).settings().lastSwitchover().orElseThrow().done());
-    assertTrue(
-        ledger.entry(S).settings().lastSwitchover().orElseThrow().reason().contains("did not show"),
-        ledger.entry(S).settings().lastSwitchover().toString());
-    assertTrue(ledger.entry(S).heldBy(A, "a1"));
-    assertEquals(1, ledger.entry(S).epoch());
-    now += MS;
-    poll(facts("0-1-12", true, true, false));
-    SiteCommand.Prepare p = take(SiteCommand.Prepare.class).getLast();
-    event(new SiteEvent.PrepareDone(S, NODE, p.commandId(), true, Optional.empty(), ""));
-    commit();
-    event(new SiteEvent.Tick());
-    SiteCommand.MakeWritable w = take(SiteCommand.MakeWritable.class).getLast();
-    event(new SiteEvent.WritableDone(S, NODE, w.commandId(), true, ""));
+    SwitchoverEntry.Outcome outcome = entry().settings().lastSwitchover().orElseThrow();
+    assertFalse(outcome.done());
+    assertContains(outcome.reason(), "did not show");
+    assertTrue(entry().heldBy(A, "a1"));
+    assertEquals(1, entry().epoch());
+
+    pollAfter(1, stopped("0-1-12"));
+    done(opening());
     assertEquals(State.ACTIVE, state());
   }
 
   @Test
   void afterAProposedHandoverTheNodeStaysFencedUntilTheLedgerAnswers() {
-    steady();
-    fenceAtOnce();
-    now += MS;
-    poll(facts("0-1-10", true, true, false));
+    fencedForB();
+    pollAfter(1, stopped());
     assertEquals("HANDOVER", phase());
-    List<LedgerCommand> first = proposed(LedgerCommand.Handover.class);
-    assertEquals(1, first.size());
+    Handover late = only(proposed(Handover.class));
     for (int i = 0; i < 8; i++) {
-      at(now / MS + 500);
-      take(SiteCommand.Propose.class).stream()
-          .map(SiteCommand.Propose::command)
-          .filter(c -> c instanceof LedgerCommand.Renew)
-          .forEach(this::apply);
+      tick(500);
+      proposed(LedgerCommand.Renew.class).forEach(this::apply);
       everybody();
-      poll(facts("0-1-10", true, true, false));
+      poll(stopped());
     }
-    assertTrue(take(SiteCommand.Prepare.class).isEmpty(), "it may have been committed");
-    assertTrue(proposed(LedgerCommand.CancelSwitchover.class).isEmpty());
-    apply(first.getFirst());
-    assertTrue(ledger.entry(S).holder().isEmpty());
-    assertTrue(take(SiteCommand.Prepare.class).isEmpty());
+    assertNo(Prepare.class, "it may have been committed");
+    assertNotProposed(LedgerCommand.CancelSwitchover.class, "likewise");
+
+    apply(late);
+    assertTrue(entry().holder().isEmpty());
+    assertNo(Prepare.class);
   }
 
   @Test
   void anEndThatTheLedgerHasBeforeTheHandoverTakesTheRoleBack() {
-    steady();
-    fenceAtOnce();
-    now += MS;
-    poll(facts("0-1-10", true, true, false));
-    LedgerCommand handover = proposed(LedgerCommand.Handover.class).getFirst();
-    apply(new LedgerCommand.CancelSwitchover(FROM_B, S, "m1", "ann: wrong site"));
+    fencedForB();
+    pollAfter(1, stopped());
+    Handover handover = proposed(Handover.class).getFirst();
+    apply(new LedgerCommand.CancelSwitchover(b(), S, "m1", "ann: wrong site"));
     apply(handover);
-    assertTrue(ledger.entry(S).heldBy(A, "a1"));
-    now += MS;
-    poll(facts("0-1-10", true, true, false));
-    assertEquals(1, take(SiteCommand.Prepare.class).size());
+    assertTrue(entry().heldBy(A, "a1"));
+    pollAfter(1, stopped());
+    assertEquals(1, take(Prepare.class).size());
   }
 
   @Test
   void theSourceTakesBackWhatItsTargetDoesNotClaim() {
-    steady();
-    fenceAtOnce();
-    now += MS;
-    poll(facts("0-1-10", true, true, false));
+    fencedForB();
+    pollAfter(1, stopped());
     commit();
-    assertTrue(ledger.entry(S).holder().isEmpty());
-    SiteCommand.StartReplication follow = take(SiteCommand.StartReplication.class).getLast();
-    event(new SiteEvent.ChangeDone(S, NODE, follow.commandId(), false, "still connecting"));
-    long handedOver = now;
-    at(now / MS + 1_400);
-    poll(facts("0-1-10", true, true, false));
-    assertTrue(proposed(LedgerCommand.Claim.class).isEmpty());
-    at(handedOver / MS + 2_200);
-    poll(facts("0-1-10", true, true, false));
-    at(handedOver / MS + 2_600);
-    assertFalse(proposed(LedgerCommand.Claim.class).isEmpty(), controller.sentence(S, now));
+    assertTrue(entry().holder().isEmpty());
+    done(last(StartReplication.class), false, "still connecting");
+    tick(1_400);
+    poll(stopped());
+    assertFalse(claims());
+    tick(800);
+    poll(stopped());
+    tick(400);
+    assertTrue(claims(), this::sentence);
   }
 
   @Test
   void aServerThatDiesInItsFenceGivesTheRoleUp() {
-    steady();
-    order();
-    commit();
-    fenced(true);
+    fencedForB();
     for (int i = 0; i < 6; i++) {
       now += 200 * MS;
-      event(new SiteEvent.NodeUnreachable(S, NODE, "refused", true, 0));
+      refused(NODE, 1);
       commit();
       everybody();
     }
-    assertTrue(ledger.entry(S).holder().isEmpty(), ledger.entry(S).toString());
-    assertTrue(ledger.entry(S).switchover().isEmpty(), "a failover now");
+    assertEquals(Optional.empty(), entry().holder());
+    assertTrue(entry().switchover().isEmpty(), "a failover now");
+  }
+
+  /** B serves, lists these sites if any, and begins to move the role to A. */
+  private void bMoves(SiteId... inSync) {
+    standby(replica());
+    at(100);
+    commit();
+    serves(b());
+    if (inSync.length > 0) {
+      bLists(inSync);
+    }
+    SwitchoverEntry move = new SwitchoverEntry("m2", A, 1, "ann", "", Optional.empty());
+    apply(new LedgerCommand.StartSwitchover(b(), S, 1, move));
+  }
+
+  /** A claims at once, and prepares its server, which has 0-1-10. */
+  private void bHandsOver(String position) {
+    poll(replica());
+    commands.clear();
+    apply(new Handover(b(), S, 1, "m2", GtidSet.parse(position)));
+    apply(proposed(LedgerCommand.Claim.class).getFirst());
+    pollAfter(1, replica());
+    assertNo(SiteCommand.FenceRemote.class, "the former ACTIVE stated that it is fenced");
+    prepared(first(Prepare.class), true, "0-1-10", "");
   }
 
   @Test
   void theTargetClaimsAtOnceAndOpensOnlyWithEverything() {
-    standby(facts(true, true, true));
-    at(100);
-    commit();
-    apply(new LedgerCommand.Claim(FROM_B, S, 0, 0));
-    apply(new LedgerCommand.ConfirmActive(FROM_B, S, 1));
-    SwitchoverEntry move = new SwitchoverEntry("m2", A, 1, "ann", "", Optional.empty());
-    apply(new LedgerCommand.StartSwitchover(FROM_B, S, 1, move));
+    bMoves();
     assertEquals("TAKE_OVER", phase());
-    poll(facts("0-1-10", true, true, true));
-    commands.clear();
-    apply(
-        new LedgerCommand.Handover(new Origin(B, "b1", 101), S, 1, "m2", GtidSet.parse("0-1-11")));
-    LedgerCommand claim = proposed(LedgerCommand.Claim.class).getFirst();
-    apply(claim);
-    now += MS;
-    poll(facts("0-1-10", true, true, true));
-    SiteCommand.Prepare p = take(SiteCommand.Prepare.class).getFirst();
-    event(
-        new SiteEvent.PrepareDone(
-            S, NODE, p.commandId(), true, Optional.of(GtidSet.parse("0-1-10")), ""));
+    bHandsOver("0-1-11");
     commit();
-    event(new SiteEvent.Tick());
-    assertTrue(take(SiteCommand.MakeWritable.class).isEmpty(), "transaction 11 is missing");
+    tick();
+    assertNo(MakeWritable.class, "transaction 11 is missing");
     fenced(true);
     commit();
-    assertTrue(ledger.entry(S).holder().isEmpty(), "given back");
+    assertTrue(entry().holder().isEmpty(), "given back");
   }
 
   @Test
   void theSourceFollowsAsSoonAsTheRoleIsHandedOverAndOnlyOnce() {
-    steady();
-    fenceAtOnce();
-    now += MS;
-    poll(waiting(facts("0-1-10", true, true, false), 0));
-    assertTrue(take(SiteCommand.StartReplication.class).isEmpty(), "it may still go back");
+    fencedForB();
+    pollAfter(1, stopped().waitingFor(0));
+    assertNo(StartReplication.class, "it may still go back");
     commit();
-    assertTrue(ledger.entry(S).holder().isEmpty());
-    assertFalse(take(SiteCommand.SemiSync.class).getLast().on());
-    SiteCommand.StartReplication start = take(SiteCommand.StartReplication.class).getFirst();
-    event(new SiteEvent.ChangeDone(S, NODE, start.commandId(), false, "the server was busy"));
-    poll(facts("0-1-10", true, true, false));
-    apply(new LedgerCommand.Claim(FROM_B, S, 1, ledger.entry(S).renewal()));
-    apply(new LedgerCommand.SetInSyncSites(new Origin(B, "b1", 101), S, 2, Set.of(A, B)));
-    at(now / MS + 3_000);
-    poll(facts("0-1-10", true, true, false));
-    assertTrue(
-        take(SiteCommand.StartReplication.class).isEmpty(),
-        "its relay log may hold what b's clients were told");
+    assertTrue(entry().holder().isEmpty());
+    assertFalse(last(SiteCommand.SemiSync.class).on());
+    done(first(StartReplication.class), false, "the server was busy");
+    poll(stopped());
+
+    claim(b());
+    bLists(A, B);
+    tick(3_000);
+    poll(stopped());
+    assertNo(StartReplication.class, "its relay log may hold what b's clients were told");
   }
 
-  private static ServerFacts waiting(ServerFacts f, int clients) {
-    return waiting(f, clients, 0);
+  /**
+   * One replica acknowledges; so many commits wait, and so often the server has stopped waiting.
+   */
+  private static ServerFacts.SemiSync semiSync(int waiting, int givenUp) {
+    return new ServerFacts.SemiSync(true, 1, waiting, true, true, givenUp, "", true);
   }
 
-  private static ServerFacts waiting(ServerFacts f, int clients, int givenUp) {
-    return new ServerFacts(
-        f.version(),
-        f.readOnly(),
-        f.executed(),
-        f.replication(),
-        new ServerFacts.SemiSync(true, clients, 0, true, true, givenUp, "", true),
-        f.deadMan());
-  }
-
-  /** B held the role and hands it over to A, which has prepared its server. */
+  /** B held the role and has handed it over to A, whose server is prepared and waits for B. */
   private void takenOver() {
-    standby(facts(true, true, true));
-    at(100);
+    bMoves(A, B);
+    viewOfB("0-1-10");
+    bHandsOver("0-1-10");
+    switched(true);
+  }
+
+  /** The server of B follows, and the ledger hears of it. */
+  private void bFollows(int givenUp) {
+    pollAfter(20, stopped().with(semiSync(0, givenUp)));
     commit();
-    apply(new LedgerCommand.Claim(FROM_B, S, 0, 0));
-    apply(new LedgerCommand.ConfirmActive(FROM_B, S, 1));
-    apply(new LedgerCommand.SetInSyncSites(FROM_B, S, 1, Set.of(A, B)));
-    SwitchoverEntry move = new SwitchoverEntry("m2", A, 1, "ann", "", Optional.empty());
-    apply(new LedgerCommand.StartSwitchover(FROM_B, S, 1, move));
-    viewOfB(views++, true, "0-1-10");
-    poll(facts(true, true, true));
-    commands.clear();
-    apply(
-        new LedgerCommand.Handover(new Origin(B, "b1", 101), S, 1, "m2", GtidSet.parse("0-1-10")));
-    apply(proposed(LedgerCommand.Claim.class).getFirst());
-    now += MS;
-    poll(facts(true, true, true));
-    SiteCommand.Prepare p = take(SiteCommand.Prepare.class).getFirst();
-    Optional<GtidSet> executed = Optional.of(GtidSet.parse("0-1-10"));
-    assertTrue(
-        take(SiteCommand.FenceRemote.class).isEmpty(),
-        "the former ACTIVE stated that it is fenced");
-    event(new SiteEvent.PrepareDone(S, NODE, p.commandId(), true, executed, ""));
+    tick();
   }
 
-  private void change(boolean on) {
-    SiteCommand.SemiSync c = take(SiteCommand.SemiSync.class).getLast();
+  private void switched(boolean on) {
+    SiteCommand.SemiSync c = last(SiteCommand.SemiSync.class);
     assertEquals(on, c.on());
-    event(new SiteEvent.ChangeDone(S, NODE, c.commandId(), true, ""));
+    done(c);
   }
 
-  private void makeWritable(boolean ok) {
-    SiteCommand.MakeWritable w = take(SiteCommand.MakeWritable.class).getLast();
-    event(new SiteEvent.WritableDone(S, NODE, w.commandId(), ok, ok ? "" : "no commit"));
+  private void opens(boolean ok) {
+    done(last(MakeWritable.class), ok, ok ? "" : "no commit");
+  }
+
+  private void pollAndCommit(Facts facts) {
+    poll(facts);
+    commit();
   }
 
   @Test
   void theFormerActiveThatFollowsStaysInSync() {
     takenOver();
-    change(true);
-    assertTrue(proposed(LedgerCommand.SetInSyncSites.class).isEmpty(), "nobody follows yet");
-    now += 20 * MS;
-    poll(waiting(facts(true, true, false), 1));
-    commit();
-    assertEquals(Set.of(A, B), ledger.entry(S).inSync());
-    event(new SiteEvent.Tick());
-    assertTrue(take(SiteCommand.SemiSync.class).isEmpty(), "it goes on waiting");
-    makeWritable(true);
+    assertNotProposed(SetInSyncSites.class, "nobody follows yet");
+    bFollows(0);
+    assertInSync(A, B);
+    assertNo(SiteCommand.SemiSync.class, "it goes on waiting");
+    opens(true);
     commit();
     assertEquals(State.ACTIVE, state());
-    poll(waiting(facts(false, true, false), 1));
-    commit();
-    assertEquals(Set.of(A, B), ledger.entry(S).inSync());
-    poll(waiting(facts(false, true, false), 0));
-    commit();
-    assertEquals(Set.of(A), ledger.entry(S).inSync(), "as soon as it does not follow any more");
+
+    pollAndCommit(writable().waitingFor(1));
+    assertInSync(A, B);
+    pollAndCommit(writable().waitingFor(0));
+    assertEquals(Set.of(A), entry().inSync(), "as soon as it does not follow any more");
   }
 
   private void activeWithBInSync() {
     takenOver();
-    change(true);
-    now += 20 * MS;
-    poll(waiting(facts(true, true, false), 1));
+    bFollows(0);
+    opens(true);
     commit();
-    event(new SiteEvent.Tick());
-    makeWritable(true);
-    commit();
-    poll(oneCommitWaits());
-    commit();
+    oneCommitWaits();
     assertEquals(State.ACTIVE, state());
-    assertEquals(Set.of(A, B), ledger.entry(S).inSync());
+    assertInSync(A, B);
   }
 
-  private static ServerFacts oneCommitWaits() {
-    ServerFacts f = facts(false, true, false);
-    return new ServerFacts(
-        f.version(),
-        f.readOnly(),
-        f.executed(),
-        f.replication(),
-        new ServerFacts.SemiSync(true, 1, 1, true, true, 0, "", true),
-        f.deadMan());
+  private void oneCommitWaits() {
+    pollAndCommit(writable().with(semiSync(1, 0)));
   }
 
   /** Three seconds, in which everybody goes on as before; renewals are committed. */
-  private void threeSeconds() {
-    threeSeconds("0-1-10");
-  }
-
   private void threeSeconds(String executedByB) {
     for (int i = 0; i < 15; i++) {
       now += 200 * MS;
-      viewOfB(views++, true, executedByB);
-      viewOfWitness(views++);
-      event(new SiteEvent.Tick());
+      viewOfB(executedByB);
+      viewOfWitness();
+      tick();
       commit();
     }
   }
@@ -406,11 +350,10 @@ final class SwitchoverTest extends HandPlay {
     activeWithBInSync();
     for (int i = 0; i < 3; i++) {
       threeSeconds("0-1-9");
-      poll(oneCommitWaits());
-      commit();
-      assertEquals(i == 0, ledger.entry(S).inSync().contains(B), "it may be slow, for some time");
+      oneCommitWaits();
+      assertEquals(i == 0, entry().inSync().contains(B), "it may be slow, for some time");
     }
-    assertEquals(Set.of(A), ledger.entry(S).inSync());
+    assertInSync(A);
   }
 
   /** The replica's connection was reset after it had received the commit. */
@@ -418,9 +361,8 @@ final class SwitchoverTest extends HandPlay {
   void anAcknowledgementThatWasLostIsNotAwaitedForLong() {
     activeWithBInSync();
     threeSeconds("0-1-10");
-    poll(oneCommitWaits());
-    commit();
-    assertEquals(Set.of(A), ledger.entry(S).inSync());
+    oneCommitWaits();
+    assertInSync(A);
   }
 
   /** The server is out of reach, and B may have to take over: it has what was acknowledged. */
@@ -428,214 +370,173 @@ final class SwitchoverTest extends HandPlay {
   void aCommitThatWaitedInTheLastAnswerIsNoStall() {
     activeWithBInSync();
     for (int i = 0; i < 3; i++) {
-      threeSeconds();
-      event(new SiteEvent.NodeUnreachable(S, NODE, "no answer", false, 0));
+      threeSeconds("0-1-10");
+      silent(NODE, 1);
       commit();
     }
     assertEquals(State.ACTIVE, state());
-    assertEquals(Set.of(A, B), ledger.entry(S).inSync());
+    assertInSync(A, B);
   }
 
   /** It waits again by the time of the poll: what it confirmed in between is nowhere else. */
   @Test
   void aServerThatGaveUpWaitingInBetweenIsTakenOutOfSyncFirst() {
     takenOver();
-    change(true);
-    now += 20 * MS;
-    poll(waiting(facts(true, true, false), 1, 4));
+    bFollows(4);
+    opens(true);
     commit();
-    event(new SiteEvent.Tick());
-    makeWritable(true);
+    repeat(2, () -> poll(writable().with(semiSync(0, 4))));
     commit();
-    poll(waiting(facts(false, true, false), 1, 4));
-    poll(waiting(facts(false, true, false), 1, 4));
-    commit();
-    assertEquals(Set.of(A, B), ledger.entry(S).inSync());
+    assertInSync(A, B);
     commands.clear();
-    poll(waiting(facts(false, true, false), 1, 5));
-    SiteCommand.Journal said =
-        take(SiteCommand.Journal.class).stream()
-            .filter(j -> j.kind().equals("in-sync"))
-            .findFirst()
-            .orElseThrow();
-    assertTrue(said.reason().contains("stopped waiting for acknowledgements by itself, 5 times"));
-    assertTrue(take(SiteCommand.SemiSync.class).isEmpty(), "first the ledger");
+
+    poll(writable().with(semiSync(0, 5)));
+    String said = journal("in-sync").getFirst().reason();
+    assertContains(said, "stopped waiting for acknowledgements by itself, 5 times");
+    assertNo(SiteCommand.SemiSync.class, "first the ledger");
     commit();
-    assertEquals(Set.of(A), ledger.entry(S).inSync());
-    poll(waiting(facts(false, true, false), 1, 5));
-    change(false);
-    viewOfB(views++, true, "0-1-10");
-    poll(facts(false, true, false));
-    poll(facts(false, true, false));
-    poll(facts(false, true, false));
-    change(true);
+    assertInSync(A);
+    poll(writable().with(semiSync(0, 5)));
+    switched(false);
+
+    viewOfB("0-1-10");
+    repeat(3, () -> poll(writable()));
+    switched(true);
     for (int i = 0; i < 6; i++) {
       now += 200 * MS;
-      viewOfB(views++, true, "0-1-10");
-      poll(waiting(facts(false, true, false), 1, 6));
-      commit();
+      viewOfB("0-1-10");
+      pollAndCommit(writable().with(semiSync(0, 6)));
     }
-    assertEquals(Set.of(A, B), ledger.entry(S).inSync(), "the peer has everything again");
+    assertEquals(Set.of(A, B), entry().inSync(), "the peer has everything again");
   }
 
   /** A proposal that meets a change of the ledger's leader may never be committed. */
-  @Test
-  void aListingThatIsLostIsProposedAgain() {
+  private void aListingIsLost() {
     becomeActive();
     everybody();
-    poll(facts(false, true, false));
-    change(true);
-    for (int i = 0; i < 4; i++) {
-      pollWaiting(50);
-    }
-    assertEquals(1, proposed(LedgerCommand.SetInSyncSites.class).size(), "this one is lost");
-    pollWaiting(500);
-    assertTrue(proposed(LedgerCommand.SetInSyncSites.class).isEmpty(), "not yet");
-    pollWaiting(600);
-    apply(proposed(LedgerCommand.SetInSyncSites.class).getFirst());
-    assertEquals(Set.of(A, B), ledger.entry(S).inSync());
-    pollWaiting(2_000);
-    assertTrue(proposed(LedgerCommand.SetInSyncSites.class).isEmpty(), "it is committed");
+    poll(writable());
+    switched(true);
+    repeat(4, () -> pollWaiting(50, "0-1-10"));
+    assertEquals(1, proposed(SetInSyncSites.class).size(), "this one is lost");
+  }
+
+  private void pollWaiting(long millis, String executed) {
+    now += millis * MS;
+    everybody();
+    poll(writable(executed).waitingFor(1));
+  }
+
+  @Test
+  void aListingThatIsLostIsProposedAgain() {
+    aListingIsLost();
+    pollWaiting(500, "0-1-10");
+    assertNotProposed(SetInSyncSites.class, "not yet");
+    pollWaiting(600, "0-1-10");
+    apply(proposed(SetInSyncSites.class).getFirst());
+    assertInSync(A, B);
+    pollWaiting(2_000, "0-1-10");
+    assertNotProposed(SetInSyncSites.class, "it is committed");
   }
 
   /** Somebody switched waiting off and on: what B has from before says nothing any more. */
   @Test
   void aListingThatIsLostIsNotRepeatedForWhatWasCommittedWithoutWaiting() {
-    becomeActive();
+    aListingIsLost();
+    pollAfter(1_100, writable("0-1-20"));
     everybody();
-    poll(facts(false, true, false));
-    change(true);
-    for (int i = 0; i < 4; i++) {
-      pollWaiting(50);
-    }
-    assertEquals(1, proposed(LedgerCommand.SetInSyncSites.class).size(), "this one is lost");
-    now += 1_100 * MS;
-    poll(facts("0-1-20", false, true, false));
-    everybody();
-    assertTrue(
-        proposed(LedgerCommand.SetInSyncSites.class).stream()
-            .allMatch(c -> ((LedgerCommand.SetInSyncSites) c).sites().equals(Set.of(A))),
-        "that B is not in sync");
-    for (int i = 0; i < 4; i++) {
-      now += 600 * MS;
-      everybody();
-      poll(waiting(facts("0-1-20", false, true, false), 1));
-    }
-    assertTrue(proposed(LedgerCommand.SetInSyncSites.class).isEmpty(), "B has 10 of 20");
-  }
-
-  private void pollWaiting(long millis) {
-    now += millis * MS;
-    everybody();
-    poll(waiting(facts(false, true, false), 1));
+    proposed(SetInSyncSites.class).forEach(c -> assertEquals(Set.of(A), c.sites()));
+    repeat(4, () -> pollWaiting(600, "0-1-20"));
+    assertNotProposed(SetInSyncSites.class, "B has 10 of 20");
   }
 
   @Test
   void aFormerActiveThatDoesNotFollowIsLeftOut() {
     takenOver();
-    change(true);
-    at(now / MS + 490);
-    assertTrue(proposed(LedgerCommand.SetInSyncSites.class).isEmpty());
-    at(now / MS + 30);
+    tick(490);
+    assertNotProposed(SetInSyncSites.class, "it has half a second");
+    tick(30);
     commit();
-    assertEquals(Set.of(A), ledger.entry(S).inSync());
-    event(new SiteEvent.Tick());
-    assertTrue(take(SiteCommand.MakeWritable.class).isEmpty(), "first it stops waiting");
-    change(false);
-    event(new SiteEvent.Tick());
-    makeWritable(true);
+    assertInSync(A);
+    tick();
+    assertNo(MakeWritable.class, "first it stops waiting");
+    switched(false);
+    tick();
+    opens(true);
     assertEquals(State.ACTIVE, state());
   }
 
   @Test
   void aFirstCommitWithoutAnswerLeavesItOutAndTriesAgain() {
     takenOver();
-    change(true);
-    now += 20 * MS;
-    poll(waiting(facts(true, true, false), 1));
-    commit();
-    event(new SiteEvent.Tick());
+    bFollows(0);
     now += 1_000 * MS;
-    makeWritable(false);
-    assertTrue(take(SiteCommand.FenceNode.class).isEmpty());
+    opens(false);
+    assertNo(SiteCommand.FenceNode.class);
     commit();
-    assertEquals(Set.of(A), ledger.entry(S).inSync());
-    event(new SiteEvent.Tick());
-    change(false);
-    event(new SiteEvent.Tick());
-    makeWritable(false);
+    assertInSync(A);
+    tick();
+    switched(false);
+    tick();
+    opens(false);
     assertEquals(1, take(SiteCommand.FenceNode.class).size(), "once, not for ever");
   }
 
   @Test
   void theGateNamesEverythingThatIsMissing() {
     becomeActive();
-    viewOfB(views++, false, "0-1-10");
-    order();
-    String text = answer();
-    assertTrue(text.startsWith("ERROR: "), text);
-    assertTrue(text.contains("[w] is not heard"), text);
-    assertTrue(text.contains("b: its disk is full"), text);
+    viewOfB(false, State.STANDBY, replica().acknowledging());
+    String refused = switchover();
+    assertStartsWith(refused, "ERROR: ");
+    assertContains(refused, "[w] is not heard", "b: its disk is full");
+
     everybody();
     event(new SiteEvent.OperatorPause(S, true, "bob", "firmware"));
     commit();
-    order();
-    assertTrue(
-        take(SiteCommand.Answered.class)
-            .getLast()
-            .answers()
-            .getFirst()
-            .line()
-            .contains("paused by bob"));
-    assertTrue(ledger.entry(S).switchover().isEmpty());
+    assertContains(switchover(), "paused by bob");
+    assertTrue(entry().switchover().isEmpty());
   }
 
   @Test
   void aSilentMemberCanBeLeftOutButNotTheTarget() {
     becomeActive();
-    viewOfB(views++, true, "0-1-10");
-    event(new SiteEvent.OperatorSwitchover(S, "m1", B, MS, true, "ann", "w is down"));
-    assertTrue(answer().startsWith("OK"));
-    at(now / MS + 3_000);
-    event(new SiteEvent.OperatorSwitchover(S, "m2", B, MS, true, "ann", "w is down"));
-    assertTrue(
-        take(SiteCommand.Answered.class)
-            .getLast()
-            .answers()
-            .getFirst()
-            .line()
-            .contains("are not heard"));
+    viewOfB("0-1-10");
+    assertStartsWith(ignoringTheSilent("m1"), "OK");
+    tick(3_000);
+    assertContains(ignoringTheSilent("m2"), "are not heard");
+  }
+
+  private String ignoringTheSilent(String id) {
+    return order(new SiteEvent.OperatorSwitchover(S, id, B, MS, true, "ann", "w is down")).line();
   }
 
   @Test
   void aDrainedHolderMovesItsRoleAway() {
     steady();
     SiteOrder drain = new SiteOrder(SiteOrder.Mode.DRAIN, "ann", "power");
-    apply(new LedgerCommand.OrderSite(FROM_B, A, Optional.of(drain), "ann", "power"));
-    untilMoved(12);
-    assertEquals(B, ledger.entry(S).switchover().orElseThrow().target());
-    assertTrue(ledger.entry(S).switchover().get().reason().contains("drained by ann: power"));
-    assertFalse(controller.view(now, Map.of()).pools().getFirst().eligible());
+    apply(new LedgerCommand.OrderSite(b(), A, Optional.of(drain), "ann", "power"));
+    SwitchoverEntry move = moveWithin(6).orElseThrow();
+    assertEquals(B, move.target());
+    assertContains(move.reason(), "drained by ann: power");
+    assertFalse(view().eligible());
   }
 
   @Test
   void noRoleGoesBackToWhereItsServerCouldNotFollow() {
     steady();
-    apply(new LedgerCommand.Prefer(FROM_B, S, Optional.of(B), "ann", ""));
+    apply(new LedgerCommand.Prefer(b(), S, Optional.of(B), "ann", ""));
     event(new SiteEvent.Strands(S, Map.of(B, "the same server_id")));
-    untilMoved(120);
-    assertTrue(ledger.entry(S).switchover().isEmpty());
+    assertEquals(Optional.empty(), moveWithin(60));
     event(new SiteEvent.Strands(S, Map.of()));
-    untilMoved(120);
-    assertEquals(B, ledger.entry(S).switchover().orElseThrow().target());
+    assertEquals(B, moveWithin(60).orElseThrow().target());
   }
 
-  private void untilMoved(int halfSeconds) {
-    for (int i = 0; i < halfSeconds && ledger.entry(S).switchover().isEmpty(); i++) {
-      at(now / MS + 500);
+  private Optional<SwitchoverEntry> moveWithin(int seconds) {
+    for (int i = 0; i < 2 * seconds && entry().switchover().isEmpty(); i++) {
+      tick(500);
       commit();
       everybody();
-      poll(facts(false, true, false));
+      poll(writable());
     }
+    return entry().switchover();
   }
 }

@@ -1,123 +1,112 @@
 package dev.mpp.core.plan;
 
+import static dev.mpp.core.Asserts.assertContains;
+import static dev.mpp.core.plan.HandPlay.A;
+import static dev.mpp.core.plan.HandPlay.NODE;
+import static dev.mpp.core.plan.HandPlay.S;
+import static dev.mpp.core.plan.HandPlay.SECOND;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.lease.LeaseEntry;
+import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.Kept;
 import dev.mpp.core.model.NodeOverride;
 import dev.mpp.core.model.State;
 import dev.mpp.core.plan.TwinLab.Instance;
-import dev.mpp.core.plan.TwinLab.Server;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Two instances of one site: who acts, what it costs, and what must never happen. */
 final class TwinTest {
+  private TwinLab lab;
+  private Instance a;
+  private Instance b;
+
+  TwinTest() {
+    start(1);
+  }
 
   /** The service runs, {@code a} acts and {@code b} is ready. */
-  private static TwinLab started() {
-    return started(1);
-  }
-
-  private static TwinLab started(long seed) {
-    TwinLab lab = new TwinLab(seed, 2);
+  private void start(long seed) {
+    lab = new TwinLab(seed, 2);
+    a = lab.a;
+    b = lab.b;
     lab.run(8000);
-    assertTrue(lab.a.acts() && !lab.b.acts(), () -> String.join("\n", lab.story));
-    assertTrue(first(lab).writable(), () -> String.join("\n", lab.story));
+    holds(a.acts() && !b.acts());
+    holds(lab.server(NODE).writable());
     lab.unwritable = 0;
-    return lab;
   }
 
-  private static String sentence(Instance i, TwinLab lab) {
-    return i.controller.sentence(TwinLab.S, lab.now);
+  private void holds(boolean condition) {
+    assertTrue(condition, () -> "unwritable for " + lab.unwritable + " ms\n" + lab.story());
   }
 
-  private static Server first(TwinLab lab) {
-    return lab.servers.values().iterator().next();
+  /** After so long it acts alone, holds the role and has an ACTIVE server. */
+  private void actsAfter(long millis, Instance i) {
+    lab.run(millis);
+    holds(i.acts());
+    holds(!(i == a ? b : a).acts());
+    holds(lab.ledger.entry(S).heldBy(A, i.incarnation));
+    assertEquals(State.ACTIVE, i.controller.pool(S).active().orElseThrow().state());
+    lab.assertSafe(i.name + " acts");
   }
 
-  private static void good(TwinLab lab) {
-    assertEquals(List.of(), lab.violations, () -> String.join("\n", lab.story));
+  private void noOutage() {
+    assertEquals(0, lab.unwritable, lab::story);
   }
 
-  private static void acts(TwinLab lab, Instance i, Instance not) {
-    assertTrue(i.acts(), () -> i.name + " does not act\n" + String.join("\n", lab.story));
-    assertFalse(not.acts(), () -> not.name + " acts\n" + String.join("\n", lab.story));
-    LeaseEntry g = lab.ledger.entry(TwinLab.S);
-    assertTrue(g.heldBy(TwinLab.A, i.incarnation), () -> g + "\n" + String.join("\n", lab.story));
-    assertEquals(State.ACTIVE, i.controller.pool(TwinLab.S).active().orElseThrow().state());
-    good(lab);
+  private void aIsToldToOpenTheSecond() {
+    a.event(
+        new SiteEvent.OperatorOverride(
+            S, SECOND, NodeOverride.parse("state", "ACTIVE"), 0, 0, "ann", ""));
   }
 
   /** It has nothing to keep, and does not stay half ended until it has to act. */
   @Test
   void thePassiveOneEndsAtOnceWhenItIsRestarted() {
-    TwinLab lab = started();
-    lab.b.event(new SiteEvent.OperatorRestart(1, true, "ann", "upgrade"));
-    lab.run(5000);
-    assertTrue(lab.b.ended, () -> String.join("\n", lab.story));
-    acts(lab, lab.a, lab.b);
+    b.event(new SiteEvent.OperatorRestart(1, true, "ann", "upgrade"));
+    actsAfter(5000, a);
+    holds(b.ended);
   }
 
   @Test
   void thePassiveOneShowsWhatTheOtherDecidedAndTouchesNothing() {
-    TwinLab lab = started();
-    assertEquals(
-        first(lab).address, lab.b.controller.pool(TwinLab.S).active().orElseThrow().address());
-    assertTrue(
-        lab.b.controller.sentence(TwinLab.S, lab.now).contains("ready to take over"),
-        lab.b.controller.sentence(TwinLab.S, lab.now));
-    lab.run(20_000);
-    assertEquals(0, lab.unwritable);
-    assertTrue(lab.story.stream().noneMatch(l -> l.contains(" b fence")), lab.story.toString());
-    acts(lab, lab.a, lab.b);
+    assertEquals(NODE, b.controller.pool(S).active().orElseThrow().address());
+    assertContains(b.sentence(), "ready to take over");
+    actsAfter(20_000, a);
+    noOutage();
+    holds(!lab.story().contains(" b fence"));
   }
 
   @Test
   void anOrderlyStopHasNoOutage() {
-    TwinLab lab = started();
-    long epoch = lab.ledger.entry(TwinLab.S).epoch();
-    lab.a.event(new SiteEvent.StandDown("upgrade"));
-    lab.run(500);
-    acts(lab, lab.b, lab.a);
-    lab.a.kill();
+    long epoch = lab.ledger.entry(S).epoch();
+    a.event(new SiteEvent.StandDown("upgrade"));
+    actsAfter(500, b);
+    a.kill();
     lab.run(20_000);
-    assertEquals(0, lab.unwritable, () -> String.join("\n", lab.story));
-    assertEquals(epoch + 1, lab.ledger.entry(TwinLab.S).epoch());
-    lab.restart(lab.a);
-    lab.run(10_000);
-    acts(lab, lab.b, lab.a);
-    lab.b.event(new SiteEvent.OperatorTwin("ann", "back"));
-    lab.run(500);
-    acts(lab, lab.a, lab.b);
-    assertEquals(0, lab.unwritable, () -> String.join("\n", lab.story));
+    noOutage();
+    assertEquals(epoch + 1, lab.ledger.entry(S).epoch());
+
+    a.restart();
+    actsAfter(10_000, b);
+    b.event(new SiteEvent.OperatorTwin("ann", "back"));
+    actsAfter(500, a);
+    noOutage();
   }
 
   @Test
   void whatAStandbyLeftOutIsKnownToWhoeverActsNext() {
-    TwinLab lab = started();
-    lab.a
-        .controller
-        .pool(TwinLab.S)
-        .nodes()
-        .forEach(
-            n ->
-                lab.a.event(
-                    new SiteEvent.Remembered(
-                        TwinLab.S,
-                        n.address(),
-                        Kept.NOTHING.with(Map.of(Doubt.LEFT_ROWS_OUT, "replicate_do_db=a"), ""))));
+    Kept leftOut = Kept.NOTHING.with(Map.of(Doubt.LEFT_ROWS_OUT, "replicate_do_db=a"), "");
+    List.of(NODE, SECOND).forEach(n -> a.event(new SiteEvent.Remembered(S, n, leftOut)));
     lab.run(3000);
-    lab.a.kill();
-    lab.run(5000);
-    acts(lab, lab.b, lab.a);
+    a.kill();
+    actsAfter(5000, b);
     assertTrue(
-        lab.b.controller.view(lab.now, Map.of()).pool(TwinLab.S).orElseThrow().nodes().stream()
+        b.controller.view(lab.now, Map.of()).pool(S).orElseThrow().nodes().stream()
             .flatMap(n -> n.facts().stream())
             .anyMatch(f -> f.copying().by(Doubt.LEFT_ROWS_OUT).equals("replicate_do_db=a")));
   }
@@ -126,122 +115,102 @@ final class TwinTest {
   @Test
   void aServerThatTheTwinDoesNotKnowHasTheTimeToCloseItself() {
     for (long seed = 1; seed <= 20; seed++) {
-      TwinLab lab = started(seed);
-      Server second = List.copyOf(lab.servers.values()).getLast();
-      lab.b.reload(first(lab).address);
+      start(seed);
+      b.reload(NODE);
       lab.run(1000);
-      lab.a.event(
-          new SiteEvent.OperatorOverride(
-              TwinLab.S, second.address, NodeOverride.parse("state", "ACTIVE"), 0, 0, "ann", ""));
-      lab.run(5000);
-      assertTrue(second.writable(), () -> String.join("\n", lab.story));
-      lab.a.kill();
-      lab.run(30_000);
-      assertTrue(first(lab).writable(), () -> String.join("\n", lab.story));
-      acts(lab, lab.b, lab.a);
+      aOpensTheSecondAndDies();
+      actsAfter(30_000, b);
+      holds(lab.server(NODE).writable());
     }
+  }
+
+  private void aOpensTheSecondAndDies() {
+    aIsToldToOpenTheSecond();
+    lab.run(5000);
+    holds(lab.server(SECOND).writable());
+    a.kill();
   }
 
   /** Likewise, and no acknowledged write may be lost. */
   @Test
   void anotherServerIsNotOpenedForOneThatTheTwinDoesNotKnow() {
-    TwinLab lab = started();
-    Server second = List.copyOf(lab.servers.values()).getLast();
     lab.rpoZero = true;
-    lab.a.reload(first(lab).address, second.address);
-    lab.b.reload(first(lab).address);
-    lab.a.event(
-        new SiteEvent.OperatorOverride(
-            TwinLab.S, second.address, NodeOverride.parse("state", "ACTIVE"), 0, 0, "ann", ""));
-    lab.run(5000);
-    assertTrue(second.writable(), () -> String.join("\n", lab.story));
-    lab.a.kill();
+    a.reload(NODE, SECOND);
+    b.reload(NODE);
+    aOpensTheSecondAndDies();
     lab.run(30_000);
-    assertFalse(first(lab).writable(), () -> String.join("\n", lab.story));
-    assertTrue(sentence(lab.b, lab).contains("mpp.yml lacks"), sentence(lab.b, lab));
-    lab.b.reload(first(lab).address, second.address);
-    lab.run(30_000);
-    acts(lab, lab.b, lab.a);
+    holds(!lab.server(NODE).writable());
+    assertContains(b.sentence(), "mpp.yml lacks");
+    b.reload(NODE, SECOND);
+    actsAfter(30_000, b);
   }
 
   @Test
   void killedTheTwinActsWithinTwoSeconds() {
     for (long seed = 1; seed <= 20; seed++) {
-      TwinLab lab = started(seed);
+      start(seed);
       lab.run(lab.random.nextInt(700));
-      lab.a.kill();
+      a.kill();
       lab.run(1500);
-      assertTrue(lab.b.acts(), () -> String.join("\n", lab.story));
-      lab.run(3000);
-      acts(lab, lab.b, lab.a);
-      assertTrue(lab.unwritable < 2000, () -> lab.unwritable + "\n" + String.join("\n", lab.story));
+      holds(b.acts());
+      actsAfter(3000, b);
+      holds(lab.unwritable < 2000);
     }
   }
 
   @Test
   void frozenTheTwinActsWithinTwoSecondsAndTheOneThatWakesTouchesNothing() {
     for (long seed = 1; seed <= 20; seed++) {
-      TwinLab lab = started(seed);
+      start(seed);
       lab.run(lab.random.nextInt(700));
-      lab.a.frozen = true;
+      a.frozen = true;
       lab.run(2000);
-      assertTrue(lab.b.acts(), () -> String.join("\n", lab.story));
+      holds(b.acts());
       lab.run(2000L + lab.random.nextInt(20_000));
-      lab.a.thaw();
-      lab.run(10_000);
-      acts(lab, lab.b, lab.a);
-      assertEquals(0, lab.unwritable, () -> String.join("\n", lab.story));
+      a.thaw();
+      actsAfter(10_000, b);
+      noOutage();
     }
   }
 
   @Test
   void withTheLanSplitNothingHappensWhileTheOtherRenews() {
-    TwinLab lab = started();
     lab.lan = false;
-    lab.run(60_000);
-    acts(lab, lab.a, lab.b);
-    assertEquals(0, lab.unwritable);
-    lab.a.kill();
+    actsAfter(60_000, a);
+    noOutage();
+    a.kill();
     lab.run(2000);
-    assertTrue(lab.b.acts(), () -> String.join("\n", lab.story));
-    lab.run(4000);
-    acts(lab, lab.b, lab.a);
+    holds(b.acts());
+    actsAfter(4000, b);
   }
 
   @Test
   void anActingOneThatTheLedgerDoesNotHearIsReplacedBeforeItFences() {
-    TwinLab lab = started();
-    lab.ledger(lab.a, false);
+    a.ledger(false);
     lab.run(10_000);
-    assertTrue(lab.b.acts() && !lab.a.acts(), () -> String.join("\n", lab.story));
-    assertEquals(0, lab.unwritable, () -> String.join("\n", lab.story));
-    lab.ledger(lab.a, true);
-    lab.run(10_000);
-    acts(lab, lab.b, lab.a);
+    holds(b.acts() && !a.acts());
+    noOutage();
+    a.ledger(true);
+    actsAfter(10_000, b);
   }
 
   @Test
   void cutOffFromEverythingButItsServersItFencesOnceAndLeavesThemAlone() {
-    TwinLab lab = started();
     lab.lan = false;
-    lab.ledger(lab.a, false);
-    lab.run(60_000);
-    assertTrue(lab.b.acts() && !lab.a.acts(), () -> String.join("\n", lab.story));
-    assertTrue(lab.unwritable < 2000, () -> lab.unwritable + "\n" + String.join("\n", lab.story));
-    assertTrue(first(lab).writable(), () -> String.join("\n", lab.story));
-    good(lab);
+    a.ledger(false);
+    actsAfter(60_000, b);
+    holds(lab.unwritable < 2000);
+    holds(lab.server(NODE).writable());
   }
 
   @Test
   void aTwinThatKnowsNothingWaitsForTheEndOfWhatTheOtherMayDo() {
-    TwinLab lab = started();
-    lab.b.kill();
-    lab.restart(lab.b);
+    b.kill();
+    b.restart();
     lab.lan = false;
     lab.run(300);
-    lab.a.kill();
-    lab.run(15_000);
-    acts(lab, lab.b, lab.a);
+    a.kill();
+    actsAfter(15_000, b);
   }
 
   /**
@@ -251,73 +220,56 @@ final class TwinTest {
    */
   @Test
   void aPromotionThatTheOtherMayStillFinishIsWaitedFor() {
-    TwinLab lab = started();
     lab.semiSyncMillis = 1750;
     lab.lan = false;
     lab.run(3000);
-    Server second = List.copyOf(lab.servers.values()).getLast();
-    lab.a.event(
-        new SiteEvent.OperatorOverride(
-            TwinLab.S, second.address, NodeOverride.parse("state", "ACTIVE"), 0, 0, "ann", "x"));
-    for (int i = 0; i < 1000 && !sentence(lab.a, lab).contains("(SEMISYNC)"); i++) {
+    aIsToldToOpenTheSecond();
+    for (int i = 0; i < 1000 && !a.sentence().contains("(SEMISYNC)"); i++) {
       lab.run(10);
     }
-    assertTrue(sentence(lab.a, lab).contains("(SEMISYNC)"), () -> String.join("\n", lab.story));
-    lab.ledger(lab.a, false);
-    lab.run(20_000);
-    good(lab);
-    assertTrue(
-        lab.story.stream().noneMatch(l -> l.contains("b release")),
-        () -> String.join("\n", lab.story));
-    assertTrue(lab.b.acts() && !lab.a.acts(), () -> String.join("\n", lab.story));
-    assertTrue(lab.servers.values().stream().anyMatch(Server::writable));
+    assertContains(a.sentence(), "(SEMISYNC)");
+    a.ledger(false);
+    actsAfter(20_000, b);
+    holds(!lab.story().contains("b release"));
+    holds(lab.writable() > 0);
   }
 
   @Test
   void bothStoppedAndStartedOneActsAgain() {
-    TwinLab lab = started();
-    lab.a.kill();
-    lab.b.kill();
+    a.kill();
+    b.kill();
     lab.run(1000);
-    lab.restart(lab.b);
-    lab.restart(lab.a);
-    lab.run(20_000);
-    acts(lab, lab.a, lab.b);
+    b.restart();
+    a.restart();
+    actsAfter(20_000, a);
   }
 
   @Test
   void handingOverIsRefusedWithoutAReadyTwin() {
-    TwinLab lab = started();
-    lab.b.kill();
+    b.kill();
     lab.run(3000);
-    lab.a.event(new SiteEvent.OperatorTwin("ann", "test"));
-    assertTrue(
-        lab.story.getLast().contains("ERROR: b is not there or not ready"), lab.story::getLast);
-    lab.run(5000);
-    acts(lab, lab.a, lab.b);
-    assertEquals(0, lab.unwritable);
+    a.event(new SiteEvent.OperatorTwin("ann", "test"));
+    assertContains(Answer.lines(lab.answered), "ERROR: b is not there or not ready");
+    actsAfter(5000, a);
+    noOutage();
   }
 
   @Test
   void whateverHappensAtMostOneServerIsWritable() {
     for (long seed = 1; seed <= 60; seed++) {
-      TwinLab lab = new TwinLab(seed, 1 + (int) (seed % 3));
+      lab = new TwinLab(seed, 1 + (int) (seed % 3));
       lab.run(6000);
       lab.rough = true;
       lab.otherClaims = seed % 2 == 0;
       for (int i = 0; i < 60; i++) {
         lab.run(lab.random.nextInt(2500));
         lab.disturb();
-        long s = seed;
-        assertEquals(
-            List.of(), lab.violations, () -> "seed " + s + "\n" + String.join("\n", lab.story));
+        lab.assertSafe("seed " + seed);
       }
       lab.heal();
       lab.run(60_000);
-      long s = seed;
-      assertTrue(
-          lab.servers.values().stream().anyMatch(Server::writable) && lab.a.acts() != lab.b.acts(),
-          () -> "not recovered, seed " + s + "\n" + String.join("\n", lab.story));
+      boolean recovered = lab.writable() > 0 && lab.a.acts() != lab.b.acts();
+      assertTrue(recovered, "not recovered, seed " + seed + "\n" + lab.story());
     }
   }
 }

@@ -1,21 +1,17 @@
 package dev.mpp.core.service;
 
+import static dev.mpp.core.plan.Facts.replica;
+import static dev.mpp.core.plan.HandPlay.B;
+import static dev.mpp.core.plan.HandPlay.MS;
+import static dev.mpp.core.plan.HandPlay.OTHER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import dev.mpp.core.model.Gap;
-import dev.mpp.core.model.GtidSet;
-import dev.mpp.core.model.NodeAddress;
-import dev.mpp.core.model.ServerFacts;
-import dev.mpp.core.model.SiteId;
-import java.util.Optional;
-import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 final class ComparisonTest {
-  private static final long SECOND = 1_000_000_000L;
-
-  private final Comparison comparison = new Comparison(() -> 4 * SECOND);
+  private final Comparison comparison = new Comparison(() -> 4000 * MS);
 
   @Test
   void aNewCopyOfTheDataIsNotJudgedByWhatTheServerHadBefore() {
@@ -33,22 +29,8 @@ final class ComparisonTest {
     assertInstanceOf(Gap.Exactly.class, compare("0-1-701", "0-1-14", 5));
   }
 
-  private Gap compare(String server, String active, int second) {
-    Sighting other =
-        Sighting.active(new SiteId("site1"), new NodeAddress("10.0.1.1", 3306), facts(active));
-    return comparison.compare(facts(server), other, second * SECOND);
-  }
-
-  private static ServerFacts facts(String executed) {
-    GtidSet has = GtidSet.parse(executed);
-    return new ServerFacts(
-        "11.4.5-MariaDB",
-        true,
-        has,
-        Optional.of(
-            new ServerFacts.Replication(
-                "10.0.1.1:3306", true, true, true, "", OptionalLong.of(0), has)),
-        ServerFacts.SemiSync.OFF,
-        true);
+  private Gap compare(String server, String active, long second) {
+    Sighting other = Sighting.active(B, OTHER, replica(active).build());
+    return comparison.compare(replica(server).build(), other, second * 1000 * MS);
   }
 }

@@ -1,19 +1,23 @@
 package dev.mpp.core.service;
 
+import static dev.mpp.core.Asserts.assertContains;
+import static dev.mpp.core.Asserts.assertEndsWith;
+import static dev.mpp.core.Asserts.assertStartsWith;
+import static dev.mpp.core.Asserts.only;
+import static dev.mpp.core.plan.Facts.replica;
+import static dev.mpp.core.plan.Facts.stopped;
+import static dev.mpp.core.plan.Facts.writable;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
-import dev.mpp.core.model.RelayLog;
-import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.plan.Facts;
+import dev.mpp.core.service.FirstEpoch.Verdict;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** Who may become the first ACTIVE over servers that somebody else ran until now. */
@@ -21,241 +25,198 @@ final class FirstEpochTest {
   private static final long SECOND = 1_000_000_000L;
   private static final NodeAddress ONE = NodeAddress.parse("10.1.0.1:3306");
   private static final NodeAddress TWO = NodeAddress.parse("10.2.0.1:3306");
+  private static final SiteId SITE1 = new SiteId("site1");
+  private static final Sighting UNHEARD =
+      new Sighting(SITE1, ONE, false, Optional.empty(), Optional.empty());
 
   private final FirstEpoch rule = new FirstEpoch("shop", false, false, () -> 8 * SECOND);
 
-  private static ServerFacts facts(String executed, boolean readOnly, String source, boolean runs) {
-    GtidSet gtids = GtidSet.parse(executed);
-    return new ServerFacts(
-        "11.4",
-        readOnly,
-        gtids,
-        source.isEmpty()
-            ? Optional.empty()
-            : Optional.of(
-                new ServerFacts.Replication(
-                    source, runs, runs, runs, "", OptionalLong.of(0), GtidSet.parse(""))),
-        ServerFacts.SemiSync.OFF,
-        true);
+  private static Sighting server(NodeAddress node, Facts facts) {
+    SiteId site = node.equals(ONE) ? SITE1 : new SiteId("site2");
+    return new Sighting(
+        site, node, true, Optional.of(facts.received("").build()), Optional.empty());
   }
 
-  private static Sighting server(NodeAddress node, ServerFacts facts) {
-    return new Sighting(site(node), node, true, Optional.of(facts), Optional.empty());
+  /** The server of site1, without a source. */
+  private static Sighting one(Facts facts) {
+    return server(ONE, facts.noSource());
   }
 
-  private static Sighting trouble(NodeAddress node, PollTrouble why, ServerFacts before) {
-    return new Sighting(site(node), node, true, Optional.ofNullable(before), Optional.of(why));
+  /** The server of site2, whose source is that of site1. */
+  private static Sighting two(Facts facts) {
+    return server(TWO, facts.from(ONE));
   }
 
-  private static SiteId site(NodeAddress node) {
-    return new SiteId(node.equals(ONE) ? "site1" : "site2");
+  /** The server of site1 cannot be polled, and never was. */
+  private static Sighting trouble(PollTrouble why) {
+    return new Sighting(SITE1, ONE, true, Optional.empty(), Optional.of(why));
   }
 
-  private FirstEpoch.Verdict judge(Sighting... servers) {
+  private static Sighting wentDown(Facts before) {
+    return new Sighting(SITE1, ONE, true, one(before).facts(), Optional.of(PollTrouble.REFUSED));
+  }
+
+  private Verdict judge(Sighting... servers) {
     return rule.judge(List.of(servers), false, 0);
   }
 
-  private static String text(FirstEpoch.Verdict v) {
+  /** With an operator's word. */
+  private Verdict vouched(Sighting... servers) {
+    return rule.judge(List.of(servers), true, 0);
+  }
+
+  /** Asserts that nobody may become ACTIVE, and returns why. */
+  private static String refused(Verdict v) {
     assertTrue(v.adopt().isEmpty() && v.openable().isEmpty(), v.toString());
-    return v.problems().stream().map(Guard::what).collect(Collectors.joining("\n"));
+    return String.join("\n", v.problems().stream().map(Guard::what).toList());
+  }
+
+  private static String remedy(Verdict v) {
+    return v.problems().getFirst().remedy();
   }
 
   /** No order has MPP open a server that it only observes. */
   @Test
   void ofAnObservedServiceWhatIsGoneIsTakenOutOfTheConfiguration() {
-    Sighting gone = trouble(ONE, PollTrouble.REFUSED, null);
-    Sighting replica = server(TWO, facts("0-1-499", true, ONE.toString(), false));
-    FirstEpoch observed = new FirstEpoch("shop", false, true, () -> 8 * SECOND);
-    String remedy = observed.judge(List.of(gone, replica), false, 0).problems().getFirst().remedy();
-    assertTrue(remedy.endsWith(ONE + " is gone for good: take it out of mpp.yml"), remedy);
-    assertTrue(
-        judge(gone, replica).problems().getFirst().remedy().endsWith("takeover shop --force"));
+    List<Sighting> both = List.of(trouble(PollTrouble.REFUSED), two(stopped("0-1-499")));
+    Verdict observed = new FirstEpoch("shop", false, true, () -> 8 * SECOND).judge(both, false, 0);
+    assertEndsWith(remedy(observed), ONE + " is gone for good: take it out of mpp.yml");
+    assertEndsWith(remedy(rule.judge(both, false, 0)), "takeover shop --force");
   }
 
   @Test
   void aPrimaryThatItsReplicaFollowsIsAdopted() {
-    FirstEpoch.Verdict v =
-        judge(
-            server(ONE, facts("0-1-500", false, "", false)),
-            server(TWO, facts("0-1-499", true, ONE.toString(), true)));
-    assertEquals(List.of(ONE), v.adopt().stream().map(Sighting::node).toList());
+    assertEquals(
+        ONE, only(judge(one(writable("0-1-500")), two(replica("0-1-499"))).adopt()).node());
   }
 
   @Test
   void aServerThatDoesNotLetMppInMayTakeWrites() {
-    Sighting replica = server(TWO, facts("0-1-499", true, ONE.toString(), true));
-    FirstEpoch.Verdict denied = judge(trouble(ONE, PollTrouble.AUTHENTICATION, null), replica);
-    assertTrue(text(denied).contains("10.1.0.1:3306 of site1 may take writes"), text(denied));
-    assertTrue(denied.problems().getFirst().remedy().contains("mpp mysql prepare 10.1.0.1:3306"));
+    Sighting replica = two(replica("0-1-499"));
+    Verdict denied = judge(trouble(PollTrouble.AUTHENTICATION), replica);
+    assertContains(refused(denied), "10.1.0.1:3306 of site1 may take writes");
+    assertContains(remedy(denied), "mpp mysql prepare 10.1.0.1:3306");
     for (PollTrouble t : PollTrouble.values()) {
-      text(judge(trouble(ONE, t, null), replica));
+      refused(judge(trouble(t), replica));
     }
   }
 
   /** An operator's word is for what is gone; a server that answers may have clients that write. */
   @Test
   void nobodyCanVouchForAServerThatRuns() {
-    Sighting replica = server(TWO, facts("0-1-499", true, ONE.toString(), true));
+    Sighting replica = two(replica("0-1-499"));
     for (PollTrouble t : PollTrouble.values()) {
-      FirstEpoch.Verdict v = rule.judge(List.of(trouble(ONE, t, null), replica), true, 0);
+      Verdict v = vouched(trouble(t), replica);
       if (t.alive()) {
-        assertTrue(text(v).contains("10.1.0.1:3306 of site1 may take writes"), t + ": " + text(v));
-        assertTrue(v.problems().getFirst().remedy().endsWith("or stop that server"), v.toString());
+        assertContains(refused(v), "10.1.0.1:3306 of site1 may take writes");
+        assertEndsWith(remedy(v), "or stop that server");
       } else {
         assertEquals(List.of(TWO), v.openable(), t.toString());
       }
     }
     Sighting unheard =
-        new Sighting(
-            site(ONE), ONE, false, Optional.empty(), Optional.of(PollTrouble.AUTHENTICATION));
-    assertEquals(List.of(TWO), rule.judge(List.of(unheard, replica), true, 0).openable());
+        new Sighting(SITE1, ONE, false, Optional.empty(), Optional.of(PollTrouble.AUTHENTICATION));
+    assertEquals(List.of(TWO), vouched(unheard, replica).openable());
   }
 
   @Test
   void aSiteThatWasNotHeardIsWaitedFor() {
-    Sighting unheard = new Sighting(site(ONE), ONE, false, Optional.empty(), Optional.empty());
-    Sighting replica = server(TWO, facts("0-1-21", true, ONE.toString(), false));
-    assertTrue(text(judge(unheard, replica)).startsWith("site1 is not heard"));
-    assertEquals(
-        List.of(TWO), rule.judge(List.of(unheard, replica), true, 0).openable(), "vouched for");
+    assertStartsWith(refused(judge(UNHEARD, two(stopped("0-1-21")))), "site1 is not heard");
+    assertEquals(List.of(TWO), vouched(UNHEARD, two(stopped("0-1-21"))).openable());
   }
 
   @Test
   void whatAnOperatorVouchedForMayBeLost() {
-    Sighting own = server(TWO, facts("0-1-430", true, ONE.toString(), false));
-    Sighting unseen = new Sighting(site(ONE), ONE, false, Optional.empty(), Optional.empty());
-    assertEquals(
-        "what 10.1.0.1:3306 of site1 has is not known",
-        FirstEpoch.doubts(List.of(unseen, own), TWO));
-    Sighting more = server(ONE, facts("0-1-452", true, "", false));
-    assertEquals(
-        "10.1.0.1:3306 of site1 has 0-1-431..452", FirstEpoch.doubts(List.of(more, own), TWO));
-    Sighting same = server(ONE, facts("0-1-430", true, "", false));
-    assertEquals("", FirstEpoch.doubts(List.of(same, own), TWO));
+    assertEquals("what 10.1.0.1:3306 of site1 has is not known", doubts(UNHEARD));
+    assertEquals("10.1.0.1:3306 of site1 has 0-1-431..452", doubts(one(stopped("0-1-452"))));
+    assertEquals("", doubts(one(stopped("0-1-430"))));
     assertEquals("not known", DataAtRisk.first("it may have more").summary());
     assertTrue(DataAtRisk.first("").nothing());
+  }
+
+  private static String doubts(Sighting other) {
+    return FirstEpoch.doubts(List.of(other, two(stopped("0-1-430"))), TWO);
   }
 
   /** An operator chooses a site, and not the first one in its order. */
   @Test
   void ofTheServersOfAVouchedSiteTheOneWithMostIsOpened() {
     NodeAddress other = NodeAddress.parse("10.2.0.2:3306");
-    Sighting less = server(TWO, facts("0-1-9", true, "", false));
-    Sighting more = server(other, facts("0-1-53", true, "", false));
-    assertEquals(List.of(other), rule.judge(List.of(less, more), true, 0).openable());
-    Sighting diverged = server(other, facts("0-2-53", true, "", false));
-    assertEquals(List.of(TWO, other), rule.judge(List.of(less, diverged), true, 0).openable());
+    Sighting less = server(TWO, stopped("0-1-9").noSource());
+    Sighting more = server(other, stopped("0-1-53").noSource());
+    Sighting diverged = server(other, stopped("0-2-53").noSource());
+    assertEquals(List.of(other), vouched(less, more).openable());
+    assertEquals(List.of(TWO, other), vouched(less, diverged).openable());
   }
 
   @Test
   void aServerThatWentDownWhileItTookWritesIsWaitedFor() {
-    Sighting replica = server(TWO, facts("0-1-500", true, ONE.toString(), true));
-    ServerFacts writer = facts("0-1-500", false, "", false);
-    ServerFacts fenced = facts("0-1-500", true, "", false);
-    assertTrue(
-        text(judge(trouble(ONE, PollTrouble.REFUSED, writer), replica)).contains("took writes"));
-    assertEquals(
-        List.of(TWO), judge(trouble(ONE, PollTrouble.REFUSED, fenced), replica).openable());
+    Sighting replica = two(replica("0-1-500"));
+    assertContains(refused(judge(wentDown(writable("0-1-500")), replica)), "took writes");
+    assertEquals(List.of(TWO), judge(wentDown(stopped("0-1-500")), replica).openable());
   }
 
   @Test
   void aReplicaThatTakesWritesIsNotAdoptedWhileTheServerWithMoreDataIsDown() {
-    Sighting down = trouble(ONE, PollTrouble.REFUSED, facts("0-1-521", true, "", false));
-    Sighting stale = server(TWO, facts("0-1-21", false, ONE.toString(), false));
-    assertTrue(text(judge(down, stale)).contains("0-1-22..521"), text(judge(down, stale)));
+    Verdict v = judge(wentDown(stopped("0-1-521")), two(writable("0-1-21")));
+    assertContains(refused(v), "0-1-22..521");
   }
 
   @Test
   void whoLacksSomethingIsNotOpened() {
-    FirstEpoch.Verdict v =
-        judge(
-            server(ONE, facts("0-1-521", true, "", false)),
-            server(TWO, facts("0-1-21", true, ONE.toString(), false)));
-    assertEquals(List.of(ONE), v.openable());
-    FirstEpoch.Verdict diverged =
-        judge(
-            server(ONE, facts("0-1-521", true, "", false)),
-            server(TWO, facts("0-1-21,0-2-30", true, ONE.toString(), false)));
-    assertTrue(text(diverged).contains("0-2-1..30"), text(diverged));
+    Sighting most = one(stopped("0-1-521"));
+    assertEquals(List.of(ONE), judge(most, two(stopped("0-1-21"))).openable());
+    assertContains(refused(judge(most, two(stopped("0-1-21,0-2-30")))), "0-2-1..30");
   }
 
   @Test
   void whoLeftRowsOutIsNotOpened() {
-    ServerFacts source = facts("0-1-10", true, "", false);
-    ServerFacts filtered =
-        facts("0-1-10", true, ONE.toString(), true)
-            .with(
-                new ServerFacts.Copying(RelayLog.UNKNOWN, "replicate_ignore_table=a.t", 0, "", ""));
-    assertEquals(List.of(ONE), judge(server(ONE, source), server(TWO, filtered)).openable());
-    ServerFacts behind = facts("0-1-9", true, "", false);
-    String why = text(judge(server(ONE, behind), server(TWO, filtered)));
-    assertTrue(why.startsWith(TWO + " of site2 left out or changed"), why);
+    Sighting filtered = two(replica("0-1-10").leavingOut("replicate_ignore_table=a.t"));
+    assertEquals(List.of(ONE), judge(one(stopped("0-1-10")), filtered).openable());
+    String why = refused(judge(one(stopped("0-1-9")), filtered));
+    assertStartsWith(why, TWO + " of site2 left out or changed");
   }
 
   @Test
   void twoServersThatTakeWritesAreAnOperatorsToJudge() {
-    assertTrue(
-        text(judge(
-                server(ONE, facts("0-1-521", false, "", false)),
-                server(TWO, facts("0-2-21", false, "", false))))
-            .startsWith("2 servers take writes"));
-    assertTrue(
-        text(judge(
-                server(ONE, facts("0-1-521", false, TWO.toString(), true)),
-                server(TWO, facts("0-1-521", false, ONE.toString(), true))))
-            .contains("follow one another"));
+    Verdict apart = judge(one(writable("0-1-521")), server(TWO, writable("0-2-21").noSource()));
+    assertStartsWith(refused(apart), "2 servers take writes");
+    assertContains(refused(ring(writable("0-1-521").replicating())), "follow one another");
+  }
+
+  /** The server of site1 takes writes, and follows this one. */
+  private Verdict ring(Facts other) {
+    return judge(server(ONE, writable("0-1-521").replicating().from(TWO)), two(other));
   }
 
   @Test
   void aReplicaWithoutReadOnlyIsClosedFirst() {
-    FirstEpoch.Verdict v =
-        judge(
-            server(ONE, facts("0-1-521", false, "", false)),
-            server(TWO, facts("0-1-21", false, ONE.toString(), false)));
-    assertEquals(List.of(TWO), v.close().stream().map(Sighting::node).toList());
+    Verdict v = judge(one(writable("0-1-521")), two(writable("0-1-21")));
+    assertEquals(TWO, only(v.close()).node());
     assertTrue(v.adopt().isEmpty());
   }
 
   @Test
   void aReplicaWithWritesOfItsOwnIsNamed() {
-    List<Sighting> both =
-        List.of(
-            server(ONE, facts("0-1-521", false, "", false)),
-            server(TWO, facts("0-1-521,0-2-17", false, ONE.toString(), false)));
-    assertTrue(text(rule.judge(both, false, 0)).contains("are being compared"));
-    FirstEpoch.Verdict v = rule.judge(both, false, 8 * SECOND);
-    assertTrue(text(v).contains("lacks transactions that 10.2.0.1:3306 of site2 has"), text(v));
+    List<Sighting> both = List.of(one(writable("0-1-521")), two(writable("0-1-521,0-2-17")));
+    assertContains(refused(rule.judge(both, false, 0)), "are being compared");
+    Verdict later = rule.judge(both, false, 8 * SECOND);
+    assertContains(refused(later), "lacks transactions that 10.2.0.1:3306 of site2 has");
   }
 
   @Test
   void anOperatorsWordPassesOverNoServerThatTakesWrites() {
-    Sighting primary = server(ONE, facts("0-1-521", false, "", false));
-    FirstEpoch.Verdict open =
-        rule.judge(
-            List.of(primary, server(TWO, facts("0-1-521,0-2-17", false, ONE.toString(), false))),
-            true,
-            0);
+    Sighting primary = one(writable("0-1-521"));
+    Verdict open = vouched(primary, two(writable("0-1-521,0-2-17")));
     assertTrue(open.adopt().isEmpty() && open.close().isEmpty());
-    assertTrue(open.problems().getFirst().remedy().contains("SET GLOBAL read_only=1"));
-    FirstEpoch.Verdict closed =
-        rule.judge(
-            List.of(primary, server(TWO, facts("0-1-521,0-2-17", true, ONE.toString(), false))),
-            true,
-            0);
-    assertEquals(List.of(ONE), closed.adopt().stream().map(Sighting::node).toList());
+    assertContains(remedy(open), "SET GLOBAL read_only=1");
+    assertEquals(ONE, only(vouched(primary, two(stopped("0-1-521,0-2-17"))).adopt()).node());
   }
 
   @Test
   void theWritableOneOfTwoThatFollowEachOtherIsAdopted() {
-    FirstEpoch.Verdict v =
-        judge(
-            server(ONE, facts("0-1-521", false, TWO.toString(), true)),
-            server(TWO, facts("0-1-521", true, ONE.toString(), true)));
-    assertEquals(List.of(ONE), v.adopt().stream().map(Sighting::node).toList());
-    assertTrue(
-        text(judge(
-                server(ONE, facts("0-1-521", true, "", false)),
-                server(TWO, facts("0-1-521", false, ONE.toString(), true))))
-            .contains("a replica that is not read-only?"));
+    assertEquals(ONE, only(ring(replica("0-1-521")).adopt()).node());
+    Verdict v = judge(one(stopped("0-1-521")), two(writable("0-1-521").replicating()));
+    assertContains(refused(v), "a replica that is not read-only?");
   }
 }

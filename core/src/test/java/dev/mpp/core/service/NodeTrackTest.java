@@ -1,67 +1,46 @@
 package dev.mpp.core.service;
 
+import static dev.mpp.core.plan.HandPlay.NODE;
+import static dev.mpp.core.plan.HandPlay.S;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.mpp.core.model.GtidSet;
-import dev.mpp.core.model.NodeAddress;
-import dev.mpp.core.model.ServerFacts;
-import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteView;
-import java.util.Optional;
+import dev.mpp.core.plan.Facts;
 import org.junit.jupiter.api.Test;
 
 final class NodeTrackTest {
   private static final long SECOND = 1_000_000_000L;
 
+  private final NodeTrack track = new NodeTrack(NODE, new PendingFence(S, NODE, 1, 1, 0), () -> 0);
+
+  /** MPP knows of one replica, and the server counts so many. */
+  private void counts(int replicas, int second) {
+    Facts source = Facts.writable().noSource().waitingFor(replicas);
+    track.answered(source.build(), second * SECOND, SiteView.Name.NONE, second * SECOND, 0);
+    track.acknowledgers(1, second * SECOND);
+  }
+
   /** What acknowledged before it was ACTIVE anew says nothing of now. */
   @Test
   void unknownAcknowledgersAreCountedAnewAfterItWasNotActive() {
-    NodeTrack t = track();
-    ServerFacts.SemiSync two = new ServerFacts.SemiSync(true, 2, 0, true, true);
-    t.answered(
-        new ServerFacts("11.4", false, GtidSet.parse("0-1-10"), Optional.empty(), two, true),
-        0,
-        SiteView.Name.NONE,
-        0,
-        0);
-    t.acknowledgers(1, 0);
-    assertEquals(0, t.strangers(9 * SECOND), "a session that ended may be counted yet");
-    assertEquals(1, t.strangers(10 * SECOND));
-    t.acknowledgers(Integer.MAX_VALUE, 11 * SECOND);
-    t.acknowledgers(1, 20 * SECOND);
-    assertEquals(0, t.strangers(21 * SECOND));
+    counts(2, 0);
+    assertEquals(0, track.strangers(9 * SECOND), "a session that ended may be counted yet");
+    assertEquals(1, track.strangers(10 * SECOND));
+    track.acknowledgers(Integer.MAX_VALUE, 11 * SECOND);
+    track.acknowledgers(1, 20 * SECOND);
+    assertEquals(0, track.strangers(21 * SECOND));
   }
 
   /** It never stayed for ten seconds, and acknowledged writes that were nowhere else. */
   @Test
   void aReplicaThatConnectsAnewEachFewSecondsIsCounted() {
-    NodeTrack t = track();
     for (int second = 0; second < 30; second++) {
-      t.answered(
-          source(second % 7 == 6 ? 1 : 2), second * SECOND, SiteView.Name.NONE, second * SECOND, 0);
-      t.acknowledgers(1, second * SECOND);
+      counts(second % 7 == 6 ? 1 : 2, second);
     }
-    assertEquals(1, t.strangers(30 * SECOND));
+    assertEquals(1, track.strangers(30 * SECOND));
     for (int second = 30; second < 36; second++) {
-      t.answered(source(1), second * SECOND, SiteView.Name.NONE, second * SECOND, 0);
-      t.acknowledgers(1, second * SECOND);
+      counts(1, second);
     }
-    assertEquals(0, t.strangers(36 * SECOND), "it is gone");
-  }
-
-  private static NodeTrack track() {
-    NodeAddress node = NodeAddress.parse("10.0.0.1:3306");
-    PendingFence fence = new PendingFence(new ServiceName("a.test"), node, 1, 1, 0);
-    return new NodeTrack(node, fence, () -> 0);
-  }
-
-  private static ServerFacts source(int replicas) {
-    return new ServerFacts(
-        "11.4",
-        false,
-        GtidSet.parse("0-1-10"),
-        Optional.empty(),
-        new ServerFacts.SemiSync(true, replicas, 0, true, true),
-        true);
+    assertEquals(0, track.strangers(36 * SECOND), "it is gone");
   }
 }

@@ -1,34 +1,32 @@
 package dev.mpp.core.lease;
 
+import static dev.mpp.core.plan.HandPlay.A;
+import static dev.mpp.core.plan.HandPlay.B;
+import static dev.mpp.core.plan.HandPlay.MS;
+import static dev.mpp.core.plan.HandPlay.S;
+import static dev.mpp.core.plan.HandPlay.TIMING;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.core.model.ServiceName;
-import dev.mpp.core.model.SiteId;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 final class LeaseClockTest {
-  private static final ServiceName S = new ServiceName("mysql.eraser.test");
-  private static final SiteId A = new SiteId("a");
-  private static final SiteId B = new SiteId("b");
-  private static final long MS = 1_000_000L;
-  private static final LeaseTiming TIMING =
-      new LeaseTiming(6000 * MS, 500 * MS, 1500 * MS, 0.001, 300 * MS, 4000 * MS);
-
   private final LeaseClock holder = new LeaseClock(S, A, "a1", TIMING);
   private final LeaseClock other = new LeaseClock(S, B, "b1", TIMING);
   private LedgerState ledger = LedgerState.EMPTY;
 
+  /** The instants are in milliseconds. */
   private void apply(LedgerCommand c, long proposedAt, long appliedByHolder, long appliedByOther) {
-    LedgerState.Applied a = ledger.apply(c);
-    ledger = a.state();
-    holder.applied(c, ledger.entry(S), proposedAt, LeaseClock.NEVER, appliedByHolder);
-    other.applied(c, ledger.entry(S), LeaseClock.NEVER, proposedAt - 200 * MS, appliedByOther);
-    holder.caughtUp(proposedAt, appliedByHolder);
-    other.caughtUp(proposedAt - 200 * MS, appliedByOther);
+    ledger = ledger.apply(c).state();
+    long fresh = (proposedAt - 200) * MS;
+    holder.applied(c, ledger.entry(S), proposedAt * MS, LeaseClock.NEVER, appliedByHolder * MS);
+    other.applied(c, ledger.entry(S), LeaseClock.NEVER, fresh, appliedByOther * MS);
+    holder.caughtUp(proposedAt * MS, appliedByHolder * MS);
+    other.caughtUp(fresh, appliedByOther * MS);
   }
 
   private static Origin origin(long seq) {
@@ -37,7 +35,7 @@ final class LeaseClockTest {
 
   @Test
   void theHolderCountsFromTheProposalTheOthersFromApplying() {
-    apply(new LedgerCommand.Claim(origin(1), S, 0, 0), 1000 * MS, 1030 * MS, 1050 * MS);
+    apply(new LedgerCommand.Claim(origin(1), S, 0, 0), 1000, 1030, 1050);
     assertEquals(7000 * MS, holder.validUntil());
     assertTrue(holder.mayAct(5499 * MS));
     assertFalse(holder.mayAct(5500 * MS), "the fence budget is kept free");
@@ -59,7 +57,7 @@ final class LeaseClockTest {
   /** Pair mode: of changes that were missed one may have been a renewal, or none. */
   @Test
   void anAssumedRenewalIsWaitedForButIsNoEvidenceOfTheHolder() {
-    apply(new LedgerCommand.Claim(origin(1), S, 0, 0), 1000 * MS, 1030 * MS, 1050 * MS);
+    apply(new LedgerCommand.Claim(origin(1), S, 0, 0), 1000, 1030, 1050);
     LedgerCommand.Renew assumed =
         new LedgerCommand.Renew(origin(0), List.of(new LedgerCommand.Held(S, 1)));
     other.applied(assumed, ledger.entry(S), LeaseClock.NEVER, 4000 * MS, 5000 * MS);
@@ -70,7 +68,7 @@ final class LeaseClockTest {
 
   @Test
   void aRestoredGrantCountsAsFresh() {
-    apply(new LedgerCommand.Claim(origin(1), S, 0, 0), 0, 10 * MS, 10 * MS);
+    apply(new LedgerCommand.Claim(origin(1), S, 0, 0), 0, 10, 10);
     other.restored(ledger.entry(S), 5000 * MS);
     other.caughtUp(0, 0);
     assertFalse(other.claimable(11_000 * MS));
@@ -89,28 +87,20 @@ final class LeaseClockTest {
   void theGraceOfARestartIsWaitedForAndNeverCountedByTheHolder() {
     apply(new LedgerCommand.Claim(origin(1), S, 0, 0), 0, 0, 0);
     Restart restart = new Restart(10_000 * MS, 2, "ann", "");
-    apply(
-        new LedgerCommand.Extend(origin(2), S, 1, java.util.Optional.of(restart)),
-        1000 * MS,
-        1100 * MS,
-        1200 * MS);
+    apply(new LedgerCommand.Extend(origin(2), S, 1, Optional.of(restart)), 1000, 1100, 1200);
     assertEquals(7000 * MS, holder.validUntil());
     assertEquals(13_000 * MS, holder.toleratedUntil());
     assertFalse(other.claimable(17_215 * MS));
     assertTrue(other.claimable(17_216 * MS));
     assertEquals(6800 * MS, other.leaseEnd(), "the grace may have been ended meanwhile");
-    apply(
-        new LedgerCommand.Extend(origin(3), S, 1, java.util.Optional.empty()),
-        2000 * MS,
-        2100 * MS,
-        2200 * MS);
+    apply(new LedgerCommand.Extend(origin(3), S, 1, Optional.empty()), 2000, 2100, 2200);
     assertTrue(other.claimable(8206 * MS));
   }
 
   @Test
   void servingAndInSyncDoNotProlong() {
     apply(new LedgerCommand.Claim(origin(1), S, 0, 0), 0, 0, 0);
-    apply(new LedgerCommand.ConfirmActive(origin(2), S, 1), 3000 * MS, 3000 * MS, 3000 * MS);
+    apply(new LedgerCommand.ConfirmActive(origin(2), S, 1), 3000, 3000, 3000);
     assertEquals(6000 * MS, holder.validUntil());
     assertTrue(other.claimable(6006 * MS));
   }
@@ -118,7 +108,7 @@ final class LeaseClockTest {
   @Test
   void aReleaseIsVacantAtOnceAndEndsTheOwnLease() {
     apply(new LedgerCommand.Claim(origin(1), S, 0, 0), 0, 0, 0);
-    apply(new LedgerCommand.Release(origin(2), S, 1), 100 * MS, 130 * MS, 140 * MS);
+    apply(new LedgerCommand.Release(origin(2), S, 1), 100, 130, 140);
     assertFalse(holder.holds(130 * MS));
     assertTrue(other.claimable(140 * MS));
     assertEquals(LeaseClock.NEVER, other.leaseEnd());

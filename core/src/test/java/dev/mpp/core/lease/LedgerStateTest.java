@@ -40,9 +40,13 @@ class LedgerStateTest {
 
   private LedgerState state = LedgerState.EMPTY;
 
+  /** Unless a test empties the ledger, A has claimed the role. */
+  LedgerStateTest() {
+    accepted(new Claim(FROM_A, S, 0, 0), S);
+  }
+
   @Test
   void theFirstClaimOpensEpochOne() {
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     LeaseEntry g = state.entry(S);
     assertEquals(LeaseEntry.none(S).change().epoch(1).holder(A, "a1").renewal(1).build(), g);
     assertTrue(g.heldBy(A, "a1"));
@@ -50,13 +54,11 @@ class LedgerStateTest {
 
   @Test
   void aClaimAppliedTwiceChangesNothingTheSecondTime() {
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     refused(new Claim(FROM_A, S, 0, 0), "changed meanwhile");
   }
 
   @Test
   void ofTwoClaimsThatSawTheSameTheFirstWins() {
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     refused(new Claim(FROM_B, S, 0, 0), "changed meanwhile");
     assertTrue(state.entry(S).heldBy(A, "a1"));
   }
@@ -64,7 +66,6 @@ class LedgerStateTest {
   @Test
   void aRestartKeepsTheRoleForTheNextProcessAlone() {
     Restart kept = new Restart(15_000_000_000L, 5, "ann", "upgrade");
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     refused(new LedgerCommand.Follow(FROM_A_RESTARTED, S, 1), "not kept");
     accepted(new LedgerCommand.Extend(new Origin(A, "a1", 5), S, 1, Optional.of(kept)), S);
     assertEquals(15_000_000_000L, state.entry(S).grace());
@@ -83,7 +84,6 @@ class LedgerStateTest {
 
   @Test
   void aRenewalMakesAClaimLate() {
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     accepted(new LedgerCommand.SetInSyncSites(FROM_A, S, 1, Set.of(A, B)), S);
     accepted(new Renew(FROM_A, List.of(new Held(S, 1))), S);
     refused(new Claim(FROM_B, S, 1, 2), "renewal 3");
@@ -96,13 +96,13 @@ class LedgerStateTest {
 
   @Test
   void aClaimOfAnEpochThatNeverWasIsRefused() {
+    state = LedgerState.EMPTY;
     refused(new Claim(FROM_A, S, 7, 0), "changed meanwhile");
     refused(new Claim(FROM_A, S, 0, 7), "changed meanwhile");
   }
 
   @Test
   void onlyTheHoldersIncarnationRenewsItsEpoch() {
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     refused(new Renew(FROM_B, List.of(new Held(S, 1))), "b holds none");
     refused(new Renew(FROM_A_RESTARTED, List.of(new Held(S, 1))), "a holds none");
     refused(new Renew(FROM_A, List.of(new Held(S, 0))), "a holds none");
@@ -115,7 +115,6 @@ class LedgerStateTest {
 
   @Test
   void aRenewalOfSeveralRenewsWhatIsHeldAndNamesIt() {
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     accepted(new Claim(FROM_B, T, 0, 0), T);
     LeaseEntry others = state.entry(T);
     accepted(new Renew(FROM_A, List.of(new Held(T, 1), new Held(S, 1))), S);
@@ -125,38 +124,37 @@ class LedgerStateTest {
 
   @Test
   void aLateRenewalDoesNotReviveALostLease() {
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     accepted(new Claim(FROM_B, S, 1, 1), S);
     refused(new Renew(FROM_A, List.of(new Held(S, 1))), "a holds none");
     refused(new Renew(FROM_A, List.of(new Held(S, 2))), "a holds none");
   }
 
-  private static Management to(Management.Mode mode) {
-    return new Management(mode, "ann", "why");
+  private static LedgerCommand manage(Origin by, Management.Mode mode) {
+    return new LedgerCommand.Manage(by, S, new Management(mode, "ann", "why"));
   }
 
   @Test
   void anObservedServiceIsNobodysUntilItIsManaged() {
-    accepted(new LedgerCommand.Manage(FROM_B, S, to(Management.Mode.OBSERVED)), S);
+    state = LedgerState.EMPTY;
+    accepted(manage(FROM_B, Management.Mode.OBSERVED), S);
     refused(new Claim(FROM_A, S, 0, 0), "observed by ann: why");
-    refused(new LedgerCommand.Manage(FROM_A, S, to(Management.Mode.OBSERVED)), "already");
-    refused(new LedgerCommand.Manage(FROM_A, S, to(Management.Mode.RELEASING)), "no ACTIVE");
-    accepted(
-        new LedgerCommand.Manage(FROM_A, S, to(Management.Mode.OBSERVED).at(Optional.of(A))), S);
-    accepted(new LedgerCommand.Manage(FROM_B, S, to(Management.Mode.MANAGED)), S);
+    refused(manage(FROM_A, Management.Mode.OBSERVED), "already");
+    refused(manage(FROM_A, Management.Mode.RELEASING), "no ACTIVE");
+    Management atA = new Management(Management.Mode.OBSERVED, "ann", "why").at(Optional.of(A));
+    accepted(new LedgerCommand.Manage(FROM_A, S, atA), S);
+    accepted(manage(FROM_B, Management.Mode.MANAGED), S);
     accepted(new Claim(FROM_A, S, 2, 2), S);
   }
 
   @Test
   void aManagedServiceIsReleasedByWhoServedItAndStartsAnew() {
-    accepted(new Claim(FROM_A, S, 0, 0), S);
-    refused(new LedgerCommand.Manage(FROM_B, S, to(Management.Mode.RELEASING)), "changing hands");
+    refused(manage(FROM_B, Management.Mode.RELEASING), "changing hands");
     accepted(new ConfirmActive(FROM_A, S, 1), S);
     accepted(new SetInSyncSites(FROM_A, S, 1, Set.of(A, B)), S);
-    refused(new LedgerCommand.Manage(FROM_B, S, to(Management.Mode.OBSERVED)), "mpp release");
+    refused(manage(FROM_B, Management.Mode.OBSERVED), "mpp release");
     refused(new LedgerCommand.LetGo(FROM_A, S, 1, false), "not being released");
-    accepted(new LedgerCommand.Manage(FROM_B, S, to(Management.Mode.RELEASING)), S);
-    refused(new LedgerCommand.Manage(FROM_B, S, to(Management.Mode.MANAGED)), "being released");
+    accepted(manage(FROM_B, Management.Mode.RELEASING), S);
+    refused(manage(FROM_B, Management.Mode.MANAGED), "being released");
     refused(new LedgerCommand.LetGo(FROM_B, S, 1, false), "b did not serve");
     refused(new Claim(FROM_B, S, 1, state.entry(S).renewal()), "being released");
     accepted(new LedgerCommand.LetGo(FROM_A, S, 1, false), S);
@@ -170,9 +168,8 @@ class LedgerStateTest {
 
   @Test
   void whoDiedWhileItReleasedTakesTheRoleBackAndGoesOn() {
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     accepted(new ConfirmActive(FROM_A, S, 1), S);
-    accepted(new LedgerCommand.Manage(FROM_B, S, to(Management.Mode.RELEASING)), S);
+    accepted(manage(FROM_B, Management.Mode.RELEASING), S);
     accepted(new Claim(FROM_A_RESTARTED, S, 1, 1), S);
     refused(new LedgerCommand.LetGo(FROM_A, S, 1, false), "epoch 1");
     accepted(new LedgerCommand.LetGo(FROM_A_RESTARTED, S, 2, false), S);
@@ -180,16 +177,14 @@ class LedgerStateTest {
 
   @Test
   void anOperatorMayGiveUpOnTheSiteThatHasToRelease() {
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     accepted(new ConfirmActive(FROM_A, S, 1), S);
-    accepted(new LedgerCommand.Manage(FROM_B, S, to(Management.Mode.RELEASING)), S);
+    accepted(manage(FROM_B, Management.Mode.RELEASING), S);
     accepted(new LedgerCommand.LetGo(FROM_B, S, 1, true), S);
     refused(new Renew(FROM_A, List.of(new Held(S, 1))), "a holds none");
   }
 
   @Test
   void aReleaseVacatesAtOnceAndTheNextClaimNeedsNoWaiting() {
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     accepted(new ConfirmActive(FROM_A, S, 1), S);
     accepted(new SetInSyncSites(FROM_A, S, 1, Set.of(A, B)), S);
     accepted(new Release(FROM_A, S, 1), S);
@@ -214,7 +209,6 @@ class LedgerStateTest {
   /** From the statement on B may be writable and A acknowledge, though only A ever confirmed. */
   @Test
   void whoConfirmedLastMayBeOvertakenBeforeTheNextOneConfirms() {
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     accepted(new SetInSyncSites(FROM_A, S, 1, Set.of(A)), S);
     accepted(new ConfirmActive(FROM_A, S, 1), S);
     accepted(new SetInSyncSites(new Origin(A, "a1", 2), S, 1, Set.of(A, B)), S);
@@ -235,7 +229,6 @@ class LedgerStateTest {
 
   @Test
   void onlyTheHoldersIncarnationReleasesItsEpoch() {
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     refused(new Release(FROM_B, S, 1), "does not hold");
     refused(new Release(FROM_A_RESTARTED, S, 1), "does not hold");
     refused(new Release(FROM_A, S, 0), "does not hold");
@@ -246,7 +239,6 @@ class LedgerStateTest {
 
   @Test
   void servingIsConfirmedPerEpoch() {
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     refused(new ConfirmActive(FROM_B, S, 1), "does not hold");
     refused(new ConfirmActive(FROM_A_RESTARTED, S, 1), "does not hold");
     refused(new ConfirmActive(FROM_A, S, 2), "does not hold");
@@ -261,7 +253,6 @@ class LedgerStateTest {
 
   @Test
   void theInSyncSitesContainTheHolder() {
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     refused(new SetInSyncSites(FROM_A, S, 1, Set.of(B)), "must contain the holder");
     refused(new SetInSyncSites(FROM_A, S, 1, Set.of()), "must contain the holder");
     refused(new SetInSyncSites(FROM_B, S, 1, Set.of(A, B)), "does not hold");
@@ -282,7 +273,6 @@ class LedgerStateTest {
 
   @Test
   void aMoveEndsWithTheTargetsFirstConfirmation() {
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     accepted(new StartSwitchover(FROM_B, S, 1, move("m1", B)), S);
     refused(new Handover(FROM_A, S, 1, "m2", POSITION), "no such switchover");
     refused(new Handover(FROM_B, S, 1, "m1", POSITION), "does not hold");
@@ -303,7 +293,6 @@ class LedgerStateTest {
   @Test
   void aHandoverFromBeforeTheHolderOpenedItsServerAgainIsTooLate() {
     Origin early = new Origin(A, "a1", 5);
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     accepted(new StartSwitchover(FROM_B, S, 1, move("m1", B)), S);
     accepted(new CancelSwitchover(FROM_B, S, "m1", "the target is silent"), S);
     assertEquals(
@@ -317,7 +306,6 @@ class LedgerStateTest {
 
   @Test
   void aPreferenceMovesNothing() {
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     accepted(new Prefer(FROM_B, S, Optional.of(B), "ann", "new racks"), S);
     refused(new Prefer(FROM_B, S, Optional.of(B), "ann", ""), "already");
     assertTrue(state.entry(S).heldBy(A, "a1"));
@@ -327,7 +315,6 @@ class LedgerStateTest {
 
   @Test
   void aMoveThatAnotherClaimOvertakesIsOver() {
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     accepted(new StartSwitchover(FROM_A, S, 1, move("m1", B)), S);
     accepted(new Handover(FROM_A, S, 1, "m1", POSITION), S);
     accepted(new Claim(FROM_A, S, 1, state.entry(S).renewal()), S);
@@ -339,6 +326,7 @@ class LedgerStateTest {
 
   @Test
   void aMoveIsRefusedWithItsReason() {
+    state = LedgerState.EMPTY;
     refused(new StartSwitchover(FROM_A, S, 0, move("m1", B)), "nobody holds");
     accepted(new Claim(FROM_A, S, 0, 0), S);
     refused(new StartSwitchover(FROM_A, S, 1, move("m1", A)), "a holds mysql.eraser.com already");
@@ -356,7 +344,6 @@ class LedgerStateTest {
 
   @Test
   void aPauseEndsAMoveThatIsNotHandedOver() {
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     accepted(new StartSwitchover(FROM_A, S, 1, move("m1", B)), S);
     accepted(new Pause(FROM_A, S, true, "bob", "firmware"), S);
     assertEquals(Optional.empty(), state.entry(S).switchover());
@@ -367,6 +354,7 @@ class LedgerStateTest {
 
   @Test
   void aSiteWithAnOrderClaimsNothing() {
+    state = LedgerState.EMPTY;
     accepted(new OrderSite(FROM_B, A, Optional.of(MAINTENANCE), "ann", "racks"));
     refused(new Claim(FROM_A, S, 0, 0), "a is in maintenance, by ann: racks");
     refused(new OrderSite(FROM_B, A, Optional.of(MAINTENANCE), "bob", ""), "a is in maintenance");
@@ -378,7 +366,6 @@ class LedgerStateTest {
 
   @Test
   void aTwinAdoptsWithinItsSiteOnly() {
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     accepted(new ConfirmActive(FROM_A, S, 1), S);
     refused(new TakeOverInstance(FROM_A_RESTARTED, 1), "expected term 1");
     accepted(new TakeOverInstance(FROM_B, 0));
@@ -402,7 +389,6 @@ class LedgerStateTest {
 
   @Test
   void aBeatChangesNothing() {
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     LedgerState before = state;
     accepted(new NoOp(FROM_B));
     assertSame(before, state);
@@ -426,7 +412,6 @@ class LedgerStateTest {
   void aLateConfirmationNamesNoFormerWriter() {
     NodeAddress first = NodeAddress.parse("10.0.0.1:3306");
     NodeAddress second = NodeAddress.parse("10.0.0.2:3306");
-    accepted(new Claim(FROM_A, S, 0, 0), S);
     accepted(
         new SetInSyncSites(
             new Origin(A, "a1", 9), S, 1, Set.of(A), RelayLog.UNKNOWN, Optional.of(second)),

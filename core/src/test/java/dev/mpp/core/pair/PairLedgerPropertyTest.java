@@ -8,9 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.model.ServiceName;
-import dev.mpp.core.model.SiteId;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 /** Random faults; the world itself judges after every event (see {@link PairWorld}). */
@@ -24,11 +25,10 @@ class PairLedgerPropertyTest {
    */
   @Test
   void neverTwoHoldersAndOneStateAfterMeeting() {
-    int failovers = 0;
+    long failovers = 0;
     for (long seed = FIRST; seed < FIRST + RUNS; seed++) {
-      PairWorld w = new PairWorld(seed, 1 + (int) (seed % 3));
       try {
-        failovers += run(w, seed);
+        failovers += run(new PairWorld(seed, 1 + (int) (seed % 3)), new Random(seed * 31));
       } catch (AssertionError | RuntimeException e) {
         throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
       }
@@ -36,55 +36,38 @@ class PairLedgerPropertyTest {
     assertTrue(failovers > RUNS / 2, "too few failovers to mean anything: " + failovers);
   }
 
-  private static int run(PairWorld w, long seed) {
-    Random faults = new Random(seed * 31);
-    List.of(A, B).forEach(s -> w.node(s).boot());
-    w.run(15 * SECOND);
+  private static long run(PairWorld w, Random faults) {
+    w.start();
     for (int i = 0; i < 12; i++) {
       fault(w, faults);
-      w.run(w.now + faults.nextInt(15_000) * MS);
+      w.pass(faults.nextInt(15_000) * MS);
       if (faults.nextInt(3) == 0) {
         heal(w);
       }
     }
     heal(w);
-    w.run(w.now + 40 * SECOND);
-    assertTrue(w.oneState() || settle(w), "two states after meeting: " + w.states());
-    w.services.forEach(
-        s -> assertTrue(acts(w, s), s + " has no holder 40 s after all is well: " + w.states()));
+    w.pass(40 * SECOND);
+    // A renewal may be on its way at any instant, and a role may have been given up just now.
+    assertTrue(soon(w, 200, 5, w::oneState), "two states after meeting: " + w.states());
+    for (ServiceName s : w.services) {
+      boolean acts = soon(w, 60, 50, () -> w.actor(s).isPresent());
+      assertTrue(acts, s + " has no holder 40 s after all is well: " + w.states());
+    }
     assertEquals(List.of(), w.overlaps);
-    return w.epochs.values().stream()
-        .mapToInt(e -> (int) e.values().stream().distinct().count() - 1)
-        .sum();
+    return w.epochs.values().stream().mapToLong(e -> Set.copyOf(e.values()).size() - 1).sum();
   }
 
-  /** It may have been given up just now. */
-  private static boolean acts(PairWorld w, ServiceName service) {
-    for (int i = 0; i < 60 && w.actor(service).isEmpty(); i++) {
-      w.run(w.now + 50 * MS);
+  private static boolean soon(PairWorld w, int steps, long millis, BooleanSupplier condition) {
+    for (int i = 0; i < steps && !condition.getAsBoolean(); i++) {
+      w.pass(millis * MS);
     }
-    return w.actor(service).isPresent();
-  }
-
-  /** A renewal may be on its way at any instant. */
-  private static boolean settle(PairWorld w) {
-    for (int i = 0; i < 200; i++) {
-      w.run(w.now + 5 * MS);
-      if (w.oneState()) {
-        return true;
-      }
-    }
-    return false;
+    return condition.getAsBoolean();
   }
 
   private static void fault(PairWorld w, Random faults) {
-    SiteId s = faults.nextBoolean() ? A : B;
-    PairWorld.Node n = w.node(s);
+    PairWorld.Node n = w.node(faults.nextBoolean() ? A : B);
     switch (faults.nextInt(10)) {
-      case 0 -> {
-        // The link alone: both keep the world.
-        w.linked = false;
-      }
+      case 0 -> w.linked = false; // the link alone: both keep the world
       case 1 -> {
         // A site is black-holed: the link and the world.
         w.linked = false;
@@ -93,7 +76,7 @@ class PairLedgerPropertyTest {
       case 2 -> n.crash(false);
       case 3 -> {
         // A disk is lost only while the other is there to remember, and knows everything.
-        if (w.linked && n.powered && w.node(s.equals(A) ? B : A).powered && w.oneState()) {
+        if (w.linked && n.powered && n.peer().powered && w.oneState()) {
           n.crash(true);
           n.boot();
         }
@@ -105,14 +88,8 @@ class PairLedgerPropertyTest {
         w.twice = 0.3;
       }
       case 7 -> n.wants = !n.wants;
-      case 8 -> {
-        if (n.powered) {
-          n.crash(false);
-        }
-        n.boot();
-      }
-      case 9 -> n.write = (1 + faults.nextInt(4_000)) * MS;
-      default -> throw new AssertionError();
+      case 8 -> n.restart();
+      default -> n.write = (1 + faults.nextInt(4_000)) * MS;
     }
   }
 
@@ -121,16 +98,14 @@ class PairLedgerPropertyTest {
     w.loss = 0;
     w.twice = 0;
     w.delay = 20 * MS;
-    for (PairWorld.Node n : w.nodes.values()) {
+    for (PairWorld.Node n : w.nodes) {
       n.world = true;
       n.wants = true;
       n.write = 30 * MS;
       if (!n.powered) {
         n.boot();
       }
-      if (n.stalled) {
-        n.resume();
-      }
+      n.resume();
     }
   }
 }

@@ -1,12 +1,13 @@
 package dev.mpp.core.pair;
 
+import static dev.mpp.core.Asserts.assertContains;
+import static dev.mpp.core.Asserts.only;
 import static dev.mpp.core.pair.PairWorld.A;
 import static dev.mpp.core.pair.PairWorld.B;
 import static dev.mpp.core.pair.PairWorld.SECOND;
 import static dev.mpp.core.pair.PairWorld.TIMING;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -14,47 +15,106 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.SiteOrder;
 import dev.mpp.core.model.ServiceName;
-import dev.mpp.core.model.SiteId;
+import dev.mpp.core.pair.PairWorld.Node;
 import dev.mpp.core.pair.Register.Version;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import org.junit.jupiter.api.BeforeEach;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** One fault at a time: who is ACTIVE afterwards, and after how long. */
 class PairTakeoverTest {
+  private static final long TAKEOVER = TIMING.takeover() / SECOND;
+
   private final PairWorld w = new PairWorld(7, 1);
   private final ServiceName s = w.services.getFirst();
-  private SiteId holder = A;
-  private SiteId other = B;
+  private final Node holder;
+  private final Node other;
 
-  @BeforeEach
-  void oneOfThemHolds() {
+  PairTakeoverTest() {
     w.releases = false;
-    w.node(A).boot();
-    w.node(B).boot();
-    w.run(15 * SECOND);
-    holder = w.actor(s).orElseThrow();
-    other = holder.equals(A) ? B : A;
+    w.start();
+    holder = w.node(w.actor(s).orElseThrow());
+    other = holder.peer();
   }
 
   private void pass(long seconds) {
-    w.run(w.now + seconds * SECOND);
+    w.pass(seconds * SECOND);
+  }
+
+  private void cutFor(long seconds) {
+    w.linked = false;
+    pass(seconds);
+  }
+
+  /** The world itself fails the test as soon as both act. */
+  private void actsAfter(long seconds, Node node) {
+    pass(seconds);
+    assertEquals(Optional.of(node.site), w.actor(s));
+  }
+
+  private void nobodyActsAfter(long seconds) {
+    pass(seconds);
+    assertEquals(Optional.empty(), w.actor(s));
+  }
+
+  /** Returns how many nanoseconds it took until that holds. */
+  private long await(long mostSeconds, BooleanSupplier condition) {
+    long since = w.now;
+    while (!condition.getAsBoolean()) {
+      w.pass(SECOND / 20);
+      assertTrue(w.now - since < mostSeconds * SECOND, "nobody took the role");
+    }
+    return w.now - since;
+  }
+
+  /** Until that holds, for so long at most, it is expected that both act. */
+  private void whileBothMayAct(int seconds, BooleanSupplier until) {
+    for (int i = 0; i < 20 * seconds && !until.getAsBoolean(); i++) {
+      try {
+        w.pass(SECOND / 20);
+      } catch (AssertionError bothAct) {
+        assertContains(bothAct.getMessage(), "both act");
+      }
+    }
+  }
+
+  private void otherIsForced(String reason) {
+    other.in(new PairInput.Force(s, "ann", reason));
+  }
+
+  private void burnsDown() {
+    w.linked = false;
+    holder.crash(false);
+  }
+
+  /** Its process ends, and nothing of its site answers. */
+  private void holderGoesDark() {
+    holder.crash(false);
+    holder.world = false;
+  }
+
+  /** The holder states who is in sync, and keeps its epoch from here on. */
+  private void lists(Node... sites) {
+    holder.lists(s, sites);
+    holder.wants = false;
+  }
+
+  private void assertInSync(Node at, Node... sites) {
+    assertEquals(PairWorld.sites(sites), at.clock(s).entry().inSync());
   }
 
   @Test
   void aCutLinkAloneChangesNothing() {
     w.linked = false;
-    pass(120);
-    assertEquals(Optional.of(holder), w.actor(s));
+    actsAfter(120, holder);
     w.linked = true;
-    pass(5);
-    assertEquals(Optional.of(holder), w.actor(s));
+    actsAfter(5, holder);
     assertTrue(w.overlaps.isEmpty());
   }
 
@@ -62,12 +122,10 @@ class PairTakeoverTest {
   @Test
   void aRoleGivenUpAloneIsNotTakenAgainWithoutAProof() {
     w.linked = false;
-    pass(60);
-    assertEquals(Optional.of(holder), w.actor(s));
-    w.node(holder).release(s);
-    pass(120);
-    assertEquals(Optional.empty(), w.actor(s));
-    assertTrue(w.node(holder).withheld(s).contains("does not prove"), w.node(holder).withheld(s));
+    actsAfter(60, holder);
+    holder.release(s);
+    nobodyActsAfter(120);
+    assertContains(holder.withheld(s), "does not prove");
     w.linked = true;
     pass(10);
     assertTrue(w.actor(s).isPresent());
@@ -77,73 +135,49 @@ class PairTakeoverTest {
   /** A message that waited in a suspended process's socket says what was true long ago. */
   @Test
   void aSuspendedHolderIsNotRevivedByAMessageFromBeforeItsSuspension() {
-    w.node(holder).stalled = true;
-    w.run(w.now + 3 * SECOND / 2);
+    holder.stalled = true;
+    w.pass(3 * SECOND / 2);
     w.linked = false;
     w.lying = true; // its dead-man has fenced its server: the proof is true
-    pass(60);
-    assertEquals(Optional.of(other), w.actor(s));
+    actsAfter(60, other);
     w.lying = false;
-    w.node(holder).resume();
-    for (int i = 0; i < 600; i++) {
-      w.run(w.now + SECOND / 10); // fails as soon as both act
-    }
-    assertEquals(Optional.of(other), w.actor(s));
+    holder.resume();
+    actsAfter(60, other);
   }
 
   /** Its checkpoints answered before: whether they do now is not known before they are asked. */
   @Test
   void aSuspendedHolderThatIsAloneRenewsNothingByWhatItSawBefore() {
-    w.linked = false;
-    pass(20);
-    PairWorld.Node node = w.node(holder);
-    node.stalled = true;
-    node.world = false;
-    w.run(w.now + PairWorld.DETECTION + SECOND);
-    long renewal = node.ledger().view().entry(s).renewal();
-    node.resume();
+    cutFor(20);
+    holder.stalled = true;
+    holder.world = false;
+    w.pass(PairWorld.DETECTION + SECOND);
+    long renewal = holder.entry(s).renewal();
+    holder.resume();
     pass(2);
-    assertEquals(renewal, node.ledger().view().entry(s).renewal());
+    assertEquals(renewal, holder.entry(s).renewal());
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void whatThePeerOpensNextIsAgreedToOnlyWhenTheLeaseOfALowerEpochIsOver(boolean restarts) {
-    w.linked = false;
-    pass(20);
-    PairWorld.Node taker = w.node(other);
-    taker.in(new PairInput.Force(s, "ann", "wrong: the other one serves"));
-    for (int i = 0; i < 400 && taker.ledger().view().entry(s).epoch() < 1_000_000; i++) {
-      try {
-        w.run(w.now + SECOND / 20);
-      } catch (AssertionError bothAct) {
-        assertTrue(bothAct.getMessage().contains("both act"), bothAct.getMessage());
-      }
-    }
-    taker.wants = false;
-    taker.release(s);
-    for (int i = 0; i < 40 && taker.acts(s); i++) {
-      try {
-        w.run(w.now + SECOND / 20);
-      } catch (AssertionError stillBoth) {
-        assertTrue(stillBoth.getMessage().contains("both act"), stillBoth.getMessage());
-      }
-    }
-    pass(1);
-    assertEquals(Optional.of(holder), w.actor(s));
-    w.node(holder).wants = false;
-    taker.wants = true;
+    cutFor(20);
+    otherIsForced("wrong: the other one serves");
+    whileBothMayAct(20, () -> other.entry(s).epoch() >= 1_000_000);
+    other.wants = false;
+    other.release(s);
+    whileBothMayAct(2, () -> !other.acts(s));
+    actsAfter(1, holder);
+
+    holder.wants = false;
+    other.wants = true;
     w.linked = true;
     long since = w.now;
     if (restarts) {
       pass(2);
-      w.node(holder).crash(false);
-      w.node(holder).boot();
+      holder.restart();
     }
-    while (w.actor(s).filter(other::equals).isEmpty()) {
-      w.run(w.now + SECOND / 20);
-      assertTrue(w.now - since < 30 * SECOND, "nobody took it");
-    }
+    await(30, () -> other.acts(s));
     long waited = w.now - since;
     long most = (restarts ? 3 : 2) * TIMING.lease();
     assertTrue(waited > TIMING.lease() - SECOND && waited < most, waited + " ns");
@@ -152,30 +186,30 @@ class PairTakeoverTest {
   /** Serials of zones for secondaries count renewals, and must not fall by what a week adds. */
   @Test
   void aPowerCutAtBothSitesForgetsFewRenewals() {
-    w.node(holder).wants = false; // it only renews from here on
-    w.node(other).wants = false;
-    long renewals = 0;
-    while (renewals < 2 * LeaseEntry.RENEWALS_KEPT + 500) {
+    holder.wants = false; // it only renews from here on
+    other.wants = false;
+    while (holder.entry(s).renewal() < 2 * LeaseEntry.RENEWALS_KEPT + 500) {
       pass(60);
-      renewals = w.node(holder).ledger().view().entry(s).renewal();
     }
-    for (SiteId site : List.of(A, B)) {
-      w.node(site).crash(false);
-      long kept = w.node(site).disk.state().entry(s).renewal();
-      assertTrue(
-          renewals - kept < LeaseEntry.RENEWALS_KEPT, site + ": " + kept + " of " + renewals);
+    long renewals = holder.entry(s).renewal();
+    for (Node node : List.of(holder, other)) {
+      node.crash(false);
+      long kept = node.disk.state().entry(s).renewal();
+      assertTrue(renewals - kept < LeaseEntry.RENEWALS_KEPT, kept + " of " + renewals);
     }
+  }
+
+  private PairLedger restartedWith(PairStored stored) {
+    return new PairLedger(
+        new PairConfig(A, B, "a-2", A, Set.of(s), Set.of(), List.of(), TIMING), stored, 0);
   }
 
   @Test
   void aRestartedSiteRemembersThatALeaseOfItsFormerRunWasDisplaced() {
-    PairStored stored = new PairStored(true, Map.of(), Map.of(), Set.of(), Set.of(s));
-    PairLedger l =
-        new PairLedger(
-            new PairConfig(A, B, "a-2", A, Set.of(s), Set.of(), List.of(), TIMING), stored, 0);
-    assertEquals(List.of(Set.of(s)), holds(l.on(new PairInput.Tick(), 0)));
-    assertEquals(List.of(Set.of(s)), holds(l.on(new PairInput.Tick(), TIMING.lease() - 1)));
-    assertEquals(List.of(Set.of()), holds(l.on(new PairInput.Tick(), 2 * TIMING.lease())));
+    PairLedger l = restartedWith(new PairStored(true, Map.of(), Map.of(), Set.of(), Set.of(s)));
+    assertEquals(Set.of(s), holds(l, 0));
+    assertEquals(Set.of(s), holds(l, TIMING.lease() - 1));
+    assertEquals(Set.of(), holds(l, 2 * TIMING.lease()));
     List<PairOutput> next = l.on(new PairInput.Tick(), 2 * TIMING.lease() + 1);
     assertTrue(
         next.stream()
@@ -183,153 +217,127 @@ class PairTakeoverTest {
         next.toString());
   }
 
-  private static List<Set<ServiceName>> holds(List<PairOutput> outputs) {
-    return outputs.stream()
-        .filter(o -> o instanceof PairOutput.Send)
-        .map(o -> ((PairOutput.Send) o).message().holds())
-        .toList();
+  /** By the one message that it sends then. */
+  private static Set<ServiceName> holds(PairLedger ledger, long now) {
+    var sent =
+        ledger.on(new PairInput.Tick(), now).stream().filter(PairOutput.Send.class::isInstance);
+    return ((PairOutput.Send) only(sent.toList())).message().holds();
   }
 
   /** Before the first statement everybody counts as in sync, the silent peer too. */
   @Test
   void underRpoZeroTheFirstListAloneLeavesThePeerOutOnlyAsLateAsAnyOther() {
-    w.linked = false;
-    pass(3);
-    state(Set.of(holder));
+    cutFor(3);
+    lists(holder);
     pass(5);
-    assertEquals(Set.of(), inSync(holder));
+    assertInSync(holder);
     pass(TIMING.desert() / SECOND);
-    state(Set.of(holder));
+    lists(holder);
     pass(1);
-    assertEquals(Set.of(holder), inSync(holder));
+    assertInSync(holder, holder);
   }
 
   @Test
   void aBlackHoledHolderStandsDownAndTheOtherTakesOverAfterIt() {
     w.linked = false;
-    w.node(holder).world = false;
-    pass(9);
-    assertEquals(Optional.empty(), w.actor(s));
-    pass(TIMING.takeover() / SECOND - 9 + 6);
-    assertEquals(Optional.of(other), w.actor(s));
+    holder.world = false;
+    nobodyActsAfter(9);
+    actsAfter(TAKEOVER - 9 + 6, other);
+  }
+
+  private void otherGoesOnUnderRpoAvailability() {
+    w.zero = Set.of();
+    other.restart();
+    pass(10);
   }
 
   @Test
   void aLinkThatIsCutLongBeforeTheHolderLosesTheWorldBeginsTheWaitWithTheWorld() {
-    w.zero = Set.of();
-    w.node(other).crash(false);
-    w.node(other).boot();
-    pass(10);
-    w.linked = false;
-    pass(300);
-    w.node(holder).world = false;
-    long since = w.now;
-    while (w.actor(s).filter(other::equals).isEmpty()) {
-      w.run(w.now + SECOND / 10);
-      assertTrue(w.now - since < 60 * SECOND, "nobody took over");
-    }
-    assertTrue(w.now - since >= TIMING.takeover() - SECOND);
+    otherGoesOnUnderRpoAvailability();
+    cutFor(300);
+    holder.world = false;
+    assertTrue(await(60, () -> other.acts(s)) >= TIMING.takeover() - SECOND);
   }
 
   /** Its own checkpoints have not failed yet, but what it saw as silence was its own. */
   @Test
   void whatLooksSilentWhileTheOtherIsBlindItselfProvesNothing() {
-    w.zero = Set.of();
-    w.node(other).crash(false);
-    w.node(other).boot();
-    pass(10);
-    w.linked = false;
-    pass(20);
-    w.node(other).world = false;
-    w.run(w.now + 9 * SECOND / 5);
-    w.node(holder).world = false;
-    w.node(other).world = true;
-    long since = w.now;
-    while (w.actor(s).filter(other::equals).isEmpty()) {
-      w.run(w.now + SECOND / 20);
-      assertTrue(w.now - since < 60 * SECOND, "nobody took over");
-    }
-    assertTrue(w.now - since >= TIMING.takeover(), (w.now - since) / SECOND + " s");
+    otherGoesOnUnderRpoAvailability();
+    cutFor(20);
+    other.world = false;
+    w.pass(9 * SECOND / 5);
+    holder.world = false;
+    other.world = true;
+    assertTrue(await(60, () -> other.acts(s)) >= TIMING.takeover());
   }
 
   /** What is not on disk cannot be told yet; what was before, can. */
   @Test
   void aHolderThatRestartsLearnsOfTheTakeoverThoughTheOthersDiskIsSlow() {
     w.linked = false;
-    w.node(holder).crash(false);
-    w.node(holder).world = false;
-    pass(TIMING.takeover() / SECOND + 8);
-    assertEquals(Optional.of(other), w.actor(s));
-    w.node(other).write = 20 * SECOND;
+    holderGoesDark();
+    actsAfter(TAKEOVER + 8, other);
+    other.write = 20 * SECOND;
     for (int i = 0; i < 3; i++) {
-      long epoch = w.node(other).clock(s).entry().epoch();
-      w.node(other).propose(o -> new LedgerCommand.SetInSyncSites(o, s, epoch, Set.of(other)));
+      other.lists(s, other);
     }
-    w.node(holder).world = true;
-    w.node(holder).boot();
+    holder.world = true;
+    holder.boot();
     w.linked = true;
     pass(20); // fails as soon as both act
-    assertNotEquals(Optional.of(holder), w.actor(s));
+    assertFalse(holder.acts(s));
   }
 
   /** A renewal of its former run that comes late must not pass for what this one did. */
   @Test
   void aRestartedSiteLeavesOutTheVersionsThatMayStillBeOnTheirWay() {
-    long before = changes(other);
-    w.node(holder).crash(false);
-    w.node(holder).boot();
+    long before = keptByOther().version().changes();
+    holder.restart();
     pass(15);
     assertTrue(w.actor(s).isPresent());
-    assertTrue(changes(other) > before + 500, before + ", then " + changes(other));
+    long after = keptByOther().version().changes();
+    assertTrue(after > before + 500, before + ", then " + after);
+  }
+
+  private Register keptByOther() {
+    return Objects.requireNonNull(other.disk.registers().get(s));
   }
 
   /** As many changes as a restarted site leaves out, but real ones: its lease may still run. */
   @Test
   void afterALongSilenceNoChangeCountsAsLeftOut() {
-    PairConfig config = new PairConfig(A, B, "a-2", A, Set.of(s), Set.of(), List.of(), TIMING);
-    PairLedger ledger = new PairLedger(config, PairStored.EMPTY, 0);
+    PairLedger ledger = restartedWith(PairStored.EMPTY);
     Version afterRestart = new Version(1, 1_001);
     assertFalse(ledger.missed(Version.NONE, afterRestart, TIMING.lease()));
     assertTrue(ledger.missed(Version.NONE, afterRestart, 2 * TIMING.lease()));
     assertTrue(ledger.missed(Version.NONE, new Version(1, 2), 0));
   }
 
-  private long changes(SiteId at) {
-    return Objects.requireNonNull(w.node(at).disk.registers().get(s)).version().changes();
-  }
-
   @Test
   void theOtherAloneWithoutTheWorldTakesNothing() {
-    w.node(holder).crash(false);
-    w.linked = false;
-    w.node(other).world = false;
-    pass(120);
-    assertEquals(Optional.empty(), w.actor(s));
+    burnsDown();
+    other.world = false;
+    nobodyActsAfter(120);
   }
 
   @Test
   void aHolderThatReturnsFollowsTheHigherEpoch() {
-    w.linked = false;
-    w.node(holder).world = false;
-    pass(30);
-    long epoch = w.node(other).clock(s).entry().epoch();
-    long last = w.node(holder).clock(s).entry().epoch();
-    long leftOut = TIMING.takeover() / SECOND * PairLedger.LEFT_OUT_PER_SECOND;
-    assertTrue(epoch >= last + leftOut, last + ", then " + epoch);
-    w.node(holder).world = true;
+    holder.world = false;
+    cutFor(30);
+    long epoch = other.epoch(s);
+    long last = holder.epoch(s);
+    assertTrue(epoch >= last + TAKEOVER * PairLedger.LEFT_OUT_PER_SECOND, last + ", then " + epoch);
+    holder.world = true;
     w.linked = true;
-    pass(3);
-    assertEquals(epoch, w.node(holder).clock(s).entry().epoch());
-    assertEquals(Optional.of(other), w.actor(s));
+    actsAfter(3, other);
+    assertEquals(epoch, holder.epoch(s));
   }
 
   @Test
   void aHolderThatRestartsWhileTheOtherIsSilentWaitsForItOrForProof() {
     w.linked = false;
-    w.node(holder).crash(false);
-    w.node(holder).boot();
-    pass(60);
-    assertEquals(Optional.empty(), w.actor(s));
+    holder.restart();
+    nobodyActsAfter(60);
     w.linked = true;
     pass(15);
     assertTrue(w.actor(s).isPresent());
@@ -338,150 +346,89 @@ class PairTakeoverTest {
   /** What its former run renewed alone is not on its disk, and the other one never knew it. */
   @Test
   void aFormerHolderThatRestartedGrantsNothingForALease() {
-    w.linked = false;
-    pass(20);
-    w.node(holder).crash(false);
-    w.node(holder).boot();
+    cutFor(20);
+    holder.restart();
     w.linked = true;
-    long since = w.now;
-    while (w.actor(s).isEmpty()) {
-      w.run(w.now + SECOND / 10);
-      assertTrue(w.now - since < 30 * SECOND, "nobody took it");
-    }
-    assertTrue(w.now - since >= TIMING.lease(), (w.now - since) / SECOND + " s");
+    assertTrue(await(30, () -> w.actor(s).isPresent()) >= TIMING.lease());
   }
 
   @Test
   void noneOfSeveralServicesTakesASilentPeerOffTheSitesInSyncEarly() {
     PairWorld two = new PairWorld(7, 2);
-    two.node(A).boot();
-    two.node(B).boot();
-    two.run(15 * SECOND);
-    PairWorld.Node node = two.node(two.actor(two.services.getFirst()).orElseThrow());
-    assertEquals(Optional.of(node.site), two.actor(two.services.getLast()));
-    state(two, node, Set.of(A, B));
-    two.run(two.now + SECOND);
+    two.start();
+    Node node = two.node(two.actor(two.services.getFirst()).orElseThrow());
+    assertTrue(node.acts(two.services.getLast()));
+    two.services.forEach(name -> node.lists(name, node, node.peer()));
+    two.pass(SECOND);
     two.linked = false;
-    state(two, node, Set.of(node.site));
-    two.run(two.now + 10 * SECOND);
-    for (ServiceName name : two.services) {
-      assertEquals(Set.of(A, B), node.ledger().view().entry(name).inSync(), name.toString());
-    }
-  }
-
-  private static void state(PairWorld world, PairWorld.Node node, Set<SiteId> sites) {
-    for (ServiceName name : world.services) {
-      long epoch = node.clock(name).entry().epoch();
-      node.propose(o -> new LedgerCommand.SetInSyncSites(o, name, epoch, sites));
-    }
+    two.services.forEach(name -> node.lists(name, node));
+    two.pass(10 * SECOND);
+    two.services.forEach(name -> assertEquals(Set.of(A, B), node.entry(name).inSync()));
   }
 
   @Test
   void falseEvidenceIsTheHoleAndIsReportedWithItsWindow() {
-    w.linked = false;
     w.lying = true;
-    AssertionError both = assertThrows(AssertionError.class, () -> pass(60));
-    assertTrue(both.getMessage().contains("both act"), both.getMessage());
+    assertContains(assertThrows(AssertionError.class, () -> cutFor(60)).getMessage(), "both act");
     w.linked = true;
     w.lying = false;
-    // The judge is told of the overlap; from here on only what the two say matters.
-    long epochBefore = w.node(holder).clock(s).entry().epoch();
-    for (int i = 0; i < 100 && w.overlaps.isEmpty(); i++) {
-      try {
-        w.run(w.now + SECOND / 20);
-      } catch (AssertionError stillBoth) {
-        assertTrue(w.now > 0);
-      }
-    }
-    assertEquals(1, w.overlaps.size(), w.overlaps.toString());
-    assertTrue(w.overlaps.getFirst().contains("ownEpoch=" + epochBefore), w.overlaps.getFirst());
-    pass(2);
-    assertEquals(Optional.of(other), w.actor(s));
-  }
-
-  private void state(Set<SiteId> sites) {
-    long epoch = w.node(holder).clock(s).entry().epoch();
-    w.node(holder).propose(o -> new LedgerCommand.SetInSyncSites(o, s, epoch, sites));
-    w.node(holder).wants = false; // it keeps the epoch
-  }
-
-  private Set<SiteId> inSync(SiteId at) {
-    return w.node(at).clock(s).entry().inSync();
+    long epochBefore = holder.epoch(s);
+    whileBothMayAct(5, () -> !w.overlaps.isEmpty());
+    assertContains(only(w.overlaps), "ownEpoch=" + epochBefore);
+    actsAfter(2, other);
   }
 
   @Test
   void underRpoZeroAHolderAloneDropsTheOtherOnlyWhenThatCannotRelyOnItAnyMore() {
-    state(Set.of(A, B));
+    lists(holder, other);
     pass(1);
-    assertEquals(Set.of(A, B), inSync(other));
-    w.linked = false;
-    pass(3);
-    state(Set.of(holder));
+    assertInSync(other, holder, other);
+    cutFor(3);
+    lists(holder);
     pass(TIMING.desert() / SECOND - 5);
-    assertEquals(Set.of(A, B), inSync(holder));
+    assertInSync(holder, holder, other);
     pass(6);
-    state(Set.of(holder));
+    lists(holder);
     pass(1);
-    assertEquals(Set.of(holder), inSync(holder));
-    assertEquals(Set.of(A, B), inSync(other));
+    assertInSync(holder, holder);
+    assertInSync(other, holder, other);
 
-    w.node(holder).crash(false);
-    w.node(holder).world = false;
-    pass(120);
-    assertEquals(Optional.empty(), w.actor(s), "it may lack acknowledged writes");
-    w.node(other).in(new PairInput.Force(s, "ann", "they are given up"));
-    pass(8);
-    assertEquals(Optional.of(other), w.actor(s));
+    holderGoesDark();
+    nobodyActsAfter(120); // it may lack acknowledged writes
+    otherIsForced("they are given up");
+    actsAfter(8, other);
   }
 
   @Test
   void underRpoZeroTheOtherTakesOverAtOnceWhenTheProofIsThere() {
-    state(Set.of(A, B));
+    lists(holder, other);
     pass(1);
-    w.node(holder).crash(false);
-    w.node(holder).world = false;
-    pass(TIMING.takeover() / SECOND + 6);
-    assertEquals(Optional.of(other), w.actor(s));
-  }
-
-  private void burnsDown() {
-    w.linked = false;
-    w.node(holder).crash(false);
-    w.node(other).wants = true;
+    holderGoesDark();
+    actsAfter(TAKEOVER + 6, other);
   }
 
   @Test
   void anOperatorsWordReplacesTheProofButNotAHeardPeer() {
-    w.node(other).in(new PairInput.Force(s, "ann", "drill"));
-    pass(20);
-    assertEquals(Optional.of(holder), w.actor(s), "it was heard");
-
+    otherIsForced("drill");
+    actsAfter(20, holder); // it was heard
     burnsDown();
-    pass(5);
-    assertEquals(Optional.empty(), w.actor(s));
-    w.node(other).in(new PairInput.Force(s, "ann", "burnt down"));
-    pass(8);
-    assertEquals(Optional.of(other), w.actor(s));
-    Register kept = w.node(other).disk.registers().get(s);
-    assertEquals(
-        Optional.of(new Register.Forced("ann", "burnt down")),
-        Optional.ofNullable(kept).flatMap(Register::forced));
+    nobodyActsAfter(5);
+    otherIsForced("burnt down");
+    actsAfter(8, other);
+    assertEquals(Optional.of(new Register.Forced("ann", "burnt down")), keptByOther().forced());
   }
 
   /** Who burnt down cannot resume it. */
   @Test
   void anOperatorsWordEndsAPauseThatOnlyTheLostSiteCouldEnd() {
-    w.node(holder).propose(o -> new LedgerCommand.Pause(o, s, true, "bob", "firmware"));
+    holder.propose(o -> new LedgerCommand.Pause(o, s, true, "bob", "firmware"));
     pass(2);
     burnsDown();
     w.lying = true; // there is a proof, and a pause outlives it
-    pass(60);
-    assertEquals(Optional.empty(), w.actor(s));
-    w.node(other).in(new PairInput.Force(s, "ann", "burnt down"));
-    pass(8);
-    assertEquals(Optional.of(other), w.actor(s));
-    Register kept = w.node(other).disk.registers().get(s);
-    assertEquals(Optional.empty(), Objects.requireNonNull(kept).entry().paused());
+    nobodyActsAfter(60);
+    otherIsForced("burnt down");
+    actsAfter(8, other);
+    assertEquals(Optional.empty(), keptByOther().entry().paused());
   }
 
   /** On another way than the ledger's: nobody has to vouch for it any more, nor may. */
@@ -489,33 +436,31 @@ class PairTakeoverTest {
   void anOperatorsWordEndsWhenThePeerIsHeardOnAnyWay() {
     burnsDown();
     pass(5);
-    w.node(other).in(new PairInput.Force(s, "ann", "burnt down"));
-    w.node(other).in(new PairInput.Heard());
-    pass(20);
-    assertEquals(Optional.empty(), w.actor(s));
+    otherIsForced("burnt down");
+    other.in(new PairInput.Heard());
+    nobodyActsAfter(20);
   }
 
   @Test
   void anEmptyDiskTakesNothingBeforeItHasMetTheOther() {
-    w.node(other).crash(true);
-    w.node(holder).crash(false);
-    w.node(other).boot();
-    w.node(other).in(new PairInput.Force(s, "ann", "impatient"));
-    pass(60);
-    assertEquals(Optional.empty(), w.actor(s));
-    assertEquals(0, w.node(other).clock(s).entry().epoch());
+    other.crash(true);
+    holder.crash(false);
+    other.boot();
+    otherIsForced("impatient");
+    nobodyActsAfter(60);
+    assertEquals(0, other.epoch(s));
   }
 
   @Test
   void anOrderAboutASiteGoesWhereTheLinkDoes() {
     w.linked = false;
-    SiteOrder order = new SiteOrder(SiteOrder.Mode.MAINTENANCE, "ann", "disk");
-    w.node(A).propose(o -> new LedgerCommand.OrderSite(o, B, Optional.of(order), "ann", "disk"));
+    var order = Optional.of(new SiteOrder(SiteOrder.Mode.MAINTENANCE, "ann", "disk"));
+    w.node(A).propose(o -> new LedgerCommand.OrderSite(o, B, order, "ann", "disk"));
     pass(1);
-    assertEquals(Optional.of(order), w.node(A).ledger().view().order(B));
-    assertFalse(w.node(B).ledger().view().order(B).isPresent());
+    assertEquals(order, w.node(A).ledger().view().order(B));
+    assertEquals(Optional.empty(), w.node(B).ledger().view().order(B));
     w.linked = true;
     pass(1);
-    assertEquals(Optional.of(order), w.node(B).ledger().view().order(B));
+    assertEquals(order, w.node(B).ledger().view().order(B));
   }
 }

@@ -1,5 +1,7 @@
 package dev.mpp.core.pair;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseTiming;
@@ -10,14 +12,19 @@ import dev.mpp.core.lease.Origin;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,17 +44,19 @@ final class PairWorld {
   static final long DETECTION = 4 * SECOND;
 
   static final PairTiming TIMING = PairTiming.of(LEASE, DETECTION, DETECTION, SECOND / 2);
+  private static final PairSnapshot NOTHING_KNOWN = new PairSnapshot(false, false, false, Map.of());
 
   final Random random;
   final List<ServiceName> services;
-  final Map<SiteId, Node> nodes = new HashMap<>();
+  final List<Node> nodes = List.of(new Node(A), new Node(B));
   final Map<ServiceName, Map<Long, SiteId>> epochs = new HashMap<>();
 
   /** Those under {@code rpo: zero}, for the next process that boots. */
   Set<ServiceName> zero;
 
   final List<String> overlaps = new ArrayList<>();
-  private final PriorityQueue<Event> queue = new PriorityQueue<>();
+  private final PriorityQueue<Event> queue =
+      new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::order));
   private long order;
   long now;
   boolean linked = true;
@@ -61,30 +70,27 @@ final class PairWorld {
   /** Holders give their role up now and then. */
   boolean releases = true;
 
-  private record Event(long at, long order, Runnable action) implements Comparable<Event> {
-    @Override
-    public int compareTo(Event o) {
-      return at != o.at ? Long.compare(at, o.at) : Long.compare(order, o.order);
-    }
-  }
+  private record Event(long at, long order, Runnable action) {}
 
   PairWorld(long seed, int count) {
     random = new Random(seed);
-    services = new ArrayList<>();
-    for (int i = 0; i < count; i++) {
-      services.add(new ServiceName("s" + i + ".example.com"));
-    }
+    services =
+        IntStream.range(0, count).mapToObj(i -> new ServiceName("s" + i + ".example.com")).toList();
     zero = Set.copyOf(services);
-    for (SiteId s : List.of(A, B)) {
-      nodes.put(s, new Node(s));
-    }
   }
 
-  void at(long when, Runnable action) {
-    queue.add(new Event(when, order++, action));
+  /** Both boot, and have the time to agree. */
+  void start() {
+    nodes.forEach(Node::boot);
+    pass(15 * SECOND);
   }
 
-  void run(long until) {
+  private void after(long nanos, Runnable action) {
+    queue.add(new Event(now + nanos, order++, action));
+  }
+
+  void pass(long nanos) {
+    long until = now + nanos;
     while (!queue.isEmpty() && queue.peek().at() <= until) {
       Event e = queue.remove();
       now = Math.max(now, e.at());
@@ -95,57 +101,46 @@ final class PairWorld {
     judge();
   }
 
-  private long later() {
-    return now + MS + (long) (random.nextDouble() * delay);
-  }
-
   private void transmit(PairMessage m) {
-    SiteId to = m.from().equals(A) ? B : A;
-    int copies = random.nextDouble() < twice ? 2 : 1;
-    for (int i = 0; i < copies; i++) {
+    Runnable arrives =
+        () -> {
+          if (linked) {
+            node(m.from()).peer().in(new PairInput.Received(m));
+          }
+        };
+    for (int copies = random.nextDouble() < twice ? 2 : 1; copies > 0; copies--) {
       if (random.nextDouble() >= loss) {
-        at(
-            later(),
-            () -> {
-              if (linked) {
-                node(to).in(new PairInput.Received(m));
-              }
-            });
+        after(MS + (long) (random.nextDouble() * delay), arrives);
       }
     }
   }
 
   Node node(SiteId s) {
-    return nodes.get(s);
+    return nodes.get(s.equals(A) ? 0 : 1);
   }
 
-  /** Never two that may act; never one epoch of two sites. */
+  static Set<SiteId> sites(Node... some) {
+    return Set.copyOf(Stream.of(some).map(n -> n.site).toList());
+  }
+
+  /** Never two that may act. */
   private void judge() {
     for (ServiceName s : services) {
       if (node(A).acts(s) && node(B).acts(s)) {
         throw new AssertionError(
             "%s: both act at %d ms, epochs %d and %d"
-                .formatted(
-                    s,
-                    now / MS,
-                    node(A).clock(s).entry().epoch(),
-                    node(B).clock(s).entry().epoch()));
+                .formatted(s, now / MS, node(A).epoch(s), node(B).epoch(s)));
       }
     }
   }
 
+  /** Never one epoch of two sites. */
   private void granted(LeaseEntry g) {
-    g.holder()
-        .ifPresent(
-            h -> {
-              SiteId before =
-                  epochs
-                      .computeIfAbsent(g.service(), x -> new HashMap<>())
-                      .putIfAbsent(g.epoch(), h);
-              if (before != null && !before.equals(h)) {
-                throw new AssertionError(g.service() + " epoch " + g.epoch() + ": two holders");
-              }
-            });
+    if (g.holder().isPresent()) {
+      Map<Long, SiteId> holders = epochs.computeIfAbsent(g.service(), _ -> new HashMap<>());
+      SiteId first = holders.computeIfAbsent(g.epoch(), _ -> g.holder().get());
+      assertEquals(first, g.holder().get(), () -> "two holders of one epoch: " + g);
+    }
   }
 
   boolean oneState() {
@@ -157,7 +152,7 @@ final class PairWorld {
   }
 
   Optional<SiteId> actor(ServiceName s) {
-    return nodes.values().stream().filter(n -> n.acts(s)).map(n -> n.site).findFirst();
+    return nodes.stream().filter(n -> n.acts(s)).map(n -> n.site).findFirst();
   }
 
   /** One site: its process, its disk and what it sees of the world. */
@@ -172,14 +167,16 @@ final class PairWorld {
     long write = 30 * MS;
 
     PairStored disk = PairStored.EMPTY;
+    private final Target edge;
+    private final Target mpp;
     private boolean reach = true;
     private long sawAt = LeaseClock.NEVER;
     private long lostWorldAt = LeaseClock.NEVER;
     private @Nullable PairLedger ledger;
-    private Map<ServiceName, LeaseClock> clocks = Map.of();
+    private final Map<ServiceName, LeaseClock> clocks = new HashMap<>();
     private final Map<Long, Long> proposals = new HashMap<>();
     private final List<PairInput> held = new ArrayList<>();
-    private PairSnapshot snapshot = new PairSnapshot(false, false, false, Map.of());
+    private PairSnapshot snapshot = NOTHING_KNOWN;
     private int runs;
     private long sequence;
     private long freshSince = LeaseClock.NEVER;
@@ -188,18 +185,32 @@ final class PairWorld {
 
     Node(SiteId site) {
       this.site = site;
+      edge = new Target(Target.Kind.EDGE, Optional.empty(), "edge of " + site);
+      mpp = new Target(Target.Kind.MPP, Optional.empty(), "mpp of " + site);
     }
 
-    String incarnation() {
+    Node peer() {
+      return node(site.equals(A) ? B : A);
+    }
+
+    private String incarnation() {
       return site + "-" + runs;
     }
 
     PairLedger ledger() {
-      return java.util.Objects.requireNonNull(ledger);
+      return Objects.requireNonNull(ledger);
+    }
+
+    LeaseEntry entry(ServiceName s) {
+      return ledger().view().entry(s);
     }
 
     LeaseClock clock(ServiceName s) {
-      return java.util.Objects.requireNonNull(clocks.get(s));
+      return Objects.requireNonNull(clocks.get(s));
+    }
+
+    long epoch(ServiceName s) {
+      return clock(s).entry().epoch();
     }
 
     void boot() {
@@ -209,41 +220,40 @@ final class PairWorld {
       held.clear();
       proposals.clear();
       freshSince = LeaseClock.NEVER;
-      snapshot = new PairSnapshot(false, false, false, Map.of());
-      SiteId peer = site.equals(A) ? B : A;
-      PairLedger l =
-          new PairLedger(
-              new PairConfig(
-                  site,
-                  peer,
-                  incarnation(),
-                  A,
-                  Set.copyOf(services),
-                  zero,
-                  List.of(
-                      new Target(Target.Kind.EDGE, Optional.empty(), "edge of " + peer),
-                      new Target(Target.Kind.MPP, Optional.empty(), "mpp of " + peer)),
-                  TIMING),
-              disk,
-              now);
-      ledger = l;
-      clocks = new HashMap<>();
+      snapshot = NOTHING_KNOWN;
+      List<Target> targets = List.of(peer().edge, peer().mpp);
+      Set<ServiceName> all = Set.copyOf(services);
+      var config = new PairConfig(site, peer().site, incarnation(), A, all, zero, targets, TIMING);
+      ledger = new PairLedger(config, disk, now);
       for (ServiceName s : services) {
-        LeaseClock c = new LeaseClock(s, site, incarnation(), LEASE);
-        c.restored(l.view().entry(s), now);
-        clocks.put(s, c);
+        clocks.put(s, new LeaseClock(s, site, incarnation(), LEASE));
+        clock(s).restored(entry(s), now);
       }
-      int run = runs;
-      at(now + MS, () -> tick(run));
+      inThisRun(MS, this::tick);
     }
 
     void crash(boolean loseDisk) {
       powered = false;
       ledger = null;
-      clocks = Map.of();
-      if (loseDisk) {
-        disk = PairStored.EMPTY;
-      }
+      clocks.clear();
+      disk = loseDisk ? PairStored.EMPTY : disk;
+    }
+
+    void restart() {
+      crash(false);
+      boot();
+    }
+
+    /** So much later, unless this process has ended by then. */
+    private void inThisRun(long nanos, Runnable action) {
+      int run = runs;
+      Runnable due =
+          () -> {
+            if (run == runs && powered) {
+              action.run();
+            }
+          };
+      after(nanos, due);
     }
 
     boolean acts(ServiceName s) {
@@ -251,11 +261,8 @@ final class PairWorld {
       return powered && c != null && c.mayAct(now) && (stalled || !(snapshot.cut() && !reach));
     }
 
-    private void tick(int run) {
-      if (run != runs || !powered) {
-        return;
-      }
-      at(now + 40 * MS + random.nextInt(20) * MS, () -> tick(run));
+    private void tick() {
+      inThisRun(40 * MS + random.nextInt(20) * MS, this::tick);
       if (!stalled) {
         in(new PairInput.Tick());
         think();
@@ -264,9 +271,9 @@ final class PairWorld {
 
     void resume() {
       stalled = false;
-      List<PairInput> late = List.copyOf(held);
-      held.clear();
-      late.forEach(this::in);
+      while (!held.isEmpty()) {
+        in(held.removeFirst());
+      }
     }
 
     private void think() {
@@ -277,18 +284,12 @@ final class PairWorld {
         lostWorldAt = now;
       }
       reach = world || now - lostWorldAt < DETECTION / 2;
-      in(
-          new PairInput.Reaches(
-              reach ? services.stream().collect(Collectors.toMap(s -> s, s -> sawAt)) : Map.of()));
+      var reaches = services.stream().filter(_ -> reach);
+      in(new PairInput.Reaches(reaches.collect(Collectors.toMap(s -> s, _ -> sawAt))));
       if (now - beatAt >= LEASE.renew()) {
         beatAt = now;
-        List<LedgerCommand.Held> mine = new ArrayList<>();
-        clocks.forEach(
-            (s, c) -> {
-              if (c.holds(now)) {
-                mine.add(new LedgerCommand.Held(s, c.entry().epoch()));
-              }
-            });
+        var holds = clocks.keySet().stream().filter(s -> clock(s).holds(now));
+        var mine = holds.map(s -> new LedgerCommand.Held(s, epoch(s))).toList();
         propose(o -> mine.isEmpty() ? new LedgerCommand.NoOp(o) : new LedgerCommand.Renew(o, mine));
       }
       if (wants && now - claimAt >= 700 * MS && !(snapshot.cut() && !reach)) {
@@ -296,12 +297,11 @@ final class PairWorld {
         for (ServiceName s : services) {
           LeaseClock c = clock(s);
           if (c.claimable(now) && !c.holds(now) && !snapshot.held().containsKey(s)) {
-            LeaseEntry g = c.entry();
-            propose(o -> new LedgerCommand.Claim(o, s, g.epoch(), g.renewal()));
+            propose(o -> new LedgerCommand.Claim(o, s, epoch(s), c.entry().renewal()));
           } else if (releases && c.holds(now) && random.nextInt(200) == 0) {
             release(s);
           } else if (c.holds(now) && random.nextInt(20) == 0) {
-            propose(o -> new LedgerCommand.ConfirmActive(o, s, c.entry().epoch()));
+            propose(o -> new LedgerCommand.ConfirmActive(o, s, epoch(s)));
           }
         }
       }
@@ -313,48 +313,44 @@ final class PairWorld {
     }
 
     void release(ServiceName s) {
-      long epoch = clock(s).entry().epoch();
-      propose(o -> new LedgerCommand.Release(o, s, epoch));
+      propose(o -> new LedgerCommand.Release(o, s, epoch(s)));
     }
 
-    void propose(java.util.function.Function<Origin, LedgerCommand> command) {
-      long seq = ++sequence;
-      proposals.put(seq, now);
-      in(new PairInput.Propose(command.apply(new Origin(site, incarnation(), seq))));
+    void lists(ServiceName s, Node... inSync) {
+      propose(o -> new LedgerCommand.SetInSyncSites(o, s, epoch(s), sites(inSync)));
+    }
+
+    void propose(Function<Origin, LedgerCommand> command) {
+      proposals.put(++sequence, now);
+      in(new PairInput.Propose(command.apply(new Origin(site, incarnation(), sequence))));
     }
 
     void in(PairInput input) {
-      if (!powered) {
-        return;
-      }
-      if (stalled) {
+      if (powered && stalled) {
         held.add(input);
-        return;
-      }
-      for (PairOutput o : ledger().on(input, now)) {
-        perform(o);
+      } else if (powered) {
+        ledger().on(input, now).forEach(this::perform);
       }
     }
 
     private void perform(PairOutput output) {
-      int run = runs;
+      long asked = now;
       switch (output) {
         case PairOutput.Send s -> transmit(s.message());
         case PairOutput.Persist p ->
-            at(
-                now + MS + random.nextInt((int) (write / MS)) * MS,
-                () -> {
-                  if (run == runs && powered) {
-                    disk = p.stored();
-                    in(new PairInput.Persisted());
-                  }
-                });
+            inThisRun(MS + random.nextInt((int) (write / MS)) * MS, () -> written(p.stored()));
         case PairOutput.Applied a -> applied(a.command(), a.outcome(), a.after());
         case PairOutput.GivenUp g -> proposals.remove(g.sequence());
-        case PairOutput.Look l -> look(run);
+        case PairOutput.Look _ ->
+            inThisRun(30 * MS + random.nextInt(900) * MS, () -> looked(asked));
         case PairOutput.Overlap o -> overlaps.add(o.toString());
         case PairOutput.Snapshot p -> snapshot = p.snapshot();
       }
+    }
+
+    private void written(PairStored stored) {
+      disk = stored;
+      in(new PairInput.Persisted());
     }
 
     private void applied(LedgerCommand command, LedgerOutcome outcome, LedgerState after) {
@@ -374,27 +370,12 @@ final class PairWorld {
       }
     }
 
-    private void look(int run) {
-      long started = now;
-      at(
-          now + 30 * MS + random.nextInt(900) * MS,
-          () -> {
-            if (run == runs && powered) {
-              Node peer = node(site.equals(A) ? B : A);
-              boolean sees = world && peer.world && !lying;
-              Map<Target, Target.Answer> answers = new HashMap<>();
-              SiteId p = peer.site;
-              answers.put(
-                  new Target(Target.Kind.EDGE, Optional.empty(), "edge of " + p),
-                  sees ? Target.Answer.ANSWERED : Target.Answer.SILENT);
-              answers.put(
-                  new Target(Target.Kind.MPP, Optional.empty(), "mpp of " + p),
-                  !sees
-                      ? Target.Answer.SILENT
-                      : peer.powered ? Target.Answer.ANSWERED : Target.Answer.REFUSED);
-              in(new PairInput.Looked(started, answers));
-            }
-          });
+    private void looked(long started) {
+      Node peer = peer();
+      boolean sees = world && peer.world && !lying;
+      Target.Answer host = sees ? Target.Answer.ANSWERED : Target.Answer.SILENT;
+      Target.Answer process = sees && !peer.powered ? Target.Answer.REFUSED : host;
+      in(new PairInput.Looked(started, Map.of(peer.edge, host, peer.mpp, process)));
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.mpp.core.pair;
 
+import static dev.mpp.core.Asserts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -37,80 +38,83 @@ class PeerEvidenceTest {
 
   /** Looks each second, silent since second 10. */
   private PeerEvidence.Verdict after(long seconds) {
-    long end = now + seconds;
-    while (now < end) {
+    for (long end = now + seconds; now < end; ) {
       now++;
       look(false);
     }
     return evidence.judge(S, 10, HOLD, now);
   }
 
-  private void all(Answer answer) {
-    ALL.forEach(t -> sees.put(t, answer));
+  private void allSilent() {
+    ALL.forEach(t -> sees.put(t, Answer.SILENT));
   }
 
-  private void wellUntilTen() {
-    sees.putAll(Map.of(EDGE, Answer.ANSWERED, MPP, Answer.ANSWERED, VIP, Answer.ANSWERED));
+  /** These answer in second 10, and nothing is seen from then on. */
+  private void heardLast(Target... answering) {
+    List.of(answering).forEach(t -> sees.put(t, Answer.ANSWERED));
     now = 10;
     look(true);
     sees.clear();
   }
 
-  @Test
-  void darkForLongEnoughIsGone() {
-    wellUntilTen();
-    all(Answer.SILENT);
-    assertFalse(after(HOLD).gone(), "silence began with the look of second 11");
-    assertTrue(after(1).gone());
+  /** It was well until second 10; since then everything is silent but these. */
+  private void silentBut(Map<Target, Answer> others) {
+    heardLast(EDGE, MPP, VIP);
+    allSilent();
+    sees.putAll(others);
   }
 
-  @Test
-  void oneAddressThatAnswersIsAlive() {
-    wellUntilTen();
-    all(Answer.SILENT);
-    sees.put(EDGE, Answer.ANSWERED);
-    PeerEvidence.Verdict v = after(100);
-    assertFalse(v.gone());
-    assertTrue(v.sentence().contains("its edge 203.0.113.1 answers"), v.sentence());
-  }
-
-  @Test
-  void aRefusalIsAnAnswer() {
-    wellUntilTen();
-    all(Answer.SILENT);
-    sees.put(MPP, Answer.REFUSED);
-    PeerEvidence.Verdict v = after(100);
-    assertFalse(v.gone());
-    assertTrue(v.sentence().contains("refuses (the host is up)"), v.sentence());
-  }
-
-  @Test
-  void oneAnswerBeginsTheWaitAnew() {
-    wellUntilTen();
-    all(Answer.SILENT);
-    assertFalse(after(9).gone());
-    sees.put(VIP, Answer.ANSWERED);
-    assertFalse(after(1).gone());
-    sees.put(VIP, Answer.SILENT);
+  /** Silence begins with the next look, and counts from then. */
+  private void goneAfterTheHold() {
     assertFalse(after(HOLD).gone());
     assertTrue(after(1).gone());
   }
 
-  @Test
-  void silenceOfWhatNeverAnsweredProvesNothing() {
-    now = 10;
-    sees.put(MPP, Answer.ANSWERED);
-    look(true);
-    all(Answer.SILENT);
+  private void neverGone(String because) {
     PeerEvidence.Verdict v = after(100);
     assertFalse(v.gone());
-    assertTrue(v.sentence().contains("ever answered here"), v.sentence());
+    assertContains(v.sentence(), because);
+  }
+
+  @Test
+  void darkForLongEnoughIsGone() {
+    silentBut(Map.of());
+    goneAfterTheHold();
+  }
+
+  @Test
+  void oneAddressThatAnswersIsAlive() {
+    silentBut(Map.of(EDGE, Answer.ANSWERED));
+    neverGone("its edge 203.0.113.1 answers");
+  }
+
+  @Test
+  void aRefusalIsAnAnswer() {
+    silentBut(Map.of(MPP, Answer.REFUSED));
+    neverGone("refuses (the host is up)");
+  }
+
+  @Test
+  void oneAnswerBeginsTheWaitAnew() {
+    silentBut(Map.of());
+    assertFalse(after(9).gone());
+    sees.put(VIP, Answer.ANSWERED);
+    assertFalse(after(1).gone());
+    sees.put(VIP, Answer.SILENT);
+    goneAfterTheHold();
+  }
+
+  @Test
+  void silenceOfWhatNeverAnsweredProvesNothing() {
+    heardLast(MPP);
+    allSilent();
+    neverGone("ever answered here");
   }
 
   @Test
   void whatAnsweredBeforeARestartCounts() {
     PeerEvidence second = new PeerEvidence(ALL, Set.of(PeerEvidence.key(EDGE)), 5);
-    all(Answer.SILENT);
+    allSilent();
     for (long t = 1; t <= 1 + HOLD; t++) {
       assertFalse(second.looked(t, sees, false));
     }
@@ -119,16 +123,15 @@ class PeerEvidenceTest {
 
   @Test
   void fencedFromHereForLongEnoughIsGoneThoughItsEdgeAnswers() {
-    wellUntilTen();
+    heardLast(EDGE, MPP, VIP);
     sees.putAll(Map.of(EDGE, Answer.ANSWERED, MPP, Answer.REFUSED, VIP, Answer.ANSWERED));
     sees.putAll(Map.of(DB1, Answer.FENCED, DB2, Answer.REFUSED));
-    assertFalse(after(HOLD).gone());
-    assertTrue(after(1).gone());
+    goneAfterTheHold();
   }
 
   @Test
   void oneServerThatIsNotFencedIsEnoughToHold() {
-    wellUntilTen();
+    heardLast(EDGE, MPP, VIP);
     sees.putAll(Map.of(EDGE, Answer.ANSWERED, DB1, Answer.FENCED, DB2, Answer.SILENT));
     assertFalse(after(100).gone());
     sees.put(DB2, Answer.ANSWERED);
@@ -137,17 +140,13 @@ class PeerEvidenceTest {
 
   @Test
   void aWritableServerIsASignOfLife() {
-    wellUntilTen();
-    all(Answer.SILENT);
-    sees.putAll(Map.of(DB1, Answer.FENCED, DB2, Answer.WRITABLE));
-    PeerEvidence.Verdict v = after(100);
-    assertFalse(v.gone());
-    assertTrue(v.sentence().contains("MPP is alive there"), v.sentence());
+    silentBut(Map.of(DB1, Answer.FENCED, DB2, Answer.WRITABLE));
+    neverGone("MPP is alive there");
   }
 
   @Test
   void serversOfAnotherServiceAreNoEvidence() {
-    wellUntilTen();
+    heardLast(EDGE, MPP, VIP);
     sees.putAll(Map.of(EDGE, Answer.ANSWERED, OTHER, Answer.FENCED));
     assertFalse(after(100).gone());
     assertTrue(evidence.judge(T, 10, HOLD, now).gone(), "of its own they are");
@@ -155,29 +154,25 @@ class PeerEvidenceTest {
 
   @Test
   void anOldLookProvesNothing() {
-    wellUntilTen();
-    all(Answer.SILENT);
-    assertTrue(after(HOLD + 1).gone());
+    silentBut(Map.of());
+    goneAfterTheHold();
     assertFalse(evidence.judge(S, 10, HOLD, now + 6).gone());
   }
 
   @Test
   void aPauseBetweenLooksBeginsTheWaitAnew() {
-    wellUntilTen();
-    all(Answer.SILENT);
-    assertTrue(after(HOLD + 1).gone());
+    silentBut(Map.of());
+    goneAfterTheHold();
     now += 20;
-    assertFalse(after(1).gone());
-    assertTrue(after(HOLD).gone());
+    goneAfterTheHold();
   }
 
   @Test
   void looksOfBeforeTheSilenceProveNothing() {
-    all(Answer.SILENT);
+    allSilent();
     now = 9;
     look(false);
-    assertEquals(
-        "its addresses were not tried since it fell silent",
-        evidence.judge(S, 10, HOLD, 11).sentence());
+    String said = evidence.judge(S, 10, HOLD, 11).sentence();
+    assertEquals("its addresses were not tried since it fell silent", said);
   }
 }

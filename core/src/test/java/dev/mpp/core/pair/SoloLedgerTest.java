@@ -1,12 +1,14 @@
 package dev.mpp.core.pair;
 
+import static dev.mpp.core.pair.PairWorld.A;
+import static dev.mpp.core.pair.PairWorld.LEASE;
+import static dev.mpp.core.pair.PairWorld.TIMING;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.Origin;
 import dev.mpp.core.model.ServiceName;
-import dev.mpp.core.model.SiteId;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -15,8 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** A site without another one. */
 class SoloLedgerTest {
-  private static final SiteId SITE = PairWorld.A;
-  private static final ServiceName SERVICE = new ServiceName("mysql.example.com");
+  private static final ServiceName S = new ServiceName("mysql.example.com");
 
   private PairStored disk = PairStored.EMPTY;
   private final PairLedger ledger = ledger();
@@ -24,20 +25,23 @@ class SoloLedgerTest {
   private long sequence;
   private long now;
 
-  private PairLedger ledger() {
-    return new PairLedger(
-        new PairConfig(
-            SITE, SITE, "1", SITE, Set.of(SERVICE), Set.of(SERVICE), List.of(), PairWorld.TIMING),
-        disk,
-        0);
+  SoloLedgerTest() {
+    propose(new LedgerCommand.Claim(new Origin(A, "1", ++sequence), S, 0, 0));
+    assertEquals(1, ledger.view().entry(S).epoch());
   }
 
-  private Origin origin() {
-    return new Origin(SITE, "1", ++sequence);
+  private PairLedger ledger() {
+    return new PairLedger(
+        new PairConfig(A, A, "1", A, Set.of(S), Set.of(S), List.of(), TIMING), disk, 0);
+  }
+
+  private LedgerCommand renewal() {
+    return new LedgerCommand.Renew(
+        new Origin(A, "1", ++sequence), List.of(new LedgerCommand.Held(S, 1)));
   }
 
   private void propose(LedgerCommand command) {
-    now += PairWorld.LEASE.renew();
+    now += LEASE.renew();
     Deque<PairOutput> todo = new ArrayDeque<>(ledger.on(new PairInput.Propose(command), now));
     while (!todo.isEmpty()) {
       if (todo.remove() instanceof PairOutput.Persist p) {
@@ -51,31 +55,21 @@ class SoloLedgerTest {
   /** Few writes, and a power cut takes only the last renewals. */
   @Test
   void everyThousandthRenewalIsKept() {
-    propose(new LedgerCommand.Claim(origin(), SERVICE, 0, 0));
-    long epoch = ledger.view().entry(SERVICE).epoch();
-    assertEquals(1, epoch);
     for (int i = 0; i < 5 * LeaseEntry.RENEWALS_KEPT / 2; i++) {
-      propose(new LedgerCommand.Renew(origin(), List.of(new LedgerCommand.Held(SERVICE, epoch))));
+      propose(renewal());
     }
     assertEquals(1 + 2, writes);
-    assertEquals(2 * LeaseEntry.RENEWALS_KEPT, ledger().view().entry(SERVICE).renewal());
+    assertEquals(2 * LeaseEntry.RENEWALS_KEPT, ledger().view().entry(S).renewal());
   }
 
   /** A disk that hangs must not end the lease of the only site there is. */
   @Test
   void noRenewalWaitsForTheDisk() {
-    propose(new LedgerCommand.Claim(origin(), SERVICE, 0, 0));
-    long epoch = ledger.view().entry(SERVICE).epoch();
-    long before = ledger.view().entry(SERVICE).renewal();
+    long before = ledger.view().entry(S).renewal();
     long renewals = 2 * LeaseEntry.RENEWALS_KEPT + 5;
     for (int i = 0; i < renewals; i++) {
-      var unusedNeverWritten =
-          ledger.on(
-              new PairInput.Propose(
-                  new LedgerCommand.Renew(
-                      origin(), List.of(new LedgerCommand.Held(SERVICE, epoch)))),
-              now);
+      var unusedNeverWritten = ledger.on(new PairInput.Propose(renewal()), now);
     }
-    assertEquals(before + renewals, ledger.view().entry(SERVICE).renewal());
+    assertEquals(before + renewals, ledger.view().entry(S).renewal());
   }
 }

@@ -2,12 +2,13 @@ package dev.mpp.core.pool;
 
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeOverride;
-import dev.mpp.core.model.NodeType;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Everything that can happen to a pool of so many nodes, made once. */
 final class Menu {
@@ -36,7 +37,7 @@ final class Menu {
     "weight=500"
   };
 
-  final List<PoolConfig.Member> members = new ArrayList<>();
+  final List<NodeAddress> nodes;
 
   /**
    * All nodes; the results are the digits of the index to base {@link #KINDS}, the PRIMARY's the
@@ -44,8 +45,11 @@ final class Menu {
    */
   final Act[] polls;
 
-  /** By node and result. */
+  /** By result and node. */
   final Act[][] pollsOfOne;
+
+  /** By kind and node. */
+  final Act[][] overrides;
 
   final Act[] promoted;
   final Act[] promotionFailed;
@@ -54,74 +58,49 @@ final class Menu {
   final Act[] activate;
   final Act[] proven;
   final Act[] unset;
-
-  /** By node. */
-  final Act[][] overrides;
-
-  final Act granted = happens(new PoolEvent.Permission(true, ""));
-  final Act withdrawn = happens(new PoolEvent.Permission(false, PlayText.NO_LEASE));
-  final Act returned = happens(new PoolEvent.Returned("subset"));
-  final Act pause = happens(new PoolEvent.Paused(true));
-  final Act resume = happens(new PoolEvent.Paused(false));
-  final Act recoverPool = happens(new PoolEvent.RecoverPool());
-  final Act activatePrimary = happens(new PoolEvent.Activate(Optional.empty()));
+  final Act granted = new Act.Happens(new PoolEvent.Permission(true, ""));
+  final Act withdrawn = new Act.Happens(new PoolEvent.Permission(false, PlayText.NO_LEASE));
+  final Act returned = new Act.Happens(new PoolEvent.Returned("subset"));
+  final Act pause = new Act.Happens(new PoolEvent.Paused(true));
+  final Act resume = new Act.Happens(new PoolEvent.Paused(false));
+  final Act recoverPool = new Act.Happens(new PoolEvent.RecoverPool());
+  final Act activatePrimary = new Act.Happens(new PoolEvent.Activate(Optional.empty()));
   final Act restart = new Act.Restart();
 
   Menu(int size) {
-    int count = 1;
-    for (int i = 0; i < size; i++) {
-      members.add(
-          new PoolConfig.Member(
-              new NodeAddress("10.0.0." + (i + 1), 3306),
-              i == 0 ? NodeType.PRIMARY : NodeType.SECONDARY));
-      count *= RESULTS.length;
-    }
-    polls = new Act[count];
-    for (int n = 0; n < count; n++) {
-      polls[n] = poll(n);
-    }
-    pollsOfOne = new Act[size][RESULTS.length];
-    promoted = new Act[size];
-    promotionFailed = new Act[size];
-    fenced = new Act[size];
-    recover = new Act[size];
-    activate = new Act[size];
-    proven = new Act[size];
-    unset = new Act[size];
-    overrides = new Act[size][OVERRIDES.length];
-    for (int i = 0; i < size; i++) {
-      node(i, members.get(i).address());
-    }
+    nodes =
+        IntStream.rangeClosed(1, size).mapToObj(i -> new NodeAddress("10.0.0." + i, 3306)).toList();
+    polls =
+        IntStream.range(0, (int) Math.pow(KINDS, size)).mapToObj(this::poll).toArray(Act[]::new);
+    pollsOfOne =
+        Stream.of(RESULTS)
+            .map(r -> each(n -> new PoolEvent.Polled(Map.of(n, r))))
+            .toArray(Act[][]::new);
+    overrides = Stream.of(OVERRIDES).map(this::override).toArray(Act[][]::new);
+    promoted = each(PoolEvent.Promoted::new);
+    promotionFailed = each(n -> new PoolEvent.PromotionFailed(n, "disk full"));
+    fenced = each(n -> new PoolEvent.Fenced(n, "by hand"));
+    recover = each(PoolEvent.Recover::new);
+    activate = each(n -> new PoolEvent.Activate(Optional.of(n)));
+    proven = each(n -> new PoolEvent.ProvenClean(n, "subset"));
+    unset = each(n -> new PoolEvent.SetOverride(n, NodeOverride.NONE));
+  }
+
+  private Act[] each(Function<NodeAddress, PoolEvent> event) {
+    return nodes.stream().map(event).map(Act.Happens::new).toArray(Act[]::new);
+  }
+
+  private Act[] override(String text) {
+    String[] word = text.split("=", -1);
+    NodeOverride what = NodeOverride.parse(word[0], word[1]);
+    return nodes.stream().map(n -> new Act.Override(n, what)).toArray(Act[]::new);
   }
 
   private Act poll(int digits) {
     Map<NodeAddress, PollResult> results = new HashMap<>();
-    int rest = digits;
-    for (PoolConfig.Member member : members) {
-      results.put(member.address(), RESULTS[rest % RESULTS.length]);
-      rest /= RESULTS.length;
+    for (int i = 0, rest = digits; i < nodes.size(); i++, rest /= KINDS) {
+      results.put(nodes.get(i), RESULTS[rest % KINDS]);
     }
-    return happens(new PoolEvent.Polled(results));
-  }
-
-  private void node(int i, NodeAddress node) {
-    for (int r = 0; r < RESULTS.length; r++) {
-      pollsOfOne[i][r] = happens(new PoolEvent.Polled(Map.of(node, RESULTS[r])));
-    }
-    promoted[i] = happens(new PoolEvent.Promoted(node));
-    promotionFailed[i] = happens(new PoolEvent.PromotionFailed(node, "disk full"));
-    fenced[i] = happens(new PoolEvent.Fenced(node, "by hand"));
-    recover[i] = happens(new PoolEvent.Recover(node));
-    activate[i] = happens(new PoolEvent.Activate(Optional.of(node)));
-    proven[i] = happens(new PoolEvent.ProvenClean(node, "subset"));
-    unset[i] = happens(new PoolEvent.SetOverride(node, NodeOverride.NONE));
-    for (int k = 0; k < OVERRIDES.length; k++) {
-      String[] word = OVERRIDES[k].split("=", -1);
-      overrides[i][k] = new Act.Override(node, NodeOverride.parse(word[0], word[1]));
-    }
-  }
-
-  private static Act happens(PoolEvent event) {
-    return new Act.Happens(event);
+    return new Act.Happens(new PoolEvent.Polled(results));
   }
 }

@@ -3,7 +3,7 @@ package dev.mpp.core.pool;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.core.model.NodeAddress;
-import dev.mpp.core.model.NodeType;
+import dev.mpp.core.plan.Sites;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -16,18 +16,13 @@ final class PassedOverTest {
   private static final NodeAddress THIRD = NodeAddress.parse("10.0.0.3:3306");
 
   private PoolState state =
-      PoolState.initial(
-          PoolConfig.failover(
-              "p",
-              List.of(
-                  new PoolConfig.Member(FIRST, NodeType.PRIMARY),
-                  new PoolConfig.Member(SECOND, NodeType.SECONDARY),
-                  new PoolConfig.Member(THIRD, NodeType.SECONDARY))));
+      PoolState.initial(PoolConfig.failover("p", Sites.members(List.of(FIRST, SECOND, THIRD))));
 
-  private List<PoolCommand> step(PoolEvent event) {
+  /** Returns the nodes that it has commands for. */
+  private List<NodeAddress> step(PoolEvent event) {
     PoolStep step = state.step(event);
     state = step.state();
-    return step.commands();
+    return step.commands().stream().map(PoolCommand::node).toList();
   }
 
   private void healthy(NodeAddress... nodes) {
@@ -38,7 +33,7 @@ final class PassedOverTest {
 
   private List<NodeAddress> permitted(NodeAddress... behind) {
     state = state.withBehind(Set.of(behind));
-    return step(new PoolEvent.Permission(true, "lease")).stream().map(PoolCommand::node).toList();
+    return step(new PoolEvent.Permission(true, "lease"));
   }
 
   @Test
@@ -71,10 +66,6 @@ final class PassedOverTest {
     healthy(SECOND, THIRD);
     assertEquals(List.of(), permitted(SECOND));
     healthy(FIRST);
-    assertEquals(
-        List.of(FIRST),
-        step(new PoolEvent.Polled(Map.of(FIRST, PollResult.HEALTHY))).stream()
-            .map(PoolCommand::node)
-            .toList());
+    assertEquals(List.of(FIRST), step(new PoolEvent.Polled(Map.of(FIRST, PollResult.HEALTHY))));
   }
 }

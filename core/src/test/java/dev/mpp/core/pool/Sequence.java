@@ -2,6 +2,7 @@ package dev.mpp.core.pool;
 
 import dev.mpp.core.model.Ladder;
 import dev.mpp.core.model.Status;
+import dev.mpp.core.plan.Sites;
 import dev.mpp.core.pool.Servers.Command;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,7 +53,7 @@ final class Sequence {
     config =
         new PoolConfig(
             "p",
-            menu.members,
+            Sites.members(menu.nodes),
             roles(),
             LADDERS[random.nextInt(LADDERS.length)],
             LIMITS[random.nextInt(LIMITS.length)],
@@ -105,7 +106,7 @@ final class Sequence {
       return answer(run, waiting);
     }
     if (dice < 70) {
-      return random.nextInt(3) > 0 ? pollAll() : menu.pollsOfOne[node()][result()];
+      return random.nextInt(3) > 0 ? pollAll() : pollOf(node());
     }
     return switch (random.nextInt(16)) {
       case 0 -> menu.withdrawn;
@@ -128,7 +129,7 @@ final class Sequence {
     int node = node();
     return random.nextInt(3) == 0
         ? menu.unset[node]
-        : menu.overrides[node][random.nextInt(menu.overrides[node].length)];
+        : menu.overrides[random.nextInt(menu.overrides.length)][node];
   }
 
   /** First whatever disturbs is ended, then the same nodes are healthy in every cycle. */
@@ -182,6 +183,10 @@ final class Sequence {
       return menu.fenced[node];
     }
     return random.nextBoolean() ? menu.promoted[node] : menu.promotionFailed[node];
+  }
+
+  private Act pollOf(int node) {
+    return menu.pollsOfOne[result()][node];
   }
 
   private Act pollAll() {

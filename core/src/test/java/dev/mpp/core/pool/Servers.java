@@ -50,15 +50,6 @@ final class Servers {
     return writable[node];
   }
 
-  boolean idle() {
-    for (Command c : outstanding) {
-      if (c != Command.NONE) {
-        return false;
-      }
-    }
-    return true;
-  }
-
   int writable() {
     int count = 0;
     for (boolean w : writable) {

@@ -2,8 +2,8 @@ package dev.mpp.core.pool;
 
 import dev.mpp.core.model.Ladder;
 import dev.mpp.core.model.NodeAddress;
-import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.Status;
+import dev.mpp.core.plan.Sites;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -89,13 +89,8 @@ final class Shrinker {
    */
   private @Nullable Play without(NodeAddress gone, int fewer) {
     PoolConfig c = play.config();
-    List<PoolConfig.Member> left = new ArrayList<>();
-    for (PoolConfig.Member member : c.nodes()) {
-      if (!member.address().equals(gone)) {
-        NodeType type = left.isEmpty() ? NodeType.PRIMARY : NodeType.SECONDARY;
-        left.add(new PoolConfig.Member(member.address(), type));
-      }
-    }
+    var addresses = c.nodes().stream().map(PoolConfig.Member::address);
+    List<PoolConfig.Member> left = Sites.members(addresses.filter(n -> !n.equals(gone)).toList());
     if (left.isEmpty()) {
       return null;
     }

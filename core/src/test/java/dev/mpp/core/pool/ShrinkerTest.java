@@ -12,7 +12,7 @@ import dev.mpp.core.pool.PoolState.Pending;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.UnaryOperator;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -22,41 +22,36 @@ class ShrinkerTest {
   private static final int LENGTH = 90;
 
   /** Ways to break a pool, around the code that is right. */
-  enum Defect implements UnaryOperator<PoolStep> {
+  enum Defect implements PoolLogic {
     /** A lost lease is only noted. */
-    FENCES_NOBODY {
-      @Override
-      public PoolStep apply(PoolStep step) {
-        return step.state().allowed()
-            ? step
-            : new PoolStep(step.state(), List.of(), step.transitions(), step.answers());
-      }
-    },
+    FENCES_NOBODY,
     /** A fenced node is shown FAILED no more, as soon as it answers. */
-    FORGIVES {
-      @Override
-      public PoolStep apply(PoolStep step) {
-        return with(
-            step,
-            n -> n.state().failed() && n.lastHealthy() && n.pending() == Pending.NONE,
-            State.STANDBY);
-      }
-    },
+    FORGIVES,
     /** A promotion is believed before it is answered. */
-    BELIEVES {
-      @Override
-      public PoolStep apply(PoolStep step) {
-        return with(step, n -> n.pending() == Pending.PROMOTING && n.req() >= 2, State.ACTIVE);
-      }
-    };
+    BELIEVES;
 
-    private static PoolStep with(
-        PoolStep step, java.util.function.Predicate<Node> which, State state) {
+    /** The right logic, and then the defect. */
+    @Override
+    public PoolStep step(PoolState state, PoolEvent event) {
+      PoolStep step = state.step(event);
+      return switch (this) {
+        case FENCES_NOBODY ->
+            step.state().allowed()
+                ? step
+                : new PoolStep(step.state(), List.of(), step.transitions(), step.answers());
+        case FORGIVES ->
+            with(
+                step,
+                n -> n.state().failed() && n.lastHealthy() && n.pending() == Pending.NONE,
+                State.STANDBY);
+        case BELIEVES ->
+            with(step, n -> n.pending() == Pending.PROMOTING && n.req() >= 2, State.ACTIVE);
+      };
+    }
+
+    private static PoolStep with(PoolStep step, Predicate<Node> which, State state) {
       PoolState s = step.state();
-      List<Node> nodes = new ArrayList<>();
-      for (Node n : s.nodes()) {
-        nodes.add(which.test(n) ? as(n, state) : n);
-      }
+      List<Node> nodes = s.nodes().stream().map(n -> which.test(n) ? as(n, state) : n).toList();
       return new PoolStep(
           new PoolState(
               s.config(),
@@ -88,46 +83,30 @@ class ShrinkerTest {
     }
   }
 
-  /** The right logic, and then the defect. */
-  record Broken(PoolLogic right, Defect defect) implements PoolLogic {
-    @Override
-    public PoolStep step(PoolState state, PoolEvent event) {
-      return defect.apply(right.step(state, event));
-    }
-  }
-
   @ParameterizedTest
   @EnumSource
   void everyDefectIsFoundAndShrunk(Defect defect) {
     for (Judge.Bench bench : List.<Judge.Bench>of(Invariants::new, TwinJudge::new)) {
-      Play found = search(defect, bench);
-      PoolLogic logic = new Broken(PoolState::step, defect);
-      Play small = Shrinker.shrink(found, logic, bench);
+      Play small = Shrinker.shrink(search(defect, bench), defect, bench);
       assertTrue(small.acts().size() <= 12, () -> PlayText.print(small));
-      assertEquals(
-          small.acts().size() - 1, assertNotNullFault(small, logic, bench).act(), "ends with it");
+      Play.Fault fault = small.fault(defect, bench);
+      assertNotNull(fault);
+      assertEquals(small.acts().size() - 1, fault.act(), "ends with it");
       for (int i = 0; i < small.acts().size(); i++) {
         List<Act> fewer = new ArrayList<>(small.acts());
         fewer.remove(i);
         assertNull(
-            new Play(small.config(), fewer).fault(logic, bench),
+            new Play(small.config(), fewer).fault(defect, bench),
             () -> "not needed in\n" + PlayText.print(small));
       }
       assertPlaysAlike(small);
     }
   }
 
-  private static Play.Fault assertNotNullFault(Play play, PoolLogic logic, Judge.Bench bench) {
-    Play.Fault fault = play.fault(logic, bench);
-    assertNotNull(fault);
-    return fault;
-  }
-
   private static Play search(Defect defect, Judge.Bench bench) {
     for (long seed = 0; seed < 2000; seed++) {
       Sequence sequence = new Sequence(seed, LENGTH);
-      PoolLogic logic = new Broken(PoolState::step, defect);
-      if (sequence.run(logic, bench.seat(sequence.config)) != null) {
+      if (sequence.run(defect, bench.seat(sequence.config)) != null) {
         return sequence.play();
       }
     }
@@ -139,15 +118,13 @@ class ShrinkerTest {
   void everyPlayCanBePrintedAndPlayed() {
     for (long seed = 0; seed < 400; seed++) {
       Sequence sequence = new Sequence(seed, LENGTH);
-      PoolLogic logic = PoolState::step;
-      assertNull(sequence.run(logic, new Invariants(sequence.config)));
+      assertNull(sequence.run(PoolState::step, new Invariants(sequence.config)));
       assertPlaysAlike(sequence.play());
     }
   }
 
   private static void assertPlaysAlike(Play play) {
-    PoolLogic logic = PoolState::step;
-    Run run = new Run(play.config(), logic, new Invariants(play.config()));
+    Run run = new Run(play.config(), PoolState::step, new Invariants(play.config()));
     for (Act act : play.acts()) {
       run.play(act);
     }

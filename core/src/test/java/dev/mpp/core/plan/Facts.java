@@ -20,7 +20,8 @@ public final class Facts {
   private static final String USUAL = "0-1-10";
 
   private final boolean readOnly;
-  private GtidSet executed;
+  private final GtidSet executed;
+  private List<GtidGap> gaps = List.of();
   private GtidSet received;
   private String source = HandPlay.OTHER.toString();
   private boolean started;
@@ -101,7 +102,7 @@ public final class Facts {
 
   /** Its openings left these numbers out. */
   public Facts gap(String gap) {
-    executed = ((MariaDbGtidSet) executed).withGaps(List.of(GtidGap.parse(gap)));
+    gaps = List.of(GtidGap.parse(gap));
     return this;
   }
 
@@ -159,7 +160,8 @@ public final class Facts {
         new ServerFacts.Replication(source, started, connected, applies, error, lag, received);
     var replication = Optional.of(channel).filter(r -> !r.source().isEmpty());
     var copying = new ServerFacts.Copying(relayLog, leavesOut, delay, "", "");
-    return new ServerFacts(
-        "11.4", readOnly, executed, replication, semiSync, deadMan, "", vitals, copying);
+    var facts = new ServerFacts("11.4", readOnly, executed, replication, semiSync, deadMan);
+    GtidSet known = executed instanceof MariaDbGtidSet set ? set.withGaps(gaps) : executed;
+    return facts.withExecuted(known).with(vitals).with(copying);
   }
 }

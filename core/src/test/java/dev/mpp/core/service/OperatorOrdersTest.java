@@ -262,7 +262,7 @@ final class OperatorOrdersTest {
   @Test
   void aDryRunSaysWhatTheOrderSaysAndLeavesNoTrace() {
     int refusals = 0;
-    for (long seed = 0; seed < 12; seed++) {
+    for (long seed = 0; seed < 36; seed++) {
       RoleRule rule = seed % 4 == 0 ? new RoleRule.Cluster(1, 2) : FAILOVER;
       LocalPool asked = new LocalPool(seed, 2, rule);
       pool = new LocalPool(seed, 2, rule);
@@ -286,7 +286,7 @@ final class OperatorOrdersTest {
       }
       assertEquals(pool.story, asked.story);
     }
-    assertTrue(refusals > 15 && refusals < 450, "both happen: " + refusals);
+    assertTrue(refusals > 45 && refusals < 1350, "both happen: " + refusals);
   }
 
   private static SiteEvent anyOrder(SplittableRandom random) {

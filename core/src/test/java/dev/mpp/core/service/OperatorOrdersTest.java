@@ -322,6 +322,15 @@ final class OperatorOrdersTest {
         Answer.lines(pool.answered));
   }
 
+  @Test
+  void aDryRunNamesWhoJoinsWhereNobodyHasToMakeRoom() {
+    calm(7, 2, new RoleRule.Cluster(1, 2));
+    pool.event(override(SECOND, "weight", "0", 0));
+    writableAfter(12_000, NODE);
+    pool.event(new SiteEvent.DryRun(override(SECOND, "state", "ACTIVE", 0)));
+    assertContains(Answer.lines(pool.answered), SECOND + " is made ACTIVE");
+  }
+
   @AfterEach
   void neverMoreServersWereWritableThanAllowed() {
     pool.assertSafe("the whole test");

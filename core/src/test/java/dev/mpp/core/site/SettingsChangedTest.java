@@ -160,6 +160,8 @@ final class SettingsChangedTest extends HandPlay {
     accepted(with(NODE));
     assertEquals(List.of(NODE), servers());
     poll(SECOND, replica()); // of a poll that was under way
+    event(new SiteEvent.ChangeDone(S, SECOND, 1, true, "")); // and of a command
+
     assertEquals(State.ACTIVE, state());
   }
 
@@ -190,6 +192,17 @@ final class SettingsChangedTest extends HandPlay {
     poll(SECOND, stopped().noDeadMan());
     refused(with(true, SECOND, THIRD));
     accepted(with(true, NODE, THIRD));
+  }
+
+  @Test
+  void standbysAreTakenOutWhileACommandIsUnderWayAndBeforeTheirFirstAnswer() {
+    start(NODE, SECOND, THIRD);
+    becomeActive();
+    poll(writable());
+    repeat(2, () -> poll(SECOND, stopped()));
+    assertEquals(SECOND, last(SiteCommand.StartReplication.class).node());
+    accepted(with(NODE));
+    assertEquals(List.of(NODE), servers());
   }
 
   /** The application wrote there before MPP came, and it is read-only since its restart. */

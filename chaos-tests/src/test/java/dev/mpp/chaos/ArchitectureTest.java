@@ -1,8 +1,8 @@
 package dev.mpp.chaos;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
@@ -15,13 +15,13 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
-import com.tngtech.archunit.lang.ArchRule;
 import java.io.IOException;
 import java.net.Inet6Address;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
+import java.time.Clock;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -29,9 +29,9 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Who may import whom (docs: architecture). This module sees all the others. */
 class ArchitectureTest {
@@ -39,9 +39,6 @@ class ArchitectureTest {
       new ClassFileImporter()
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
           .importPackages("dev.mpp");
-
-  private static final List<String> ADAPTERS =
-      List.of("api", "config", "dns", "http", "ledger", "mysql", "peers", "store", "twin");
 
   /**
    * Lines that people maintain: main code and what is deployed, without blanks and comments. A
@@ -68,147 +65,93 @@ class ArchitectureTest {
           "dev.mpp.node.ledger.Agreement",
           "dev.mpp.node.mysql.MySqlServer");
 
-  private static final DescribedPredicate<JavaClass> OURS = resideInAPackage("dev.mpp..");
+  private static final DescribedPredicate<JavaClass> OURS = in("dev.mpp..");
+  private static final DescribedPredicate<JavaClass> CORE = in("dev.mpp.core..");
 
   private static final DescribedPredicate<JavaClass> CONTRACT =
       DescribedPredicate.describe(
           "a contract between adapters",
           type -> CONTRACTS.stream().anyMatch(name -> outermost(type).getName().equals(name)));
 
-  private static final DescribedPredicate<JavaClass> SNAPSHOT =
-      DescribedPredicate.describe(
-          "the snapshot, or what follows from it alone",
-          type -> type.getPackageName().equals("dev.mpp.node.snapshot"));
+  private static DescribedPredicate<JavaClass> in(String... packages) {
+    return resideInAnyPackage(packages);
+  }
+
+  private static DescribedPredicate<JavaClass> oursBut(String... packages) {
+    return OURS.and(not(in(packages)));
+  }
+
+  private static void mayUseOnly(DescribedPredicate<JavaClass> who, String... packages) {
+    classes().that(who).should().onlyDependOnClassesThat(in(packages)).check(ALL);
+  }
+
+  private static void mustNotUse(
+      DescribedPredicate<JavaClass> who, DescribedPredicate<JavaClass> what) {
+    noClasses().that(who).should().dependOnClassesThat(what).check(ALL);
+  }
 
   @Test
   void coreIsJdkAndAnnotationsOnly() {
-    classes()
-        .that()
-        .resideInAPackage("dev.mpp.core..")
-        .should()
-        .onlyDependOnClassesThat()
-        .resideInAnyPackage("dev.mpp.core..", "java..", "org.jspecify..")
-        .check(ALL);
+    mayUseOnly(CORE, "dev.mpp.core..", "java..", "org.jspecify..");
   }
 
   @Test
   void coreDoesNoInputOutputAndStartsNoThread() {
-    noClasses()
-        .that()
-        .resideInAPackage("dev.mpp.core..")
-        .should()
-        .dependOnClassesThat()
-        .resideInAnyPackage(
-            "java.io",
-            "java.nio.file..",
-            "java.nio.channels..",
-            "java.sql..",
-            "java.util.concurrent..")
-        .orShould()
-        .dependOnClassesThat(
-            // Reading an IPv6 literal is pure.
-            resideInAPackage("java.net..").and(not(equivalentTo(Inet6Address.class))))
-        .orShould()
-        .dependOnClassesThat(
-            DescribedPredicate.describe("are threads", type -> type.isAssignableTo(Thread.class)))
-        .check(ALL);
+    mustNotUse(CORE, in("java.io", "java.nio.file..", "java.nio.channels..", "java.sql.."));
+    // Reading an IPv6 literal is pure.
+    mustNotUse(CORE, in("java.net..").and(not(equivalentTo(Inet6Address.class))));
+    mustNotUse(CORE, in("java.util.concurrent..").or(assignableTo(Thread.class)));
   }
 
   @Test
   void coreReadsNoClockAndNoChance() {
-    noClasses()
-        .that()
-        .resideInAPackage("dev.mpp.core..")
-        .should()
-        .callMethod(System.class, "nanoTime")
-        .orShould()
-        .callMethod(System.class, "currentTimeMillis")
-        .orShould()
-        .dependOnClassesThat()
-        .haveFullyQualifiedName("java.time.Clock")
-        .orShould()
-        .callMethod(java.time.Instant.class, "now")
-        .orShould()
-        .callMethod(Math.class, "random")
-        .check(ALL);
+    mustNotUse(CORE, equivalentTo(Clock.class));
+    noClasses().that(CORE).should().callMethod(System.class, "nanoTime").check(ALL);
+    noClasses().that(CORE).should().callMethod(System.class, "currentTimeMillis").check(ALL);
+    noClasses().that(CORE).should().callMethod(Instant.class, "now").check(ALL);
+    noClasses().that(CORE).should().callMethod(Math.class, "random").check(ALL);
   }
 
   @Test
   void protoImportsNothingOfOurs() {
-    noClasses()
-        .that()
-        .resideInAPackage("dev.mpp.v1..")
-        .or()
-        .resideInAPackage("dev.mpp.proto..")
-        .should()
-        .dependOnClassesThat(OURS.and(not(resideInAnyPackage("dev.mpp.v1..", "dev.mpp.proto.."))))
-        .allowEmptyShould(true)
-        .check(ALL);
+    mustNotUse(in("dev.mpp.v1..", "dev.mpp.proto.."), oursBut("dev.mpp.v1..", "dev.mpp.proto.."));
   }
 
   @Test
   void dnsResponderImportsNothingOfOurs() {
-    noClasses()
-        .that()
-        .resideInAPackage("dev.mpp.dns..")
-        .should()
-        .dependOnClassesThat(OURS.and(not(resideInAPackage("dev.mpp.dns.."))))
-        .allowEmptyShould(true)
-        .check(ALL);
+    mustNotUse(in("dev.mpp.dns.."), oursBut("dev.mpp.dns.."));
   }
 
   /** The libraries are the clients of what is probed: MySQL, DNS, gRPC. */
   @Test
   void checkpointsImportsCoreAndItsClientsOnly() {
-    classes()
-        .that()
-        .resideInAPackage("dev.mpp.checkpoints..")
-        .should()
-        .onlyDependOnClassesThat()
-        .resideInAnyPackage(
-            "dev.mpp.checkpoints..",
-            "dev.mpp.core..",
-            "java..",
-            "javax.net..",
-            "org.jspecify..",
-            "com.mysql.cj..",
-            "org.xbill.DNS..",
-            "io.grpc..",
-            "io.netty..",
-            "com.google.protobuf..")
-        .allowEmptyShould(true)
-        .check(ALL);
+    mayUseOnly(
+        in("dev.mpp.checkpoints.."),
+        "dev.mpp.checkpoints..",
+        "dev.mpp.core..",
+        "java..",
+        "javax.net..",
+        "org.jspecify..",
+        "com.mysql.cj..",
+        "org.xbill.DNS..",
+        "io.grpc..",
+        "io.netty..",
+        "com.google.protobuf..");
   }
 
   /** Adapters meet in core types, the contracts and NodeSnapshot; only the loop sees them all. */
-  @TestFactory
-  List<DynamicTest> adaptersDoNotImportEachOther() {
-    return ADAPTERS.stream()
-        .map(
-            name ->
-                DynamicTest.dynamicTest(
-                    name,
-                    () -> {
-                      String own = "dev.mpp.node." + name + "..";
-                      noClasses()
-                          .that()
-                          .resideInAPackage(own)
-                          .should()
-                          .dependOnClassesThat(
-                              resideInAPackage("dev.mpp.node..")
-                                  .and(not(resideInAPackage(own)))
-                                  .and(not(CONTRACT))
-                                  .and(not(resideInAPackage("dev.mpp.node.wire..")))
-                                  .and(not(SNAPSHOT)))
-                          .allowEmptyShould(true)
-                          .check(ALL);
-                    }))
-        .toList();
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"api", "config", "dns", "http", "ledger", "mysql", "peers", "store", "twin"})
+  void adaptersDoNotImportEachOther(String name) {
+    String own = "dev.mpp.node." + name + "..";
+    var allowed = in(own, "dev.mpp.node.wire..", "dev.mpp.node.snapshot").or(CONTRACT);
+    mustNotUse(in(own), in("dev.mpp.node..").and(not(allowed)));
   }
 
   /** Those that log in to servers, ask name servers, or know the files of a node. */
   private static final DescribedPredicate<JavaClass> TOOLS =
-      resideInAnyPackage(
+      in(
           "dev.mpp.cli.config..",
           "dev.mpp.cli.dns..",
           "dev.mpp.cli.drill..",
@@ -218,114 +161,70 @@ class ArchitectureTest {
 
   @Test
   void cliTalksTheWireOnly() {
-    classes()
-        .that(resideInAPackage("dev.mpp.cli..").and(not(TOOLS)))
-        .should()
-        .onlyDependOnClassesThat()
-        .resideInAnyPackage(
-            "dev.mpp.cli..",
-            "dev.mpp.v1..",
-            "dev.mpp.proto..",
-            "dev.mpp.access..",
-            "dev.mpp.tls..",
-            "dev.mpp.certs..",
-            "dev.mpp.core.text..",
-            "dev.mpp.json..",
-            "java..",
-            "javax.net.ssl..",
-            "sun.misc..", // a signal says that the terminal has another size
-            "io.grpc..",
-            "io.netty..",
-            "com.google.protobuf..",
-            "com.google.common..",
-            "picocli..",
-            "com.fasterxml.jackson..",
-            "org.jspecify..")
-        .allowEmptyShould(true)
-        .check(ALL);
+    mayUseOnly(
+        in("dev.mpp.cli..").and(not(TOOLS)),
+        "dev.mpp.cli..",
+        "dev.mpp.v1..",
+        "dev.mpp.proto..",
+        "dev.mpp.access..",
+        "dev.mpp.tls..",
+        "dev.mpp.certs..",
+        "dev.mpp.core.text..",
+        "dev.mpp.json..",
+        "java..",
+        "javax.net.ssl..",
+        "sun.misc..", // a signal says that the terminal has another size
+        "io.grpc..",
+        "io.netty..",
+        "com.google.protobuf..",
+        "com.google.common..",
+        "picocli..",
+        "com.fasterxml.jackson..",
+        "org.jspecify..");
   }
 
   /** Shared by the daemon and the command line, so it may know neither. */
   @Test
   void certificatesAreJdkOnlyAndOneLibraryThatSigns() {
-    classes()
-        .that()
-        .resideInAPackage("dev.mpp.tls..")
-        .should()
-        .onlyDependOnClassesThat()
-        .resideInAnyPackage(
-            "dev.mpp.tls..",
-            "java..",
-            "javax.net.ssl..",
-            "javax.security.auth.x500..",
-            "org.jspecify..")
-        .check(ALL);
-    classes()
-        .that()
-        .resideInAPackage("dev.mpp.certs..")
-        .should()
-        .onlyDependOnClassesThat()
-        .resideInAnyPackage(
-            "dev.mpp.certs..",
-            "dev.mpp.tls..",
-            "java..",
-            "javax.security.auth.x500..",
-            "org.bouncycastle..",
-            "org.jspecify..")
-        .check(ALL);
+    mayUseOnly(
+        in("dev.mpp.tls.."),
+        "dev.mpp.tls..",
+        "java..",
+        "javax.net.ssl..",
+        "javax.security.auth.x500..",
+        "org.jspecify..");
+    mayUseOnly(
+        in("dev.mpp.certs.."),
+        "dev.mpp.certs..",
+        "dev.mpp.tls..",
+        "java..",
+        "javax.security.auth.x500..",
+        "org.bouncycastle..",
+        "org.jspecify..");
   }
 
   @Test
   void onlyToolsAndChaosTestsImportNode() {
-    noClasses()
-        .that(
-            OURS.and(not(resideInAnyPackage("dev.mpp.node..", "dev.mpp.chaos.."))).and(not(TOOLS)))
-        .should()
-        .dependOnClassesThat()
-        .resideInAPackage("dev.mpp.node..")
-        .orShould()
-        .dependOnClassesThat()
-        .resideInAPackage("dev.mpp.chaos..")
-        .check(ALL);
+    String[] both = {"dev.mpp.node..", "dev.mpp.chaos.."};
+    mustNotUse(oursBut(both).and(not(TOOLS)), in(both));
   }
 
   @Test
   void nodeDoesNotImportChaosTests() {
-    noClasses()
-        .that()
-        .resideInAPackage("dev.mpp.node..")
-        .should()
-        .dependOnClassesThat()
-        .resideInAPackage("dev.mpp.chaos..")
-        .check(ALL);
+    mustNotUse(in("dev.mpp.node.."), in("dev.mpp.chaos.."));
   }
 
   /** The judge shares no code with the defendant. */
   @Test
   void checkersImportNothingOfOurs() {
-    noClasses()
-        .that()
-        .resideInAPackage("dev.mpp.chaos.check..")
-        .should()
-        .dependOnClassesThat(OURS.and(not(resideInAPackage("dev.mpp.chaos.check.."))))
-        .check(ALL);
+    mustNotUse(in("dev.mpp.chaos.check.."), oursBut("dev.mpp.chaos.check.."));
   }
 
   @Test
   void clientsAndScriptsKnowNothingOfMpp() {
-    noClasses()
-        .that(
-            resideInAPackage("dev.mpp.chaos..")
-                .and(
-                    not(
-                        resideInAnyPackage(
-                            "dev.mpp.chaos.sim..",
-                            "dev.mpp.chaos.bench..",
-                            "dev.mpp.chaos.broken.."))))
-        .should()
-        .dependOnClassesThat(
-            OURS.and(not(resideInAnyPackage("dev.mpp.chaos..", "dev.mpp.servers.."))))
-        .check(ALL);
+    var insiders = in("dev.mpp.chaos.sim..", "dev.mpp.chaos.bench..", "dev.mpp.chaos.broken..");
+    mustNotUse(
+        in("dev.mpp.chaos..").and(not(insiders)), oursBut("dev.mpp.chaos..", "dev.mpp.servers.."));
   }
 
   @Test
@@ -382,14 +281,9 @@ class ArchitectureTest {
   /** A rule that never fails proves nothing. */
   @Test
   void theRulesBite() {
-    ArchRule noInputOutput =
-        noClasses()
-            .that()
-            .resideInAPackage("dev.mpp.chaos.demo..")
-            .should()
-            .dependOnClassesThat()
-            .resideInAPackage("java.nio.file..");
-    assertThrows(AssertionError.class, () -> noInputOutput.check(ALL));
+    var demo = in("dev.mpp.chaos.demo..");
+    assertThrows(AssertionError.class, () -> mustNotUse(demo, in("java.nio.file..")));
+    assertThrows(AssertionError.class, () -> mayUseOnly(demo, "dev.mpp.."));
   }
 
   private static JavaClass outermost(JavaClass type) {

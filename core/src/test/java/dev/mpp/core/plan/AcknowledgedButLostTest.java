@@ -272,8 +272,10 @@ final class AcknowledgedButLostTest extends HandPlay {
     standby(listed());
     recover(NODE, false);
     assertNo(Repaired.class);
+    assertFalse(commands.toString().contains("takes your word"));
     recover(NODE, true);
     assertTrue(commands.contains(new Repaired(S, NODE)));
+    assertContains(commands.toString(), "cannot check it: rows that it lacks are lost");
   }
 
   /**

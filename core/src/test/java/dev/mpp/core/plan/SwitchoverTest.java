@@ -446,7 +446,9 @@ final class SwitchoverTest extends HandPlay {
     everybody();
     proposed(SetInSyncSites.class).forEach(c -> assertEquals(Set.of(A), c.sites()));
     repeat(4, () -> pollWaiting(600, "0-1-20"));
-    assertNotProposed(SetInSyncSites.class, "B has 10 of 20");
+    var listed = proposed(SetInSyncSites.class).stream().map(SetInSyncSites::sites).distinct();
+    assertEquals(
+        List.of(Set.of(A)), listed.toList(), "B has 10 of 20, and the lost listing may still come");
   }
 
   @Test

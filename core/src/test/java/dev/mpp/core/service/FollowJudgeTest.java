@@ -93,7 +93,7 @@ final class FollowJudgeTest {
 
   @Test
   void anOrderAboutAServerNamesItsSiteToOthers() {
-    Fault f = new Fault(A, Optional.of(NODE), Fault.What.RETURNS, "it", "", "mpp recover H");
+    Fault f = new Fault(A, Optional.of(NODE), Fault.What.RETURNS, "it", "", "mpp recover H", true);
     assertEquals("mpp recover H", f.remedy(A));
     assertEquals("on the MPP host of a: mpp recover H", f.remedy(B));
   }

@@ -14,32 +14,42 @@ final class NodeTrackTest {
   private final NodeTrack track = new NodeTrack(NODE, new PendingFence(S, NODE, 1, 1, 0), () -> 0);
 
   /** MPP knows of one replica, and the server counts so many. */
-  private void counts(int replicas, int second) {
+  private void counts(int replicas, boolean knownIsHeard, int second) {
     Facts source = Facts.writable().noSource().waitingFor(replicas);
     track.answered(source.build(), second * SECOND, SiteView.Name.NONE, second * SECOND, 0);
-    track.acknowledgers(1, second * SECOND);
+    track.acknowledgers(1, knownIsHeard, second * SECOND);
   }
 
   /** What acknowledged before it was ACTIVE anew says nothing of now. */
   @Test
   void unknownAcknowledgersAreCountedAnewAfterItWasNotActive() {
-    counts(2, 0);
+    counts(2, true, 0);
     assertEquals(0, track.strangers(9 * SECOND), "a session that ended may be counted yet");
     assertEquals(1, track.strangers(10 * SECOND));
-    track.acknowledgers(Integer.MAX_VALUE, 11 * SECOND);
-    track.acknowledgers(1, 20 * SECOND);
+    track.acknowledgers(Integer.MAX_VALUE, true, 11 * SECOND);
+    track.acknowledgers(1, true, 20 * SECOND);
     assertEquals(0, track.strangers(21 * SECOND));
+  }
+
+  @Test
+  void whoStaysOfTwoMayBeTheStrangerUntilTheKnownReplicaIsSeen() {
+    for (int second = 0; second <= 20; second++) {
+      boolean heard = second < 4 || second > 12; // its last view is believed for a moment yet
+      counts(second < 2 ? 2 : 1, heard, second);
+      int expected = second >= 10 && second < 17 ? 1 : 0;
+      assertEquals(expected, track.strangers(second * SECOND), "second " + second);
+    }
   }
 
   /** It never stayed for ten seconds, and acknowledged writes that were nowhere else. */
   @Test
   void aReplicaThatConnectsAnewEachFewSecondsIsCounted() {
     for (int second = 0; second < 30; second++) {
-      counts(second % 7 == 6 ? 1 : 2, second);
+      counts(second % 7 == 6 ? 1 : 2, true, second);
     }
     assertEquals(1, track.strangers(30 * SECOND));
     for (int second = 30; second < 36; second++) {
-      counts(1, second);
+      counts(1, true, second);
     }
     assertEquals(0, track.strangers(36 * SECOND), "it is gone");
   }

@@ -6,26 +6,23 @@ import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zone.AnswerTtl;
 import dev.mpp.dns.zone.Zone;
 import dev.mpp.dns.zone.ZoneBuilder;
+import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
+import org.xbill.DNS.Type;
 
 /** The zones that most tests ask about. Deadlines are on a clock that starts at 0. */
 public final class Example {
   public static final long SECOND = 1_000_000_000L;
   public static final long LEASE_END = 10 * SECOND;
   public static final long STALE_AFTER = 16 * SECOND;
-  public static final Rdata.Soa SOA = soa(7);
+  public static final Rdata SOA = soa(7);
 
   private Example() {}
 
-  public static Rdata.Soa soa(long serial) {
-    return new Rdata.Soa(
-        DnsName.of("ns1.vip.example."),
-        DnsName.of("hostmaster.elsewhere.test."),
-        serial,
-        3600,
-        600,
-        86400,
-        60);
+  public static Rdata soa(long serial) {
+    DnsName admin = DnsName.of("hostmaster.elsewhere.test.");
+    return Rdata.soa(DnsName.of("ns1.vip.example."), admin, serial, 3600, 600, 86400, 60);
   }
 
   public static ZoneBuilder emptyZone() {
@@ -39,13 +36,13 @@ public final class Example {
     return emptyZone()
         .records("ns1.vip.example.", 3600, Rdata.address("2001:db8::53"))
         .live("db.vip.example.", 5, lease, Rdata.address("198.51.100.7"))
-        .live("db.vip.example.", 5, lease, new Rdata.Txt("epoch=7", "active=site2"))
-        .records("db.vip.example.", 900, new Rdata.Opaque(13, new byte[] {1, 'x', 1, 'y'}))
+        .live("db.vip.example.", 5, lease, Rdata.txt("epoch=7", "active=site2"))
+        .records("db.vip.example.", 900, Rdata.opaque(13, new byte[] {1, 'x', 1, 'y'}))
         .live(
             "_mysql._tcp.db.vip.example.",
             5,
             lease,
-            new Rdata.Srv(0, 10, 3306, DnsName.of("db.vip.example.")))
+            Rdata.srv(0, 10, 3306, DnsName.of("db.vip.example.")))
         .unknown("fresh.vip.example.")
         .live("empty.vip.example.", 5, lease, List.of())
         .records("alias.vip.example.", 120, cname("db.vip.example."))
@@ -56,7 +53,23 @@ public final class Example {
   }
 
   public static Rdata cname(String target) {
-    return new Rdata.Cname(DnsName.of(target));
+    return Rdata.cname(DnsName.of(target));
+  }
+
+  public static Rdata ns(String host) {
+    return Rdata.ns(DnsName.of(host));
+  }
+
+  /** So many different ones. */
+  public static Rdata[] addresses(int count) {
+    return IntStream.range(0, count)
+        .mapToObj(i -> Rdata.address("192.0." + (2 + i / 256) + "." + i % 256))
+        .toArray(Rdata[]::new);
+  }
+
+  /** The data of a DS record. */
+  public static Rdata ds() {
+    return Rdata.opaque(Type.DS, Arrays.copyOf(new byte[] {0, 77, 13, 2}, 36));
   }
 
   /** A zone inside the first one, whose names are two labels below its apex. */
@@ -69,7 +82,11 @@ public final class Example {
   }
 
   public static AnswerTable table() {
-    return AnswerTable.builder().zone(zone().build()).zone(subzone()).build();
+    return withSubzone(zone().build());
+  }
+
+  public static AnswerTable withSubzone(Zone zone) {
+    return AnswerTable.builder().zone(zone).zone(subzone()).build();
   }
 
   public static AnswerTable tableOf(Zone zone) {

@@ -1,11 +1,17 @@
 package dev.mpp.cli;
 
+import static dev.mpp.Records.with;
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertLacks;
+import static dev.mpp.Texts.assertStartsWith;
+import static dev.mpp.Texts.flat;
+import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalReport;
 import dev.mpp.core.model.Guard;
@@ -18,16 +24,10 @@ import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.core.pool.PollResult;
 import dev.mpp.core.service.NodeWarnings;
-import dev.mpp.node.Main;
 import dev.mpp.node.api.FakeControl;
-import dev.mpp.node.api.OperatorServer;
 import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.snapshot.NodeSnapshot;
-import dev.mpp.node.wire.GrpcTransport;
-import dev.mpp.tls.PeerRule;
 import java.io.StringWriter;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -35,123 +35,26 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Why-not, plan failover, peers and the journal against a real server on loopback. */
-public final class OperatorQuestionsTest {
-  private static final String SERVICE = Snapshots.SERVICE.name();
-
-  private final FakeControl control = new FakeControl();
-  private final List<OperatorServer> servers = new ArrayList<>();
-  private int port;
-
-  private record Result(int exit, String out, String err) {}
-
-  @BeforeEach
-  void start() throws Exception {
-    port = serve(control, 0);
-  }
-
-  private int serve(FakeControl node, int at) throws Exception {
-    OperatorServer server =
-        new OperatorServer(
-            GrpcTransport.plaintext()
-                .server(
-                    new InetSocketAddress(InetAddress.getLoopbackAddress(), at),
-                    "operator",
-                    PeerRule.anyOperator("test")),
-            node,
-            () -> Snapshots.NOW,
-            () -> Snapshots.WALL);
-    server.start();
-    servers.add(server);
-    return server.port();
-  }
-
-  @AfterEach
-  void stop() {
-    servers.forEach(OperatorServer::close);
-  }
-
-  private Result mpp(String... args) {
-    return mpp(new StringWriter(), args);
-  }
-
-  private Result mpp(StringWriter out, String... args) {
-    StringWriter err = new StringWriter();
-    List<String> all = new ArrayList<>(List.of("--node", "127.0.0.1:" + port));
-    all.addAll(List.of(args));
-    int exit = Main.commandLine(Screen.of(out, err)).execute(all.toArray(String[]::new));
-    return new Result(exit, out.toString(), err.toString());
-  }
-
-  private static String flat(String text) {
-    return text.replaceAll("\\s+", " ");
-  }
+public final class OperatorQuestionsTest extends AtBench {
 
   // ---- why-not ------------------------------------------------------------------------------
 
-  private static SiteView with(SiteView v, boolean eligible, Guard... guards) {
-    SiteView.PoolView p = v.pools().getFirst();
-    return links(
-        v,
-        List.of(
-            new SiteView.PoolView(
-                p.service(),
-                p.name(),
-                p.status(),
-                eligible,
-                p.reason(),
-                p.best(),
-                p.advance(),
-                p.nodes(),
-                "",
-                List.of(guards),
-                p.call())),
-        v.links());
+  /** As site2 says it, which these keep from being ACTIVE. */
+  private static NodeSnapshot guarded(NodeSnapshot s, Guard... guards) {
+    SiteView v = Snapshots.inPools(secondView(s), "eligible", false, "guards", List.of(guards));
+    var second =
+        with(s.peers().getFirst(), "rttMicros", 210, "view", Optional.of(links(v, v.links())));
+    return with(s, "peers", List.of(second, s.peers().getLast()));
   }
 
-  private static SiteView links(SiteView v, List<SiteView.PoolView> pools, List<LinkView> links) {
-    return new SiteView(
-        v.site(),
-        v.incarnation(),
-        v.sequence(),
-        v.witness(),
-        v.version(),
-        v.configHash(),
-        v.reach(),
-        v.checkpoints(),
-        pools,
-        links,
-        List.of(),
-        Optional.of(new SiteView.Replica("site1", 1250, 100)),
-        Optional.of(new JournalHead(12, FakeControl.HASH)),
-        "",
-        false);
-  }
-
-  private static NodeSnapshot second(NodeSnapshot s, SiteView view) {
-    NodeSnapshot.Peer p = s.peers().getFirst();
-    return peers(
-        s,
-        List.of(
-            new NodeSnapshot.Peer(
-                p.site(), p.witness(), p.connected(), p.heardAt(), 210, Optional.of(view)),
-            s.peers().getLast()));
-  }
-
-  private static NodeSnapshot peers(NodeSnapshot s, List<NodeSnapshot.Peer> peers) {
-    return new NodeSnapshot(
-        s.takenAt(),
-        s.local(),
-        peers,
-        s.services(),
-        s.ledger(),
-        s.ledgerFreshAt(),
-        s.insecure(),
-        s.lastEventSequence());
+  private static SiteView links(SiteView v, List<LinkView> links) {
+    var replica = Optional.of(new SiteView.Replica("site1", 1250, 100));
+    var journal = Optional.of(new JournalHead(12, FakeControl.HASH));
+    return with(v, "links", links, "replica", replica, "journal", journal);
   }
 
   private static SiteView secondView(NodeSnapshot s) {
@@ -168,20 +71,19 @@ public final class OperatorQuestionsTest {
 
   @Test
   void everyGuardIsPrintedWithItsRemedyAndTheAgeOfTheView() throws Exception {
-    control.snapshot =
-        second(control.snapshot, with(secondView(control.snapshot), false, HELD, DOWN));
-    Result result = mpp("why-not", SERVICE, "site2");
-    assertEquals(1, result.exit());
-    assertTrue(
-        result.out().contains("site2 for " + SERVICE + ": not ACTIVE; site1 is, in epoch 7"),
-        result.out());
-    assertTrue(result.out().contains("(said 0.2 s ago)"), result.out());
-    assertTrue(result.out().contains("  LEASE_HELD  site1 holds the lease of epoch 7\n"));
-    assertTrue(result.out().contains("-> mpp recover 10.2.0.1:3306"), result.out());
-    assertFalse(result.out().contains("\u001b"), result.out());
-    assertTrue(result.out().lines().allMatch(l -> l.length() <= 100), result.out());
-    assertTrue(flat(result.out()).contains("x x end"), result.out());
-    var json = new ObjectMapper().readTree(mpp("why-not", SERVICE, "SITE2", "--json").out());
+    control.snapshot = guarded(control.snapshot, HELD, DOWN);
+    Result result = mpp("why-not %s site2", SERVICE);
+    result
+        .exits(1)
+        .says(
+            "site2 for " + SERVICE + ": not ACTIVE; site1 is, in epoch 7",
+            "(said 0.2 s ago)",
+            "  LEASE_HELD  site1 holds the lease of epoch 7\n",
+            "-> mpp recover 10.2.0.1:3306")
+        .saysNot("\u001b")
+        .fits(100);
+    result.flat().says("x x end");
+    var json = mpp("why-not %s SITE2 --json", SERVICE).json();
     assertEquals("NODE", json.at("/guards/1/kind").asText());
     assertEquals(200, json.path("age_millis").asInt());
     assertFalse(json.path("stale").asBoolean(true));
@@ -203,81 +105,74 @@ public final class OperatorQuestionsTest {
                     Snapshots.P1, NodeType.PRIMARY, 0, Status.OK_WARN, State.ACTIVE, warning)),
             true);
     Guard behind = new Guard(Guard.Kind.NOT_IN_SYNC, "writes may be missing", "let it catch up");
-    control.snapshot = second(s, with(secondView(s), false, HELD, behind));
-    String out = flat(mpp("why-not", SERVICE, "site2").out());
-    assertFalse(out.contains("let it catch up"), out);
-    assertTrue(out.contains("at ACTIVE 10.1.0.1:3306: 1 replica too many acknowledges"), out);
-    assertTrue(out.contains("SHOW PROCESSLIST here names its host"), out);
-    assertTrue(out.contains("SET GLOBAL rpl_semi_sync_"), out);
+    control.snapshot = guarded(s, HELD, behind);
+    String out = flat(mpp("why-not %s site2", SERVICE).out());
+    assertLacks(out, "let it catch up");
+    assertContains(
+        out,
+        "at ACTIVE 10.1.0.1:3306: 1 replica too many acknowledges",
+        "SHOW PROCESSLIST here names its host",
+        "SET GLOBAL rpl_semi_sync_");
   }
 
   @Test
   void theActiveSiteIsActiveAndAnEligibleOneIsKeptByNothing() {
-    Result active = mpp("why-not", SERVICE, "site1");
-    assertEquals(0, active.exit());
-    assertTrue(active.out().contains("it is ACTIVE in epoch 7, serving"), active.out());
+    mpp("why-not %s site1", SERVICE).exits(0).says("it is ACTIVE in epoch 7, serving");
     control.snapshot = Snapshots.lease(control.snapshot, Snapshots.NOW - 1_000_000_000L);
-    Result free = mpp("why-not", SERVICE, "site2");
-    assertEquals(0, free.exit());
-    assertTrue(
-        free.out().contains("nothing keeps it from being ACTIVE; nobody is ACTIVE"), free.out());
+    mpp("why-not %s site2", SERVICE)
+        .exits(0)
+        .says("nothing keeps it from being ACTIVE; nobody is ACTIVE");
   }
 
   @Test
   void aSilentSiteAWitnessAndAnUnknownOneAreSaidSo() {
-    Result witness = mpp("why-not", SERVICE, "site3");
-    assertEquals(1, witness.exit());
-    assertTrue(flat(witness.out()).contains("SILENT site1 has never heard site3"), witness.out());
-    assertTrue(witness.out().contains("NO_POOL  site3 is a witness"), witness.out());
+    Result witness = mpp("why-not %s site3", SERVICE).exits(1);
+    witness.flat().says("SILENT site1 has never heard site3");
+    witness.says("NO_POOL  site3 is a witness");
     control.snapshot = Snapshots.silent(control.snapshot);
-    control.snapshot = second(control.snapshot, with(secondView(control.snapshot), false, HELD));
-    Result silent = mpp("why-not", SERVICE, "site2");
-    assertTrue(silent.out().contains("SILENT  site1 has not heard site2 for 13.0 s"), silent.out());
-    assertTrue(silent.out().contains("(said 13 s ago)"), silent.out());
+    control.snapshot = guarded(control.snapshot, HELD);
+    Result silent = mpp("why-not %s site2", SERVICE);
+    silent.says("SILENT  site1 has not heard site2 for 13.0 s", "(said 13 s ago)");
     assertEquals(3, silent.out().lines().filter(l -> !l.startsWith("!")).count(), silent.out());
     control.snapshot = Snapshots.standard();
-    Result unknown = mpp("why-not", SERVICE, "site9");
-    assertEquals(1, unknown.exit());
+    Result unknown = mpp("why-not %s site9", SERVICE).exits(1);
     assertEquals(
         "mpp: refused: there is no site site9; there is site1, site2, site3\n", unknown.err());
-    assertEquals(1, mpp("why-not", "no.such.service", "site1").exit());
-    for (Result own : List.of(mpp("why-not"), mpp("why-not", SERVICE))) {
-      assertTrue(own.out().contains("site1 for " + SERVICE + ": it is ACTIVE"), own.out());
+    mpp("why-not no.such.service site1").exits(1);
+    for (Result own : List.of(mpp("why-not"), mpp("why-not %s", SERVICE))) {
+      own.says("site1 for " + SERVICE + ": it is ACTIVE");
     }
-    servers.removeFirst().close();
-    assertEquals(3, mpp("why-not", SERVICE, "site1").exit());
+    bench.close();
+    mpp("why-not %s site1", SERVICE).exits(3);
   }
 
   // ---- plan failover ------------------------------------------------------------------------
 
   @Test
   void theForecastSaysWhoAndHowLongAndWhatIsMissing() throws Exception {
-    Result nobody = mpp("plan", "failover", "--site-lost", "site1");
+    Result nobody = mpp("plan failover --site-lost site1");
     assertEquals(1, nobody.exit(), "the witness is silent: no majority");
-    assertTrue(nobody.out().contains("1 of 3 would be left"), nobody.out());
+    nobody.says("1 of 3 would be left");
     control.snapshot = whole(control.snapshot);
-    Result taken = mpp("plan", "failover", SERVICE, "--site-lost", "site1");
-    assertEquals(0, taken.exit(), taken.out());
-    assertTrue(
-        taken.out().contains("  site2 takes over in epoch 8, within 9.5 s at worst"), taken.out());
-    assertTrue(
-        taken.out().contains("  lease expiry    6.0 s  lease.duration x (1 + drift)"), taken.out());
-    assertTrue(taken.out().contains("  site1        LOST\n"), taken.out());
-    assertTrue(taken.out().contains("  site2        NEXT      0 transactions behind"), taken.out());
-    assertTrue(taken.out().contains("no acknowledged write is missing"), taken.out());
-    assertTrue(taken.out().contains("! 2 of 3 voters are left"), taken.out());
-    assertTrue(taken.out().lines().allMatch(l -> l.length() <= 100), taken.out());
-    var json =
-        new ObjectMapper()
-            .readTree(mpp("plan", "failover", "--site-lost", "site1", "--json").out());
+    mpp("plan failover %s --site-lost site1", SERVICE)
+        .exits(0)
+        .says(
+            "  site2 takes over in epoch 8, within 9.5 s at worst",
+            "  lease expiry    6.0 s  lease.duration x (1 + drift)",
+            "  site1        LOST\n",
+            "  site2        NEXT      0 transactions behind",
+            "no acknowledged write is missing",
+            "! 2 of 3 voters are left")
+        .fits(100);
+    var json = mpp("plan failover --site-lost site1 --json").json();
     assertEquals("TAKEN", json.path("outcome").asText());
     assertEquals(9_506, json.path("worst_millis").asInt());
-    Result both = mpp("plan", "failover", "--site-lost", "site1", "--site-lost", "site3");
-    assertEquals(1, both.exit());
-    assertTrue(both.out().contains("Nobody can be granted the role"), both.out());
-    assertEquals(0, mpp("plan", "failover", "--site-lost", "site2").exit());
-    assertEquals(1, mpp("plan", "failover", "--site-lost", "nowhere").exit());
-    assertEquals(2, mpp("plan", "failover").exit());
+    mpp("plan failover --site-lost site1 --site-lost site3")
+        .exits(1)
+        .says("Nobody can be granted the role");
+    mpp("plan failover --site-lost site2").exits(0);
+    mpp("plan failover --site-lost nowhere").exits(1);
+    mpp("plan failover").exits(2);
   }
 
   /** Everybody hears everybody, and site2 is an eligible standby. */
@@ -310,7 +205,7 @@ public final class OperatorQuestionsTest {
               : name.equals("site2")
                   ? secondView(s)
                   : Snapshots.site(name, List.of(), Status.OK, false, "");
-      views.put(name, links(base, base.pools(), links));
+      views.put(name, links(base, links));
     }
     List<NodeSnapshot.Peer> peers =
         names.stream()
@@ -325,15 +220,7 @@ public final class OperatorQuestionsTest {
                         1_234,
                         Optional.ofNullable(views.get(n))))
             .toList();
-    return new NodeSnapshot(
-        s.takenAt(),
-        java.util.Objects.requireNonNull(views.get("site1")),
-        peers,
-        s.services(),
-        s.ledger(),
-        s.ledgerFreshAt(),
-        s.insecure(),
-        s.lastEventSequence());
+    return with(s, "local", views.get("site1"), "peers", peers);
   }
 
   // ---- who hears whom -----------------------------------------------------------------------
@@ -349,15 +236,17 @@ public final class OperatorQuestionsTest {
                 "site2", Set.of("site1"),
                 "site3", Set.of("site1", "site2")));
     String out = flat(mpp("list").out());
-    assertTrue(out.contains("site2 site site2 HEARD GLOBAL"), out);
-    assertTrue(out.contains("hears site1 in 1.23 ms, does NOT hear site3 for 12 s"), out);
-    assertTrue(out.contains("site3 site site3 HEARD"), out);
-    assertTrue(out.contains("hears site1 in 1.23 ms, hears site2 in 1.23 ms"), out);
-    var json = new ObjectMapper().readTree(mpp("list", "site2", "site", "--json").out());
+    assertContains(
+        out,
+        "site2 site site2 HEARD GLOBAL",
+        "hears site1 in 1.23 ms, does NOT hear site3 for 12 s",
+        "site3 site site3 HEARD",
+        "hears site1 in 1.23 ms, hears site2 in 1.23 ms");
+    var json = mpp("list site2 site --json").json();
     assertEquals(FakeControl.HASH, json.at("/0/facts/journal/hash").asText());
     control.snapshot = Snapshots.standard();
-    out = flat(mpp("list", "site3").out());
-    assertTrue(out.contains("SILENT - last heard 12 s ago"), out);
+    out = flat(mpp("list site3").out());
+    assertContains(out, "SILENT - last heard 12 s ago");
   }
 
   // ---- journal ------------------------------------------------------------------------------
@@ -367,58 +256,45 @@ public final class OperatorQuestionsTest {
     for (int i = 1; i <= 2_500; i++) {
       control.log(i % 2 == 0 ? "pool" : "fence", "entry " + i, "");
     }
-    assertEquals(2_500, mpp("journal", "--since", "1").out().lines().count());
-    assertEquals(1_250, mpp("journal", "--since", "1h", "--kind", "pool").out().lines().count());
-    assertEquals(0, mpp("journal", "--since", "2007-11-20T15:33:05").out().lines().count());
-    assertEquals(
-        2_500, mpp("journal", "--since", "2007-11-20T16:33:04+01:00").out().lines().count());
-    assertEquals(2, mpp("journal", "--since", "2007-11-20", "-n", "2").out().lines().count());
-    assertEquals(0, mpp("journal", "--service", "other.test").out().lines().count());
+    assertEquals(2_500, mpp("journal --since 1").out().lines().count());
+    assertEquals(1_250, mpp("journal --since 1h --kind pool").out().lines().count());
+    assertEquals(0, mpp("journal --since 2007-11-20T15:33:05").out().lines().count());
+    assertEquals(2_500, mpp("journal --since 2007-11-20T16:33:04+01:00").out().lines().count());
+    assertEquals(2, mpp("journal --since 2007-11-20 -n 2").out().lines().count());
+    assertEquals(0, mpp("journal --service other.test").out().lines().count());
     assertEquals(20, mpp("journal").out().lines().count());
-    assertTrue(
-        mpp("journal", "--after", "2499").out().contains("#2500 fence".replace("fence", "pool")));
-    assertTrue(
-        mpp("journal", "--json", "-n", "1").out().contains("\"hash\":\"" + FakeControl.HASH));
-    Result wrong = mpp("journal", "--since", "yesterday");
-    assertEquals(2, wrong.exit());
-    assertTrue(wrong.err().contains("--since yesterday is none of: 10m"), wrong.err());
-    assertEquals(2, mpp("journal", "--since", "1", "--after", "1").exit());
+    mpp("journal --after 2499").says("#2500 pool");
+    mpp("journal --json -n 1").says("\"hash\":\"" + FakeControl.HASH);
+    mpp("journal --since yesterday").exits(2).complains("--since yesterday is none of: 10m");
+    mpp("journal --since 1 --after 1").exits(2);
   }
 
   @Test
   void aFollowerSurvivesTheNodeWithoutGapsOrDuplicates() throws Exception {
-    for (int i = 1; i <= 30; i++) {
-      control.log("pool", "entry " + i, "");
-    }
+    control.log("pool", 1, 30);
     StringWriter out = new StringWriter();
-    Thread follower =
-        Thread.ofPlatform().daemon().start(() -> mpp(out, "journal", "-f", "-n", "5"));
+    Thread follower = Thread.ofPlatform().daemon().start(() -> follow(out, "-n 5"));
     await(out, 5);
-    for (int i = 31; i <= 1_000; i++) {
-      control.log("pool", "entry " + i, "");
-    }
+    control.log("pool", 31, 1_000);
     await(out, 975);
-    servers.removeFirst().close();
-    for (int i = 1_001; i <= 1_700; i++) {
-      control.log("pool", "entry " + i, "");
+
+    bench.close();
+    control.log("pool", 1_001, 1_700);
+    try (OperatorBench again = new OperatorBench(control, bench.port())) {
+      assertEquals(bench.port(), again.port());
+      await(out, 1_675);
+      control.log("pool", "entry 1701", "");
+      await(out, 1_676);
+      assertEquals(
+          IntStream.rangeClosed(26, 1_701).mapToObj(Integer::toString).toList(),
+          out.toString().lines().map(l -> l.replaceAll(".*#(\\d+) pool.*", "$1")).toList());
+      follower.interrupt();
+      follower.join(TimeUnit.SECONDS.toMillis(10));
     }
-    int again = serve(control, port);
-    assertEquals(port, again);
-    await(out, 1_675);
-    control.log("pool", "entry 1701", "");
-    await(out, 1_676);
-    List<Integer> sequences =
-        out.toString()
-            .lines()
-            .map(l -> Integer.parseInt(l.replaceAll(".*#(\\d+) pool.*", "$1")))
-            .toList();
-    List<Integer> expected = new ArrayList<>();
-    for (int i = 26; i <= 1_701; i++) {
-      expected.add(i);
-    }
-    assertEquals(expected, sequences);
-    follower.interrupt();
-    follower.join(TimeUnit.SECONDS.toMillis(10));
+  }
+
+  private void follow(StringWriter out, String options) {
+    bench.shell().run(out, new StringWriter(), "journal -f " + options);
   }
 
   private static void await(StringWriter out, long lines) throws InterruptedException {
@@ -432,18 +308,13 @@ public final class OperatorQuestionsTest {
   @Test
   void aFollowerOfOneKindIsNotHeldUpByTheOthers() throws Exception {
     StringWriter out = new StringWriter();
-    Thread following = Thread.ofVirtual().start(() -> mpp(out, "journal", "-f", "--kind", "fence"));
-    long limit = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (control.watchers.isEmpty() && System.nanoTime() < limit) {
-      Thread.sleep(5);
-    }
-    for (int i = 0; i < 700; i++) {
-      control.log("pool", "not this one", "");
-    }
+    Thread following = Thread.ofVirtual().start(() -> follow(out, "--kind fence"));
+    control.awaitWatcher();
+    control.log("pool", 1, 700);
     control.log("fence", "this one", "");
     await(out, 1);
-    assertTrue(out.toString().contains("#701 fence"), out.toString());
-    servers.removeFirst().close();
+    assertContains(out.toString(), "#701 fence");
+    bench.close();
     assertTrue(following.isAlive(), "it goes on asking");
     following.interrupt();
     assertTrue(following.join(java.time.Duration.ofSeconds(30)), "it ends when it is told to");
@@ -451,10 +322,9 @@ public final class OperatorQuestionsTest {
 
   @Test
   void verifySaysWholeOrNamesTheFirstBrokenEntry() throws Exception {
-    Result whole = mpp("journal", "verify", "--head", "11:" + FakeControl.HASH);
-    assertEquals(0, whole.exit(), whole.err());
-    assertTrue(whole.out().startsWith("site1: the journal is whole, 12 entries checked\n"));
-    assertTrue(whole.out().contains("head 12:" + FakeControl.HASH), whole.out());
+    Result whole = mpp("journal verify --head %s", "11:" + FakeControl.HASH).exits(0);
+    assertStartsWith(whole.out(), "site1: the journal is whole, 12 entries checked\n");
+    whole.says("head 12:" + FakeControl.HASH);
     assertEquals(List.of(new JournalHead(11, FakeControl.HASH)), control.verified);
     control.report =
         new JournalReport(
@@ -465,12 +335,10 @@ public final class OperatorQuestionsTest {
                 new JournalReport.Fault(
                     JournalReport.Kind.MISSING, 5, "entries #5 to #6 are missing")),
             2);
-    Result broken = mpp("journal", "verify");
-    assertEquals(1, broken.exit());
-    assertTrue(broken.out().contains("  MISSING  entries #5 to #6 are missing\n  and 2 more\n"));
-    var json = new ObjectMapper().readTree(mpp("journal", "verify", "--json").out());
+    mpp("journal verify").exits(1).says("  MISSING  entries #5 to #6 are missing\n  and 2 more\n");
+    var json = mpp("journal verify --json").json();
     assertEquals(5, json.at("/faults/0/sequence").asInt());
-    assertEquals(2, mpp("journal", "verify", "--head", "nonsense").exit());
-    assertEquals(1, mpp("journal", "verify", "--file", "/no/such/mpp.db").exit());
+    mpp("journal verify --head nonsense").exits(2);
+    mpp("journal verify --file /no/such/mpp.db").exits(1);
   }
 }

@@ -1,26 +1,28 @@
 package dev.mpp.cli;
 
+import static dev.mpp.Texts.assertFails;
+import static dev.mpp.Texts.assertLacks;
+import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.access.Role;
 import dev.mpp.access.Token;
 import dev.mpp.access.TokenFile;
-import dev.mpp.node.Main;
+import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.node.config.ConfigFixtures;
 import java.io.IOException;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,52 +30,39 @@ import org.junit.jupiter.api.io.TempDir;
 final class TokenCommandsTest {
   @TempDir private Path dir;
 
-  private record Result(int exit, String out, String err) {}
-
-  private Result mpp(String... words) {
-    List<String> all = new ArrayList<>(List.of("token"));
-    all.addAll(List.of(words));
-    all.addAll(List.of("--config", dir.resolve("mpp.yml").toString()));
-    StringWriter out = new StringWriter();
-    StringWriter err = new StringWriter();
-    int exit = Main.commandLine(Screen.of(out, err)).execute(all.toArray(String[]::new));
-    return new Result(exit, out.toString(), err.toString());
+  private Result token(String line) {
+    return mpp("token " + line + " --config %s", dir.resolve("mpp.yml"));
   }
 
   @Test
   void aTokenIsShownOnceAndItsHashIsKept() throws Exception {
     Path config = ConfigFixtures.write(dir, ConfigFixtures.resource("minimal.yml"));
     Files.setPosixFilePermissions(config, PosixFilePermissions.fromString("rw-rw----"));
-    Result added = mpp("add", "alice", "--role", "operator");
-    assertEquals(0, added.exit(), added.err());
+    Result added = token("add alice --role operator").exits(0);
     String secret = added.out().strip();
     assertTrue(secret.matches("mpp_[A-Za-z0-9_-]{43}"), "nothing else, for scripts");
-    assertFalse(added.err().contains(secret), added.err());
-    assertEquals(0, mpp("add", "grafana", "--role", "viewer", "--days", "2").exit());
+    assertLacks(added.err(), secret);
+    token("add grafana --role viewer --days 2").exits(0);
 
     Path file = dir.resolve("tokens");
     assertEquals("rw-r-----", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
-    assertFalse(Files.readString(file).contains(secret));
+    assertLacks(Files.readString(file), secret);
     Token kept = new TokenFile(file).read().getFirst();
     assertEquals(Token.hash(secret), kept.hash());
     assertEquals(Role.OPERATOR, kept.role());
 
-    Result again = mpp("add", "alice", "--role", "admin");
-    assertEquals(1, again.exit());
-    assertTrue(again.err().contains("first mpp token remove alice"), again.err());
-    assertEquals(2, mpp("add", "bob", "--role", "root").exit());
-    assertEquals(2, mpp("add", "bob the builder", "--role", "viewer").exit());
-    Result list = mpp("list");
+    token("add alice --role admin").exits(1).complains("first mpp token remove alice");
+    token("add bob --role root").exits(2);
+    mpp("token add %s --role viewer --config %s", "bob the builder", config).exits(2);
+    Result list = token("list");
     assertTrue(
         list.out().matches("(?s)NAME .*alice +operator +never\ngrafana +viewer +2.*Z\n"),
         list.out());
-    assertEquals(0, mpp("remove", "alice").exit());
-    assertEquals(1, mpp("remove", "alice").exit());
+    token("remove alice").exits(0);
+    token("remove alice").exits(1);
 
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-rw-r--"));
-    Result exposed = mpp("list");
-    assertEquals(1, exposed.exit());
-    assertTrue(exposed.err().contains("chmod go-w"), exposed.err());
+    token("list").exits(1).complains("chmod go-w");
   }
 
   /** Else a token that was just taken away might come back. */
@@ -81,34 +70,26 @@ final class TokenCommandsTest {
   void changesAtTheSameTimeAreAllKept() throws Exception {
     TokenFile file = new TokenFile(dir.resolve("tokens"));
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      List<Future<?>> all = new ArrayList<>();
+      List<Callable<Void>> changes = new ArrayList<>();
       for (int i = 0; i < 20; i++) {
         Token own = new Token("t" + i, Role.VIEWER, Optional.empty(), Token.hash("s" + i));
-        all.add(threads.submit(() -> add(file, own)));
+        changes.add(
+            () -> {
+              file.change(dir, before -> Stream.concat(before.stream(), Stream.of(own)).toList());
+              return null;
+            });
       }
-      for (Future<?> one : all) {
-        Object unused = one.get();
+      for (Future<Void> change : threads.invokeAll(changes)) {
+        change.get();
       }
     }
     assertEquals(20, file.read().size());
-  }
-
-  private Void add(TokenFile file, Token token) throws IOException {
-    file.change(
-        dir,
-        before -> {
-          List<Token> next = new ArrayList<>(before);
-          next.add(token);
-          return next;
-        });
-    return null;
   }
 
   @Test
   void whatAKilledChangeLeftIsNamed() throws Exception {
     Path left = Files.createFile(dir.resolve("tokens.part"));
     TokenFile file = new TokenFile(dir.resolve("tokens"));
-    IOException e = assertThrows(IOException.class, () -> file.change(dir, before -> before));
-    assertTrue(String.valueOf(e.getMessage()).contains("remove " + left), e.getMessage());
+    assertFails(IOException.class, () -> file.change(dir, before -> before), "remove " + left);
   }
 }

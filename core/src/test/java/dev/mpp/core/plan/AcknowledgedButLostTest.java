@@ -278,6 +278,16 @@ final class AcknowledgedButLostTest extends HandPlay {
     assertContains(commands.toString(), "cannot check it: rows that it lacks are lost");
   }
 
+  @Test
+  void aRecoveryThatIsRefusedEndsNoDoubt() {
+    standby(listed().leavingOut(FILTER));
+    hold(NODE, State.FAILED_ONLINE);
+    recover(NODE, true);
+    assertContains(commands.toString(), "by an override");
+    assertFalse(commands.contains(new Remember(S, NODE, Kept.NOTHING)));
+    assertNo(Repaired.class);
+  }
+
   /**
    * Somebody had opened the standby by hand; this server came back and received what was written
    * there, which its applier refuses.

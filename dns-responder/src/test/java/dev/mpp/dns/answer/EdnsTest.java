@@ -1,5 +1,6 @@
 package dev.mpp.dns.answer;
 
+import static dev.mpp.dns.Ask.opt;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -9,34 +10,22 @@ import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.Rdata;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.zone.Zone;
-import java.util.Arrays;
-import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.xbill.DNS.GenericEDNSOption;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.OPTRecord;
 import org.xbill.DNS.Opcode;
 import org.xbill.DNS.Section;
+import org.xbill.DNS.Type;
 
 /** RFC 6891, and truncation, which depends on it. */
 class EdnsTest {
   private final Ask ask = new Ask(Example.table());
 
   private static Message withOpt(OPTRecord opt) {
-    Message query = Ask.query("ns1.vip.example.", RrType.A);
-    query.addRecord(opt, Section.ADDITIONAL);
-    return query;
-  }
-
-  private static OPTRecord opt(Message response) {
-    @Nullable OPTRecord opt = response.getOPT();
-    assertNotNull(opt, "no OPT in the response");
-    return opt;
+    return Ask.with(Ask.query("ns1.vip.example.", Type.A), opt);
   }
 
   @Test
@@ -46,7 +35,7 @@ class EdnsTest {
     assertEquals(0, opt.getVersion());
     assertEquals(0, opt.getFlags());
     assertEquals(0, opt.getOptions().size());
-    assertNull(ask.ask(Ask.query("ns1.vip.example.", RrType.A)).getOPT());
+    assertNull(ask.ask(Ask.query("ns1.vip.example.", Type.A)).getOPT());
   }
 
   @Test
@@ -57,9 +46,7 @@ class EdnsTest {
 
   @Test
   void unknownOptionsAreIgnored() {
-    OPTRecord asked =
-        new OPTRecord(1232, 0, 0, 0, new GenericEDNSOption(65001, new byte[] {1, 2, 3}));
-    Message response = ask.ask(withOpt(asked));
+    Message response = ask.ask(withOpt(new OPTRecord(1232, 0, 0, 0, Ask.option(65001, "010203"))));
     Ask.assertRcode(Rcode.NOERROR, response);
     assertEquals(0, opt(response).getOptions().size());
   }
@@ -72,16 +59,6 @@ class EdnsTest {
     assertEquals(0, Ask.answers(response).size());
   }
 
-  /** The options of another version may look otherwise. */
-  @Test
-  void otherVersionsAreBadWhateverTheirOptionsLookLike() {
-    byte[] option = {1, 2, 3};
-    byte[] query =
-        withOpt(new OPTRecord(1232, 0, 1, 0, new GenericEDNSOption(65001, option))).toWire();
-    query[query.length - option.length - 1]++;
-    Ask.assertRcode(Rcode.BADVERS, Ask.decode(ask.askRaw(query)));
-  }
-
   @Test
   void whatCannotBeAnsweredGetsOptAllTheSame() {
     Message notify = withOpt(new OPTRecord(1232, 0, 0));
@@ -91,19 +68,17 @@ class EdnsTest {
     assertEquals(1232, opt(refused).getPayloadSize());
     assertEquals(0, refused.getSection(Section.QUESTION).size());
 
-    Message nothing = new Message(7);
-    nothing.addRecord(new OPTRecord(1232, 0, 0), Section.ADDITIONAL);
-    Message malformed = ask.ask(nothing);
+    Message malformed = ask.ask(Ask.with(new Message(7)));
     Ask.assertRcode(Rcode.FORMERR, malformed);
     assertEquals(1232, opt(malformed).getPayloadSize());
   }
 
   @Test
   void refusalsAndNegativesCarryOptToo() {
-    Message refused = ask.ask(Ask.ednsQuery("elsewhere.test.", RrType.A, 1232));
+    Message refused = ask.ask(Ask.ednsQuery("elsewhere.test.", Type.A, 1232));
     Ask.assertRcode(Rcode.REFUSED, refused);
     assertNotNull(refused.getOPT());
-    Message negative = ask.ask(Ask.ednsQuery("nope.vip.example.", RrType.A, 1232));
+    Message negative = ask.ask(Ask.ednsQuery("nope.vip.example.", Type.A, 1232));
     Ask.assertRcode(Rcode.NXDOMAIN, negative);
     assertNotNull(negative.getOPT());
   }
@@ -117,23 +92,21 @@ class EdnsTest {
     assertNotNull(response.getOPT());
   }
 
-  @Test
-  void anOptionLongerThanItsRecordIsMalformed() {
-    byte[] option = {1, 2, 3};
+  /** The options of another version may look otherwise. */
+  @ParameterizedTest
+  @CsvSource({"0, FORMERR", "1, BADVERS"})
+  void anOptionLongerThanItsRecordIsMalformedInOurVersion(int version, Rcode expected) {
     byte[] query =
-        withOpt(new OPTRecord(1232, 0, 0, 0, new GenericEDNSOption(65001, option))).toWire();
-    query[query.length - option.length - 1]++;
-    Ask.assertRcode(Rcode.FORMERR, Ask.decode(ask.askRaw(query)));
+        withOpt(new OPTRecord(1232, 0, version, 0, Ask.option(65001, "010203"))).toWire();
+    query[query.length - 4]++;
+    Ask.assertRcode(expected, ask.ask(query));
   }
 
   @Test
   void anOptWithAnOwnerIsMalformed() {
-    byte[] plain = Ask.query("ns1.vip.example.", RrType.A).toWire();
+    byte[] plain = Ask.query("ns1.vip.example.", Type.A).toWire();
     byte[] opt = {1, 'x', 0, 0, 41, 4, (byte) 0xd0, 0, 0, 0, 0, 0, 0};
-    byte[] query = Arrays.copyOf(plain, plain.length + opt.length);
-    System.arraycopy(opt, 0, query, plain.length, opt.length);
-    query[11] = 1;
-    Ask.assertRcode(Rcode.FORMERR, Ask.decode(ask.askRaw(query)));
+    Ask.assertRcode(Rcode.FORMERR, ask.ask(Ask.appended(plain, opt)));
   }
 
   /**
@@ -149,16 +122,14 @@ class EdnsTest {
     "74, 65535, 1226", "75, 65535, 0" // never more than ours
   })
   void longAnswersAreTruncatedWhole(int addresses, int payload, int length) {
-    Rdata[] data =
-        IntStream.range(0, addresses)
-            .mapToObj(i -> Rdata.address("192.0.2." + i))
-            .toArray(Rdata[]::new);
-    Zone zone = Example.emptyZone().records("n.vip.example.", 60, data).build();
-    Ask asked = new Ask(Example.tableOf(zone));
+
+    Zone zone =
+        Example.emptyZone().records("n.vip.example.", 60, Example.addresses(addresses)).build();
+    Ask asked = new Ask(zone);
     Message query =
         payload < 0
-            ? Ask.query("n.vip.example.", RrType.A)
-            : Ask.ednsQuery("n.vip.example.", RrType.A, payload);
+            ? Ask.query("n.vip.example.", Type.A)
+            : Ask.ednsQuery("n.vip.example.", Type.A, payload);
 
     Message udp = asked.ask(query);
     boolean fits = length > 0;
@@ -178,9 +149,9 @@ class EdnsTest {
   void negativeAnswersAreTruncatedToo() {
     String label = "x".repeat(63) + ".";
     DnsName mailbox = DnsName.of(label.repeat(3) + "test.");
-    Rdata.Soa soa = new Rdata.Soa(mailbox, mailbox, 1, 1, 1, 1, 1);
+    Rdata soa = Rdata.soa(mailbox, mailbox, 1, 1, 1, 1, 1);
     Zone zone = Zone.builder("e.", 60, soa).ns(60, "ns.test.").build();
-    Message response = new Ask(Example.tableOf(zone)).ask(label.repeat(3) + "e.", RrType.A);
+    Message response = new Ask(zone).ask(label.repeat(3) + "e.", Type.A);
     Ask.assertRcode(Rcode.NXDOMAIN, response);
     assertTrue(Ask.truncated(response));
     assertEquals(0, Ask.authority(response).size());
@@ -188,7 +159,7 @@ class EdnsTest {
 
   @Test
   void namesAreCompressed() {
-    byte[] soa = ask.askRaw(Ask.query("nope.vip.example.", RrType.A).toWire());
+    byte[] soa = ask.askRaw(Ask.query("nope.vip.example.", Type.A).toWire());
     int question = 12 + 18 + 4;
     int mname = 4 + 2;
     int rname = DnsName.of("hostmaster.elsewhere.test.").length();

@@ -5,18 +5,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
-import dev.mpp.dns.dnssec.DnssecAlgorithm;
-import dev.mpp.dns.dnssec.KeyRing;
 import dev.mpp.dns.dnssec.SignedExample;
 import dev.mpp.dns.dnssec.SigningPolicy;
 import dev.mpp.dns.dnssec.Validator;
 import dev.mpp.dns.dnssec.ZoneSigner;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.zone.Zone;
 import dev.mpp.dns.zonefile.ZoneFile;
 import dev.mpp.dns.zonefile.ZoneFileException;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -50,7 +49,7 @@ class WildcardTest {
       """;
 
   private final Zone zone = zone();
-  private final Ask ask = new Ask(Example.tableOf(zone)).over(Transport.TCP);
+  private final Ask ask = new Ask(zone).over(Transport.TCP);
 
   private static Zone zone() {
     try {
@@ -94,7 +93,7 @@ class WildcardTest {
 
   @Test
   void aDelegationBelowAWildcardIsReferred() {
-    Message response = ask.ask("x.cut.wild.vip.example.", RrType.A);
+    Message response = ask.ask("x.cut.wild.vip.example.", Type.A);
     assertEquals(
         List.of("cut.wild.vip.example. 300 NS ns.elsewhere.test."), Ask.authority(response));
   }
@@ -106,7 +105,7 @@ class WildcardTest {
             "moved.vip.example. 300 DNAME wild.vip.example.",
             "x.moved.vip.example. 300 CNAME x.wild.vip.example.",
             "x.wild.vip.example. 300 A 192.0.2.20"),
-        Ask.answers(ask.ask("x.moved.vip.example.", RrType.A)));
+        ask.answers("x.moved.vip.example.", Type.A));
   }
 
   /** A flood of names that one record answers is limited like one of the same name. */
@@ -114,31 +113,22 @@ class WildcardTest {
   void allNamesOfAWildcardAreOneSubject() {
     AnswerEngine engine = new AnswerEngine();
     Ask counted = new Ask(Example.tableOf(zone), engine);
-    List<Integer> subjects =
-        IntStream.range(0, 20)
-            .map(
-                i -> {
-                  counted.ask("h" + i + ".wild.vip.example.", RrType.A);
-                  return engine.subject();
-                })
-            .distinct()
-            .boxed()
-            .toList();
+    Set<Integer> subjects = new HashSet<>();
+    for (int i = 0; i < 20; i++) {
+      counted.ask("h" + i + ".wild.vip.example.", Type.A);
+      subjects.add(engine.subject());
+    }
     assertEquals(1, subjects.size());
   }
 
   private static Ask signed(Zone zone, int denials) {
     SigningPolicy policy = new SigningPolicy(SigningPolicy.DEFAULT.validity(), denials);
-    ZoneSigner signer =
-        new ZoneSigner(
-            new KeyRing(zone.apex(), List.of(SignedExample.csk(DnssecAlgorithm.ECDSAP256SHA256))),
-            policy,
-            () -> SignedExample.NOW);
-    return new Ask(Example.tableOf(zone.signedBy(signer))).over(Transport.TCP);
+    ZoneSigner signer = new SignedExample(List.of(SignedExample.csk()), policy).signer;
+    return new Ask(zone.signedBy(signer)).over(Transport.TCP);
   }
 
   private static Message secure(Ask ask, String name, int type) {
-    return ask.ask(SignedExample.query(name + "vip.example.", type, SignedExample.DO));
+    return ask.signed(name + "vip.example.", type);
   }
 
   /** Signed for the very name, so that a validator needs no proof that it does not exist. */
@@ -159,7 +149,7 @@ class WildcardTest {
   void validatorsTakeWhatIsMade(String name, String type) {
     Ask signing = signed(zone, 500);
     Instant now = Instant.ofEpochSecond(SignedExample.NOW);
-    Message apex = secure(signing, "", RrType.DNSKEY);
+    Message apex = secure(signing, "", Type.DNSKEY);
     Validator validator = Validator.of(apex, now);
     Message response = secure(signing, name + ".", Type.value(type));
     int sets = 0;
@@ -183,10 +173,10 @@ class WildcardTest {
     Ask signing = signed(zone, 5);
     List<Integer> codes =
         IntStream.range(0, 20)
-            .mapToObj(i -> secure(signing, "h" + i + ".wild.", RrType.A).getRcode())
+            .mapToObj(i -> secure(signing, "h" + i + ".wild.", Type.A).getRcode())
             .toList();
     assertEquals(0, codes.getFirst());
     assertEquals(Rcode.SERVFAIL.code(), codes.getLast());
-    assertEquals(0, secure(signing, "h0.wild.", RrType.A).getRcode(), "remembered");
+    assertEquals(0, secure(signing, "h0.wild.", Type.A).getRcode(), "remembered");
   }
 }

@@ -1,5 +1,6 @@
 package dev.mpp.dns.dnssec;
 
+import static dev.mpp.dns.Refusals.assertRefused;
 import static dev.mpp.dns.dnssec.SignedExample.DAY;
 import static dev.mpp.dns.dnssec.SignedExample.NOW;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -9,10 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.record.Rdata;
-import dev.mpp.dns.record.RrType;
 import dev.mpp.dns.zone.AnswerTtl;
 import dev.mpp.dns.zone.Zone;
-import dev.mpp.dns.zone.ZoneBuilder;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,16 +25,16 @@ import org.xbill.DNS.Name;
 import org.xbill.DNS.RRSIGRecord;
 import org.xbill.DNS.RRset;
 import org.xbill.DNS.Section;
+import org.xbill.DNS.Type;
 
 /** Rolls and renewals on a virtual clock, with real signatures. */
 class RollTest {
-  private static final int DO = SignedExample.DO;
 
   /** What a resolver was told, and when. */
   private record Told(long at, List<RRset> sets) {}
 
   private static Told ask(SignedExample example, String name, int type, int section) {
-    Message response = new Ask(example.table).ask(SignedExample.query(name, type, DO));
+    Message response = new Ask(example.table).signed(name, type);
     return new Told(example.clock.get(), response.getSectionRRsets(section));
   }
 
@@ -48,13 +47,10 @@ class RollTest {
   void atEveryInstantWhatCachesHoldValidates() throws Exception {
     List<SigningKey> keys =
         List.of(
-            SignedExample.csk(DnssecAlgorithm.ECDSAP256SHA256),
+            SignedExample.csk(),
             SignedExample.zsk(NOW, NOW + 10 * DAY),
             SignedExample.zsk(NOW, NOW + 40 * DAY),
-            SignedExample.key(
-                true,
-                DnssecAlgorithm.ECDSAP256SHA256,
-                KeyTimes.activeFrom(NOW + 20 * DAY, NOW + 27 * DAY)));
+            SignedExample.csk(NOW + 20 * DAY, NOW + 27 * DAY));
     SignedExample example = new SignedExample(keys);
     KeyRing ring = new KeyRing(SignedExample.ZONE, keys);
     TreeSet<Long> instants = new TreeSet<>();
@@ -70,8 +66,8 @@ class RollTest {
     for (long now : instants) {
       example.clock.set(now);
       keysSeen.put(now, example.validator());
-      told.add(ask(example, "a.very.deep.vip.example.", RrType.A, Section.ANSWER));
-      told.add(ask(example, "nosuch.vip.example.", RrType.A, Section.AUTHORITY));
+      told.add(ask(example, "a.very.deep.vip.example.", Type.A, Section.ANSWER));
+      told.add(ask(example, "nosuch.vip.example.", Type.A, Section.AUTHORITY));
       // Answers are held for as long as any TTL of a signed zone, whatever these have.
       told.removeIf(t -> now - t.at() > KeyRing.MAX_TTL);
       // Of sets with the same keys one is enough.
@@ -91,7 +87,7 @@ class RollTest {
   }
 
   private static RRSIGRecord signature(SignedExample example, String name) {
-    return ask(example, name, RrType.A, Section.ANSWER).sets().getFirst().sigs().getFirst();
+    return ask(example, name, Type.A, Section.ANSWER).sets().getFirst().sigs().getFirst();
   }
 
   /** Seven days, an hour before, and replaced before a quarter of it is left; not all at once. */
@@ -106,7 +102,7 @@ class RollTest {
       example.clock.set(now);
       example.table.zones().forEach(SigningSweep::sign);
       for (String name : names) {
-        Told told = ask(example, name, RrType.A, Section.ANSWER);
+        Told told = ask(example, name, Type.A, Section.ANSWER);
         keys.assertSigned(told.sets().getFirst(), Instant.ofEpochSecond(now));
         RRSIGRecord sig = told.sets().getFirst().sigs().getFirst();
         long left = sig.getExpire().getEpochSecond() - now;
@@ -125,7 +121,7 @@ class RollTest {
   /** The other site signs in the same windows with the same key, though in other octets. */
   @Test
   void sitesSignAlike() throws Exception {
-    List<SigningKey> keys = List.of(SignedExample.csk(DnssecAlgorithm.ECDSAP256SHA256));
+    List<SigningKey> keys = List.of(SignedExample.csk());
     SignedExample one = new SignedExample(keys);
     SignedExample other = new SignedExample(keys);
     other.clock.addAndGet(17);
@@ -150,10 +146,10 @@ class RollTest {
             .signedBy(example.signer);
     SigningSweep.sign(next);
     assertEquals(made + 2, example.signer.made(), "the address, and the NSEC of its name");
-    Ask ask = new Ask(Example.tableOf(next));
+    Ask ask = new Ask(next);
     for (int i = 0; i < 3; i++) {
-      ask.ask(SignedExample.query("more.vip.example.", RrType.A, DO));
-      ask.ask(SignedExample.query("more.vip.example.", RrType.AAAA, DO));
+      ask.signed("more.vip.example.", Type.A);
+      ask.signed("more.vip.example.", Type.AAAA);
     }
     assertEquals(made + 2, example.signer.made(), "nothing is signed for a query");
   }
@@ -162,9 +158,9 @@ class RollTest {
   @Test
   void denialsAreRemembered() throws Exception {
     SignedExample example = SignedExample.ofOneKey();
-    Told first = ask(example, "nosuch.vip.example.", RrType.A, Section.AUTHORITY);
+    Told first = ask(example, "nosuch.vip.example.", Type.A, Section.AUTHORITY);
     long made = example.signer.made();
-    Told again = ask(example, "NOSUCH.vip.example.", RrType.TXT, Section.AUTHORITY);
+    Told again = ask(example, "NOSUCH.vip.example.", Type.TXT, Section.AUTHORITY);
     assertEquals(made, example.signer.made());
     assertNotEquals(
         first.sets().get(1).getName().toString(), again.sets().get(1).getName().toString());
@@ -175,26 +171,18 @@ class RollTest {
   @Test
   void whatCannotBeSignedIsRefused() {
     SignedExample example = SignedExample.ofOneKey();
-    for (int type : new int[] {RrType.DNSKEY, RrType.RRSIG, RrType.NSEC, RrType.CDS}) {
-      ZoneBuilder zone =
+    for (int type : new int[] {Type.DNSKEY, Type.RRSIG, Type.NSEC, Type.CDS}) {
+      Zone zone =
           Example.emptyZone()
-              .records("x.vip.example.", 60, new Rdata.Opaque(type, new byte[] {1, 2, 3, 4}));
-      assertRefused("made while the zone is signed", zone, example.signer);
+              .records("x.vip.example.", 60, Rdata.opaque(type, new byte[] {1, 2, 3, 4}))
+              .build();
+      assertRefused("made while the zone is signed", () -> zone.signedBy(example.signer));
     }
-    ZoneBuilder lasting =
-        Example.emptyZone().records("x.vip.example.", 90_000, Rdata.address("192.0.2.1"));
-    assertRefused("shorten it", lasting, example.signer);
-    ZoneBuilder other =
-        Zone.builder("other.test.", 60, Example.soa(1)).ns(60, "ns.elsewhere.test.");
-    assertRefused("keys of vip.example.", other, example.signer);
-  }
-
-  private static void assertRefused(String reason, ZoneBuilder zone, ZoneSigner signer) {
-    Zone unsigned = zone.build();
-    String message =
-        org.junit.jupiter.api.Assertions.assertThrows(
-                IllegalArgumentException.class, () -> unsigned.signedBy(signer))
-            .getMessage();
-    assertTrue(String.valueOf(message).contains(reason), message);
+    Zone lasting =
+        Example.emptyZone().records("x.vip.example.", 90_000, Rdata.address("192.0.2.1")).build();
+    assertRefused("shorten it", () -> lasting.signedBy(example.signer));
+    Zone other =
+        Zone.builder("other.test.", 60, Example.soa(1)).ns(60, "ns.elsewhere.test.").build();
+    assertRefused("keys of vip.example.", () -> other.signedBy(example.signer));
   }
 }

@@ -1,15 +1,16 @@
 package dev.mpp.cli.plan;
 
+import static dev.mpp.Texts.assertLacks;
+import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.cli.Screen;
-import dev.mpp.node.Main;
+import dev.mpp.Programs;
+import dev.mpp.cli.Shell;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.read.ConfigFile;
 import java.io.IOException;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -62,21 +63,9 @@ final class IntegrationsCommandTest {
   private Path example;
   private Path large;
 
-  private record Result(int status, String out, String err) {}
-
-  private Result mpp(String... words) {
-    StringWriter out = new StringWriter();
-    StringWriter err = new StringWriter();
-    int status = Main.commandLine(Screen.of(out, err), words).execute(words);
-    return new Result(status, out.toString(), err.toString());
-  }
-
   @BeforeEach
   void configurations() throws IOException {
-    Files.createDirectories(folder.resolve("secrets"));
-    Files.writeString(folder.resolve("secrets/mpp"), "secret\n");
-    folder.resolve("secrets/mpp").toFile().setReadable(false, false);
-    folder.resolve("secrets/mpp").toFile().setReadable(true, true);
+    Programs.secret(folder.resolve("secrets/mpp"), "secret\n");
     Files.createLink(folder.resolve("secrets/repl"), folder.resolve("secrets/mpp"));
     String tls =
         "tls: {certificate: \"tls/{site}.crt\", key: \"tls/{site}.key\", authority: tls/authority.crt}";
@@ -107,8 +96,7 @@ final class IntegrationsCommandTest {
   @Test
   void everySiteServerAndServiceIsInTheFiles() throws IOException {
     Path out = folder.resolve("out");
-    Result written = mpp("integrations", "--config", large.toString(), "--out", out.toString());
-    assertEquals(0, written.status(), written.err());
+    mpp("integrations --config %s --out %s", large, out).exits(0);
     String proxy = Files.readString(out.resolve("haproxy.cfg"));
     for (String line :
         List.of(
@@ -134,28 +122,22 @@ final class IntegrationsCommandTest {
 
   @Test
   void nothingIsReplacedUnasked() throws IOException {
-    String[] words = {"integrations", "--config", large.toString(), "--out", folder.toString()};
-    assertEquals(0, mpp(words).status());
-    assertEquals(0, mpp(words).status(), "they are as they would be written");
+    Shell shell =
+        Shell.of("integrations", "--config", large.toString(), "--out", folder.toString());
+    shell.run("").exits(0);
+    assertEquals(0, shell.run("").exit(), "they are as they would be written");
     Path changed = folder.resolve("unbound.conf");
     Files.writeString(changed, "mine\n");
     Files.delete(folder.resolve("haproxy.cfg"));
-    Result refused = mpp(words);
-    assertEquals(1, refused.status());
-    assertTrue(
-        refused.err().contains(changed + " would be replaced; add --overwrite"), refused.err());
+    shell.run("").exits(1).complains(changed + " would be replaced; add --overwrite");
     assertEquals("mine\n", Files.readString(changed));
     assertFalse(Files.exists(folder.resolve("haproxy.cfg")), "all or nothing");
-    List<String> more = new ArrayList<>(List.of(words));
-    more.addAll(List.of("--overwrite", "--service", "users.sql.shop.test"));
-    assertEquals(0, mpp(more.toArray(String[]::new)).status());
-    assertFalse(Files.readString(folder.resolve("haproxy.cfg")).contains("orders"));
-    more.set(more.size() - 1, "user.sql.shop.test");
-    Result unknown = mpp(more.toArray(String[]::new));
-    assertEquals(2, unknown.status());
-    assertTrue(
-        unknown.err().contains("has no service user.sql.shop.test; it has orders.sql.shop.test"),
-        unknown.err());
+    shell.run("--overwrite --service users.sql.shop.test").exits(0);
+    assertLacks(Files.readString(folder.resolve("haproxy.cfg")), "orders");
+    shell
+        .run("--overwrite --service user.sql.shop.test")
+        .exits(2)
+        .complains("has no service user.sql.shop.test; it has orders.sql.shop.test");
   }
 
   /** With Debian's programs, of what was written for the example and for the large deployment. */
@@ -183,23 +165,14 @@ final class IntegrationsCommandTest {
     }
     for (Path config : List.of(example, large)) {
       Path out = folder.resolve(config.getFileName() + ".out");
-      assertEquals(
-          0, mpp("integrations", "--config", config.toString(), "--out", out.toString()).status());
+      mpp("integrations --config %s --out %s", config, out).exits(0);
       words.set(
           words.size() - 1, out.resolve(command.substring(command.lastIndexOf(' ') + 1)) + "");
       Path said = folder.resolve("said");
       Process run =
           new ProcessBuilder(words).redirectErrorStream(true).redirectOutput(said.toFile()).start();
       assertTrue(run.waitFor(60, TimeUnit.SECONDS), command);
-      assertEquals(0, run.exitValue(), () -> words + ": " + read(said));
-    }
-  }
-
-  private static String read(Path file) {
-    try {
-      return Files.readString(file);
-    } catch (IOException e) {
-      return e.toString();
+      assertEquals(0, run.exitValue(), words + ": " + Files.readString(said));
     }
   }
 }

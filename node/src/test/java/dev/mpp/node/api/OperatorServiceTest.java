@@ -1,5 +1,8 @@
 package dev.mpp.node.api;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertFails;
+import static dev.mpp.Texts.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -11,7 +14,7 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
-import dev.mpp.core.ready.ServerTraits;
+import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.proto.v1.JournalRequest;
 import dev.mpp.proto.v1.NodeChange;
@@ -26,44 +29,27 @@ import dev.mpp.proto.v1.WatchRequest;
 import dev.mpp.tls.PeerRule;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 final class OperatorServiceTest {
   private final FakeControl control = new FakeControl();
-  private OperatorServer server;
-  private ManagedChannel channel;
-
-  @BeforeEach
-  void start() throws Exception {
-    GrpcTransport transport = GrpcTransport.plaintext();
-    server =
-        new OperatorServer(
-            transport.server(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                "operator",
-                PeerRule.anyOperator("test")),
-            control,
-            () -> Snapshots.NOW,
-            () -> Snapshots.WALL);
-    server.start();
-    channel = transport.channel("127.0.0.1", server.port(), PeerRule.anySite("test")).build();
-  }
+  private final GrpcTransport transport = GrpcTransport.plaintext();
+  @AutoClose private final OperatorServer server = control.serve(transport, 0, "test");
+  private final ManagedChannel channel =
+      transport.channel("127.0.0.1", server.port(), PeerRule.anySite("test")).build();
 
   @AfterEach
-  void stop() {
+  void hangUp() {
     channel.shutdownNow();
-    server.close();
   }
 
   private OperatorGrpc.OperatorBlockingStub stub() {
@@ -92,11 +78,10 @@ final class OperatorServiceTest {
                     .setConfirm(Snapshots.SERVICE.name())
                     .setSite("site2"))
             .setReason("gone");
-    StatusRuntimeException refused =
-        assertThrows(StatusRuntimeException.class, () -> stub().give(request.build()));
-    assertTrue(
-        String.valueOf(refused.getMessage()).contains("this is site1, and the takeover was"),
-        refused.getMessage());
+    assertFails(
+        StatusRuntimeException.class,
+        () -> stub().give(request.build()),
+        "this is site1, and the takeover was");
     assertTrue(control.orders.isEmpty());
     request.getTakeoverBuilder().setSite("site1");
     var taken = stub().give(request.build());
@@ -106,7 +91,7 @@ final class OperatorServiceTest {
   @Test
   void recoverGoesThroughOrIsRefusedWithTheReason() {
     Order request = recover("10.1.0.2");
-    assertTrue(stub().give(request).getAnswers(0).getText().startsWith("Cached level reset"));
+    assertStartsWith(stub().give(request).getAnswers(0).getText(), "Cached level reset");
     assertEquals(
         new SiteEvent.OperatorRecover(
             Snapshots.SERVICE, Optional.of(Snapshots.S1), false, false, "ann", ""),
@@ -115,8 +100,8 @@ final class OperatorServiceTest {
     var refused = assertThrows(StatusRuntimeException.class, () -> stub().give(request));
     assertEquals("FAILED_PRECONDITION: it has not failed", refused.getMessage());
     Order foreign = recover("10.2.0.1:3306");
-    var elsewhere = assertThrows(StatusRuntimeException.class, () -> stub().give(foreign));
-    assertTrue(elsewhere.getMessage().contains("it is a server of site2"), elsewhere.getMessage());
+    assertFails(
+        StatusRuntimeException.class, () -> stub().give(foreign), "it is a server of site2");
     Order nonsense = recover("2001:db8::1");
     var malformed = assertThrows(StatusRuntimeException.class, () -> stub().give(nonsense));
     assertEquals(io.grpc.Status.Code.INVALID_ARGUMENT, malformed.getStatus().getCode());
@@ -126,23 +111,15 @@ final class OperatorServiceTest {
   /** Equal server_ids: the server that is ACTIVE now could not follow afterwards. */
   @Test
   void aDrainThatWouldStrandTheActiveServerIsRefused() {
-    control.traits =
-        (site, service, server) ->
-            Optional.of(
-                new ServerTraits(
-                    service,
-                    server,
-                    "11.4.5-MariaDB-log",
-                    Map.of(ServerTraits.Kind.SETTING, Map.of("server_id", "1"))));
+    control.serversHave("11.4.5-MariaDB-log", "server_id", server -> "1");
     Order.Builder order = Order.newBuilder().setReason("power");
     order.getDrainBuilder().setSite("site1");
     for (OrderReply reply : List.of(stub().give(order.build()), stub().preview(order.build()))) {
       OrderAnswer refused = reply.getAnswers(0);
       assertEquals(OrderAnswer.Outcome.REFUSED, refused.getOutcome());
       String why = refused.getText();
-      assertTrue(why.contains("would move to site2, which site1 could not follow"), why);
-      assertTrue(why.contains("server_id"), why);
-      assertTrue(refused.getRemedy().contains("--force"), refused.getRemedy());
+      assertContains(why, "would move to site2, which site1 could not follow", "server_id");
+      assertContains(refused.getRemedy(), "--force");
     }
     assertTrue(control.orders.isEmpty());
     order.getDrainBuilder().setForce(true);
@@ -166,9 +143,7 @@ final class OperatorServiceTest {
 
   @Test
   void theJournalIsPaged() {
-    for (int i = 0; i < 250; i++) {
-      control.log("test", "entry " + i, "");
-    }
+    control.log("test", 0, 249);
     assertEquals(100, stub().journal(JournalRequest.getDefaultInstance()).getEntriesCount());
     var page = stub().journal(JournalRequest.newBuilder().setAfter(240).setMax(1_000).build());
     assertEquals(10, page.getEntriesCount());
@@ -211,7 +186,7 @@ final class OperatorServiceTest {
     assertTrue(lifted.getOverrideChanged());
     assertFalse(lifted.hasOverride());
     control.publish(Snapshots.paused(Snapshots.standard()));
-    assertTrue(events.next().getRole().getSentence().startsWith("PAUSED by ann (firmware). "));
+    assertStartsWith(events.next().getRole().getSentence(), "PAUSED by ann (firmware). ");
   }
 
   @Test
@@ -220,11 +195,7 @@ final class OperatorServiceTest {
     events.next();
     assertEquals(1, control.watchers.size());
     channel.shutdownNow();
-    long limit = System.nanoTime() + 5_000_000_000L;
-    while (!control.watchers.isEmpty() && System.nanoTime() < limit) {
-      Thread.sleep(5);
-    }
-    assertTrue(control.watchers.isEmpty());
+    Eventually.within(Duration.ofSeconds(5), "it is forgotten", control.watchers::isEmpty);
   }
 
   @Test

@@ -1,19 +1,17 @@
 package dev.mpp.node.hook;
 
+import static dev.mpp.Records.with;
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.Origin;
 import dev.mpp.core.lease.SwitchoverEntry;
-import dev.mpp.core.model.NodeType;
-import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.State;
-import dev.mpp.core.model.Status;
 import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.config.HookConfig;
 import dev.mpp.node.config.HookConfig.When;
@@ -42,8 +40,7 @@ class RoleHooksTest {
   private volatile NodeSnapshot snapshot = snapshot(State.STANDBY, false);
 
   private static NodeSnapshot snapshot(State state, boolean holding) {
-    return Snapshots.snapshot(
-        List.of(Snapshots.node(Snapshots.P1, NodeType.PRIMARY, 0, Status.OK, state, "")), holding);
+    return Snapshots.snapshot(List.of(Snapshots.healthy(Snapshots.P1, state)), holding);
   }
 
   private static HookConfig hook(When when, String script) {
@@ -85,17 +82,9 @@ class RoleHooksTest {
     ServiceName other = new ServiceName("other.test");
     String script = "[ $MPP_SERVICE = other.test ] || until [ -e %s ]; do sleep 0.05; done";
     Path ended = dir.resolve("ended");
-    try (RoleHooks hooks =
-        new RoleHooks(
-            SITE1,
-            List.of(
-                new HookConfig(
-                    When.AFTER_DEMOTION,
-                    List.of("/bin/sh", "-c", script.formatted(ended)),
-                    Duration.ofSeconds(60),
-                    Set.of())),
-            () -> snapshot,
-            journal::add)) {
+    HookConfig ofAll =
+        with(hook(When.AFTER_DEMOTION, script.formatted(ended)), "services", Set.of());
+    try (RoleHooks hooks = hooks(ofAll)) {
       for (NodeSnapshot s : List.of(snapshot(State.ACTIVE, true), snapshot(State.STANDBY, false))) {
         hooks.look(s);
         hooks.look(of(other, s));
@@ -116,7 +105,7 @@ class RoleHooksTest {
                 "echo x >> %s; [ $MPP_TO = site2 ] || { echo batch runs; exit 1; }"
                     .formatted(calls)))) {
       Optional<String> why = hooks.veto(Snapshots.SERVICE, "1", SITE1, "anna", "racks");
-      assertTrue(why.orElseThrow().contains("status 1: batch runs"), why::toString);
+      assertContains(why.orElseThrow(), "status 1: batch runs");
       assertEquals(Optional.empty(), hooks.veto(Snapshots.SERVICE, "2", SITE2, "anna", "racks"));
       assertEquals(Optional.empty(), hooks.veto(Snapshots.SERVICE, "2", SITE2, "anna", "racks"));
       assertEquals(2, Files.readAllLines(calls).size(), "each is asked about once");
@@ -134,7 +123,7 @@ class RoleHooksTest {
       hooks.before(planned("1"), () -> begun.add("1"), 0);
       hooks.before(planned("2"), () -> begun.add("2"), 0);
       Files.createFile(idle);
-      assertTrue(said().startsWith("before-switchover DONE"));
+      assertStartsWith(said(), "before-switchover DONE");
       AtomicInteger plan = new AtomicInteger(3);
       Eventually.within(
           Duration.ofSeconds(20),
@@ -151,52 +140,8 @@ class RoleHooksTest {
 
   /** The same with another service in the place of its own. */
   private static NodeSnapshot of(ServiceName service, NodeSnapshot s) {
-    NodeSnapshot.Service own = s.services().getFirst();
-    SiteView.PoolView pool = s.local().pools().getFirst();
-    return new NodeSnapshot(
-        s.takenAt(),
-        new SiteView(
-            SITE1,
-            "1",
-            1,
-            false,
-            "",
-            "",
-            Reach.GLOBAL,
-            List.of(),
-            List.of(
-                new SiteView.PoolView(
-                    service,
-                    "p",
-                    Status.OK,
-                    true,
-                    "",
-                    Optional.empty(),
-                    1,
-                    pool.nodes(),
-                    "",
-                    List.of(),
-                    Optional.empty())),
-            List.of(),
-            List.of(),
-            Optional.empty(),
-            Optional.empty(),
-            "",
-            false),
-        s.peers(),
-        List.of(
-            new NodeSnapshot.Service(
-                service,
-                own.entry(),
-                own.leaseEnd(),
-                own.holding(),
-                own.validUntil(),
-                "",
-                own.addresses())),
-        s.ledger(),
-        s.ledgerFreshAt(),
-        s.insecure(),
-        s.lastEventSequence());
+    NodeSnapshot renamed = Snapshots.inServices(s, "name", service);
+    return with(renamed, "local", Snapshots.inPools(s.local(), "service", service));
   }
 
   private static LedgerCommand.StartSwitchover planned(String id) {

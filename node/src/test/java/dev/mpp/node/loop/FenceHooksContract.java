@@ -1,9 +1,11 @@
 package dev.mpp.node.loop;
 
+import static dev.mpp.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.Programs;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.NodeAddress;
@@ -18,7 +20,6 @@ import dev.mpp.node.mysql.SilentHost;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -71,9 +72,7 @@ public abstract class FenceHooksContract {
   }
 
   private Hook hook(String script, Duration deadline) throws Exception {
-    Path file = dir.resolve("hook-" + System.nanoTime());
-    Files.writeString(file, "#!/bin/sh\n" + script + "\n");
-    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
+    Path file = Programs.script(dir.resolve("hook-" + System.nanoTime()), script + "\n");
     return new Hook(List.of(file.toString()), deadline, HookWhen.FAILED, false);
   }
 
@@ -105,8 +104,8 @@ public abstract class FenceHooksContract {
     freeze();
     SiteEvent.HookDone done = run(hook("echo cutting power; kill -9 " + db.pid(), LONG));
     assertTrue(done.verified(), done.detail());
-    assertTrue(done.detail().contains("nothing listens at the address"), done.detail());
-    assertTrue(done.detail().contains("its last lines: cutting power"), done.detail());
+    assertContains(
+        done.detail(), "nothing listens at the address", "its last lines: cutting power");
   }
 
   @Test
@@ -114,10 +113,7 @@ public abstract class FenceHooksContract {
     freeze();
     SiteEvent.HookDone done = run(hook("echo fenced it, honestly; exit 0", LONG));
     assertFalse(done.verified(), done.detail());
-    assertTrue(
-        done.detail().contains("ended with status 0")
-            && done.detail().contains("but the server is not fenced (FAILED"),
-        done.detail());
+    assertContains(done.detail(), "ended with status 0", "but the server is not fenced (FAILED");
     db.thaw();
     assertTrue(db.isAlive());
   }
@@ -133,12 +129,10 @@ public abstract class FenceHooksContract {
             hook("kill -9 " + db.pid(), LONG),
             hook("touch " + dir.resolve("never"), LONG));
     assertTrue(done.verified(), done.detail());
-    assertTrue(
-        done.detail().contains("ran longer than 2s and was killed with its children"),
-        done.detail());
-    assertTrue(
-        done.detail().contains("ended with status 4, its last lines: no credentials"),
-        done.detail());
+    assertContains(
+        done.detail(),
+        "ran longer than 2s and was killed with its children",
+        "ended with status 4, its last lines: no credentials");
     assertFalse(Files.exists(dir.resolve("never")), "one was enough");
     String child = Files.readString(pids).strip();
     Eventually.within(
@@ -151,7 +145,7 @@ public abstract class FenceHooksContract {
   void aServerThatIsReadOnlyAfterTheHookIsFenced() throws Exception {
     SiteEvent.HookDone done = run(hook("exit 0", LONG));
     assertTrue(done.verified(), done.detail());
-    assertTrue(done.detail().contains("read back"), done.detail());
+    assertContains(done.detail(), "read back");
   }
 
   @Test

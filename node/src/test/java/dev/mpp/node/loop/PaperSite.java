@@ -1,6 +1,7 @@
 package dev.mpp.node.loop;
 
-import dev.mpp.cli.Screen;
+import dev.mpp.cli.OperatorBench.Result;
+import dev.mpp.cli.Shell;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LedgerCommand;
@@ -13,7 +14,6 @@ import dev.mpp.core.ready.Standby;
 import dev.mpp.core.site.CheckpointBoard;
 import dev.mpp.core.site.SiteController;
 import dev.mpp.node.LocalLedger;
-import dev.mpp.node.Main;
 import dev.mpp.node.PaperServer;
 import dev.mpp.node.ServedBefore;
 import dev.mpp.node.api.OperatorServer;
@@ -22,7 +22,11 @@ import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.hook.RoleHooks;
 import dev.mpp.node.ledger.Agreement;
+import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.MySqlServer;
+import dev.mpp.node.mysql.account.ServerOptions;
+import dev.mpp.node.mysql.server.MySqlServers;
+import dev.mpp.node.mysql.sql.ServerProcess;
 import dev.mpp.node.notify.Notifier;
 import dev.mpp.node.operator.Membership;
 import dev.mpp.node.operator.OperatorDesk;
@@ -32,18 +36,18 @@ import dev.mpp.node.poll.PollClock;
 import dev.mpp.node.poll.SystemTime;
 import dev.mpp.node.store.NodeStore;
 import dev.mpp.node.store.StoreException;
-import dev.mpp.node.store.StoreListener;
+import dev.mpp.node.store.StoreFixtures;
 import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.node.wiring.CheckpointWiring;
 import dev.mpp.node.wiring.PeerVersions;
 import dev.mpp.node.wiring.RunningCheckpoints;
 import dev.mpp.node.wiring.ServiceWiring;
 import dev.mpp.tls.PeerRule;
-import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -53,11 +57,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A site with the production controller, loop, pollers, store, operator API and CLI; only the
@@ -89,8 +95,6 @@ public final class PaperSite implements AutoCloseable {
             - {site: site1, addresses: [127.0.1.1], pool: "name:eraser;POOL"}
       """;
 
-  public record Result(int exit, String out, String err) {}
-
   public final MppConfig config;
   public final NodeStore store;
   public final LocalLedger ledger;
@@ -104,16 +108,16 @@ public final class PaperSite implements AutoCloseable {
   private final OperatorServer api;
 
   public PaperSite(Path dir) throws Exception {
-    this(dir, P, S, Optional.empty());
+    this(dir, List.of(P, S), "", Optional.empty());
   }
 
-  public PaperSite(
-      Path dir,
-      NodeAddress primary,
-      NodeAddress secondary,
-      Optional<Function<NodeAddress, MySqlServer>> open)
+  /** With real servers, the PRIMARY first. */
+  public static PaperSite of(Path dir, Duration pollTimeout, ServerProcess... pool)
       throws Exception {
-    this(dir, List.of(primary, secondary), "", open);
+    Function<NodeAddress, MySqlServer> open =
+        a -> MySqlServers.open(ServerOptions.of(a, "orders", ServerProcess.MANAGER, pollTimeout));
+    return new PaperSite(
+        dir, Stream.of(pool).map(ServerProcess::address).toList(), "", Optional.of(open));
   }
 
   /**
@@ -136,7 +140,7 @@ public final class PaperSite implements AutoCloseable {
     String text = CONFIG.replace("POOL", nodes).replace("MORE", more);
     config =
         ConfigFile.load(Files.writeString(dir.resolve("mpp.yml"), text), Optional.empty()).config();
-    store = NodeStore.open(config.dataDir(), new Silent());
+    store = NodeStore.open(config.dataDir(), new StoreFixtures.Heard());
     RunningNode node = new RunningNode(config);
     Consumer<SiteEvent> post = node::post;
     List<PaperServer> all = new ArrayList<>();
@@ -256,13 +260,26 @@ public final class PaperSite implements AutoCloseable {
   }
 
   /** Runs a command of the operator. */
-  public Result mpp(String... args) {
-    List<String> all = new ArrayList<>(List.of("--node", "127.0.0.1:" + api.port()));
-    all.addAll(List.of(args));
-    StringWriter out = new StringWriter();
-    StringWriter err = new StringWriter();
-    int exit = Main.commandLine(Screen.of(out, err)).execute(all.toArray(String[]::new));
-    return new Result(exit, out.toString(), err.toString());
+  public Result mpp(String line, Object... values) {
+    return Shell.at("127.0.0.1:" + api.port()).run(line, values);
+  }
+
+  /** Waits for what real servers do; a failure shows the status. */
+  public void within(String what, Callable<Boolean> condition) throws Exception {
+    try {
+      Eventually.within(
+          Duration.ofSeconds(90),
+          what,
+          () -> {
+            try {
+              return condition.call();
+            } catch (SQLException slow) {
+              return false; // a loaded machine does not let everybody log in within 2 s
+            }
+          });
+    } catch (AssertionError e) {
+      throw new AssertionError(e.getMessage() + "\n" + mpp("status --wide").out() + violations, e);
+    }
   }
 
   public NodeView node(NodeAddress address) {
@@ -313,13 +330,5 @@ public final class PaperSite implements AutoCloseable {
     public void restored(LedgerState state) {
       post.accept(new SiteEvent.LedgerRestored(state));
     }
-  }
-
-  private static final class Silent implements StoreListener {
-    @Override
-    public void failed(StoreException failure, int attempts) {}
-
-    @Override
-    public void recovered() {}
   }
 }

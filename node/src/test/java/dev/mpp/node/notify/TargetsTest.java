@@ -1,5 +1,8 @@
 package dev.mpp.node.notify;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertLacks;
+import static dev.mpp.Texts.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -7,6 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
+import dev.mpp.Opened;
+import dev.mpp.Programs;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.ServiceName;
@@ -22,8 +27,6 @@ import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +38,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,7 +66,7 @@ class TargetsTest {
   @TempDir Path dir;
   private final Map<String, Request> requests = new ConcurrentHashMap<>();
   private final BlockingQueue<SiteCommand.Journal> journal = new LinkedBlockingQueue<>();
-  private final List<AutoCloseable> opened = new ArrayList<>();
+  @AutoClose private final Opened opened = new Opened();
   private String web = "";
 
   @BeforeEach
@@ -90,16 +93,8 @@ class TargetsTest {
     web = "http://127.0.0.1:" + server.getAddress().getPort();
   }
 
-  @AfterEach
-  void close() throws Exception {
-    for (AutoCloseable each : opened) {
-      each.close();
-    }
-  }
-
   private void secret(String name, String text) throws Exception {
-    Path file = Files.writeString(dir.resolve(name), text + "\n");
-    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+    Programs.secret(dir.resolve(name), text + "\n");
   }
 
   private @Nullable NodeSnapshot snapshot;
@@ -151,8 +146,7 @@ class TargetsTest {
     secret("key", "s3cret");
     secret("slack", web + "/slack");
     secret("teams", web + "/teams");
-    Path program = Files.writeString(dir.resolve("tell"), "#!/bin/sh\nenv; cat > \"$1\"\n");
-    Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwx------"));
+    Path program = Programs.script(dir.resolve("tell"), "env; cat > \"$1\"\n");
     Path got = dir.resolve("got");
     List<Answer> answers =
         notifier(
@@ -181,7 +175,7 @@ class TargetsTest {
             .test("", "<anna>");
     assertEquals(6, answers.size());
     assertTrue(answers.stream().allMatch(a -> a instanceof Answer.Done), answers::toString);
-    assertTrue(answers.toString().contains("thanks from /hook"), answers::toString);
+    assertContains(answers.toString(), "thanks from /hook");
 
     assertEquals(
         "5bdcc146bf60754e6a042426089575c75a003f089d2739839dec58b964ec3843",
@@ -223,7 +217,7 @@ class TargetsTest {
 
     String sent = String.join("\n", mail.lines);
     assertTrue(sent.indexOf("STARTTLS") < sent.indexOf("AUTH PLAIN"), sent);
-    assertTrue(sent.contains("RCPT TO:<boss@example.com>"), sent);
+    assertContains(sent, "RCPT TO:<boss@example.com>");
     String body =
         mail.lines.stream()
             .dropWhile(l -> !l.isEmpty())
@@ -231,7 +225,7 @@ class TargetsTest {
             .takeWhile(l -> !l.equals("."))
             .collect(Collectors.joining());
     String text = new String(Base64.getDecoder().decode(body), StandardCharsets.UTF_8);
-    assertTrue(text.startsWith("Test of MPP's messages: nothing happened\n"), text);
+    assertStartsWith(text, "Test of MPP's messages: nothing happened\n");
   }
 
   /** What the receivers of chats and pages are known to understand. */
@@ -265,9 +259,9 @@ class TargetsTest {
                 .replace("PORT", Integer.toString(silent.getLocalPort())));
     List<Answer> answers = notifier.test("", "anna");
     assertTrue(answers.stream().allMatch(a -> a instanceof Answer.Refused), answers::toString);
-    assertFalse(answers.toString().contains("s3cret"), answers::toString);
-    assertTrue(answers.toString().contains("answered 410 thanks from /gone/…"), answers::toString);
-    assertTrue(notifier.test("goner", "anna").toString().contains("there is no target goner"));
+    assertLacks(answers.toString(), "s3cret");
+    assertContains(answers.toString(), "answered 410 thanks from /gone/…");
+    assertContains(notifier.test("goner", "anna").toString(), "there is no target goner");
   }
 
   @Test

@@ -1,17 +1,19 @@
 package dev.mpp.node.wiring;
 
+import static dev.mpp.Texts.assertFails;
+import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.dns.DnsResponderConfig;
 import dev.mpp.dns.answer.ServerIdentity;
 import dev.mpp.dns.record.Client;
 import dev.mpp.dns.zone.StalePolicy;
-import dev.mpp.node.Main;
+import dev.mpp.node.config.ConfigFixtures;
 import dev.mpp.node.config.DnsConfig;
 import dev.mpp.node.config.MppConfig;
-import dev.mpp.node.config.read.ConfigFile;
+import dev.mpp.node.config.yaml.ConfigException;
+import dev.mpp.node.dns.DnsTables;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -31,25 +33,11 @@ final class DnsSettingsTest {
 
   private MppConfig config(String more, String records) throws Exception {
     Files.writeString(dir.resolve("extra.zone"), records);
-    Path file =
-        Files.writeString(
-            dir.resolve("mpp.yml"),
-            """
-            deployment: demo
-            site: a
-            mode: solo
-            sites: [{name: a, address: 127.0.0.1}]
-            services:
-              - name: mysql.example.org
-                mysql: {user: mpp, password-env: PATH}
-                sites: [{site: a, addresses: [192.0.2.1], pool: "name:x;primary:127.0.0.1:13306"}]
-            dns:
-              zone: example.org
-              name-servers: [{name: ns1.example.org, address: 127.0.0.1}]
-              records: extra.zone
-            """
-                + more.indent(2));
-    return ConfigFile.load(file, Optional.empty()).config();
+    return ConfigFixtures.withDns(dir, "records: extra.zone\n" + more);
+  }
+
+  private static DnsTables verified(MppConfig config) throws IOException {
+    return DnsSettings.verified(config, () -> 0);
   }
 
   @Test
@@ -93,7 +81,7 @@ final class DnsSettingsTest {
     assertEquals(3, tables.maxLagSeconds());
     assertEquals(List.of("10.0.0.0/8"), tables.near().get(config.site()));
     assertEquals(List.of("10.0.0.0/8"), tables.stateReaders());
-    assertTrue(DnsSettings.verified(config, () -> 0) != null);
+    assertTrue(verified(config) != null);
   }
 
   @Test
@@ -115,11 +103,7 @@ final class DnsSettingsTest {
       })
   void recordsThatContradictTheServicesStopTheStart(String record, String why) throws Exception {
     MppConfig config = config("", record + "\n");
-    String message =
-        String.valueOf(
-            assertThrows(IOException.class, () -> DnsSettings.verified(config, () -> 0))
-                .getMessage());
-    assertTrue(message.contains(why), message);
+    assertFails(IOException.class, () -> verified(config), why);
   }
 
   @Test
@@ -127,24 +111,13 @@ final class DnsSettingsTest {
     String signed = "dnssec: {keys: keys, validity: 10d}\n";
     DnsConfig.Dnssec dnssec = config(signed, "").dns().orElseThrow().dnssec().orElseThrow();
     assertEquals(dir.resolve("keys"), dnssec.keys());
-    assertEquals(java.time.Duration.ofDays(10), dnssec.validity());
-    String missing =
-        String.valueOf(
-            assertThrows(IOException.class, () -> DnsSettings.verified(config(signed, ""), () -> 0))
-                .getMessage());
-    assertTrue(missing.contains("dns.dnssec") && missing.contains("no such directory"), missing);
-    assertEquals(
-        0,
-        Main.commandLine(dev.mpp.cli.terminal.Terminal.system())
-            .execute("dns", "keygen", "example.org", "--dir", dir.resolve("keys").toString()));
-    assertTrue(DnsSettings.verified(config(signed, ""), () -> 0) != null);
-    String lasting =
-        String.valueOf(
-            assertThrows(
-                    IOException.class,
-                    () -> DnsSettings.verified(config(signed, "www 90000 A 192.0.2.1\n"), () -> 0))
-                .getMessage());
-    assertTrue(lasting.contains("shorten it"), lasting);
+    assertEquals(Duration.ofDays(10), dnssec.validity());
+    assertFails(
+        IOException.class, () -> verified(config(signed, "")), "dns.dnssec", "no such directory");
+    mpp("dns keygen example.org --dir %s", dir.resolve("keys")).exits(0);
+    assertTrue(verified(config(signed, "")) != null);
+    assertFails(
+        IOException.class, () -> verified(config(signed, "www 90000 A 192.0.2.1\n")), "shorten it");
   }
 
   @Test
@@ -152,12 +125,11 @@ final class DnsSettingsTest {
     String both =
         "dnssec: {keys: keys, validity: 2d}\n"
             + "secondaries: {expire: 13h, servers: [{networks: [192.0.2.53]}]}\n";
-    String message =
-        String.valueOf(
-            assertThrows(dev.mpp.node.config.yaml.ConfigException.class, () -> config(both, ""))
-                .getMessage());
-    assertTrue(message.contains("dns.secondaries has an expire time of 13 h"), message);
-    assertTrue(message.contains("only good for 12 h"), message);
+    assertFails(
+        ConfigException.class,
+        () -> config(both, ""),
+        "dns.secondaries has an expire time of 13 h",
+        "only good for 12 h");
     assertEquals(
         Duration.ofHours(12),
         config(both.replace("13h", "12h"), "")
@@ -170,12 +142,9 @@ final class DnsSettingsTest {
   @ParameterizedTest
   @CsvSource({"12h, outside 1d to 30d", "31d, outside 1d to 30d", "soon, not a duration"})
   void validityHasARange(String validity, String told) {
-    String message =
-        String.valueOf(
-            assertThrows(
-                    dev.mpp.node.config.yaml.ConfigException.class,
-                    () -> config("dnssec: {keys: keys, validity: " + validity + "}\n", ""))
-                .getMessage());
-    assertTrue(message.contains(told), message);
+    assertFails(
+        ConfigException.class,
+        () -> config("dnssec: {keys: keys, validity: " + validity + "}\n", ""),
+        told);
   }
 }

@@ -1,24 +1,37 @@
 package dev.mpp.chaos.firstday;
 
+import dev.mpp.chaos.process.DatabaseServer;
+import dev.mpp.chaos.process.Folder;
+import dev.mpp.chaos.process.Sql;
+import dev.mpp.chaos.process.Trouble;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What one account did at a server, by that server's general query log: a line for each command,
  * with the session's number, the command and its argument; statements may go on in further lines.
+ * The log does not show what a procedure does, so a {@code CALL} is judged by the procedure's text,
+ * as the server has it.
  */
 final class GeneralLog {
+  private static final String FILE = "general.log";
+
   private static final Pattern LINE =
       Pattern.compile(
           "^(?:\\d{6}\\s+[\\d:]+|\\d{4}-\\d\\d-\\d\\dT\\S+)?\\s*(\\d+)\\s(Connect|Query|Prepare|Execute|Init"
@@ -33,14 +46,27 @@ final class GeneralLog {
   /** Of its own session only; nothing that another one or the server would notice. */
   private static final Pattern HARMLESS =
       Pattern.compile(
-          "(?:SELECT|SHOW|SET"
-              + " (?:SESSION|NAMES|AUTOCOMMIT|CHARACTER_SET_RESULTS|SQL_MODE|STATEMENT|@@SESSION\\.)|SET"
+          "(?:SELECT|SHOW|SIGNAL|SET"
+              + " (?:SESSION|NAMES|AUTOCOMMIT|CHARACTER_SET_RESULTS|SQL_MODE|@@SESSION\\.)|SET"
               + " LOCK_WAIT_TIMEOUT|DO 1|ROLLBACK|COMMIT|START TRANSACTION READ ONLY)\\b.*",
           Pattern.DOTALL);
 
   private static final Pattern HARMFUL =
       Pattern.compile(
           "GET_LOCK|RELEASE_LOCK|INTO (?:OUT|DUMP)FILE|FOR UPDATE|\\bGLOBAL\\s+\\w+\\s*=|PERSIST");
+
+  private static final Pattern CALL = Pattern.compile("CALL (\\w+\\.\\w+) ?\\([ ,]*\\)");
+
+  /** Words before a statement, or between two, that do nothing by themselves. */
+  private static final Pattern FRAME =
+      Pattern.compile(
+          "^(?:(?:SET STATEMENT .*? FOR|BEGIN(?!$)|END CASE|END|CASE \\w+|WHEN THEN|ELSE|DECLARE \\w+ TEXT DEFAULT$"
+              + "|DECLARE CONTINUE HANDLER FOR SQLEXCEPTION, NOT FOUND)(?: |$))+");
+
+  /** Quoted text, and comments; of one that some server runs only its beginning and its end. */
+  private static final Pattern NO_SQL =
+      Pattern.compile(
+          "'(?:[^'\\\\]|\\\\.)*+'|/\\*M?!\\d*|/\\*.*?\\*/|\\*/|-- [^\\n]*", Pattern.DOTALL);
 
   /** In the first line of a server that starts. */
   private static final String STARTED = " started with:";
@@ -53,7 +79,35 @@ final class GeneralLog {
 
   private GeneralLog() {}
 
-  static Result read(Path log, String user) {
+  /** From its next start on the server writes one. */
+  static void switchOn(DatabaseServer server) {
+    server.settings("general_log=ON", "general_log_file=" + FILE, "log_output=FILE");
+  }
+
+  /** Sessions that are open do not count any more. */
+  static void beginAnew(DatabaseServer server) {
+    Folder.wipe(server.data().resolve(FILE));
+    server.run("FLUSH LOCAL GENERAL LOGS");
+  }
+
+  /** Of a server that runs. */
+  static Result read(DatabaseServer server, String user) {
+    String query =
+        "SELECT UPPER(CONCAT(ROUTINE_SCHEMA, '.', ROUTINE_NAME)), ROUTINE_DEFINITION"
+            + " FROM information_schema.ROUTINES WHERE ROUTINE_TYPE = 'PROCEDURE'";
+    try (Connection root = server.root()) {
+      Map<String, String> procedures =
+          Sql.rows(root, query).stream().collect(Collectors.toMap(List::getFirst, List::getLast));
+      return read(server.data().resolve(FILE), user, procedures);
+    } catch (SQLException e) {
+      throw new Trouble("the procedures of " + server.address() + " cannot be read: " + e);
+    }
+  }
+
+  /**
+   * @param procedures the text of each one that the server has, by {@code SCHEMA.NAME}
+   */
+  static Result read(Path log, String user, Map<String, String> procedures) {
     Set<String> sessions = new HashSet<>();
     List<String> changes = new ArrayList<>();
     int statements = 0;
@@ -78,8 +132,11 @@ final class GeneralLog {
           }
         } else if (sessions.contains(session)) {
           statements++;
-          if (!READS.contains(command) && !harmless(argument)) {
-            changes.add(command + " " + argument);
+          if (!READS.contains(command)) {
+            statements(plain(argument))
+                .flatMap(sql -> run(sql, procedures))
+                .filter(sql -> !HARMLESS.matcher(sql).matches() || HARMFUL.matcher(sql).find())
+                .forEach(sql -> changes.add(command + " " + sql));
           }
         }
       }
@@ -89,9 +146,23 @@ final class GeneralLog {
     return new Result(statements, changes);
   }
 
-  private static boolean harmless(String sql) {
-    String text =
-        sql.replaceAll("/\\*.*?\\*/", " ").strip().toUpperCase(Locale.ROOT).replaceAll("\\s+", " ");
-    return HARMLESS.matcher(text).matches() && !HARMFUL.matcher(text).find();
+  /** The statements of a text that is {@link #plain}, without what only orders them. */
+  private static Stream<String> statements(String text) {
+    return Stream.of(text.split(";"))
+        .map(one -> FRAME.matcher(one.strip()).replaceFirst(""))
+        .filter(one -> !one.isEmpty());
+  }
+
+  /** What a statement has the server run: itself, or what its procedure has, if there is one. */
+  private static Stream<String> run(String sql, Map<String, String> procedures) {
+    Matcher call = CALL.matcher(sql);
+    return call.matches()
+        ? statements(plain(procedures.getOrDefault(call.group(1), "")))
+        : Stream.of(sql);
+  }
+
+  private static String plain(String sql) {
+    String bare = NO_SQL.matcher(sql).replaceAll(" ");
+    return bare.strip().toUpperCase(Locale.ROOT).replaceAll("\\s+", " ");
   }
 }

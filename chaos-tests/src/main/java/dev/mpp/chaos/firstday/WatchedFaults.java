@@ -6,7 +6,7 @@ import static dev.mpp.chaos.firstday.Day.Host.SITE2;
 import dev.mpp.chaos.firstday.Day.Host;
 import dev.mpp.chaos.lab.Part;
 import dev.mpp.chaos.lab.Part.Order;
-import dev.mpp.chaos.process.DatabaseServer;
+import dev.mpp.chaos.process.Daemon;
 import dev.mpp.chaos.process.Deadline;
 import java.time.Duration;
 import java.util.List;
@@ -17,11 +17,15 @@ import java.util.stream.Stream;
 
 /**
  * MPP only watches a pair that nobody prepared, with an account that may look, while servers and
- * nodes die and freeze. Each server's general log has to show that MPP changed nothing.
+ * nodes die and freeze; and it goes on watching when they are prepared, and it could do more. Each
+ * server's general log has to show that MPP changed nothing.
  */
 record WatchedFaults(Day day) {
   private static final Pattern WOULD =
       Pattern.compile("MPP would have failed over|nobody could have taken over");
+
+  /** MPP reads what it compares servers by every 10 s. */
+  private static final Duration PREPARED = Duration.ofSeconds(25);
 
   /** What a failover takes at most by the journal; a primary is away for longer. */
   private static final int AWAY_SECONDS = 15;
@@ -47,9 +51,7 @@ record WatchedFaults(Day day) {
           new Fault("site1 loses power", Order.KILL, SITE1, List.of(Part.NODE, Part.MYSQL)));
 
   void play() {
-    for (DatabaseServer server : day.lab.servers()) {
-      server.settings("general_log=ON", "general_log_file=general.log", "log_output=FILE");
-    }
+    day.lab.servers().forEach(GeneralLog::switchOn);
     day.production();
     // MPP's account, with the right to look and nothing else (docs/install.md).
     String right = day.primary().family().pick("SLAVE MONITOR", "REPLICATION CLIENT");
@@ -60,7 +62,15 @@ record WatchedFaults(Day day) {
     day.with("more", "    observe: true");
     day.start(Host.values());
     faults();
-    Host.SITES.forEach(this::nothingChanged);
+    // The command that prepares tries MPP's account: it is kept apart from what the nodes do.
+    Stream.of(Host.values()).map(day::member).forEach(Daemon::kill);
+    Host.SITES.forEach(host -> nothingChanged(host, "server"));
+    day.prepare(SITE1, SITE2);
+    day.lab.servers().forEach(GeneralLog::beginAnew);
+    day.lab.heal();
+    awaitWhole();
+    day.nothingChanges(PREPARED);
+    Host.SITES.forEach(host -> nothingChanged(host, "prepared server"));
     day.nothingLost();
   }
 
@@ -100,14 +110,14 @@ record WatchedFaults(Day day) {
     return said;
   }
 
-  private void nothingChanged(Host host) {
-    var found = GeneralLog.read(day.server(host).data().resolve("general.log"), "mpp");
+  private void nothingChanged(Host host, String server) {
+    var found = GeneralLog.read(day.server(host), "mpp");
     List<String> changes = found.changes();
     String said =
         changes.isEmpty()
             ? found.statements() + " statements, none that changes anything"
             : changes.size() + " changes, the first: " + changes.getFirst();
-    day.check("MPP at " + host + "'s server", said, changes.isEmpty() && found.statements() > 0);
+    day.check("MPP at " + host + "'s " + server, said, changes.isEmpty() && found.statements() > 0);
   }
 
   private void awaitWhole() {

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -13,7 +14,7 @@ class GeneralLogTest {
   @TempDir Path folder;
 
   private GeneralLog.Result read(String... lines) throws IOException {
-    return GeneralLog.read(Files.write(folder.resolve("log"), List.of(lines)), "mpp");
+    return GeneralLog.read(Files.write(folder.resolve("log"), List.of(lines)), "mpp", Map.of());
   }
 
   @Test
@@ -38,8 +39,11 @@ class GeneralLogTest {
             "2026-12-20T12:15:50.123456Z\t    8 Query\tSET GLOBAL read_only = 1",
             "2026-12-20T12:15:50.123456Z\t    8 Query\tSELECT GET_LOCK('mpp', 0)",
             "2026-12-20T12:15:50.123456Z\t    8 Query\t/* x */ KILL 17",
-            "2026-12-20T12:15:50.123456Z\t    8 Query\tSTART REPLICA");
-    assertEquals(4, found.changes().size(), found.toString());
+            "2026-12-20T12:15:50.123456Z\t    8 Query\tSET STATEMENT a=1 FOR SELECT 1",
+            "2026-12-20T12:15:50.123456Z\t    8 Query\tSET STATEMENT a=1 FOR STOP SLAVE",
+            "2026-12-20T12:15:50.123456Z\t    8 Query\tSTART REPLICA",
+            "2026-12-20T12:15:50.123456Z\t    8 Query\tSELECT 1;START REPLICA");
+    assertEquals(6, found.changes().size(), found.toString());
   }
 
   @Test

@@ -127,7 +127,7 @@ public final class LabMain implements Callable<Integer> {
     }
     if (names.equals(List.of("soak"))) {
       try (Lab lab = options.lab(usual.withServers(2), Program.installed(Mpp.SMALL))) {
-        return options.play(lab, List.of(new Soak(writers)));
+        return options.play(lab, List.of(Soak.script(writers)));
       }
     }
     List<Case> chosen = Cases.named(names);

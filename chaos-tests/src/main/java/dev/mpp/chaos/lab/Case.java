@@ -72,38 +72,6 @@ public final class Case implements Listed {
     SMALL_DISKS
   }
 
-  /**
-   * A case, again and again.
-   *
-   * @param observers who else looks at a run
-   * @param judged whether the bounds over all runs count, which a busy machine does not meet
-   */
-  private record Runs(
-      Case one, Load.Clients clients, Function<Scene, List<Observer>> observers, boolean judged)
-      implements Script {
-    @Override
-    public String label() {
-      return one.label;
-    }
-
-    /** What is done to MPP's own way to its server must not touch the judge. */
-    @Override
-    public boolean fromOutside() {
-      return one.told.isPresent();
-    }
-
-    @Override
-    public List<Target> targets() {
-      return judged ? one.targets : List.of();
-    }
-
-    @Override
-    public Trial trial(Scene scene) {
-      Scene begun = one.has(Trait.OTHER_LEADER) ? scene.withOtherLeader() : scene;
-      return new CaseTrial(begun, one, observers.apply(begun));
-    }
-  }
-
   private final String label;
   private final String text;
   private final Set<Trait> traits = EnumSet.noneOf(Trait.class);
@@ -240,8 +208,7 @@ public final class Case implements Listed {
   public Script campaign(int writers, boolean resolvers) {
     int byName = has(Trait.ORDERLY) ? Math.max(writers, 20) : writers;
     Load.Clients clients = new Load.Clients(byName, told.isPresent() ? 0 : 1, true);
-    return new Runs(
-        this, clients, resolvers ? s -> List.of(new Resolvers(s)) : this::operators, true);
+    return script(clients, targets, resolvers ? s -> List.of(new Resolvers(s)) : this::operators);
   }
 
   private List<Observer> operators(Scene s) {
@@ -251,6 +218,20 @@ public final class Case implements Listed {
 
   /** On any machine: what a campaign has to reach over all its runs is not asked. */
   public Script tried(Load.Clients clients, Function<Scene, List<Observer>> observers) {
-    return new Runs(this, clients, observers, false);
+    return script(clients, List.of(), observers);
+  }
+
+  /**
+   * @param observers who else looks at a run
+   */
+  private Script script(
+      Load.Clients clients, List<Target> bounds, Function<Scene, List<Observer>> observers) {
+    Function<Scene, Trial> trial =
+        scene -> {
+          Scene begun = has(Trait.OTHER_LEADER) ? scene.withOtherLeader() : scene;
+          return new CaseTrial(begun, this, observers.apply(begun));
+        };
+    // What is done to MPP's own way to its server must not touch the judge.
+    return new Script(label, clients, told.isPresent(), bounds, trial);
   }
 }

@@ -287,8 +287,13 @@ public final class Cases {
               // With the TTL of DNS, and the end of sessions at the former server.
               .target(Run.POOLED, 3_000, 3_000));
 
-  /** Random combinations of what people do to replication, and of deaths. */
-  public static final Script BY_HAND = HandTrial.SCRIPT;
+  /**
+   * Random combinations of what people do to replication, and of deaths. Rows that are missing stay
+   * so: it is for disposable labs. Its clients are cheap: no name is asked for, and who is refused
+   * asks again on the same session.
+   */
+  public static final Script BY_HAND =
+      new Script("by-hand", new Load.Clients(0, 2, false), HandTrial::new);
 
   private Cases() {}
 

@@ -65,27 +65,7 @@ final class HandTrial extends Trial {
   private final List<Connection> readers = new ArrayList<>();
   private final Set<Hand> done = EnumSet.noneOf(Hand.class);
 
-  /** Of {@code ./mpp chaos by-hand}. Rows that are missing stay so: it is for disposable labs. */
-  static final Script SCRIPT =
-      new Script() {
-        @Override
-        public String label() {
-          return "by-hand";
-        }
-
-        /** Cheap: no name is asked for, and who is refused asks again on the same session. */
-        @Override
-        public Load.Clients clients() {
-          return new Load.Clients(0, 2, false);
-        }
-
-        @Override
-        public Trial trial(Scene scene) {
-          return new HandTrial(scene);
-        }
-      };
-
-  private HandTrial(Scene scene) {
+  HandTrial(Scene scene) {
     super(scene, "by-hand");
     lab = scene.own();
     family = lab.stage().family();

@@ -79,12 +79,12 @@ public final class LabOptions {
   }
 
   /** One after the other, on one deployment: one that does not get whole again ends them all. */
-  public int play(Deployment lab, List<? extends Script> scripts) {
+  public int play(Deployment lab, List<Script> scripts) {
     return play(lab, scripts, _ -> {});
   }
 
   /** The same; {@code atLast} gets the reports once they are printed. */
-  public int play(Deployment lab, List<? extends Script> scripts, Consumer<List<Report>> atLast) {
+  public int play(Deployment lab, List<Script> scripts, Consumer<List<Report>> atLast) {
     List<Report> reports = new ArrayList<>();
     for (Script script : scripts) {
       reports.add(run(new Runner(lab, script, seed, false), 0));

@@ -50,7 +50,7 @@ public record Runner(Deployment lab, Script script, long firstSeed, boolean disp
     }
     Run result;
     try (Load load = new Load(stage, seed, script.clients());
-        Trial trial = script.trial(Scene.begin(lab, load, turn, seed))) {
+        Trial trial = script.trial().apply(Scene.begin(lab, load, turn, seed))) {
       if (lab instanceof Lab own) {
         own.confirmBootstrap(); // it is whole: the next start must not make its ledger anew
       }

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
  * Hours on one deployment, with a fault every three minutes. No MPP is killed, so that what one of
  * them keeps adds up: after half an hour neither its heap nor its ledger may grow any more.
  */
-public final class Soak implements Script, Observer {
+public final class Soak implements Observer {
   private static final Duration EVERY = Duration.ofMinutes(3);
   private static final Duration SETTLED = Duration.ofMinutes(30);
 
@@ -31,30 +31,20 @@ public final class Soak implements Script, Observer {
   private static final Pattern LIVE_BYTES = Pattern.compile("Total\\s+\\d+\\s+(\\d+)");
 
   private final List<Case> faults = Cases.forHours();
-  private final Load.Clients clients;
   private final long begun = System.nanoTime();
   private final Map<String, Long> settled = new HashMap<>();
   private int played;
 
+  private Soak() {}
+
   /**
    * @param writers that follow DNS
    */
-  public Soak(int writers) {
-    clients = new Load.Clients(writers, 1, true);
+  public static Script script(int writers) {
+    return new Script("soak", new Load.Clients(writers, 1, true), new Soak()::trial);
   }
 
-  @Override
-  public String label() {
-    return "soak";
-  }
-
-  @Override
-  public Load.Clients clients() {
-    return clients;
-  }
-
-  @Override
-  public Trial trial(Scene scene) {
+  private Trial trial(Scene scene) {
     Deadline.pause(EVERY.multipliedBy(++played).minusNanos(System.nanoTime() - begun));
     Scene now = Scene.begin(scene.lab(), scene.load(), scene.turn(), scene.seed());
     return new CaseTrial(now, faults.get(scene.turn() % faults.size()), List.of(this));
@@ -65,8 +55,7 @@ public final class Soak implements Script, Observer {
     Lab lab = trial.scene.own();
     for (Site site : lab.sites()) {
       Path ledger = lab.place(site).folder().resolve("data/ledger");
-      long bytes = Folder.files(ledger).stream().mapToLong(file -> file.toFile().length()).sum();
-      weigh(trial, site.label() + "LedgerKb", bytes);
+      weigh(trial, site.label() + "LedgerKb", Folder.bytes(ledger));
       weigh(trial, site.label() + "HeapKb", liveBytes(lab, site));
     }
   }

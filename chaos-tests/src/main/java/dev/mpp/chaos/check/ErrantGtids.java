@@ -1,28 +1,19 @@
 package dev.mpp.chaos.check;
 
-import java.util.HashMap;
+import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * Transactions that one server has and another lacks. MariaDB: by {@code gtid_binlog_state}, the
  * newest sequence number of each pair of domain and server, {@code 0-1-17,0-2-23} (MariaDB manual,
- * Global Transaction ID). MySQL: by {@code gtid_executed}, {@link GtidSet}.
+ * Global Transaction ID). MySQL: by {@code gtid_executed}, {@code uuid:1-5:7,uuid:tag:1} (MySQL
+ * manual, GTID Format and Storage).
  */
 public final class ErrantGtids {
   private ErrantGtids() {}
-
-  /** Domain and server, {@code 0-1}, to the newest sequence number. */
-  static Map<String, Long> parse(String state) {
-    Map<String, Long> newest = new HashMap<>();
-    for (String gtid : state.replaceAll("\\s", "").split(",")) {
-      if (!gtid.isEmpty()) {
-        int dash = gtid.lastIndexOf('-');
-        newest.merge(gtid.substring(0, dash), Long.parseLong(gtid.substring(dash + 1)), Math::max);
-      }
-    }
-    return newest;
-  }
 
   /**
    * What {@code former} has beyond {@code current}, one GTID for each pair that is ahead (MySQL:
@@ -34,18 +25,44 @@ public final class ErrantGtids {
    * @param current read after it
    */
   public static List<String> find(String begin, String former, String current) {
-    if (former.contains(":")) {
-      return GtidSet.parse(former)
-          .minus(GtidSet.parse(begin))
-          .minus(GtidSet.parse(current))
-          .ranges();
+    Map<String, BitSet> known = parse(begin + "," + current);
+    List<String> errant = new ArrayList<>();
+    parse(former)
+        .forEach(
+            (source, numbers) -> {
+              numbers.andNot(known.getOrDefault(source, new BitSet()));
+              for (int from = numbers.nextSetBit(0); from >= 0; ) {
+                int last = numbers.nextClearBit(from) - 1;
+                String range = from == last ? ":" + last : ":" + from + "-" + last;
+                errant.add(source + (former.contains(":") ? range : "-" + last));
+                from = numbers.nextSetBit(last + 1);
+              }
+            });
+    return errant;
+  }
+
+  /**
+   * The numbers of each source: a UUID, in 8.3 and newer possibly with a tag; or domain and server,
+   * whose newest number stands for all up to it.
+   *
+   * @param text as the server gives it, line breaks included
+   */
+  private static Map<String, BitSet> parse(String text) {
+    Map<String, BitSet> numbers = new TreeMap<>();
+    for (String one : text.replaceAll("\\s", "").split(",")) {
+      String[] parts = one.replaceFirst("^(\\d+-\\d+)-(\\d+)$", "$1:0-$2").split(":");
+      String source = parts[0];
+      for (int i = 1; i < parts.length; i++) {
+        if (Character.isDigit(parts[i].charAt(0))) {
+          String[] range = parts[i].split("-");
+          numbers
+              .computeIfAbsent(source, _ -> new BitSet())
+              .set(Integer.parseInt(range[0]), Integer.parseInt(range[range.length - 1]) + 1);
+        } else {
+          source = parts[0] + ":" + parts[i];
+        }
+      }
     }
-    Map<String, Long> old = parse(begin);
-    Map<String, Long> there = parse(current);
-    return parse(former).entrySet().stream()
-        .filter(newest -> newest.getValue() > old.getOrDefault(newest.getKey(), 0L))
-        .filter(newest -> newest.getValue() > there.getOrDefault(newest.getKey(), 0L))
-        .map(newest -> newest.getKey() + "-" + newest.getValue())
-        .toList();
+    return numbers;
   }
 }

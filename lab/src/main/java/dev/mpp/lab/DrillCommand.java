@@ -14,7 +14,6 @@ import dev.mpp.chaos.lab.Lab;
 import dev.mpp.chaos.lab.Load;
 import dev.mpp.chaos.lab.Ports;
 import dev.mpp.chaos.lab.Site;
-import dev.mpp.chaos.process.Child;
 import dev.mpp.chaos.process.Console;
 import dev.mpp.chaos.process.Deadline;
 import dev.mpp.chaos.process.Entrance;
@@ -70,13 +69,7 @@ public final class DrillCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
-    Path program =
-        haproxy
-            .or(() -> Tool.onPath("haproxy"))
-            .or(() -> Optional.of(Path.of("/usr/sbin/haproxy")))
-            .filter(Files::isExecutable)
-            .orElseThrow(
-                () -> new Trouble("there is no HAProxy", "install it, or name it: --haproxy"));
+    Path program = Tool.needed("haproxy", haproxy, "install it, or name it: --haproxy");
     Folder folder = new Folder(Lab.usualFolder().resolve("drill"));
     try (Lab demo = Demo.prepare(folder, portOffset, Optional.empty(), new Console())) {
       demo.endsWithThisProcess();
@@ -107,7 +100,7 @@ public final class DrillCommand implements Callable<Integer> {
     Path file = demo.folder().resolve("haproxy.cfg");
     Folder.write(file, Template.fill("/drill/haproxy.cfg", values));
     List<String> command = List.of(program.toString(), "-db", "-f", file.toString());
-    Child unused = demo.program("haproxy", Entrance.HERE, command, demo.folder());
+    demo.listener("haproxy", Entrance.HERE, command, demo.folder(), ADDRESS, port);
   }
 
   private int drill(Lab demo, Load load) throws IOException {

@@ -11,11 +11,8 @@ import dev.mpp.chaos.lab.Ports;
 import dev.mpp.chaos.lab.Production;
 import dev.mpp.chaos.lab.Scene;
 import dev.mpp.chaos.lab.Site;
-import dev.mpp.chaos.process.Child;
-import dev.mpp.chaos.process.Folder;
 import dev.mpp.chaos.process.Io;
 import dev.mpp.chaos.process.Mpp.Program;
-import dev.mpp.chaos.process.Reachable;
 import dev.mpp.chaos.process.Tool;
 import dev.mpp.chaos.process.Trouble;
 import dev.mpp.node.config.LeaseProfile;
@@ -25,9 +22,7 @@ import eu.rekawek.toxiproxy.model.Toxic;
 import eu.rekawek.toxiproxy.model.ToxicDirection;
 import eu.rekawek.toxiproxy.model.ToxicList;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -132,26 +127,15 @@ public final class LinksCommand implements Callable<Integer> {
         kinds.isEmpty()
             ? BadLine.usual()
             : kinds.stream().flatMap(kind -> BadLine.named(kind).stream()).toList();
-    Path program = program();
+    String remedy =
+        "take it from github.com/Shopify/toxiproxy/releases, and name it with --toxiproxy PROGRAM";
+    Path program = Tool.needed("toxiproxy-server", toxiproxy, remedy);
     String lease = profile.name().toLowerCase(Locale.ROOT);
     try (Lab lab = options.lab(Production.network(3).with("profile", lease), Program.small())) {
       lab.sites().forEach(site -> station(lab, program, site));
       var cases = lines.stream().map(line -> line.asCase().by(scene -> injury(line, scene)));
       return options.play(lab, cases.map(one -> one.campaign(4, false)).toList());
     }
-  }
-
-  private Path program() {
-    String remedy =
-        "take it from github.com/Shopify/toxiproxy/releases, and name it with --toxiproxy PROGRAM";
-    Path program =
-        toxiproxy
-            .or(() -> Tool.onPath("toxiproxy-server"))
-            .orElseThrow(() -> new Trouble("Toxiproxy's server is not on the PATH", remedy));
-    if (!Files.isExecutable(program) || Files.isDirectory(program)) {
-      throw new Trouble("--toxiproxy " + program + " is no program");
-    }
-    return program.toAbsolutePath();
   }
 
   private void station(Lab lab, Path program, Site site) {
@@ -163,12 +147,7 @@ public final class LinksCommand implements Callable<Integer> {
     Path folder = lab.folder().resolve("toxiproxy");
     // It would write a line for each packet.
     var command = List.of("env", "LOG_LEVEL=warn", "" + program, "-host", HOST, "-port", "" + port);
-    Child server = lab.program("toxiproxy-" + site, there, command, folder);
-    if (!there.inside(
-        () -> server.comesTo(Duration.ofSeconds(20), () -> Reachable.tcp(HOST, port)))) {
-      String log = Folder.tail(folder.resolve("toxiproxy-" + site + ".log"), 6);
-      throw new Trouble(program + " does not answer as a Toxiproxy server", log);
-    }
+    lab.listener("toxiproxy-" + site, there, command, folder, HOST, port);
     ToxiproxyClient client = new ToxiproxyClient(HOST, port);
     List<Way> ways = new ArrayList<>();
     for (Site to : others) {

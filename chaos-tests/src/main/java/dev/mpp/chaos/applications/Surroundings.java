@@ -3,7 +3,6 @@ package dev.mpp.chaos.applications;
 import dev.mpp.chaos.applications.Client.Way;
 import dev.mpp.chaos.lab.Lab;
 import dev.mpp.chaos.lab.Site;
-import dev.mpp.chaos.process.Child;
 import dev.mpp.chaos.process.Entrance;
 import dev.mpp.chaos.process.Folder;
 import dev.mpp.chaos.process.Forwarder;
@@ -11,7 +10,6 @@ import dev.mpp.chaos.process.Io;
 import dev.mpp.chaos.process.Mpp;
 import dev.mpp.chaos.process.Reachable;
 import dev.mpp.chaos.process.Repeated;
-import dev.mpp.chaos.process.Trouble;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -32,8 +30,6 @@ import java.util.function.UnaryOperator;
  * @param notes are told what was put in the place of something that this machine does not have
  */
 record Surroundings(Lab demo, Path folder, Consumer<String> notes) {
-  private static final Duration LIMIT = Duration.ofSeconds(30);
-
   /** ldirectord prefers an ipvsadm in its own folder. */
   private static final String STAND_IN =
       """
@@ -66,12 +62,7 @@ record Surroundings(Lab demo, Path folder, Consumer<String> notes) {
     node.typing("", "integrations", "--config", "mpp.yml", "--out", folder.toString());
     for (Way way : ways) {
       List<String> command = List.of("/bin/sh", "-c", command(way));
-      Child child = demo.program(way.program, Entrance.HERE, command, folder);
-      demo.endsWithIt(() -> child.stop(Duration.ofSeconds(5))); // ldirectord runs checks of its own
-      if (!child.comesTo(LIMIT, () -> Reachable.tcp(way.address, way.port))) {
-        String what = "%s does not listen at %s:%d".formatted(way.program, way.address, way.port);
-        throw new Trouble(what, Folder.tail(folder.resolve(way.program + ".log"), 8));
-      }
+      demo.listener(way.program, Entrance.HERE, command, folder, way.address, way.port);
     }
   }
 

@@ -487,11 +487,23 @@ public final class Lab implements Deployment {
   }
 
   /** Starts a program that is no part of the deployment, and ends with it; its log is beside. */
-  public Child program(String name, Entrance where, List<String> command, Path in) {
+  Child program(String name, Entrance where, List<String> command, Path in) {
     Path log = Io.get(() -> Files.createDirectories(in)).resolve(name + ".log");
     Child child = folder.children().start(name, where.before(command), Map.of(), in, log);
     open.add(child::kill);
     return child;
+  }
+
+  /** The same of one that takes connections; returns when it does. */
+  public void listener(
+      String name, Entrance where, List<String> command, Path in, String address, int port) {
+    Child child = program(name, where, command, in);
+    open.add(() -> child.stop(Duration.ofSeconds(5))); // it may have processes of its own
+    if (!where.inside(
+        () -> child.comesTo(Duration.ofSeconds(30), () -> Reachable.tcp(address, port)))) {
+      String what = "%s does not listen at %s:%d".formatted(name, address, port);
+      throw new Trouble(what, Folder.tail(in.resolve(name + ".log"), 8));
+    }
   }
 
   /** Something that ends with it: after its processes, and the last one first. */

@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -53,11 +54,10 @@ public final class Resolvers implements Observer {
 
   /** Where the program is; a {@link Trouble} that says what to install otherwise. */
   public static Path unbound() {
-    String none = "--resolvers needs the resolver unbound, which is not on the PATH";
     String remedy =
-        "Debian, Ubuntu: apt-get install unbound; Fedora, RHEL: dnf install unbound"
-            + " (no service of it has to run)";
-    return Tool.onPath("unbound").orElseThrow(() -> new Trouble(none, remedy));
+        "--resolvers needs it. Debian, Ubuntu: apt-get install unbound; Fedora, RHEL: dnf install"
+            + " unbound (no service of it has to run)";
+    return Tool.needed("unbound", Optional.empty(), remedy);
   }
 
   private Path folder() {

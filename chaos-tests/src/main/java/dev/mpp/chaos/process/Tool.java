@@ -80,6 +80,22 @@ public final class Tool {
     return answer.status == 0 ? Optional.of(answer.text) : Optional.empty();
   }
 
+  /**
+   * A program without which something cannot be done.
+   *
+   * @param named by the user; empty: {@code tool} where the system has it
+   * @throws Trouble with the remedy when it is not there
+   */
+  public static Path needed(String tool, Optional<Path> named, String remedy) {
+    String none = named.map(it -> it + " is no program").orElse(tool + " is not on the PATH");
+    return named
+        .or(() -> onPath(tool))
+        .or(() -> Optional.of(Path.of("/usr/sbin", tool)))
+        .filter(program -> Files.isExecutable(program) && !Files.isDirectory(program))
+        .orElseThrow(() -> new Trouble(none, remedy))
+        .toAbsolutePath();
+  }
+
   /** Where a program of the system is. */
   public static Optional<Path> onPath(String tool) {
     return Stream.of(System.getenv().getOrDefault("PATH", "/usr/bin:/bin").split(":"))

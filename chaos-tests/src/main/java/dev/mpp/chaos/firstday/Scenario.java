@@ -54,7 +54,7 @@ record Scenario(String label, String text, String expects, Consumer<Day> script)
       CREATE TABLE mpp.canary (service VARCHAR(64) NOT NULL PRIMARY KEY,
         epoch BIGINT UNSIGNED NOT NULL, site VARCHAR(64) NOT NULL,
         at TIMESTAMP(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6)
-        ON UPDATE CURRENT_TIMESTAMP(6)) ENGINE = InnoDB;
+        ON UPDATE CURRENT_TIMESTAMP(6) /*M! , gaps TEXT NOT NULL DEFAULT ''*/) ENGINE = InnoDB;
       INSERT INTO mpp.canary (service, epoch, site) VALUES ('db.example.com', 5000, 'site2');
       """;
 

@@ -279,7 +279,9 @@ record Scenario(String label, String text, String expects, Consumer<Day> script)
                 day.production();
                 // What is not replicated yet is there to be lost.
                 day.stopReplica();
-                day.prepare(SITE1, SITE2);
+                // Without these lines it would come back without its dead-man.
+                day.primary().settings(day.prepare(SITE1));
+                day.prepare(SITE2);
                 day.start(SITE2, WITNESS);
                 day.primary().kill();
                 day.say("the primary was killed");

@@ -54,7 +54,7 @@ record Scenario(String label, String text, String expects, Consumer<Day> script)
       CREATE TABLE mpp.canary (service VARCHAR(64) NOT NULL PRIMARY KEY,
         epoch BIGINT UNSIGNED NOT NULL, site VARCHAR(64) NOT NULL,
         at TIMESTAMP(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6)
-        ON UPDATE CURRENT_TIMESTAMP(6)) ENGINE = InnoDB;
+        ON UPDATE CURRENT_TIMESTAMP(6) /*M! , gaps TEXT NOT NULL DEFAULT ''*/) ENGINE = InnoDB;
       INSERT INTO mpp.canary (service, epoch, site) VALUES ('db.example.com', 5000, 'site2');
       """;
 
@@ -279,7 +279,9 @@ record Scenario(String label, String text, String expects, Consumer<Day> script)
                 day.production();
                 // What is not replicated yet is there to be lost.
                 day.stopReplica();
-                day.prepare(SITE1, SITE2);
+                // Without these lines it would come back without its dead-man.
+                day.primary().settings(day.prepare(SITE1));
+                day.prepare(SITE2);
                 day.start(SITE2, WITNESS);
                 day.primary().kill();
                 day.say("the primary was killed");

@@ -46,14 +46,14 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_145,
-          "checkpoints", 2_770,
-          "dns-responder", 8_300,
-          "node", 50_615,
+          "core", 19_240,
+          "checkpoints", 2_555,
+          "dns-responder", 7_055,
+          "node", 50_660,
           "deploy", 3_150,
-          "chaos-tests", 17_980,
-          "lab", 820,
-          "testkit", 560);
+          "chaos-tests", 17_970,
+          "lab", 790,
+          "testkit", 555);
 
   private static final Pattern NO_CODE =
       Pattern.compile("\\s*(//.*|/\\*(?!M?!).*|\\*.*|#.*|--.*|<!--.*)?");

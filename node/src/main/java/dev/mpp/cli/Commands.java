@@ -135,14 +135,14 @@ public final class Commands {
       case "takeover" -> new OrderCommands.Takeover();
       case "ready" -> new ReadinessCommands.Ready();
       case "switchover" -> new OrderCommands.Switchover();
-      case "init" -> new InitCommand(cli);
+      case "init" -> new InitCommand();
       case "mysql" ->
           group(
               "Prepares servers for MPP, and says what is missing on them.",
-              new MySqlPrepareCommand(cli),
-              new MySqlTrustCommand(cli),
-              new MySqlRotatePasswordCommand(cli),
-              new MySqlCheckCommand(cli));
+              new MySqlPrepareCommand(),
+              new MySqlTrustCommand(),
+              new MySqlRotatePasswordCommand(),
+              new MySqlCheckCommand());
       case "node" -> with(with(daemon.get(), new OrderCommands.RestartNode()), orders(name, cli));
       case "list" -> new ShowCommands.Rows();
       case "plan" ->
@@ -154,8 +154,8 @@ public final class Commands {
       case "checkpoint" -> new ShowCommands.Checkpoint();
       case "site" -> group("Keeps a site from taking roles, and lets it again.", orders(name, cli));
       case "drill" -> new DrillCommand();
-      case "rejoin" -> new RejoinCommand(cli);
-      case "errant" -> new ErrantCommand(cli);
+      case "rejoin" -> new RejoinCommand();
+      case "errant" -> new ErrantCommand();
       case "server" ->
           group("Overrides what MPP thinks of one MySQL server, and ends that.", orders(name, cli))
               .addSubcommand(new OrderCommands.SetServer());
@@ -172,7 +172,7 @@ public final class Commands {
               new ConfigCommands.Explain(),
               new ConfigCommands.Diff());
       case "observe" -> group("Orders about services that MPP only watches.", orders(name, cli));
-      case "release" -> new ReleaseCommand(cli);
+      case "release" -> new ReleaseCommand();
       case "member" ->
           group("Lists and changes the voters of the ledger.", orders(name, cli))
               .addSubcommand(new ShowCommands.Members());

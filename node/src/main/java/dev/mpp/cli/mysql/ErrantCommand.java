@@ -1,6 +1,5 @@
 package dev.mpp.cli.mysql;
 
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.admin.BinlogReader;
@@ -19,7 +18,6 @@ import picocli.CommandLine.Parameters;
 /** {@code mpp errant}: what a server has and the ACTIVE one lacks. */
 @Command(
     name = "errant",
-    mixinStandardHelpOptions = true,
     description = {
       "Lists the transactions that a server has and the ACTIVE one does not, and where they are in"
           + " its binary log. With --out their statements are written to a file.",
@@ -53,18 +51,14 @@ public final class ErrantCommand extends ServersCommand {
 
   @Mixin private Administrator administrator = new Administrator();
 
-  public ErrantCommand(Cli cli) {
-    super(cli, "mpp errant");
-  }
-
   @Override
   int run() throws Unusable, IOException {
-    Server server = servers.one(node, err);
-    Credentials account = administrator.orManager(server, cli.terminal());
+    Server server = servers.one(node, err());
+    Credentials account = administrator.orManager(server, terminal());
     try (ServerSession session = open(server.address(), account);
         ServerSession active = Divergence.findActive(server, servers.timeout())) {
       return orElse(
-          CliFailure.REFUSED, () -> list(Divergence.of(server, session, active, out), account));
+          CliFailure.REFUSED, () -> list(Divergence.of(server, session, active, out()), account));
     }
   }
 

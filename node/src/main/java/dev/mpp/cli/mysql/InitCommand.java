@@ -2,7 +2,7 @@ package dev.mpp.cli.mysql;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mpp.cli.client.Cli;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.core.model.NodeAddress;
@@ -28,7 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -37,7 +36,6 @@ import picocli.CommandLine.Option;
 /** {@code mpp init}: from running servers to a first configuration. */
 @Command(
     name = "init",
-    mixinStandardHelpOptions = true,
     description = {
       "Looks at running servers, finds the others by their replication, and writes a first mpp.yml"
           + " with everything that could be found out. What only you know stands in it as <...>."
@@ -58,11 +56,9 @@ import picocli.CommandLine.Option;
       "Exit status: 0 written, nothing is in the way; 1 written, something has to change first; 2"
           + " nothing written. The last line says the next command.",
     })
-public final class InitCommand implements Callable<Integer> {
+public final class InitCommand extends Subcommand {
   private static final int IN_THE_WAY = 1;
   private static final int NOTHING_WRITTEN = 2;
-
-  private final Cli cli;
 
   @Option(
       names = "--from",
@@ -134,10 +130,6 @@ public final class InitCommand implements Callable<Integer> {
   /** Certificates that were confirmed in this run. */
   private final Map<NodeAddress, Set<String>> accepted = new ConcurrentHashMap<>();
 
-  public InitCommand(Cli cli) {
-    this.cli = cli;
-  }
-
   @Override
   public Integer call() throws InterruptedException {
     boolean stream = out.equals("-");
@@ -196,7 +188,7 @@ public final class InitCommand implements Callable<Integer> {
   /** Who is not known is introduced before he could ask for the account's password. */
   private ServerSession open(NodeAddress address) throws IOException {
     Duration timeout = Duration.ofSeconds(Math.max(1, seconds));
-    Credentials account = administrator.credentials(cli.terminal());
+    Credentials account = administrator.credentials(terminal());
     if (!account.password().get().isEmpty() && known().of(address).isEmpty()) {
       Introduction.Result unused =
           new Introduction(aside(), timeout, acceptNew).of(address, known(), keeping());
@@ -237,7 +229,7 @@ public final class InitCommand implements Callable<Integer> {
 
   /** The file itself may go to standard output. */
   private Terminal aside() {
-    Terminal t = cli.terminal();
+    Terminal t = terminal();
     return new Terminal(t.in(), t.err(), t.err(), t.colour(), t.zone());
   }
 
@@ -256,9 +248,9 @@ public final class InitCommand implements Callable<Integer> {
 
   private void report(Survey survey, String text, boolean stream) {
     String next = "mpp node --config " + (stream ? "FILE" : quoted(out)) + " --check";
-    PrintWriter words = stream ? cli.terminal().err() : cli.terminal().out();
+    PrintWriter words = stream ? terminal().err() : terminal().out();
     if (stream) {
-      cli.terminal().out().append(text).flush();
+      terminal().out().append(text).flush();
     }
     if (json) {
       ObjectNode all = JsonNodeFactory.instance.objectNode().put("file", out);
@@ -277,7 +269,7 @@ public final class InitCommand implements Callable<Integer> {
   }
 
   private int nothing(String why, String next) {
-    PrintWriter err = cli.terminal().err();
+    PrintWriter err = terminal().err();
     err.println("mpp init: " + Text.clean(why) + "; nothing was written. Next:");
     err.println(next);
     err.flush();

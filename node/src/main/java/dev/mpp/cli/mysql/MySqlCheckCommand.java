@@ -3,7 +3,6 @@ package dev.mpp.cli.mysql;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.OutputOptions;
 import dev.mpp.core.model.NodeAddress;
@@ -30,7 +29,6 @@ import picocli.CommandLine.Parameters;
 /** {@code mpp mysql check}: looks, over SQL, and changes nothing. */
 @Command(
     name = "check",
-    mixinStandardHelpOptions = true,
     description = {
       "Says what is missing or dangerous on servers: settings, the dead-man, accounts and"
           + " privileges, replication. It changes nothing.",
@@ -66,20 +64,16 @@ public final class MySqlCheckCommand extends ServersCommand {
 
   @Mixin private Administrator administrator = new Administrator();
 
-  public MySqlCheckCommand(Cli cli) {
-    super(cli, "mpp mysql check");
-  }
-
   /** What came of one server; a problem when it could not be looked at. */
   private record Looked(
       Server server, String version, Identity identity, List<Finding> findings, String problem) {}
 
   @Override
   int run() throws Unusable {
-    List<Looked> looked = servers.chosen(nodes, err).stream().map(this::look).toList();
+    List<Looked> looked = servers.chosen(nodes, err()).stream().map(this::look).toList();
     looked.forEach(l -> among(l, looked));
     if (output.data()) {
-      output.print(cli.terminal(), () -> json(looked), () -> "");
+      output.print(terminal(), () -> json(looked), () -> "");
     } else {
       looked.forEach(this::print);
     }
@@ -91,7 +85,7 @@ public final class MySqlCheckCommand extends ServersCommand {
 
   private Looked look(Server server) {
     try (ServerSession session =
-        open(server.address(), administrator.orManager(server, cli.terminal()))) {
+        open(server.address(), administrator.orManager(server, terminal()))) {
       ServerCheck.Report report = ServerCheck.of(session, server.wanted());
       List<Finding> findings = new ArrayList<>(report.findings());
       if (UnprovenServers.has(server)
@@ -122,11 +116,11 @@ public final class MySqlCheckCommand extends ServersCommand {
 
   private void print(Looked l) {
     if (!l.problem().isEmpty()) {
-      out.println(l.problem());
+      say(l.problem());
       return;
     }
-    out.printf(
-        "%s (%s, %s): %s, %s, %d unseen, %d right%n",
+    line(
+        "%s (%s, %s): %s, %s, %d unseen, %d right",
         l.server().address(),
         l.server().service().name(),
         l.version(),
@@ -136,9 +130,9 @@ public final class MySqlCheckCommand extends ServersCommand {
         count(l, Level.OK));
     for (Finding f : l.findings().stream().sorted(Comparator.comparing(Finding::level)).toList()) {
       if (verbose || f.level() != Level.OK) {
-        out.printf("  %-7s  %s  %s%n", f.level(), f.check(), f.what());
+        line("  %-7s  %s  %s", f.level(), f.check(), f.what());
         if (!f.remedy().isEmpty()) {
-          out.printf("             -> %s%n", f.remedy());
+          line("             -> %s", f.remedy());
         }
       }
     }

@@ -1,6 +1,5 @@
 package dev.mpp.cli.mysql;
 
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.Preparation;
@@ -23,7 +22,6 @@ import picocli.CommandLine.Option;
 /** {@code mpp mysql prepare}: as an administrator, over SQL. */
 @Command(
     name = "prepare",
-    mixinStandardHelpOptions = true,
     description = {
       "Makes on a server what MPP needs: its account with the least privileges, the dead-man event,"
           + " the procedure of every opening, the schema mpp; with replication: managed the account"
@@ -126,14 +124,10 @@ public final class MySqlPrepareCommand extends ServersCommand {
   @Mixin private NamedServers named = new NamedServers();
   @Mixin private Administrator administrator = new Administrator();
 
-  public MySqlPrepareCommand(Cli cli) {
-    super(cli, "mpp mysql prepare");
-  }
-
   @Override
   int run() throws Unusable {
     int status = 0;
-    for (Server server : named.chosen(servers, err)) {
+    for (Server server : named.chosen(servers, err())) {
       status = Math.max(status, orElse(CliFailure.UNREACHABLE, () -> prepare(server)));
       if (narrow && status != 0) {
         return status; // what locks MPP out of one server must not reach the next
@@ -145,7 +139,7 @@ public final class MySqlPrepareCommand extends ServersCommand {
   private int prepare(Server server) throws IOException {
     try (ServerSession session = open(server)) {
       Preparation first = plan(server, session);
-      out.println(server.address() + " (" + session.version() + ")");
+      say(server.address() + " (" + session.version() + ")");
       return orElse(CliFailure.REFUSED, () -> prepare(server, session, first));
     }
   }
@@ -163,7 +157,7 @@ public final class MySqlPrepareCommand extends ServersCommand {
     }
     lines(plan, session.section());
     if (!plan.advice().isEmpty()) {
-      out.println("  " + plan.advice());
+      say("  " + plan.advice());
     }
     int status = verdict(server, plan);
     return entered(server) || !narrow ? status : CliFailure.REFUSED;
@@ -181,13 +175,13 @@ public final class MySqlPrepareCommand extends ServersCommand {
   private boolean applied(Preparation plan) throws IOException {
     List<String> all = plan.steps().stream().map(s -> firstLine(s.shown())).toList();
     List<String> told = all.stream().filter(s -> all.size() < MANY || !s.matches(SCHEMA)).toList();
-    told.forEach(s -> out.println("  " + s));
+    told.forEach(s -> say("  " + s));
     if (told.size() < all.size()) {
-      out.printf("  and %d statements for the schema mpp%n", all.size() - told.size());
+      line("  and %d statements for the schema mpp", all.size() - told.size());
     }
     String binaryLog = plan.apply();
     int steps = plan.steps().size();
-    out.printf("  %s; %s%n", steps == 0 ? "nothing to do" : steps + " steps done", binaryLog);
+    line("  %s; %s", steps == 0 ? "nothing to do" : steps + " steps done", binaryLog);
     return steps > 0;
   }
 
@@ -196,9 +190,9 @@ public final class MySqlPrepareCommand extends ServersCommand {
    * and that one is in the statements.
    */
   private ServerSession open(Server server) throws IOException {
-    Credentials account = administrator.credentials(cli.terminal());
+    Credentials account = administrator.credentials(terminal());
     if (!dry) {
-      new Introduction(cli.terminal(), servers.timeout(), acceptNew).demand(server);
+      new Introduction(terminal(), servers.timeout(), acceptNew).demand(server);
     }
     return open(server.address(), account.with(server.encryption()));
   }
@@ -231,23 +225,23 @@ public final class MySqlPrepareCommand extends ServersCommand {
   private void print(Preparation plan) {
 
     if (plan.steps().isEmpty()) {
-      out.println("  nothing to do");
+      say("  nothing to do");
       return;
     }
-    out.println("DELIMITER //");
-    plan.script().forEach(sql -> out.print(sql + "//\n"));
-    out.println("DELIMITER ;");
+    say("DELIMITER //");
+    plan.script().forEach(sql -> out().print(sql + "//\n"));
+    say("DELIMITER ;");
   }
 
   private void lines(Preparation plan, String section) {
     for (When when : When.values()) {
       List<Line> lines = plan.lines().stream().filter(l -> l.when() == when).toList();
       if (!lines.isEmpty()) {
-        out.println("  " + title(when).formatted(section));
+        say("  " + title(when).formatted(section));
       }
       for (Line l : lines) {
         String form = l.why().isEmpty() ? "    %s%n" : "    %-24s # without it %s%n";
-        out.printf(form, l.text(), l.why());
+        out().printf(form, l.text(), l.why());
       }
     }
   }
@@ -265,12 +259,12 @@ public final class MySqlPrepareCommand extends ServersCommand {
     if (plan.undecided().isEmpty()
         && plan.lines().stream().noneMatch(l -> l.when() == When.RESTART)) {
       String is = dry ? "would be" : "is";
-      out.printf("  %s %s ready for MPP; no restart is needed%n", server.address(), is);
+      line("  %s %s ready for MPP; no restart is needed", server.address(), is);
       return 0;
     }
     String why =
         plan.undecided().isEmpty() ? "it needs a restart with the lines above" : plan.undecided();
-    out.println("  " + server.address() + " is not ready for MPP: " + why);
+    say("  " + server.address() + " is not ready for MPP: " + why);
     return CliFailure.REFUSED;
   }
 
@@ -279,7 +273,7 @@ public final class MySqlPrepareCommand extends ServersCommand {
     if (dry || works(server, server.manager())) {
       return true;
     }
-    out.println(
+    say(
         "  MPP's account cannot log in from here; if a node of MPP runs on this host, say where it connects from: --manager-host HOST");
     return false;
   }

@@ -1,6 +1,5 @@
 package dev.mpp.cli.mysql;
 
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.node.config.PasswordFile;
 import dev.mpp.node.config.Secret;
@@ -30,7 +29,6 @@ import picocli.CommandLine.Option;
 /** {@code mpp mysql rotate-password}: a new password on all servers, while the old one works. */
 @Command(
     name = "rotate-password",
-    mixinStandardHelpOptions = true,
     description = {
       "Gives MPP's account a new password on every server of mpp.yml, without a moment in which a"
           + " login would fail; with --replication the account with which servers follow each other"
@@ -97,10 +95,6 @@ public final class MySqlRotatePasswordCommand extends ServersCommand {
 
   @Mixin private Administrator administrator = new Administrator();
 
-  public MySqlRotatePasswordCommand(Cli cli) {
-    super(cli, "mpp mysql rotate-password");
-  }
-
   /** One account, which has one password, and the servers that know it. */
   private record Account(String user, Secret secret, List<Server> servers) {}
 
@@ -142,7 +136,7 @@ public final class MySqlRotatePasswordCommand extends ServersCommand {
   private Account account() throws Unusable {
     Map<String, Account> accounts = new LinkedHashMap<>();
     Map<String, String> examples = new LinkedHashMap<>();
-    for (Server server : servers.all(err).values()) {
+    for (Server server : servers.all(err()).values()) {
       String name = server.service().name().name();
       Account a = account(server);
       if (a != null && service.orElse(name).equals(name)) {
@@ -175,8 +169,8 @@ public final class MySqlRotatePasswordCommand extends ServersCommand {
 
   /** Returns the exit status for that server. */
   private int open(Account account, Server server) throws IOException {
-    Credentials admin = administrator.at(server, cli.terminal());
-    new Introduction(cli.terminal(), servers.timeout(), false).demand(server);
+    Credentials admin = administrator.at(server, terminal());
+    new Introduction(terminal(), servers.timeout(), false).demand(server);
     ServerSession session = open(server.address(), admin);
     try {
       opened.add(new Opened(server, session, PasswordChange.of(session, account.user())));
@@ -231,15 +225,15 @@ public final class MySqlRotatePasswordCommand extends ServersCommand {
     }
     if (file != null) {
       file.replace();
-      out.println(
+      say(
           origin
               + " has the new password. Copy it to every other host on which MPP runs, with the same owner and mode; MPP reads it by itself.");
     } else {
       String restart =
           origin.startsWith("variable") ? " and restart MPP there, one after the other" : "";
-      out.printf("Now put the new password into %s at every site%s.%n", origin, restart);
+      line("Now put the new password into %s at every site%s.", origin, restart);
     }
-    out.println(
+    say(
         "Then take the old password away, with the same options: mpp mysql rotate-password --finish"
             + (replication ? " --replication" : ""));
   }
@@ -295,10 +289,10 @@ public final class MySqlRotatePasswordCommand extends ServersCommand {
 
     steps.forEach(
         (o, s) -> {
-          out.println(o.server().address() + " (" + o.session().version() + ")");
-          s.forEach(step -> out.println("  " + step.shown()));
+          say(o.server().address() + " (" + o.session().version() + ")");
+          s.forEach(step -> say("  " + step.shown()));
           if (s.isEmpty()) {
-            out.println("  nothing to do");
+            say("  nothing to do");
           }
         });
   }

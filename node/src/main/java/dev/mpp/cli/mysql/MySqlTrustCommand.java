@@ -1,7 +1,6 @@
 package dev.mpp.cli.mysql;
 
 import dev.mpp.checkpoints.mysql.Fingerprint;
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.node.wiring.ConfiguredServers.Unusable;
@@ -14,7 +13,6 @@ import picocli.CommandLine.Option;
 /** {@code mpp mysql trust}: which certificates are the servers' own. */
 @Command(
     name = "trust",
-    mixinStandardHelpOptions = true,
     description = {
       "Shows the certificate of a server that MPP does not know yet, or that has another one than"
           + " before, and remembers it when you confirm it, as ssh does. MPP tells a password to"
@@ -51,10 +49,6 @@ public final class MySqlTrustCommand extends ServersCommand {
 
   @Mixin private NamedServers named = new NamedServers();
 
-  public MySqlTrustCommand(Cli cli) {
-    super(cli, "mpp mysql trust");
-  }
-
   @Override
   int run() throws Unusable {
     Optional<String> print = fingerprint.flatMap(Fingerprint::parse);
@@ -63,7 +57,7 @@ public final class MySqlTrustCommand extends ServersCommand {
           "--fingerprint takes the 64 digits that openssl x509 -noout -fingerprint -sha256 prints, and one NODE");
     }
     int status = 0;
-    for (Server server : named.chosen(servers, err)) {
+    for (Server server : named.chosen(servers, err())) {
       status =
           Math.max(
               status,
@@ -86,7 +80,7 @@ public final class MySqlTrustCommand extends ServersCommand {
           case DISABLED -> "is logged in to without TLS: mysql.tls is disabled in mpp.yml";
           case PREFERRED, REQUIRED -> "is known";
         };
-    return switch (new Introduction(cli.terminal(), servers.timeout(), yes).of(server)) {
+    return switch (new Introduction(terminal(), servers.timeout(), yes).of(server)) {
       case KNOWN -> said(0, server, known);
       case ACCEPTED -> 0;
       case DECLINED -> said(CliFailure.REFUSED, server, "is not remembered");

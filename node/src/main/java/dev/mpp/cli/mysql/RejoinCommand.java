@@ -1,6 +1,5 @@
 package dev.mpp.cli.mysql;
 
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.Lacking;
@@ -38,7 +37,6 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
     name = "rejoin",
-    mixinStandardHelpOptions = true,
     description = {
       "Brings a read-only server back to following the ACTIVE one. It compares the two first.",
       "Without errant transactions: it configures replication where that is missing, and waits"
@@ -132,13 +130,9 @@ public final class RejoinCommand extends ServersCommand {
   @Mixin private Administrator administrator = new Administrator();
   @Mixin private Donor donor = new Donor();
 
-  public RejoinCommand(Cli cli) {
-    super(cli, "mpp rejoin");
-  }
-
   @Override
   int run() throws Unusable, IOException {
-    Server server = servers.one(node, err);
+    Server server = servers.one(node, err());
     if (discard && file == null) {
       throw new Unusable("--discard-errant needs --out FILE: nothing is given up without a copy");
     }
@@ -147,7 +141,8 @@ public final class RejoinCommand extends ServersCommand {
     }
     try (ServerSession session = open(server.address(), server.manager());
         ServerSession active = Divergence.findActive(server, servers.timeout())) {
-      return orElse(CliFailure.REFUSED, () -> rejoin(Divergence.of(server, session, active, out)));
+      return orElse(
+          CliFailure.REFUSED, () -> rejoin(Divergence.of(server, session, active, out())));
     }
   }
 
@@ -185,7 +180,7 @@ public final class RejoinCommand extends ServersCommand {
       return tookBack(d, plan.get());
     }
     plan.flatMap(TakeBack::obstacle)
-        .ifPresent(why -> out.println("it needs a copy of the data, as " + why));
+        .ifPresent(why -> say("it needs a copy of the data, as " + why));
     return rebuilt(d);
   }
 
@@ -200,9 +195,9 @@ public final class RejoinCommand extends ServersCommand {
     others.remove(active);
     try (ServerSession there = asAdministrator(d, active).open()) {
       Map<NodeAddress, String> awaited = plan.run(there, others);
-      out.println("they are taken back: its rows are as they were before");
+      say("they are taken back: its rows are as they were before");
       if (!awaited.isEmpty()) {
-        awaited.forEach((other, why) -> out.println(other + " " + why));
+        awaited.forEach((other, why) -> say(other + " " + why));
         return refused(
             d.address()
                 + " follows when no server has them any more: run mpp rejoin for each of those, and for this one again if it does not follow then. Take a server that is gone for good out of mpp.yml");
@@ -210,7 +205,7 @@ public final class RejoinCommand extends ServersCommand {
       int status = follow(d, d.session(), false);
       if (status == 0) {
         int same = plan.compare(there, Duration.ofSeconds(wait));
-        out.printf("compared with %s: %d of the rows, all the same%n", active, same);
+        line("compared with %s: %d of the rows, all the same", active, same);
       }
       return status;
     }
@@ -246,7 +241,7 @@ public final class RejoinCommand extends ServersCommand {
   }
 
   private TakeBack.Sessions asAdministrator(Divergence d, NodeAddress there) {
-    return () -> open(there, administrator.at(d.server(), cli.terminal()));
+    return () -> open(there, administrator.at(d.server(), terminal()));
   }
 
   private boolean settle(
@@ -255,34 +250,34 @@ public final class RejoinCommand extends ServersCommand {
     Optional<String> harmless = HarmlessErrants.of(reader, errant);
     if (harmless.isPresent()) {
       HarmlessErrants.settle(server, active, errant);
-      out.println("they change no row, so no copy of the data is needed: " + harmless.get());
+      say("they change no row, so no copy of the data is needed: " + harmless.get());
     }
     return harmless.isPresent();
   }
 
   private int rebuilt(Divergence d) throws IOException {
     ServerSession active = d.active();
-    Credentials account = administrator.at(d.server(), cli.terminal());
+    Credentials account = administrator.at(d.server(), terminal());
     Rebuild meant = donor.rebuild(d, account, servers.timeout(), !plain);
     try (ServerSession here = meant.open(d.address())) {
       Rebuild rebuild = meant.planned(here);
       var recover = Order.Recover.newBuilder().setServer(d.address().toString());
       // The node of another site would refuse: before anybody is asked to agree.
-      var unused = cli.nodes().ask(n -> n.preview(Order.newBuilder().setRecover(recover).build()));
+      var unused = nodes().ask(n -> n.preview(Order.newBuilder().setRecover(recover).build()));
       if (!agreed(d, Optional.empty())) {
         return unconfirmed(d);
       }
       d.session().close();
-      try (ServerSession rebuilt = donor.copy(cli, rebuild, here, d.errant())) {
+      try (ServerSession rebuilt = donor.copy(cli(), rebuild, here, d.errant())) {
         clean(rebuilt, active, "the copy did not come about; look at its error log");
         int status = follow(d, rebuilt, true);
         // MPP may have started it when it followed whom the donor does.
         clean(rebuilt, active, "it followed another server: run this again");
         if (status == 0) {
           var unset = Order.OfServer.newBuilder().setServer(d.address().toString());
-          cli.order(Order.newBuilder().setUnsetServer(unset), "has a new copy of the data");
-          cli.order(
-              Order.newBuilder().setRecover(recover.setCopied(true)), "has a new copy of the data");
+          String why = "has a new copy of the data";
+          cli().order(Order.newBuilder().setUnsetServer(unset), why);
+          cli().order(Order.newBuilder().setRecover(recover.setCopied(true)), why);
         }
         return status;
       }
@@ -304,7 +299,7 @@ public final class RejoinCommand extends ServersCommand {
         d.errant().isEmpty()
             ? "The data of this server are replaced by a copy. "
             : "These transactions will be lost to the service; look at " + file + ". ";
-    return cli.terminal()
+    return terminal()
         .confirms(warning + "Type the server's address to go on: ", d.address().toString());
   }
 
@@ -323,7 +318,7 @@ public final class RejoinCommand extends ServersCommand {
     Server server = d.server();
     ServerSession active = d.active();
     if (ReplicaSetup.completeState(session, active, ReplicaSetup.BY_MPP)) {
-      out.println("it was made from a copy: its GTID state is completed");
+      say("it was made from a copy: its GTID state is completed");
     }
     ReplicaSetup.Shown shown = ReplicaSetup.read(session);
     boolean follows = shown.follows(active.address()) || wired(server, shown);
@@ -353,7 +348,7 @@ public final class RejoinCommand extends ServersCommand {
       boolean tls = own.map(ReplicationAccount::tls).orElse(offered && !plain);
       session.tell(c -> Channel.follow(c, active.address(), login, tls));
       String how = offered ? "" : ", in plain text: it has no TLS";
-      out.println("configured to follow " + active.address() + how);
+      say("configured to follow " + active.address() + how);
     }
     return await(session, active.address());
   }
@@ -386,8 +381,8 @@ public final class RejoinCommand extends ServersCommand {
       shown = ReplicaSetup.read(session);
     }
     if (shown.running()) {
-      out.printf(
-          "%s follows %s. A failed server is taken back after the hold-down, or at once, at its own site: mpp recover %1$s%n",
+      line(
+          "%s follows %s. A failed server is taken back after the hold-down, or at once, at its own site: mpp recover %1$s",
           session.address(), active);
       return 0;
     }

@@ -1,7 +1,6 @@
 package dev.mpp.cli.mysql;
 
 import dev.mpp.cli.client.Answers;
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.OperatorOptions;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.admin.Removal;
@@ -25,7 +24,6 @@ import picocli.CommandLine.Parameters;
 /** {@code mpp release}: the way back from a managed service to plain servers. */
 @Command(
     name = "release",
-    mixinStandardHelpOptions = true,
     description = {
       "Leaves the servers of a service as a plain primary and its replicas, and takes away what MPP"
           + " made on them. The primary takes writes all the while.",
@@ -52,10 +50,7 @@ import picocli.CommandLine.Parameters;
 public final class ReleaseCommand extends ServersCommand {
   private static final Duration CAUGHT_UP = Duration.ofSeconds(30);
 
-  @Parameters(
-      paramLabel = "SERVICE",
-      arity = "0..1",
-      description = "Name of the service; may be left out when there is one only.")
+  @Parameters(paramLabel = "SERVICE", arity = "0..1", description = THE_SERVICE)
   private String service = "";
 
   @Option(names = "--dry-run", description = "Print what would be done, and change nothing.")
@@ -77,27 +72,23 @@ public final class ReleaseCommand extends ServersCommand {
 
   @Mixin private Administrator administrator = new Administrator();
 
-  public ReleaseCommand(Cli cli) {
-    super(cli, "mpp release");
-  }
-
   @Override
   int run() throws Unusable, IOException {
-    String reason = dry ? who.reason() : who.needReason("mpp release", cli.terminal());
+    String reason = dry ? who.reason() : who.needReason("mpp release", terminal());
     Map<NodeAddress, ServerSession> sessions = new LinkedHashMap<>();
     try {
       List<Server> chosen = chosen();
       // Before anything is changed: what cannot be finished is not begun.
       if (!keep) {
         for (Server s : chosen) {
-          sessions.put(s.address(), open(s.address(), administrator.at(s, cli.terminal())));
+          sessions.put(s.address(), open(s.address(), administrator.at(s, terminal())));
         }
       }
       String name = chosen.getFirst().service().name().name();
       Order.Release.Builder release = Order.Release.newBuilder().setService(name).setForce(force);
       Order order =
           Order.newBuilder().setRelease(release).setReason(reason).setUser(who.user()).build();
-      Answers.give(cli.terminal(), cli.nodes(), order, dry);
+      Answers.give(terminal(), nodes(), order, dry);
       say(
           "Give applications and load balancers the primary's own address: the name "
               + name
@@ -113,7 +104,7 @@ public final class ReleaseCommand extends ServersCommand {
   }
 
   private List<Server> chosen() throws Unusable {
-    List<Server> all = servers.chosen(List.of(), err);
+    List<Server> all = servers.chosen(List.of(), err());
     List<String> names = all.stream().map(s -> s.service().name().name()).distinct().toList();
     if (service.isEmpty() && names.size() > 1) {
       throw new Unusable("name the service: " + String.join(", ", names));
@@ -150,18 +141,17 @@ public final class ReleaseCommand extends ServersCommand {
     List<String> left = new ArrayList<>();
     for (Server server : chosen) {
       ServerSession session = Objects.requireNonNull(sessions.get(server.address()));
-      out.println(server.address() + " (" + session.version() + ")");
+      say(server.address() + " (" + session.version() + ")");
       String problem = clean(server, session, positions, primary, writers.equals(List.of(server)));
       if (!problem.isEmpty()) {
         left.add(server.address() + ": " + problem);
       }
       if (!server.follower()) {
-        out.println("  in its configuration, section " + session.section() + ":");
-        Removal.inFiles(session.mariaDb(), session.writable())
-            .forEach(l -> out.println("    " + l));
+        say("  in its configuration, section " + session.section() + ":");
+        Removal.inFiles(session.mariaDb(), session.writable()).forEach(l -> say("    " + l));
       }
     }
-    out.flush();
+    out().flush();
     return left.isEmpty() ? 0 : refused(String.join("; ", left) + ". Run it again");
   }
 
@@ -179,7 +169,7 @@ public final class ReleaseCommand extends ServersCommand {
 
     Removal removal = Removal.plan(session, server.service().mysql().user());
     if (removal.statements().isEmpty()) {
-      out.println("  nothing of MPP is there");
+      say("  nothing of MPP is there");
       return "";
     }
     if (onlyWriter && server.service().replication().isPresent()) {
@@ -195,13 +185,13 @@ public final class ReleaseCommand extends ServersCommand {
         "rpl_semi_sync_%s_enabled=%d"
             .formatted(session.mariaDb() ? "slave" : "replica", waits ? 1 : 0);
     if (called && Removal.source(session).isEmpty()) {
-      out.println("  it receives nothing: set " + setting + ", and start its replication");
+      say("  it receives nothing: set " + setting + ", and start its replication");
     } else if (called && dry) {
-      out.println("  it acknowledges if the primary still waits for that, and may connect anew");
+      say("  it acknowledges if the primary still waits for that, and may connect anew");
     }
     if (dry) {
 
-      removal.statements().forEach(sql -> out.println("  " + sql + ";"));
+      removal.statements().forEach(sql -> say("  " + sql + ";"));
       return "";
     }
     if (removal.armed()) {
@@ -215,10 +205,10 @@ public final class ReleaseCommand extends ServersCommand {
       return "it has not applied everything of its source yet, and would stop at MPP's last entries";
     }
     if (called && removal.acknowledge(waits)) {
-      out.println("  done: " + setting + ", as the primary has it; set that in its configuration");
+      say("  done: " + setting + ", as the primary has it; set that in its configuration");
     }
     removal.apply();
-    removal.statements().forEach(sql -> out.println("  done: " + sql));
+    removal.statements().forEach(sql -> say("  done: " + sql));
     return "";
   }
 }

@@ -1,38 +1,21 @@
 package dev.mpp.cli.mysql;
 
-import dev.mpp.cli.client.Cli;
 import dev.mpp.cli.client.CliFailure;
+import dev.mpp.cli.client.Subcommand;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.wiring.ConfiguredServers;
 import dev.mpp.node.wiring.ConfiguredServers.Unusable;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.nio.file.FileAlreadyExistsException;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 
 /** A command that talks to the servers of {@code mpp.yml} itself. */
-abstract class ServersCommand implements Callable<Integer> {
-  final Cli cli;
-  final PrintWriter out;
-  final PrintWriter err;
-  private final String name;
-
+abstract class ServersCommand extends Subcommand {
   @Mixin ConfiguredServers servers = new ConfiguredServers();
-
-  /**
-   * @param name with which its errors begin
-   */
-  ServersCommand(Cli cli, String name) {
-    this.cli = cli;
-    this.out = cli.terminal().out();
-    this.err = cli.terminal().err();
-    this.name = name;
-  }
 
   /**
    * Returns the exit status.
@@ -43,32 +26,26 @@ abstract class ServersCommand implements Callable<Integer> {
 
   @Override
   public final Integer call() {
-    try {
-      return run();
-    } catch (Unusable e) {
-      return failed(CliFailure.USAGE, e.getMessage());
-    } catch (IOException | UncheckedIOException e) {
-      return failed(CliFailure.UNREACHABLE, e.getMessage());
-    } finally {
-      out.flush();
-    }
+    return orElse(CliFailure.UNREACHABLE, this::run);
   }
 
   /** Returns the exit status. */
   interface Part {
-    int take() throws IOException;
+    int take() throws Unusable, IOException;
   }
 
   /** Takes a step; whatever ends it is said, and gives that exit status. */
   final int orElse(int status, Part step) {
     try {
       return step.take();
+    } catch (Unusable e) {
+      return failed(CliFailure.USAGE, e.getMessage());
     } catch (FileAlreadyExistsException e) {
       return failed(status, e.getMessage() + " exists; name another file");
     } catch (IOException | UncheckedIOException e) {
       return failed(status, e.getMessage());
     } finally {
-      out.flush();
+      out().flush();
     }
   }
 
@@ -77,14 +54,14 @@ abstract class ServersCommand implements Callable<Integer> {
   }
 
   final int failed(int status, @Nullable String why) {
-    err.println(name + ": " + why);
+    err().println(spec().qualifiedName() + ": " + why);
     return status;
   }
 
   /** A line that is seen at once. */
   final void say(String line) {
-    out.println(line);
-    out.flush();
+    out().println(line);
+    out().flush();
   }
 
   final ServerSession open(NodeAddress server, Credentials account) throws IOException {

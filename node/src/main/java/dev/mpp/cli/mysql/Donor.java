@@ -33,14 +33,12 @@ final class Donor {
   @Option(
       names = "--clone-limit",
       paramLabel = "MINUTES",
-      defaultValue = "720",
       description = "How long the copy may take (default: ${DEFAULT-VALUE}).")
   private int limit = 720;
 
   @Option(
       names = "--restart-limit",
       paramLabel = "MINUTES",
-      defaultValue = "30",
       description =
           "MySQL: how long the server may take to be up again after it (default:"
               + " ${DEFAULT-VALUE}).")

@@ -92,7 +92,6 @@ public final class InitCommand extends Subcommand {
   @Option(
       names = "--out",
       paramLabel = "FILE",
-      defaultValue = "mpp.yml",
       description =
           "Where to write the configuration (default: ${DEFAULT-VALUE}); - is standard output.")
   private String out = "mpp.yml";
@@ -121,7 +120,6 @@ public final class InitCommand extends Subcommand {
   @Option(
       names = "--connect-timeout",
       paramLabel = "SECONDS",
-      defaultValue = "5",
       description = "Of each step of connecting to a server (default: ${DEFAULT-VALUE}).")
   private int seconds = 5;
 

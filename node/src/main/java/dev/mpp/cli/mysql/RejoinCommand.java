@@ -123,7 +123,6 @@ public final class RejoinCommand extends ServersCommand {
   @Option(
       names = "--wait",
       paramLabel = "SECONDS",
-      defaultValue = "90",
       description = "How long to wait until it follows (default: ${DEFAULT-VALUE}).")
   private int wait = 90;
 

@@ -11,12 +11,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * lost, as connection pools do: a server that refuses writes has it until somebody ends that. The
  * table is their own, and dropped at the end.
  */
-final class DrillWriter implements AutoCloseable {
+final class DrillWriter {
   private static final long EVERY = 50_000_000L;
   private static final long NOTICEABLE = 1_000_000_000L;
   private static final Duration FIND = Duration.ofSeconds(30);
@@ -123,10 +123,10 @@ final class DrillWriter implements AutoCloseable {
     }
 
     /** A session that fails is given up, by a pool only when it is lost. */
-    void run(String sql) throws IOException {
+    List<List<Map<String, String>>> run(String sql) throws IOException {
       ServerSession open = open();
       try {
-        Rows.query(open.connection(), sql);
+        return Rows.query(open.connection(), sql);
       } catch (SQLException e) {
         if (!keeps || !READ_ONLY.contains(e.getErrorCode())) {
           drop();
@@ -152,18 +152,6 @@ final class DrillWriter implements AutoCloseable {
     void drop() {
       Optional.ofNullable(session).ifPresent(ServerSession::close);
       session = null;
-    }
-
-    Set<Long> rows() throws IOException {
-      ServerSession open = open();
-      try {
-        return Rows.column(open.connection(), "SELECT id FROM " + table).stream()
-            .map(Long::valueOf)
-            .collect(Collectors.toSet());
-      } catch (SQLException e) {
-        drop();
-        throw open.failed(e);
-      }
     }
   }
 
@@ -193,16 +181,16 @@ final class DrillWriter implements AutoCloseable {
    * @throws IOException if that cannot be read within 30 s
    */
   DrillReport.Writes end() throws IOException {
-    close();
+    stop();
     pooled.drop();
     long until = System.nanoTime() + FIND.toNanos();
     while (true) {
       try {
-        Set<Long> there = anew.rows();
+        var there = anew.run("SELECT id FROM " + table).getFirst();
         anew.run("DROP TABLE " + table);
         anew.drop();
         Set<Long> lost = new HashSet<>(confirmed);
-        lost.removeAll(there);
+        there.forEach(row -> lost.remove(Rows.number(row, "id")));
         return new DrillReport.Writes(
             confirmed.size(),
             anew.failed,
@@ -219,9 +207,7 @@ final class DrillWriter implements AutoCloseable {
     }
   }
 
-  /** Stops writing; the table stays until {@link #end}. */
-  @Override
-  public void close() {
+  private void stop() {
     stopped = true;
     try {
       for (Thread thread : threads) {

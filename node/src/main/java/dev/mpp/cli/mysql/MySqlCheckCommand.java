@@ -7,6 +7,7 @@ import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.OutputOptions;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.config.ServiceConfig;
+import dev.mpp.node.config.yaml.Addresses;
 import dev.mpp.node.mysql.check.ServerCheck;
 import dev.mpp.node.mysql.check.ServerCheck.Identity;
 import dev.mpp.node.mysql.check.ServerSession;
@@ -89,7 +90,7 @@ public final class MySqlCheckCommand extends ServersCommand {
       ServerCheck.Report report = ServerCheck.of(session, server.wanted());
       List<Finding> findings = new ArrayList<>(report.findings());
       if (UnprovenServers.has(server)
-          && (!session.mariaDb() || !UnprovenServers.local(server.address()))) {
+          && (!session.mariaDb() || !Addresses.loopback(server.address().host()))) {
         findings.add(UNPROVEN);
       }
       return new Looked(server, session.version(), report.identity(), findings, "");

@@ -1,11 +1,10 @@
 package dev.mpp.cli.mysql;
 
-import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.MySqlConfig.MySqlTls;
 import dev.mpp.node.config.ServiceConfig;
+import dev.mpp.node.config.yaml.Addresses;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
-import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -21,16 +20,6 @@ public final class UnprovenServers {
         && (tls == MySqlTls.DISABLED || server.known().of(server.address()).isEmpty());
   }
 
-  /** Whether only this host can answer there. */
-  static boolean local(NodeAddress address) {
-    try {
-      return address.host().equals("localhost")
-          || InetAddress.ofLiteral(address.host()).isLoopbackAddress();
-    } catch (IllegalArgumentException e) {
-      return false; // a name
-    }
-  }
-
   /**
    * One sentence a service, with the remedy; none for servers on this host alone.
    *
@@ -43,7 +32,7 @@ public final class UnprovenServers {
           service.sites().stream()
               .flatMap(s -> s.pool().nodes().stream())
               .map(n -> new Server(n.address(), service))
-              .filter(s -> !local(s.address()) && has(s))
+              .filter(s -> !Addresses.loopback(s.address().host()) && has(s))
               .map(s -> s.address().toString())
               .collect(Collectors.joining(", "));
       if (!unproven.isEmpty()) {

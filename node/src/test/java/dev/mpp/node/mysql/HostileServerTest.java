@@ -22,6 +22,7 @@ import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerProcess;
 import dev.mpp.tls.Certificates;
 import dev.mpp.tls.TlsFiles;
 import java.io.IOException;
@@ -338,7 +339,7 @@ class HostileServerTest {
   @Test
   void aKnownServerHasTls() throws Exception {
     Credentials account =
-        MANAGER.with(Encryption.PREFERRED.with(address -> Set.of("whatever it showed before")));
+        MANAGER.with(ServerProcess.knowing(address -> Set.of("whatever it showed before")));
     try (HostileServer server =
         new HostileServer(
             certificate,

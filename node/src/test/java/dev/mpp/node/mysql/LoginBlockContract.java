@@ -9,6 +9,7 @@ import dev.mpp.node.mysql.MySqlServer.Done;
 import dev.mpp.node.mysql.MySqlServer.Poll;
 import dev.mpp.node.mysql.account.FenceOptions;
 import dev.mpp.node.mysql.account.FenceOptions.Account;
+import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -41,7 +42,7 @@ abstract class LoginBlockContract extends RealServers {
   void start() throws Exception {
     db = start(41);
     try (Connection root = db.root()) {
-      db.prepareSql().withAccountBlocking().apply(root);
+      Rows.verbatim(root, db.prepareSql().withAccountBlocking().statements());
     }
     db.locally(
         "CREATE USER boss@'%' IDENTIFIED BY 'boss'; GRANT ALL ON *.* TO boss@'%';"

@@ -136,7 +136,7 @@ abstract class ServerContract extends RealServers {
     try (Connection root = db.root()) {
       Rows.query(root, "SET time_zone = '+05:00', sql_mode = 'ANSI', autocommit = 0");
       Rows.query(root, "SET NAMES latin1");
-      db.prepareSql().apply(root);
+      Rows.verbatim(root, db.prepareSql().statements());
     }
     assertEquals(
         "+00:00 STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION utf8mb4 utf8mb4_general_ci",

@@ -65,7 +65,7 @@ abstract class ServerIdentityContract extends RealServers {
     Mpp mpp = new Mpp(dir, "", db.address(), new NodeAddress("127.0.0.1", 1));
     KnownServersFile known = new KnownServersFile(mpp.file("known-servers"));
     Files.deleteIfExists(known.path());
-    Encryption remembered = Encryption.PREFERRED.with(known);
+    Encryption remembered = ServerProcess.knowing(known);
     String print = ServerProcess.fingerprint(files.certificate());
     trust(mpp, "no\n", db).exits(1).says("shown  " + print);
     assertTrue(known.of(db.address()).isEmpty());

@@ -39,10 +39,6 @@ public record Encryption(
         ServerOptions.Tls.DISABLED, Optional.empty(), true, Optional.empty(), KnownServers.NONE);
   }
 
-  public Encryption with(KnownServers others) {
-    return new Encryption(tls, serverKey, asksForKey, authority, others);
-  }
-
   /** Whether a server at the address could be told the password itself. */
   public boolean proves(NodeAddress address) {
     return switch (identity(address)) {

@@ -215,14 +215,4 @@ public final class PrepareSql {
     statements.removeIf(String::isEmpty); // of the other family
     return List.copyOf(statements);
   }
-
-  /**
-   * Runs the statements over an administrator's connection, whose session keeps {@code
-   * sql_log_bin=0} and a strict {@code sql_mode} afterwards: close it.
-   *
-   * @throws SQLException at the first statement that fails; running all of it again is safe
-   */
-  public void apply(Connection administrator) throws SQLException {
-    Rows.verbatim(administrator, statements());
-  }
 }

@@ -57,7 +57,7 @@ public abstract class ServerProcess implements AutoCloseable {
         return file != null && Files.exists(file) ? Set.of(fingerprint(file)) : Set.of();
       };
 
-  public static final Encryption TLS = Encryption.PREFERRED.with(KNOWN);
+  public static final Encryption TLS = knowing(KNOWN);
   public static final Credentials MANAGER =
       new Credentials("mpp", () -> "manager's \\ secret", TLS);
   public static final Credentials ROOT = new Credentials("root", () -> "");
@@ -209,6 +209,12 @@ public abstract class ServerProcess implements AutoCloseable {
   // ---- what differs between the families ----------------------------------------------------
 
   public abstract PrepareSql prepareSql();
+
+  /** TLS where a server offers it, and with these certificates only. */
+  public static Encryption knowing(KnownServers known) {
+    return new Encryption(
+        ServerOptions.Tls.PREFERRED, Optional.empty(), false, Optional.empty(), known);
+  }
 
   /** Statements as an administrator, past a read-only flag and the binary log. */
   public abstract void locally(String sql) throws SQLException;
@@ -384,7 +390,7 @@ public abstract class ServerProcess implements AutoCloseable {
 
   public void prepareAgain() throws SQLException {
     try (Connection root = root()) {
-      prepareSql().apply(root);
+      Rows.verbatim(root, prepareSql().statements());
     }
   }
 

@@ -25,6 +25,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
@@ -91,17 +92,20 @@ public final class LocalServers implements AutoCloseable {
     ServiceName name = service.name();
     LeaseConfig.DeadMan d = node.config().deadMan();
     var blocked = service.fence().blockAccounts().stream().map(FenceOptions.Account::parse);
-    var manager = ServiceWiring.manager(service.mysql());
-    return ServerOptions.of(server, name.name(), manager, service.poll().timeout())
-        .withTimings(new DeadManTimings(d.timeout(), d.period(), d.killBudget()), node::nanos)
-        .withFence(new FenceOptions(blocked.toList(), service.fence().offlineMode()))
-        .withServers(() -> node.settings().servers().getOrDefault(name, Set.of()))
-        .withPace(
-            () -> {
-              // As it is configured now; as given where it is not, or not yet.
-              ServiceConfig now = node.settings().services().getOrDefault(name, service);
-              return new ServerOptions.Pace(now.poll().timeout(), beats.apply(now));
-            });
+    return new ServerOptions(
+        server,
+        name.name(),
+        ServiceWiring.manager(service.mysql()),
+        () -> {
+          // As it is configured now; as given where it is not, or not yet.
+          ServiceConfig now = node.settings().services().getOrDefault(name, service);
+          return new ServerOptions.Pace(now.poll().timeout(), beats.apply(now));
+        },
+        new DeadManTimings(d.timeout(), d.period(), d.killBudget()),
+        node::nanos,
+        new FenceOptions(blocked.toList(), service.fence().offlineMode()),
+        Optional.empty(),
+        () -> node.settings().servers().getOrDefault(name, Set.of()));
   }
 
   public Map<NodeAddress, MySqlServer> servers() {

@@ -88,39 +88,16 @@ public record ServerOptions(
         Set::of);
   }
 
-  /** The same, by another clock. */
-  public ServerOptions withTimings(DeadManTimings timings, LongSupplier nanos) {
-    return new ServerOptions(
-        address, service, credentials, pace, timings, nanos, fence, replication, members);
-  }
-
   public ServerOptions withHeartbeat(Duration every) {
     Pace next = new Pace(pollTimeout(), every);
-    return withPace(() -> next);
-  }
-
-  /** The same at another pace, which may change. */
-  public ServerOptions withPace(Supplier<Pace> other) {
     return new ServerOptions(
-        address, service, credentials, other, deadMan, clock, fence, replication, members);
-  }
-
-  /** The same with another fence. */
-  public ServerOptions withFence(FenceOptions other) {
-    return new ServerOptions(
-        address, service, credentials, pace, deadMan, clock, other, replication, members);
+        address, service, credentials, () -> next, deadMan, clock, fence, replication, members);
   }
 
   /** The same, with replication configured by MPP. */
   public ServerOptions withReplication(ReplicationAccount account) {
     return new ServerOptions(
         address, service, credentials, pace, deadMan, clock, fence, Optional.of(account), members);
-  }
-
-  /** The same, of a service with these servers, which may change. */
-  public ServerOptions withServers(Supplier<Set<NodeAddress>> all) {
-    return new ServerOptions(
-        address, service, credentials, pace, deadMan, clock, fence, replication, all);
   }
 
   /** All of the service at this moment, this one included. */

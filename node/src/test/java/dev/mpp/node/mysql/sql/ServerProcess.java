@@ -248,8 +248,18 @@ public abstract class ServerProcess implements AutoCloseable {
   }
 
   public MySqlServer manage(Duration pollTimeout, FenceOptions fence) {
+    ServerOptions o = ServerOptions.of(address(), "orders", MANAGER, pollTimeout);
     return MySqlServers.open(
-        ServerOptions.of(address(), "orders", MANAGER, pollTimeout).withFence(fence));
+        new ServerOptions(
+            o.address(),
+            o.service(),
+            MANAGER,
+            o.pace(),
+            o.deadMan(),
+            o.clock(),
+            fence,
+            o.replication(),
+            o.members()));
   }
 
   public MySqlServer manage(Duration pollTimeout, Duration heartbeat) {

@@ -226,34 +226,34 @@ public final class BinlogRows {
     int prefix = in.getPosition();
     List<List<@Nullable Serializable>> old = new ArrayList<>();
     List<List<@Nullable Serializable>> now = new ArrayList<>();
-    List<byte[]> turned = new ArrayList<>();
+    List<byte[]> inOrder = new ArrayList<>();
     while (in.getPosition() < body.length) {
       int begin = in.getPosition();
       (kind == INSERT ? now : old).add(images.next(id, first, in));
       int middle = in.getPosition();
+      inOrder.add(Arrays.copyOfRange(body, begin, middle));
       if (kind == UPDATE) {
         now.add(images.next(id, second, in));
-        turned.add(Arrays.copyOfRange(body, middle, in.getPosition()));
+        inOrder.add(Arrays.copyOfRange(body, middle, in.getPosition()));
       }
-      turned.add(Arrays.copyOfRange(body, begin, middle));
     }
     ByteArrayOutputStream undo = new ByteArrayOutputStream();
     undo.write(map);
-    undo.write(undone(whole, HEADER + prefix, kind, turned));
+    undo.write(undone(whole, HEADER + prefix, kind, inOrder));
     String event = base64(undo.toByteArray());
     changes.add(new Change(gtid, table.getDatabase(), table.getTable(), old, now, event));
   }
 
-  /** Its rows in the reverse order: what made room for another row comes back after it. */
+  /**
+   * Its images in the reverse order: the two of an update are exchanged, and what made room for
+   * another row comes back after it.
+   */
   private byte[] undone(byte[] whole, int prefix, int kind, List<byte[]> images) {
     byte[] event = whole.clone();
     event[4] += (byte) (2 * (1 - kind));
     event[HEADER + 6] |= ALONE;
-    int step = kind == UPDATE ? 2 : 1;
     ByteBuffer to = ByteBuffer.wrap(event).order(ByteOrder.LITTLE_ENDIAN).position(prefix);
-    for (int i = images.size() - step; i >= 0; i -= step) {
-      images.subList(i, i + step).forEach(to::put);
-    }
+    images.reversed().forEach(to::put);
     if (checksums) {
       CRC32 crc = new CRC32();
       crc.update(event, 0, event.length - CRC);

@@ -12,7 +12,6 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -207,14 +206,8 @@ public record Portrait(
 
   private static boolean semiSync(Checking look) throws SQLException {
     String sql = "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_" + (look.mariaDb() ? "master_%'" : "%'");
-    boolean waits = false;
-    boolean heard = false;
-    for (Map<String, String> row : Rows.list(look.c(), sql)) {
-      String name = Rows.text(row, "Variable_name").toLowerCase(Locale.ROOT);
-      String what = name.replaceFirst("rpl_semi_sync_(master|source)_", "");
-      waits |= what.equals("status") && Rows.on(row, "Value");
-      heard |= what.equals("clients") && Rows.number(row, "Value") > 0;
-    }
-    return waits && heard;
+    Map<String, String> status = Rows.variables(Rows.list(look.c(), sql));
+    return Stream.of("Rpl_semi_sync_master", "Rpl_semi_sync_source")
+        .anyMatch(p -> Rows.on(status, p + "_status") && Rows.number(status, p + "_clients") > 0);
   }
 }

@@ -222,7 +222,7 @@ public final class DrillCommand extends Subcommand.Ordering {
   private void write(DrillReport report, Path file) {
     try {
       boolean json = file.toString().endsWith(".json");
-      Files.writeString(file, json ? report.json() : report.html(terminal().zone()));
+      Files.writeString(file, json ? report.json() : report.html(terminal()));
     } catch (IOException e) {
       throw CliFailure.refused("the report cannot be written: " + e);
     }

@@ -1,9 +1,7 @@
 package dev.mpp.cli.drill;
 
+import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.json.JsonText;
-import java.time.Instant;
-import java.time.ZoneId;
-import java.time.format.DateTimeFormatter;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -119,10 +117,8 @@ public record DrillReport(
       """;
 
   /** A page without anything from outside: to be kept, mailed and printed. */
-  String html(ZoneId zone) {
-    String began =
-        DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss z", Locale.ROOT)
-            .format(Instant.ofEpochMilli(beganWallMs).atZone(zone));
+  String html(Terminal terminal) {
+    String began = terminal.timeAndZone(beganWallMs);
     String verdict =
         passed() ? "<span class=\"ok\">passed</span>" : "<span class=\"no\">failed</span>";
     String now =

@@ -7,12 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.mpp.cli.Screen;
 import dev.mpp.cli.drill.DrillReport.Gap;
 import dev.mpp.cli.drill.DrillReport.Mark;
 import dev.mpp.cli.drill.DrillReport.Step;
 import dev.mpp.cli.drill.DrillReport.Writes;
 import java.io.StringReader;
-import java.time.ZoneOffset;
+import java.io.StringWriter;
 import java.util.List;
 import java.util.Optional;
 import javax.xml.parsers.DocumentBuilderFactory;
@@ -72,7 +73,7 @@ class DrillReportTest {
    */
   @Test
   void thePageShowsEverythingAndNothingOfItIsMarkup() throws Exception {
-    String html = report(true, 0, true).html(ZoneOffset.UTC);
+    String html = report(true, 0, true).html(Screen.of(new StringWriter(), new StringWriter()));
     assertFalse(html.contains("http"), "it needs nothing from outside");
     String xml = html.replace("<!DOCTYPE html>", "").replaceAll("<meta ([^>]*)>", "<meta $1/>");
     Document page =

@@ -3,7 +3,6 @@ package dev.mpp.node.reload;
 import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
-import dev.mpp.node.config.LeaseConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.loop.RunningNode;
@@ -90,7 +89,6 @@ public final class LocalServers implements AutoCloseable {
   private ServerOptions options(
       ServiceConfig service, NodeAddress server, Function<ServiceConfig, Duration> beats) {
     ServiceName name = service.name();
-    LeaseConfig.DeadMan d = node.config().deadMan();
     var blocked = service.fence().blockAccounts().stream().map(FenceOptions.Account::parse);
     return new ServerOptions(
         server,
@@ -101,7 +99,7 @@ public final class LocalServers implements AutoCloseable {
           ServiceConfig now = node.settings().services().getOrDefault(name, service);
           return new ServerOptions.Pace(now.poll().timeout(), beats.apply(now));
         },
-        new DeadManTimings(d.timeout(), d.period(), d.killBudget()),
+        new DeadManTimings(node.config().deadMan().timeout()),
         node::nanos,
         new FenceOptions(blocked.toList(), service.fence().offlineMode()),
         Optional.empty(),

@@ -32,6 +32,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The fence, the dead-man and making writable, with clients in the way. */
 public abstract class FenceContract extends RealServers {
+  /** From the loss of its lock: the event's period, and its budget for ending sessions. */
+  private static final Duration DEAD_MAN_ACTS = Duration.ofSeconds(1 + 1);
 
   /** ER_OPTION_PREVENTS_STATEMENT. */
   private static final int READ_ONLY = 1290;
@@ -314,8 +316,7 @@ public abstract class FenceContract extends RealServers {
     server.close();
     long took = await("the dead-man fences", db::isFenced);
     Figures.note("dead-man past 20 that sleep, ms", took / 1_000_000);
-    Duration allowed = DeadManTimings.DEFAULT.period().plus(DeadManTimings.DEFAULT.killBudget());
-    assertTrue(took < allowed.toNanos(), took / 1_000_000 + " ms");
+    assertTrue(took < DEAD_MAN_ACTS.toNanos(), took / 1_000_000 + " ms");
     await(seconds(5), "those that slept are ended", () -> db.sessions("USER = 'app'") == 0);
   }
 
@@ -329,7 +330,8 @@ public abstract class FenceContract extends RealServers {
     long after = System.nanoTime() - until;
     Figures.note("permitted time over -> read-only, ms", after / 1_000_000);
     assertTrue(after > 0, "fenced before its time");
-    assertTrue(after < DeadManTimings.DEFAULT.total().toNanos(), after / 1_000_000 + " ms");
+    Duration allowed = DeadManTimings.DEFAULT.lockTimeout().plus(DEAD_MAN_ACTS);
+    assertTrue(after < allowed.toNanos(), after / 1_000_000 + " ms");
     server.fails(opening(epoch), millis(300));
     assertTrue(db.isReadOnly());
     assertEquals(position, db.logged(), "the dead-man leaves no trace");

@@ -3,7 +3,6 @@ package dev.mpp.node.reload;
 import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
-import dev.mpp.node.config.LeaseConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.loop.RunningNode;
@@ -25,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
@@ -89,19 +89,21 @@ public final class LocalServers implements AutoCloseable {
   private ServerOptions options(
       ServiceConfig service, NodeAddress server, Function<ServiceConfig, Duration> beats) {
     ServiceName name = service.name();
-    LeaseConfig.DeadMan d = node.config().deadMan();
     var blocked = service.fence().blockAccounts().stream().map(FenceOptions.Account::parse);
-    var manager = ServiceWiring.manager(service.mysql());
-    return ServerOptions.of(server, name.name(), manager, service.poll().timeout())
-        .withTimings(new DeadManTimings(d.timeout(), d.period(), d.killBudget()), node::nanos)
-        .withFence(new FenceOptions(blocked.toList(), service.fence().offlineMode()))
-        .withServers(() -> node.settings().servers().getOrDefault(name, Set.of()))
-        .withPace(
-            () -> {
-              // As it is configured now; as given where it is not, or not yet.
-              ServiceConfig now = node.settings().services().getOrDefault(name, service);
-              return new ServerOptions.Pace(now.poll().timeout(), beats.apply(now));
-            });
+    return new ServerOptions(
+        server,
+        name.name(),
+        ServiceWiring.manager(service.mysql()),
+        () -> {
+          // As it is configured now; as given where it is not, or not yet.
+          ServiceConfig now = node.settings().services().getOrDefault(name, service);
+          return new ServerOptions.Pace(now.poll().timeout(), beats.apply(now));
+        },
+        new DeadManTimings(node.config().deadMan().timeout()),
+        node::nanos,
+        new FenceOptions(blocked.toList(), service.fence().offlineMode()),
+        Optional.empty(),
+        () -> node.settings().servers().getOrDefault(name, Set.of()));
   }
 
   public Map<NodeAddress, MySqlServer> servers() {

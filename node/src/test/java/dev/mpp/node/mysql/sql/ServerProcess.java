@@ -57,7 +57,7 @@ public abstract class ServerProcess implements AutoCloseable {
         return file != null && Files.exists(file) ? Set.of(fingerprint(file)) : Set.of();
       };
 
-  public static final Encryption TLS = Encryption.PREFERRED.with(KNOWN);
+  public static final Encryption TLS = knowing(KNOWN);
   public static final Credentials MANAGER =
       new Credentials("mpp", () -> "manager's \\ secret", TLS);
   public static final Credentials ROOT = new Credentials("root", () -> "");
@@ -210,6 +210,12 @@ public abstract class ServerProcess implements AutoCloseable {
 
   public abstract PrepareSql prepareSql();
 
+  /** TLS where a server offers it, and with these certificates only. */
+  public static Encryption knowing(KnownServers known) {
+    return new Encryption(
+        ServerOptions.Tls.PREFERRED, Optional.empty(), false, Optional.empty(), known);
+  }
+
   /** Statements as an administrator, past a read-only flag and the binary log. */
   public abstract void locally(String sql) throws SQLException;
 
@@ -242,8 +248,18 @@ public abstract class ServerProcess implements AutoCloseable {
   }
 
   public MySqlServer manage(Duration pollTimeout, FenceOptions fence) {
+    ServerOptions o = ServerOptions.of(address(), "orders", MANAGER, pollTimeout);
     return MySqlServers.open(
-        ServerOptions.of(address(), "orders", MANAGER, pollTimeout).withFence(fence));
+        new ServerOptions(
+            o.address(),
+            o.service(),
+            MANAGER,
+            o.pace(),
+            o.deadMan(),
+            o.clock(),
+            fence,
+            o.replication(),
+            o.members()));
   }
 
   public MySqlServer manage(Duration pollTimeout, Duration heartbeat) {
@@ -384,7 +400,7 @@ public abstract class ServerProcess implements AutoCloseable {
 
   public void prepareAgain() throws SQLException {
     try (Connection root = root()) {
-      prepareSql().apply(root);
+      Rows.verbatim(root, prepareSql().statements());
     }
   }
 

@@ -1,6 +1,5 @@
 package dev.mpp.cli.client;
 
-import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.core.text.PlainText;
@@ -445,12 +444,9 @@ public final class Nodes {
 
   /**
    * Makes every text of a node's answers plain before a command sees it: a node passes on what its
-   * servers and other sites call themselves. Only a text that is meant to have several lines keeps
-   * them.
+   * servers and other sites call themselves.
    */
   private static final class PlainAnswers implements ClientInterceptor {
-    private static final String LINES = "mpp.v1.ConfiguredPool.yaml";
-
     @Override
     public <Q, A> ClientCall<Q, A> interceptCall(
         MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
@@ -473,16 +469,16 @@ public final class Nodes {
     /** The same message with plain texts. */
     static Message plain(Message message) {
       Message.Builder plain = message.toBuilder();
-      message.getAllFields().forEach((field, value) -> plain.setField(field, plain(field, value)));
+      message.getAllFields().forEach((field, value) -> plain.setField(field, plainValue(value)));
       return plain.build();
     }
 
-    private static Object plain(FieldDescriptor field, Object value) {
+    private static Object plainValue(Object value) {
       if (value instanceof String text) {
-        return field.getFullName().equals(LINES) ? PlainText.lines(text) : PlainText.line(text);
+        return PlainText.line(text);
       }
       if (value instanceof List<?> all) {
-        return all.stream().map(each -> plain(field, each)).toList();
+        return all.stream().map(PlainAnswers::plainValue).toList();
       }
       return value instanceof Message message ? plain(message) : value;
     }

@@ -1,7 +1,6 @@
 package dev.mpp.node.operator;
 
 import dev.mpp.core.model.NodeAddress;
-import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
@@ -30,7 +29,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.function.BiConsumer;
-import java.util.stream.Collectors;
 
 /** The pools of {@code mpp.yml}, as operators ask about them. */
 record ConfiguredPools(MppConfig config) {
@@ -63,8 +61,7 @@ record ConfiguredPools(MppConfig config) {
           case RoleRule.Cluster c -> "cluster";
         };
     var b = ConfiguredPool.newBuilder().setSite(at.site().name()).setService(s.name().name());
-    b.setName(p.name()).setLogic(logic).setLine(p.text()).setYaml(yaml(p));
-    p.addresses().forEach(node -> b.addNodes(node.toString()));
+    b.setName(p.name()).setLogic(logic).setLine(p.text());
     BiConsumer<String, String> policy = (k, v) -> b.addPoliciesBuilder().setKey(k).setValue(v);
     policy.accept("logic", logic);
     switch (p.roles()) {
@@ -87,21 +84,6 @@ record ConfiguredPools(MppConfig config) {
     policy.accept("require-reach", word(s.requireReach()));
     policy.accept("checkpoint-policy", word(s.checkpointPolicy()));
     return b.build();
-  }
-
-  /** Addresses are quoted: an IPv6 literal has to be. */
-  private static String yaml(PoolConfig p) {
-    String never = list(p, NodeType.READ_ONLY);
-    return "pool:\n  name: %s\n  primary: \"%s\"\n  secondary: %s\n"
-            .formatted(p.name(), p.addresses().getFirst(), list(p, NodeType.SECONDARY))
-        + (never.equals("[]") ? "" : "  read-only: " + never + "\n");
-  }
-
-  private static String list(PoolConfig p, NodeType type) {
-    return p.nodes().stream()
-        .filter(m -> m.type() == type)
-        .map(m -> "\"" + m.address() + "\"")
-        .collect(Collectors.joining(", ", "[", "]"));
   }
 
   private static String word(Enum<?> value) {

@@ -241,10 +241,8 @@ final class OperatorCommandsTest extends AtBench {
               .setName("pool_" + site)
               .setLogic("failover")
               .setLine("name:pool_" + site + ";primary:10.1.0.1")
-              .setYaml("pool:\n  name: pool_" + site + "\n")
               .addAllPolicies(
                   List.of(Setting.newBuilder().setKey("fail-at").setValue("FAIL").build()))
-              .addNodes(Snapshots.P1.toString())
               .build());
     }
     control.snapshot = Snapshots.silent(Snapshots.standard());

@@ -22,6 +22,7 @@ import dev.mpp.proto.v1.Order;
 import dev.mpp.proto.v1.OrderAnswer;
 import dev.mpp.proto.v1.OrderAnswer.Outcome;
 import dev.mpp.proto.v1.OrderReply;
+import dev.mpp.proto.v1.PoolsReply;
 import dev.mpp.proto.v1.SwitchoverEnd;
 import dev.mpp.proto.v1.SwitchoverEvent;
 import dev.mpp.proto.v1.SwitchoverRequest;
@@ -331,12 +332,13 @@ final class GivenOrder {
 
   /** Forgets what is kept of a pool; what is configured is never touched. */
   private List<Answer> forget(String pool) {
-    List<NodeControl.Stored> gone =
-        control.stored().stream()
-            .filter(s -> s.pool().equals(pool) || s.service().name().equals(pool))
+    PoolsReply known = control.pools();
+    var gone =
+        known.getStoredList().stream()
+            .filter(s -> s.getPool().equals(pool) || s.getService().equals(pool))
             .toList();
     var configured =
-        control.pools().stream()
+        known.getPoolsList().stream()
             .filter(p -> p.getName().equals(pool) || p.getService().equals(pool))
             .findFirst();
     if (gone.isEmpty() && configured.isPresent()) {
@@ -346,7 +348,7 @@ final class GivenOrder {
     }
     refuseIf(
         gone.isEmpty(), "nothing is kept of a pool " + Targets.clean(pool) + " here (mpp list)");
-    String nodes = gone.stream().map(s -> s.node().toString()).collect(Collectors.joining(", "));
+    String nodes = gone.stream().map(s -> s.getNode()).collect(Collectors.joining(", "));
     if (dry) {
       return List.of(
           Answer.begun("the last condition of %s and its override are forgotten".formatted(nodes)));

@@ -74,7 +74,7 @@ public final class OperatorService implements BindableService, OperatorCalls {
     unary(OperatorGrpc.getWhyNotMethod(), "why-not", r -> reports().whyNot(r));
     unary(OperatorGrpc.getReadyMethod(), "ready", r -> reports().ready(r.getService()));
     unary(OperatorGrpc.getPlanFailoverMethod(), "plan failover", r -> reports().plan(r));
-    unary(OperatorGrpc.getPoolsMethod(), "pools", r -> Reports.pools(control));
+    unary(OperatorGrpc.getPoolsMethod(), "pools", r -> control.pools());
     unary(OperatorGrpc.getCheckpointsMethod(), "checkpoints", r -> reports().checkpoints());
     unary(OperatorGrpc.getMembersMethod(), "member list", r -> Reports.members(control));
     unary(OperatorGrpc.getMeasuredMethod(), "measured", r -> control.times());

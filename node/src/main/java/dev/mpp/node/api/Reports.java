@@ -26,7 +26,6 @@ import dev.mpp.proto.v1.FailoverOutcome;
 import dev.mpp.proto.v1.MembersReply;
 import dev.mpp.proto.v1.PlanFailoverReply;
 import dev.mpp.proto.v1.PlanFailoverRequest;
-import dev.mpp.proto.v1.PoolsReply;
 import dev.mpp.proto.v1.ReadyReply;
 import dev.mpp.proto.v1.ServerReadiness;
 import dev.mpp.proto.v1.ServiceReadiness;
@@ -185,22 +184,6 @@ record Reports(NodeControl control, NodeSnapshot snapshot, long now, long wallMi
     for (NodeSnapshot.SiteAddress a : v.addresses()) {
       List<String> addresses = a.addresses().isEmpty() ? a.all() : a.addresses();
       b.addAddressesBuilder().setSite(a.site().name()).addAllAddresses(addresses);
-    }
-    return b.build();
-  }
-
-  /** Those that are configured, and what is stored of others. */
-  static PoolsReply pools(NodeControl control) {
-    PoolsReply.Builder b = PoolsReply.newBuilder().addAllPools(control.pools());
-    for (NodeControl.Stored s : control.stored()) {
-      b.addStoredBuilder()
-          .setService(s.service().name())
-          .setPool(s.pool())
-          .setNode(s.node().toString())
-          .setState(ViewCodec.encode(s.state()))
-          .setStatus(ViewCodec.encode(s.status()))
-          .setLastWallMillis(s.lastWallMillis())
-          .setOverride(s.override());
     }
     return b.build();
   }

@@ -6,7 +6,6 @@ import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.RoleRule;
-import dev.mpp.node.api.control.NodeControl.Stored;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.config.yaml.Durations;
@@ -16,8 +15,11 @@ import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.store.NodeRecord;
 import dev.mpp.node.store.OverrideRecord;
+import dev.mpp.node.wire.ViewCodec;
 import dev.mpp.node.wiring.ConfiguredServers;
 import dev.mpp.proto.v1.ConfiguredPool;
+import dev.mpp.proto.v1.PoolsReply;
+import dev.mpp.proto.v1.StoredNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -46,13 +48,27 @@ record ConfiguredPools(MppConfig config) {
           "LOG_BIN",
           "GTID_MODE");
 
-  /** Those of every site as text, with the keys and values of {@code mpp.yml}. */
-  List<ConfiguredPool> texts() {
-    return config.services().stream()
-        .flatMap(s -> s.sites().stream().map(at -> text(s, at)))
-        .toList();
+  /** Those of every site, and what the store keeps of nodes that are in none of this site. */
+  PoolsReply reply(List<NodeRecord> nodes, List<OverrideRecord> overrides) {
+    PoolsReply.Builder all = PoolsReply.newBuilder();
+    config.services().forEach(s -> s.sites().forEach(at -> all.addPools(text(s, at))));
+    var stray = overrides.stream().filter(o -> !KeptOnDisk.configured(config, o)).toList();
+    var orphans = nodes.stream().filter(n -> !configured(n)).toList();
+    for (NodeRecord n : orphans) {
+      var stored = stored(n.service(), n.pool(), n.address(), n.state(), n.status());
+      stray.stream().filter(o -> isOf(o, n)).forEach(o -> stored.setOverride(text(o)));
+      all.addStored(stored.setLastWallMillis(n.lastWallMillis()));
+    }
+    for (OverrideRecord o : stray) {
+      if (orphans.stream().noneMatch(n -> isOf(o, n))) {
+        var stored = stored(o.service(), o.service().name(), o.node(), State.UNKNOWN, Status.OK);
+        all.addStored(stored.setOverride(text(o)));
+      }
+    }
+    return all.build();
   }
 
+  /** With the keys and values of {@code mpp.yml}. */
   private static ConfiguredPool text(ServiceConfig s, ServiceConfig.ServiceSite at) {
     PoolConfig p = at.pool();
     String logic =
@@ -92,30 +108,11 @@ record ConfiguredPools(MppConfig config) {
 
   // ---- what is not configured any more --------------------------------------------------------
 
-  /** What the store keeps of nodes that are in no pool of this site any more. */
-  List<Stored> orphans(List<NodeRecord> nodes, List<OverrideRecord> overrides) {
-    var stray = overrides.stream().filter(o -> !KeptOnDisk.configured(config, o)).toList();
-    List<Stored> left = new ArrayList<>();
-    for (NodeRecord n : nodes.stream().filter(n -> !configured(n)).toList()) {
-      var own = stray.stream().filter(o -> isOf(o, n.service(), n.address())).findFirst();
-      String override = own.map(ConfiguredPools::text).orElse("");
-      left.add(
-          new Stored(
-              n.service(),
-              n.pool(),
-              n.address(),
-              n.state(),
-              n.status(),
-              n.lastWallMillis(),
-              override));
-    }
-    for (OverrideRecord o : stray) {
-      if (left.stream().noneMatch(s -> isOf(o, s.service(), s.node()))) {
-        String pool = o.service().name();
-        left.add(new Stored(o.service(), pool, o.node(), State.UNKNOWN, Status.OK, 0, text(o)));
-      }
-    }
-    return left;
+  private static StoredNode.Builder stored(
+      ServiceName service, String pool, NodeAddress node, State state, Status status) {
+    var b = StoredNode.newBuilder().setService(service.name()).setPool(pool);
+    b.setNode(node.toString());
+    return b.setState(ViewCodec.encode(state)).setStatus(ViewCodec.encode(status));
   }
 
   private boolean configured(NodeRecord n) {
@@ -123,8 +120,8 @@ record ConfiguredPools(MppConfig config) {
         .anyMatch(at -> at.pool().name().equals(n.pool()) && at.servers().contains(n.address()));
   }
 
-  private static boolean isOf(OverrideRecord o, ServiceName service, NodeAddress node) {
-    return o.service().equals(service) && o.node().equals(node);
+  private static boolean isOf(OverrideRecord o, NodeRecord n) {
+    return o.service().equals(n.service()) && o.node().equals(n.address());
   }
 
   private static String text(OverrideRecord o) {

@@ -7,6 +7,7 @@ import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalQuery;
 import dev.mpp.core.journal.Testimony;
 import dev.mpp.core.model.Answer;
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.ready.Standby;
 import dev.mpp.node.api.control.Checkpoints;
@@ -22,10 +23,11 @@ import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.store.NodeStore;
 import dev.mpp.node.store.StoreException;
 import dev.mpp.node.wiring.ServiceWiring;
-import dev.mpp.proto.v1.ConfiguredPool;
 import dev.mpp.proto.v1.JournalEntry;
 import dev.mpp.proto.v1.LedgerVoter;
 import dev.mpp.proto.v1.MeasuredReply;
+import dev.mpp.proto.v1.PoolsReply;
+import dev.mpp.proto.v1.StoredNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -154,30 +156,26 @@ public record OperatorDesk(
   }
 
   @Override
-  public List<ConfiguredPool> pools() {
-    return new ConfiguredPools(config.get()).texts();
-  }
-
-  @Override
-  public List<Stored> stored() {
+  public PoolsReply pools() {
     try {
-      return new ConfiguredPools(config.get()).orphans(store.nodes(), store.overrides());
+      return new ConfiguredPools(config.get()).reply(store.nodes(), store.overrides());
     } catch (StoreException e) {
       throw new IllegalStateException("the store cannot be read: " + e.getMessage(), e);
     }
   }
 
   @Override
-  public void forget(List<Stored> nodes, String user, String reason) {
-    for (Stored s : nodes) {
-      var record = store.forgetNode(s.service(), s.pool(), s.node());
-      if (!s.override().isEmpty()) {
-        var override = store.forgetOverride(s.service(), s.node());
+  public void forget(List<StoredNode> nodes, String user, String reason) {
+    for (StoredNode s : nodes) {
+      ServiceName service = new ServiceName(s.getService());
+      NodeAddress node = NodeAddress.parse(s.getNode());
+      var record = store.forgetNode(service, s.getPool(), node);
+      if (!s.getOverride().isEmpty()) {
+        var override = store.forgetOverride(service, node);
       }
-      String service = s.service().name();
-      String why = (reason.isEmpty() ? "" : reason + " — ") + "forgotten: pool " + s.pool();
-      String node = s.node().toString();
-      shell.journal(new Journal(service, "operator", node, "", "pool delete", 0, why, user));
+      String why = (reason.isEmpty() ? "" : reason + " — ") + "forgotten: pool " + s.getPool();
+      shell.journal(
+          new Journal(s.getService(), "operator", s.getNode(), "", "pool delete", 0, why, user));
     }
     try {
       written().join();

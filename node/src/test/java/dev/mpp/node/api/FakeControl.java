@@ -26,6 +26,8 @@ import dev.mpp.proto.v1.LedgerVoter;
 import dev.mpp.proto.v1.ListedCheckpoint;
 import dev.mpp.proto.v1.MeasuredReply;
 import dev.mpp.proto.v1.MeasuredTime;
+import dev.mpp.proto.v1.PoolsReply;
+import dev.mpp.proto.v1.StoredNode;
 import dev.mpp.proto.v1.TestCheckpointReply;
 import dev.mpp.tls.PeerRule;
 import java.net.InetAddress;
@@ -45,7 +47,7 @@ public final class FakeControl implements NodeControl {
   public final List<SiteEvent> orders = new CopyOnWriteArrayList<>();
   public final List<Watcher> watchers = new CopyOnWriteArrayList<>();
   public final List<ConfiguredPool> pools = new CopyOnWriteArrayList<>();
-  public final List<Stored> stored = new CopyOnWriteArrayList<>();
+  public final List<StoredNode> stored = new CopyOnWriteArrayList<>();
   public final List<MeasuredTime> measured = new CopyOnWriteArrayList<>();
   public static final String HASH = "9f".repeat(32);
   private final List<JournalEntry> journal = new CopyOnWriteArrayList<>();
@@ -132,17 +134,12 @@ public final class FakeControl implements NodeControl {
   }
 
   @Override
-  public List<ConfiguredPool> pools() {
-    return pools;
+  public PoolsReply pools() {
+    return PoolsReply.newBuilder().addAllPools(pools).addAllStored(stored).build();
   }
 
   @Override
-  public List<Stored> stored() {
-    return stored;
-  }
-
-  @Override
-  public void forget(List<Stored> nodes, String user, String reason) {
+  public void forget(List<StoredNode> nodes, String user, String reason) {
     stored.removeAll(nodes);
   }
 

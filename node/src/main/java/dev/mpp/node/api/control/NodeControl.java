@@ -7,18 +7,16 @@ import dev.mpp.core.journal.JournalQuery;
 import dev.mpp.core.journal.JournalReport;
 import dev.mpp.core.journal.Testimony;
 import dev.mpp.core.model.Answer;
-import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.model.State;
-import dev.mpp.core.model.Status;
 import dev.mpp.core.ready.Standby;
 import dev.mpp.node.snapshot.Chronicle;
 import dev.mpp.node.snapshot.NodeSnapshot;
-import dev.mpp.proto.v1.ConfiguredPool;
 import dev.mpp.proto.v1.JournalEntry;
 import dev.mpp.proto.v1.LedgerVoter;
 import dev.mpp.proto.v1.MeasuredReply;
+import dev.mpp.proto.v1.PoolsReply;
+import dev.mpp.proto.v1.StoredNode;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -79,18 +77,18 @@ public interface NodeControl {
   /** Tells the watcher of every later snapshot and entry until the subscription is closed. */
   Subscription subscribe(Watcher watcher);
 
-  /** The pools of every site, as this node's configuration has them. */
-  List<ConfiguredPool> pools();
-
-  /** Nodes that are kept on disk and in no pool of this site any more; may block on the disk. */
-  List<Stored> stored();
+  /**
+   * The pools of every site, as this node's configuration has them, and the nodes that are kept on
+   * disk and in no pool of this site any more; may block on the disk.
+   */
+  PoolsReply pools();
 
   /**
-   * Forgets them, and their overrides; may block on the disk.
+   * Forgets such nodes, and their overrides; may block on the disk.
    *
-   * @param nodes of {@link #stored}
+   * @param nodes of {@link #pools}
    */
-  void forget(List<Stored> nodes, String user, String reason);
+  void forget(List<StoredNode> nodes, String user, String reason);
 
   /** This site's checkpoints. */
   Checkpoints checkpoints();
@@ -106,20 +104,6 @@ public interface NodeControl {
       seen = List.copyOf(seen);
     }
   }
-
-  /**
-   * What is left of a node.
-   *
-   * @param override empty without one
-   */
-  record Stored(
-      ServiceName service,
-      String pool,
-      NodeAddress node,
-      State state,
-      Status status,
-      long lastWallMillis,
-      String override) {}
 
   /** Called on any thread, the loop's included: must return at once and must not throw. */
   interface Watcher {

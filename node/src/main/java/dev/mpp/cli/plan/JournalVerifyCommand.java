@@ -4,10 +4,8 @@ import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.Subcommand;
 import dev.mpp.cli.terminal.Page;
 import dev.mpp.core.journal.JournalHead;
-import dev.mpp.core.journal.JournalReport;
 import dev.mpp.core.journal.Testimony;
 import dev.mpp.node.api.JournalCodec;
-import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.store.NodeStore;
 import dev.mpp.node.store.StoreException;
 import dev.mpp.node.wire.ViewCodec;
@@ -83,8 +81,7 @@ public final class JournalVerifyCommand extends Subcommand.Showing {
   private static VerifyJournalReply read(Path file, List<JournalHead> known) {
     var kept = known.stream().map(head -> new Testimony("was kept elsewhere", head)).toList();
     try {
-      JournalReport report = NodeStore.verify(file, kept);
-      return JournalCodec.encode(file.toString(), new NodeControl.Verified(report, List.of()));
+      return JournalCodec.encode(file.toString(), NodeStore.verify(file, kept), List.of());
     } catch (StoreException e) {
       throw CliFailure.refused(e.getMessage());
     }

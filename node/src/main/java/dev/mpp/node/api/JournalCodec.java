@@ -3,11 +3,13 @@ package dev.mpp.node.api;
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalQuery;
 import dev.mpp.core.journal.JournalReport;
+import dev.mpp.core.journal.Testimony;
 import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.wire.ViewCodec;
 import dev.mpp.proto.v1.JournalFaultKind;
 import dev.mpp.proto.v1.JournalPage;
 import dev.mpp.proto.v1.VerifyJournalReply;
+import java.util.List;
 
 /** Answers about the journal. */
 public final class JournalCodec {
@@ -36,9 +38,10 @@ public final class JournalCodec {
    * What came of checking a journal.
    *
    * @param whose the site, or the file
+   * @param seen by other sites, as this node heard of it
    */
-  public static VerifyJournalReply encode(String whose, NodeControl.Verified verified) {
-    JournalReport report = verified.report();
+  public static VerifyJournalReply encode(
+      String whose, JournalReport report, List<Testimony> seen) {
     VerifyJournalReply.Builder b =
         VerifyJournalReply.newBuilder()
             .setSite(whose)
@@ -52,7 +55,7 @@ public final class JournalCodec {
           .setSequence(f.sequence())
           .setText(f.text());
     }
-    verified.seen().forEach(t -> b.addSeen(t.who() + " #" + t.head().sequence()));
+    seen.forEach(t -> b.addSeen(t.who() + " #" + t.head().sequence()));
     return b.build();
   }
 }

@@ -164,9 +164,7 @@ public final class OperatorService implements BindableService, OperatorCalls {
   }
 
   private VerifyJournalReply verify(VerifyJournalRequest request) {
-    var known = request.getKnownList().stream().map(ViewCodec::decode).toList();
-    return JournalCodec.encode(
-        control.snapshot().local().site().name(), control.verifyJournal(known));
+    return control.verifyJournal(request.getKnownList().stream().map(ViewCodec::decode).toList());
   }
 
   private void watch(WatchRequest request, StreamObserver<WatchEvent> out) {

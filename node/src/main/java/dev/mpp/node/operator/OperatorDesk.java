@@ -10,6 +10,7 @@ import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.ready.Standby;
+import dev.mpp.node.api.JournalCodec;
 import dev.mpp.node.api.control.Checkpoints;
 import dev.mpp.node.api.control.ConfigControl;
 import dev.mpp.node.api.control.NodeControl;
@@ -28,6 +29,7 @@ import dev.mpp.proto.v1.LedgerVoter;
 import dev.mpp.proto.v1.MeasuredReply;
 import dev.mpp.proto.v1.PoolsReply;
 import dev.mpp.proto.v1.StoredNode;
+import dev.mpp.proto.v1.VerifyJournalReply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -112,7 +114,7 @@ public record OperatorDesk(
   }
 
   @Override
-  public Verified verifyJournal(List<JournalHead> known) {
+  public VerifyJournalReply verifyJournal(List<JournalHead> known) {
     List<Testimony> seen = new ArrayList<>();
     NodeSnapshot snapshot = snapshot();
     for (NodeSnapshot.Peer p : snapshot.peers()) {
@@ -125,7 +127,7 @@ public record OperatorDesk(
     List<Testimony> all = new ArrayList<>(seen);
     known.forEach(head -> all.add(new Testimony("was kept elsewhere", head)));
     try {
-      return new Verified(store.verify(all), seen);
+      return JournalCodec.encode(snapshot.local().site().name(), store.verify(all), seen);
     } catch (StoreException e) {
       throw unreadable(e);
     }

@@ -29,6 +29,7 @@ import dev.mpp.proto.v1.MeasuredTime;
 import dev.mpp.proto.v1.PoolsReply;
 import dev.mpp.proto.v1.StoredNode;
 import dev.mpp.proto.v1.TestCheckpointReply;
+import dev.mpp.proto.v1.VerifyJournalReply;
 import dev.mpp.tls.PeerRule;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -115,9 +116,10 @@ public final class FakeControl implements NodeControl {
   }
 
   @Override
-  public Verified verifyJournal(List<JournalHead> known) {
+  public VerifyJournalReply verifyJournal(List<JournalHead> known) {
     verified.addAll(known);
-    return new Verified(report, List.of(new Testimony("site2 heard", journalHead())));
+    var seen = List.of(new Testimony("site2 heard", journalHead()));
+    return JournalCodec.encode(snapshot.local().site().name(), report, seen);
   }
 
   @Override

@@ -4,8 +4,6 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.explain.FailoverPlan;
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalQuery;
-import dev.mpp.core.journal.JournalReport;
-import dev.mpp.core.journal.Testimony;
 import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -17,6 +15,7 @@ import dev.mpp.proto.v1.LedgerVoter;
 import dev.mpp.proto.v1.MeasuredReply;
 import dev.mpp.proto.v1.PoolsReply;
 import dev.mpp.proto.v1.StoredNode;
+import dev.mpp.proto.v1.VerifyJournalReply;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -57,7 +56,7 @@ public interface NodeControl {
    *
    * @param known where it ended once, as somebody kept it
    */
-  Verified verifyJournal(List<JournalHead> known);
+  VerifyJournalReply verifyJournal(List<JournalHead> known);
 
   /** What the configuration says that decides a failover of the service. */
   FailoverPlan.Setting failover(ServiceName service);
@@ -95,15 +94,6 @@ public interface NodeControl {
 
   /** How long the stages of the last changes of roles took. */
   MeasuredReply times();
-
-  /**
-   * @param seen by other sites, as this node heard of it
-   */
-  record Verified(JournalReport report, List<Testimony> seen) {
-    public Verified {
-      seen = List.copyOf(seen);
-    }
-  }
 
   /** Called on any thread, the loop's included: must return at once and must not throw. */
   interface Watcher {

@@ -4,13 +4,10 @@ import dev.mpp.cli.Commands;
 import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.proto.v1.Order;
 import dev.mpp.proto.v1.StatusReply;
-import java.io.IOException;
-import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.Writer;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
@@ -130,18 +127,10 @@ public final class Cli implements Runnable {
 
   /** As the build wrote it into the jar. */
   static final class Version implements IVersionProvider {
-    private static final String WRITTEN_BY_MAVEN =
-        "/META-INF/maven/dev.mpp/mpp-node/pom.properties";
-
     @Override
-    public String[] getVersion() throws IOException {
-      Properties build = new Properties();
-      try (InputStream in = Version.class.getResourceAsStream(WRITTEN_BY_MAVEN)) {
-        if (in != null) {
-          build.load(in);
-        }
-      }
-      return new String[] {"MPP " + build.getProperty("version", "(not packaged)")};
+    public String[] getVersion() {
+      String version = Cli.class.getPackage().getImplementationVersion();
+      return new String[] {"MPP " + Objects.requireNonNullElse(version, "(not packaged)")};
     }
   }
 }

@@ -198,10 +198,9 @@ public final class WatchCommand extends Subcommand {
 
     /** Until somebody ends it. */
     void run() throws IOException {
-      Thread last = Thread.ofPlatform().unstarted(() -> {});
       try (LiveScreen live = LiveScreen.open(cli.terminal().colour())) {
-        last = Thread.ofPlatform().name("restore").unstarted(live::close);
-        Runtime.getRuntime().addShutdownHook(last); // Ctrl-C
+        // For Ctrl-C; a screen that is closed already does nothing.
+        Runtime.getRuntime().addShutdownHook(new Thread(live::close, "restore"));
         Signal.handle(new Signal("WINCH"), signal -> tell(this::resize));
         Thread.ofPlatform().daemon().name("ask").start(this::ask);
         Thread.ofPlatform().daemon().name("keys").start(() -> keys(System.in));
@@ -211,11 +210,6 @@ public final class WatchCommand extends Subcommand {
         }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-      }
-      try {
-        boolean unused = Runtime.getRuntime().removeShutdownHook(last);
-      } catch (IllegalStateException e) {
-        // The process ends, and the hook has run.
       }
     }
 

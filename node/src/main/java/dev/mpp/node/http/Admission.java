@@ -25,7 +25,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
-import javax.net.ssl.SSLPeerUnverifiedException;
 
 /**
  * Who may ask what of the API and the dashboard. Handed to the HTTP edge as a bean.
@@ -89,7 +88,6 @@ public record Admission(boolean onHost, Logins logins) {
 
   /** Lets a question pass. */
   void read(HttpRequest<?> request) {
-    page(request);
     ownPage(request);
     if (request.isSecure()) {
       var unused = person(request);
@@ -141,7 +139,6 @@ public record Admission(boolean onHost, Logins logins) {
    * @throws Refusal with what to do instead
    */
   void change(HttpRequest<?> request) {
-    page(request);
     ownPage(request);
     String origin = request.getHeaders().get(HttpHeaders.ORIGIN);
     String host = request.getHeaders().get(HttpHeaders.HOST);
@@ -208,22 +205,20 @@ public record Admission(boolean onHost, Logins logins) {
       return Optional.empty();
     }
     SslHandler tls = netty.getChannelHandlerContext().pipeline().get(SslHandler.class);
-    try {
-      return Optional.of(SiteTls.peer(tls.engine().getSession()))
-          .filter(who -> who.role() == Identity.Role.OPERATOR)
-          .map(who -> new Person(who.name(), Role.ADMIN));
-    } catch (SSLPeerUnverifiedException e) {
-      return Optional.empty();
-    }
+    return SiteTls.shown(tls.engine().getSession())
+        .filter(who -> who.role() == Identity.Role.OPERATOR)
+        .map(who -> new Person(who.name(), Role.ADMIN));
   }
 
   static String address(HttpRequest<?> request) {
     return request.getRemoteAddress().getAddress().getHostAddress();
   }
 
-  static void ownPage(HttpRequest<?> request) {
-    String page = request.getHeaders().get(FETCH_SITE);
-    if (page != null && !OWN_PAGES.contains(page)) {
+  /** As {@link #page}, and not for a page from elsewhere. */
+  void ownPage(HttpRequest<?> request) {
+    page(request);
+    String from = request.getHeaders().get(FETCH_SITE);
+    if (from != null && !OWN_PAGES.contains(from)) {
       throw foreign();
     }
   }

@@ -34,8 +34,7 @@ final class OpenIdController {
 
   @Get
   HttpResponse<String> begin(HttpRequest<?> request) {
-    admission.page(request);
-    Admission.ownPage(request);
+    admission.ownPage(request);
     String secret = Token.secret();
     return HttpResponse.<String>seeOther(provider.begin(secret, back(request)))
         .header(HttpHeaders.SET_COOKIE, away(request, secret, AWAY_SECONDS));

@@ -163,8 +163,7 @@ final class OrderController {
 
   @Get("/session")
   HttpResponse<String> session(HttpRequest<?> request) {
-    admission.page(request);
-    Admission.ownPage(request);
+    admission.ownPage(request);
     return shown(admission.session(request).orElseThrow(Logins::nobody));
   }
 

@@ -68,7 +68,6 @@ public final class HttpEdge implements AutoCloseable {
     properties.put("micronaut.server.max-request-size", "64KB");
     properties.put("micronaut.server.date-header", false);
     properties.put("micronaut.server.idle-timeout", "30s");
-    properties.put("jackson.serialization-inclusion", "ALWAYS");
     properties.put("micronaut.netty.event-loops.default.num-threads", 2);
     context =
         SmallContext.builder()

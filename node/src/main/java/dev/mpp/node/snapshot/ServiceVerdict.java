@@ -4,7 +4,6 @@ import dev.mpp.core.explain.Fault;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.Management;
 import dev.mpp.core.model.NodeAddress;
-import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.State;
@@ -44,7 +43,7 @@ import java.util.stream.Stream;
  * @param remedy what to do; empty when nothing is
  */
 public record ServiceVerdict(
-    ServiceName service, Level level, String what, OptionalLong lasts, String data, String remedy) {
+    Level level, String what, OptionalLong lasts, String data, String remedy) {
 
   /** The worst comes last. */
   public enum Level {
@@ -113,7 +112,7 @@ public record ServiceVerdict(
 
     private ServiceVerdict down(String what, String data, String remedy) {
       return new ServiceVerdict(
-          service.name(), Level.DOWN, what, chronicle.down(service.name(), now), data, remedy);
+          Level.DOWN, what, chronicle.down(service.name(), now), data, remedy);
     }
 
     // ---- where MPP does not act ---------------------------------------------------------------
@@ -141,12 +140,10 @@ public record ServiceVerdict(
         return down("no primary found" + only, look);
       }
       if (faults.isEmpty()) {
-        return new ServiceVerdict(
-            service.name(), Level.OK, who.get(), OptionalLong.empty(), "", "");
+        return new ServiceVerdict(Level.OK, who.get(), OptionalLong.empty(), "", "");
       }
       String what = text(faults.getFirst()) + "; " + who.get() + more(faults, 1);
-      return new ServiceVerdict(
-          service.name(), Level.DEGRADED, what, OptionalLong.empty(), "", look);
+      return new ServiceVerdict(Level.DEGRADED, what, OptionalLong.empty(), "", look);
     }
 
     /** The one server that takes writes while none was ever opened or adopted. */
@@ -285,8 +282,7 @@ public record ServiceVerdict(
               ? "; other sites hear it, and it serves"
               : next.isEmpty() ? "; nobody can take over" : takesOver(next) + " in " + left + " s";
       String remedy = renews || next.isEmpty() ? fault.remedy() : "";
-      return new ServiceVerdict(
-          service.name(), Level.DEGRADED, text(fault) + goesOn, lasts(fault), "", remedy);
+      return new ServiceVerdict(Level.DEGRADED, text(fault) + goesOn, lasts(fault), "", remedy);
     }
 
     /**
@@ -382,8 +378,7 @@ public record ServiceVerdict(
           .last(service.name())
           .filter(o -> now - o.at() < (o.moved() ? RECENT : BRIEF))
           .ifPresent(o -> data.add(recent(o)));
-      return new ServiceVerdict(
-          service.name(), level, what, lasts, String.join("; ", data), remedy);
+      return new ServiceVerdict(level, what, lasts, String.join("; ", data), remedy);
     }
 
     private String recent(Chronicle.Outage o) {

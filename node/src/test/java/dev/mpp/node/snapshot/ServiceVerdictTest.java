@@ -79,7 +79,7 @@ class ServiceVerdictTest {
   private static void verdict(String line, NodeSnapshot s) {
     ServiceVerdict v =
         ServiceVerdict.of(s, s.services().getFirst(), new Chronicle(entry -> {}), Snapshots.NOW);
-    assertEquals(line, "%-3s %s %s".formatted(v.level(), v.service(), v.sentence()));
+    assertEquals(line, "%-3s %s %s".formatted(v.level(), Snapshots.SERVICE, v.sentence()));
   }
 
   @Test

@@ -74,7 +74,7 @@ public final class OperatorService implements BindableService, OperatorCalls {
     unary(OperatorGrpc.getWhyNotMethod(), "why-not", r -> reports().whyNot(r));
     unary(OperatorGrpc.getReadyMethod(), "ready", r -> reports().ready(r.getService()));
     unary(OperatorGrpc.getPlanFailoverMethod(), "plan failover", r -> reports().plan(r));
-    unary(OperatorGrpc.getPoolsMethod(), "pools", r -> Reports.pools(control));
+    unary(OperatorGrpc.getPoolsMethod(), "pools", r -> control.pools());
     unary(OperatorGrpc.getCheckpointsMethod(), "checkpoints", r -> reports().checkpoints());
     unary(OperatorGrpc.getMembersMethod(), "member list", r -> Reports.members(control));
     unary(OperatorGrpc.getMeasuredMethod(), "measured", r -> control.times());
@@ -164,9 +164,7 @@ public final class OperatorService implements BindableService, OperatorCalls {
   }
 
   private VerifyJournalReply verify(VerifyJournalRequest request) {
-    var known = request.getKnownList().stream().map(ViewCodec::decode).toList();
-    return JournalCodec.encode(
-        control.snapshot().local().site().name(), control.verifyJournal(known));
+    return control.verifyJournal(request.getKnownList().stream().map(ViewCodec::decode).toList());
   }
 
   private void watch(WatchRequest request, StreamObserver<WatchEvent> out) {

@@ -1,13 +1,11 @@
 package dev.mpp.node.operator;
 
 import dev.mpp.core.model.NodeAddress;
-import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.RoleRule;
-import dev.mpp.node.api.control.NodeControl.Stored;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.config.yaml.Durations;
@@ -17,8 +15,11 @@ import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.store.NodeRecord;
 import dev.mpp.node.store.OverrideRecord;
+import dev.mpp.node.wire.ViewCodec;
 import dev.mpp.node.wiring.ConfiguredServers;
 import dev.mpp.proto.v1.ConfiguredPool;
+import dev.mpp.proto.v1.PoolsReply;
+import dev.mpp.proto.v1.StoredNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -30,7 +31,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.function.BiConsumer;
-import java.util.stream.Collectors;
 
 /** The pools of {@code mpp.yml}, as operators ask about them. */
 record ConfiguredPools(MppConfig config) {
@@ -48,13 +48,27 @@ record ConfiguredPools(MppConfig config) {
           "LOG_BIN",
           "GTID_MODE");
 
-  /** Those of every site as text, with the keys and values of {@code mpp.yml}. */
-  List<ConfiguredPool> texts() {
-    return config.services().stream()
-        .flatMap(s -> s.sites().stream().map(at -> text(s, at)))
-        .toList();
+  /** Those of every site, and what the store keeps of nodes that are in none of this site. */
+  PoolsReply reply(List<NodeRecord> nodes, List<OverrideRecord> overrides) {
+    PoolsReply.Builder all = PoolsReply.newBuilder();
+    config.services().forEach(s -> s.sites().forEach(at -> all.addPools(text(s, at))));
+    var stray = overrides.stream().filter(o -> !KeptOnDisk.configured(config, o)).toList();
+    var orphans = nodes.stream().filter(n -> !configured(n)).toList();
+    for (NodeRecord n : orphans) {
+      var stored = stored(n.service(), n.pool(), n.address(), n.state(), n.status());
+      stray.stream().filter(o -> isOf(o, n)).forEach(o -> stored.setOverride(text(o)));
+      all.addStored(stored.setLastWallMillis(n.lastWallMillis()));
+    }
+    for (OverrideRecord o : stray) {
+      if (orphans.stream().noneMatch(n -> isOf(o, n))) {
+        var stored = stored(o.service(), o.service().name(), o.node(), State.UNKNOWN, Status.OK);
+        all.addStored(stored.setOverride(text(o)));
+      }
+    }
+    return all.build();
   }
 
+  /** With the keys and values of {@code mpp.yml}. */
   private static ConfiguredPool text(ServiceConfig s, ServiceConfig.ServiceSite at) {
     PoolConfig p = at.pool();
     String logic =
@@ -63,8 +77,7 @@ record ConfiguredPools(MppConfig config) {
           case RoleRule.Cluster c -> "cluster";
         };
     var b = ConfiguredPool.newBuilder().setSite(at.site().name()).setService(s.name().name());
-    b.setName(p.name()).setLogic(logic).setLine(p.text()).setYaml(yaml(p));
-    p.addresses().forEach(node -> b.addNodes(node.toString()));
+    b.setName(p.name()).setLogic(logic).setLine(p.text());
     BiConsumer<String, String> policy = (k, v) -> b.addPoliciesBuilder().setKey(k).setValue(v);
     policy.accept("logic", logic);
     switch (p.roles()) {
@@ -89,51 +102,17 @@ record ConfiguredPools(MppConfig config) {
     return b.build();
   }
 
-  /** Addresses are quoted: an IPv6 literal has to be. */
-  private static String yaml(PoolConfig p) {
-    String never = list(p, NodeType.READ_ONLY);
-    return "pool:\n  name: %s\n  primary: \"%s\"\n  secondary: %s\n"
-            .formatted(p.name(), p.addresses().getFirst(), list(p, NodeType.SECONDARY))
-        + (never.equals("[]") ? "" : "  read-only: " + never + "\n");
-  }
-
-  private static String list(PoolConfig p, NodeType type) {
-    return p.nodes().stream()
-        .filter(m -> m.type() == type)
-        .map(m -> "\"" + m.address() + "\"")
-        .collect(Collectors.joining(", ", "[", "]"));
-  }
-
   private static String word(Enum<?> value) {
     return value.name().toLowerCase(Locale.ROOT);
   }
 
   // ---- what is not configured any more --------------------------------------------------------
 
-  /** What the store keeps of nodes that are in no pool of this site any more. */
-  List<Stored> orphans(List<NodeRecord> nodes, List<OverrideRecord> overrides) {
-    var stray = overrides.stream().filter(o -> !KeptOnDisk.configured(config, o)).toList();
-    List<Stored> left = new ArrayList<>();
-    for (NodeRecord n : nodes.stream().filter(n -> !configured(n)).toList()) {
-      var own = stray.stream().filter(o -> isOf(o, n.service(), n.address())).findFirst();
-      String override = own.map(ConfiguredPools::text).orElse("");
-      left.add(
-          new Stored(
-              n.service(),
-              n.pool(),
-              n.address(),
-              n.state(),
-              n.status(),
-              n.lastWallMillis(),
-              override));
-    }
-    for (OverrideRecord o : stray) {
-      if (left.stream().noneMatch(s -> isOf(o, s.service(), s.node()))) {
-        String pool = o.service().name();
-        left.add(new Stored(o.service(), pool, o.node(), State.UNKNOWN, Status.OK, 0, text(o)));
-      }
-    }
-    return left;
+  private static StoredNode.Builder stored(
+      ServiceName service, String pool, NodeAddress node, State state, Status status) {
+    var b = StoredNode.newBuilder().setService(service.name()).setPool(pool);
+    b.setNode(node.toString());
+    return b.setState(ViewCodec.encode(state)).setStatus(ViewCodec.encode(status));
   }
 
   private boolean configured(NodeRecord n) {
@@ -141,8 +120,8 @@ record ConfiguredPools(MppConfig config) {
         .anyMatch(at -> at.pool().name().equals(n.pool()) && at.servers().contains(n.address()));
   }
 
-  private static boolean isOf(OverrideRecord o, ServiceName service, NodeAddress node) {
-    return o.service().equals(service) && o.node().equals(node);
+  private static boolean isOf(OverrideRecord o, NodeRecord n) {
+    return o.service().equals(n.service()) && o.node().equals(n.address());
   }
 
   private static String text(OverrideRecord o) {

@@ -108,7 +108,7 @@ public final class TwinGroup implements AutoCloseable {
     try {
       fresh = new JChannel(stack());
       if (tls.isPresent()) {
-        var sockets = new TwinSockets(config.deployment(), config.site().name(), tls.get());
+        var sockets = TwinSockets.of(config.deployment(), config.site().name(), tls.get());
         fresh.getProtocolStack().getTransport().setSocketFactory(sockets);
       }
       fresh.setName(config.site() + "." + config.instance());

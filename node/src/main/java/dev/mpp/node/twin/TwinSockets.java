@@ -8,15 +8,14 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.DatagramSocket;
-import java.net.InetAddress;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
 import java.net.InetSocketAddress;
-import java.net.MulticastSocket;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketAddress;
 import java.net.SocketException;
-import java.nio.channels.spi.SelectorProvider;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -35,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * at both ends. A protocol that wants any other kind is refused, so that a change of the stack
  * cannot open something plain by accident.
  */
-final class TwinSockets implements SocketFactory {
+final class TwinSockets implements InvocationHandler {
   private static final String ENDPOINT = "twin";
   private static final int STRANGERS = 64;
 
@@ -45,23 +44,40 @@ final class TwinSockets implements SocketFactory {
   private final SSLContext context;
   private final MutualTls tls;
 
-  /**
-   * @param site the only one that is let in
-   */
-  TwinSockets(String deployment, String site, MutualTls tls) {
+  private TwinSockets(String deployment, String site, MutualTls tls) {
     this.context = tls.site().context(PeerRule.site(deployment, site));
     this.tls = tls;
   }
 
-  @Override
-  public Socket createSocket(String service) {
-
-    return new TlsSocket();
+  /**
+   * @param site the only one that is let in
+   */
+  static SocketFactory of(String deployment, String site, MutualTls tls) {
+    Class<?>[] factory = {SocketFactory.class};
+    TwinSockets sockets = new TwinSockets(deployment, site, tls);
+    return (SocketFactory)
+        Proxy.newProxyInstance(SocketFactory.class.getClassLoader(), factory, sockets);
   }
 
+  /** Every method of {@link SocketFactory}; all but one take the name of a service, or a socket. */
   @Override
-  public ServerSocket createServerSocket(String service) throws IOException {
-    return new Listening();
+  public @Nullable Object invoke(Object factory, Method method, Object[] args) throws Exception {
+    if (method.getDeclaringClass() == Object.class) {
+      return method.invoke(this, args);
+    }
+    int given = method.getParameterCount();
+    if (method.getName().equals("createSocket") && given == 1) {
+      return new TlsSocket();
+    }
+    if (method.getName().equals("createServerSocket") && given == 1) {
+      return new Listening();
+    }
+    if (method.getName().equals("close")) {
+      shut((Closeable) args[0]);
+      return null;
+    }
+    Object service = given == 0 ? "a protocol" : args[0];
+    throw new UnsupportedOperationException(service + " wants a socket that would be plain");
   }
 
   /**
@@ -247,101 +263,5 @@ final class TwinSockets implements SocketFactory {
     } catch (IOException e) {
       // It is gone either way.
     }
-  }
-
-  private static UnsupportedOperationException refused(String service) {
-    return new UnsupportedOperationException(service + " wants a socket that would be plain");
-  }
-
-  @Override
-  public SelectorProvider getSelectorProvider() {
-    throw refused("a protocol");
-  }
-
-  @Override
-  public Socket createSocket(String service, String host, int port) {
-    throw refused(service);
-  }
-
-  @Override
-  public Socket createSocket(String service, InetAddress address, int port) {
-    throw refused(service);
-  }
-
-  @Override
-  public Socket createSocket(
-      String service, String host, int port, InetAddress from, int fromPort) {
-    throw refused(service);
-  }
-
-  @Override
-  public Socket createSocket(
-      String service, InetAddress address, int port, InetAddress from, int fromPort) {
-    throw refused(service);
-  }
-
-  @Override
-  public ServerSocket createServerSocket(String service, int port) {
-    throw refused(service);
-  }
-
-  @Override
-  public ServerSocket createServerSocket(String service, int port, int backlog) {
-    throw refused(service);
-  }
-
-  @Override
-  public ServerSocket createServerSocket(String service, int port, int backlog, InetAddress at) {
-    throw refused(service);
-  }
-
-  @Override
-  public DatagramSocket createDatagramSocket(String service) {
-    throw refused(service);
-  }
-
-  @Override
-  public DatagramSocket createDatagramSocket(String service, SocketAddress at) {
-    throw refused(service);
-  }
-
-  @Override
-  public DatagramSocket createDatagramSocket(String service, int port) {
-    throw refused(service);
-  }
-
-  @Override
-  public DatagramSocket createDatagramSocket(String service, int port, InetAddress at) {
-    throw refused(service);
-  }
-
-  @Override
-  public MulticastSocket createMulticastSocket(String service) {
-    throw refused(service);
-  }
-
-  @Override
-  public MulticastSocket createMulticastSocket(String service, int port) {
-    throw refused(service);
-  }
-
-  @Override
-  public MulticastSocket createMulticastSocket(String service, SocketAddress at) {
-    throw refused(service);
-  }
-
-  @Override
-  public void close(Socket socket) {
-    shut(socket);
-  }
-
-  @Override
-  public void close(ServerSocket socket) {
-    shut(socket);
-  }
-
-  @Override
-  public void close(DatagramSocket socket) {
-    shut(socket);
   }
 }

@@ -1,6 +1,5 @@
 package dev.mpp.node;
 
-import dev.mpp.core.event.InstanceState;
 import dev.mpp.core.event.SiteCommand.Journal;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LedgerCommand;
@@ -137,7 +136,7 @@ record PeerWiring(
             InetSocketAddress.createUnresolved(config.self().address(), port),
             InetSocketAddress.createUnresolved(other.address(), port)),
         tls,
-        new TwinEvents(node));
+        node::post);
   }
 
   /** The other sites. */
@@ -211,18 +210,6 @@ record PeerWiring(
               .formatted(now.minusMillis(from), now.minusMillis(until), from - until);
       String forced = o.forced().map(f -> f.by() + ": " + f.reason()).orElse("");
       node.post(new SiteEvent.PairOverlap(o.service(), o.ownEpoch(), o.peerEpoch(), when, forced));
-    }
-  }
-
-  private record TwinEvents(RunningNode node) implements TwinGroup.Listener {
-    @Override
-    public void link(boolean up) {
-      node.post(new SiteEvent.TwinLink(up));
-    }
-
-    @Override
-    public void heard(InstanceState state) {
-      node.post(new SiteEvent.TwinHeard(state));
     }
   }
 

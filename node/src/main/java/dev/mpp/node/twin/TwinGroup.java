@@ -1,6 +1,7 @@
 package dev.mpp.node.twin;
 
 import dev.mpp.core.event.InstanceState;
+import dev.mpp.core.event.SiteEvent;
 import dev.mpp.node.wire.TwinCodec;
 import dev.mpp.tls.MutualTls;
 import java.io.ByteArrayInputStream;
@@ -10,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import org.jgroups.BytesMessage;
 import org.jgroups.JChannel;
 import org.jgroups.Message;
@@ -29,13 +31,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class TwinGroup implements AutoCloseable {
 
-  /** Told on the group's threads; must return quickly and must not block. */
-  public interface Listener {
-    void link(boolean up);
-
-    void heard(InstanceState state);
-  }
-
   private static final Logger LOG = LoggerFactory.getLogger(TwinGroup.class);
   private static final long RETRY = 500_000_000L;
 
@@ -44,7 +39,7 @@ public final class TwinGroup implements AutoCloseable {
 
   private final TwinConfig config;
   private final Optional<MutualTls> tls;
-  private final Listener listener;
+  private final Consumer<SiteEvent> events;
   private final AtomicReference<@Nullable InstanceState> newest = new AtomicReference<>();
   private final Thread thread;
   private volatile @Nullable JChannel channel;
@@ -53,11 +48,12 @@ public final class TwinGroup implements AutoCloseable {
 
   /**
    * @param tls with it, nothing of the group is plain and only the own site's certificates belong
+   * @param events told on the group's threads; must return quickly and must not block
    */
-  public TwinGroup(TwinConfig config, Optional<MutualTls> tls, Listener listener) {
+  public TwinGroup(TwinConfig config, Optional<MutualTls> tls, Consumer<SiteEvent> events) {
     this.config = config;
     this.tls = tls;
-    this.listener = listener;
+    this.events = events;
     this.thread = Thread.ofPlatform().daemon().name("twin").unstarted(this::run);
   }
 
@@ -141,7 +137,7 @@ public final class TwinGroup implements AutoCloseable {
     if (now != up) {
       up = now;
       LOG.info("twin: the other instance of {} is {}", config.site(), now ? "there" : "gone");
-      listener.link(now);
+      events.accept(new SiteEvent.TwinLink(now));
     }
   }
 
@@ -214,7 +210,7 @@ public final class TwinGroup implements AutoCloseable {
       }
       if (state.view().site().equals(config.site())
           && !state.view().instance().equals(config.instance())) {
-        listener.heard(state);
+        events.accept(new SiteEvent.TwinHeard(state));
       }
     }
   }

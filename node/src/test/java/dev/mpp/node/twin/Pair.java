@@ -3,6 +3,7 @@ package dev.mpp.node.twin;
 import static dev.mpp.Records.with;
 
 import dev.mpp.core.event.InstanceState;
+import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -20,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 
 /** Groups of two instances, a and b, of one site over loopback sockets. */
 final class Pair {
@@ -28,7 +30,7 @@ final class Pair {
   static final SiteId SITE = new SiteId("site1");
   private static final ServiceName S = new ServiceName("mysql.eraser.test");
 
-  static final class Ear implements TwinGroup.Listener {
+  static final class Ear implements Consumer<SiteEvent> {
     final List<InstanceState> heard = new CopyOnWriteArrayList<>();
     final AtomicInteger changes = new AtomicInteger();
     volatile boolean up;
@@ -38,14 +40,13 @@ final class Pair {
     }
 
     @Override
-    public void link(boolean now) {
-      up = now;
-      changes.incrementAndGet();
-    }
-
-    @Override
-    public void heard(InstanceState state) {
-      heard.add(state);
+    public void accept(SiteEvent event) {
+      if (event instanceof SiteEvent.TwinLink link) {
+        up = link.up();
+        changes.incrementAndGet();
+      } else {
+        heard.add(((SiteEvent.TwinHeard) event).state());
+      }
     }
   }
 

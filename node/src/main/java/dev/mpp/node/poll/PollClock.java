@@ -1,6 +1,5 @@
 package dev.mpp.node.poll;
 
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 
 /** Time for the pollers, and waiting for it, so that a schedule can be tested without either. */
@@ -20,25 +19,6 @@ public interface PollClock {
 
   /** The platform's. */
   static PollClock system() {
-    SystemTime time = new SystemTime();
-    return new PollClock() {
-      @Override
-      public long nanos() {
-        return time.nanos();
-      }
-
-      @Override
-      public long wallMillis() {
-        return time.wallMillis();
-      }
-
-      @Override
-      public void awaitUntil(long instant, Condition changed) throws InterruptedException {
-        long left = instant - nanos();
-        if (left > 0) {
-          boolean unused = changed.await(left, TimeUnit.NANOSECONDS);
-        }
-      }
-    };
+    return new SystemTime();
   }
 }

@@ -2,6 +2,7 @@ package dev.mpp.node.config;
 
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.dns.zone.StalePolicy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -22,7 +23,7 @@ public record DnsConfig(
     String zone,
     Duration ttl,
     List<NameServer> nameServers,
-    Stale stale,
+    StalePolicy stale,
     String contact,
     ReadOnlyName readOnly,
     List<String> stateReaders,
@@ -45,13 +46,6 @@ public record DnsConfig(
    * @param address IP literal
    */
   public record NameServer(String name, String address) {}
-
-  /** Answer of a responder whose ledger is older than the lease. */
-  public enum Stale {
-    SERVFAIL,
-    LAST_KNOWN,
-    OWN_SITE
-  }
 
   /**
    * The name for reads of each service.

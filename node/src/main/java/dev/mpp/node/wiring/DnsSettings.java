@@ -16,7 +16,6 @@ import dev.mpp.dns.transfer.TransferRule;
 import dev.mpp.dns.transfer.TransferZones;
 import dev.mpp.dns.transfer.TsigKey;
 import dev.mpp.dns.zone.ExtraRecords;
-import dev.mpp.dns.zone.StalePolicy;
 import dev.mpp.dns.zonefile.ZoneFile;
 import dev.mpp.dns.zonefile.ZoneFileException;
 import dev.mpp.node.config.DnsConfig;
@@ -103,7 +102,7 @@ public final class DnsSettings {
             .map(n -> new DnsTables.NameServer(n.name(), n.address()))
             .toList(),
         config.lease().duration().toNanos(),
-        dns.stale() == DnsConfig.Stale.LAST_KNOWN ? StalePolicy.LAST_KNOWN : StalePolicy.SERVFAIL,
+        dns.stale(),
         dns.contact(),
         dns.readOnly().label(),
         dns.readOnly().maxLag().toSeconds(),

@@ -15,6 +15,7 @@ import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.Status;
+import dev.mpp.dns.zone.StalePolicy;
 import dev.mpp.node.config.CheckpointsConfig;
 import dev.mpp.node.config.ConfigFixtures;
 import dev.mpp.node.config.DnsConfig;
@@ -123,7 +124,7 @@ class ConfigFileTest {
     assertEquals(Optional.of("/ok"), web == null ? Optional.empty() : web.path());
     DnsConfig dns = config.dns().orElseThrow();
     assertEquals("ns2.example.com", dns.nameServers().getLast().name());
-    assertEquals(DnsConfig.Stale.SERVFAIL, dns.stale());
+    assertEquals(StalePolicy.SERVFAIL, dns.stale());
   }
 
   @Test

@@ -54,6 +54,6 @@ public final class Main {
    * Commands#commandLine}).
    */
   public static CommandLine commandLine(Terminal terminal, String... words) {
-    return Commands.commandLine(terminal, () -> new NodeCommand(MySqlServers::open), words);
+    return Commands.commandLine(terminal, NodeCommand::new, words);
   }
 }

@@ -85,15 +85,6 @@ final class NodeCommand implements Callable<Integer> {
   @Option(names = "--check", description = "Only check the configuration and print what it says.")
   private boolean check;
 
-  private final MySqlServers.Opener servers;
-
-  /**
-   * @param servers opens the MySQL servers of the daemon
-   */
-  NodeCommand(MySqlServers.Opener servers) {
-    this.servers = servers;
-  }
-
   @Override
   public Integer call() throws InterruptedException {
     Path from = file == null && check ? Path.of("/etc/mpp/mpp.yml") : file;
@@ -107,6 +98,6 @@ final class NodeCommand implements Callable<Integer> {
           spec.commandLine(), "--bootstrap founds a new deployment, --join enters one: not both");
     }
     Daemon daemon = new Daemon(from, site, instance, Daemon.start(bootstrap, join), observe);
-    return check ? daemon.check() : daemon.run(servers);
+    return check ? daemon.check() : daemon.run(MySqlServers::open);
   }
 }

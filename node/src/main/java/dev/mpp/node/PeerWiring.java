@@ -70,7 +70,6 @@ record PeerWiring(
             config.deployment(),
             own,
             members,
-            own.address(),
             config.dataDir().resolve("ledger"),
             how == NodeProcess.Start.BOOTSTRAP,
             how == NodeProcess.Start.JOIN,

@@ -18,8 +18,6 @@ import java.util.function.Supplier;
  * @param deployment name shared by all members; members of another name are not understood
  * @param own this member, one of {@code members}
  * @param members every voter and every follower, the same list on every member
- * @param bindAddress local address of the ledger's port, empty for all; members' addresses are what
- *     the others connect to
  * @param storage directory of this member alone, on a disk that keeps what was forced to it
  * @param bootstrap allows an empty {@code storage}: only for a new deployment, see {@link
  *     LedgerStorage}
@@ -35,7 +33,6 @@ public record LedgerConfig(
     String deployment,
     LedgerMember own,
     List<LedgerMember> members,
-    String bindAddress,
     Path storage,
     boolean bootstrap,
     boolean join,

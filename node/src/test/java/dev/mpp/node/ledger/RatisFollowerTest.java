@@ -53,7 +53,6 @@ class RatisFollowerTest {
             "test",
             own,
             members,
-            own.address(),
             directory.resolve(own.id()),
             bootstrap,
             false,

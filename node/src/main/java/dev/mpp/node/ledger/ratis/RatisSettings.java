@@ -37,9 +37,7 @@ final class RatisSettings {
     RaftConfigKeys.Rpc.setType(p, new PromptCommits());
     RaftServerConfigKeys.setStorageDir(p, List.of(storage.raft().toFile()));
     GrpcConfigKeys.Server.setPort(p, config.own().port());
-    if (!config.bindAddress().isEmpty()) {
-      GrpcConfigKeys.Server.setHost(p, config.bindAddress());
-    }
+    GrpcConfigKeys.Server.setHost(p, config.own().address());
 
     LedgerConfig.Timings timings = config.timings();
     RaftServerConfigKeys.Rpc.setTimeoutMin(p, of(timings.electionMin()));

@@ -103,7 +103,6 @@ public final class NodeLoop implements AutoCloseable {
   private final Thread thread = Thread.ofPlatform().name("loop").unstarted(this::run);
   private final Map<ServiceName, PoolState> seen = new HashMap<>();
   private volatile boolean closed;
-  private volatile @Nullable NodeSnapshot snapshot;
   private @Nullable SiteView published;
   private @Nullable InstanceState told;
   private long publishedAt;
@@ -158,11 +157,6 @@ public final class NodeLoop implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-  }
-
-  /** The newest snapshot; empty before the first event was handled. */
-  Optional<NodeSnapshot> snapshot() {
-    return Optional.ofNullable(snapshot);
   }
 
   /** The service that a poll is of; null for what is no poll. */
@@ -269,17 +263,11 @@ public final class NodeLoop implements AutoCloseable {
   }
 
   private static boolean sameRoles(PoolState a, PoolState b) {
-    if (a == b) {
-      return true;
-    }
-    for (int i = 0; i < a.nodes().size(); i++) {
-      PoolState.Node x = a.nodes().get(i);
-      PoolState.Node y = b.nodes().get(i);
-      if (x.state() != y.state() || x.status() != y.status() || x.pending() != y.pending()) {
-        return false;
-      }
-    }
-    return true;
+    return a == b || ViewChange.same(a.nodes(), b.nodes(), NodeLoop::sameRole);
+  }
+
+  private static boolean sameRole(PoolState.Node a, PoolState.Node b) {
+    return a.state() == b.state() && a.status() == b.status() && a.pending() == b.pending();
   }
 
   /** Returns what to tell the operator who asked. */
@@ -334,7 +322,6 @@ public final class NodeLoop implements AutoCloseable {
             insecure,
             lastEventSequence,
             controller.twin().map(t -> twin(t, now)));
-    snapshot = next;
     shell.snapshot(next, changed);
     controller.twinState(view, now, time.wallMillis()).ifPresent(t -> tell(t, changed));
     for (SiteView.PoolView p : view.pools()) {

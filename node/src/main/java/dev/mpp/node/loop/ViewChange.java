@@ -87,7 +87,7 @@ final class ViewChange {
     return a.isPresent() == b.isPresent() && (a.isEmpty() || same.test(a.get(), b.get()));
   }
 
-  private static <T> boolean same(List<T> a, List<T> b, BiPredicate<T, T> same) {
+  static <T> boolean same(List<T> a, List<T> b, BiPredicate<T, T> same) {
     if (a.size() != b.size()) {
       return false;
     }

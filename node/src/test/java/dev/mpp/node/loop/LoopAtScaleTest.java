@@ -64,6 +64,7 @@ class LoopAtScaleTest {
     private final AtomicInteger views = new AtomicInteger();
     private final AtomicInteger saved = new AtomicInteger();
     private final List<Long> handled = Collections.synchronizedList(new ArrayList<>());
+    private volatile Optional<NodeSnapshot> newest = Optional.empty();
 
     @Override
     public void twin(InstanceState state) {}
@@ -103,6 +104,7 @@ class LoopAtScaleTest {
 
     @Override
     public void snapshot(NodeSnapshot snapshot, boolean viewChanged) {
+      newest = Optional.of(snapshot);
       pictures.incrementAndGet();
       if (viewChanged) {
         views.incrementAndGet();
@@ -138,7 +140,8 @@ class LoopAtScaleTest {
   }
 
   private boolean all(State state) {
-    return loop.snapshot()
+    return shell
+        .newest
         .filter(
             s ->
                 s.local().pools().stream()
@@ -259,7 +262,7 @@ class LoopAtScaleTest {
       Eventually.within(
           GENEROUS, // what an earlier test posted may come first
           "the snapshot shows the failed poll",
-          () -> loop.snapshot().filter(s -> req(s, index) == 1).isPresent());
+          () -> shell.newest.filter(s -> req(s, index) == 1).isPresent());
       shown.add(System.nanoTime() - begin);
       told.add(Eventually.within(GENEROUS, "peers are told", () -> shell.views.get() > views));
     }

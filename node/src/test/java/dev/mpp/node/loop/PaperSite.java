@@ -104,6 +104,7 @@ public final class PaperSite implements AutoCloseable {
   private final List<NodePoller> pollers = new ArrayList<>();
   private final SystemTime time = new SystemTime();
   private final CommandExecutor actuator;
+  private final RunningNode node;
   private final NodeLoop loop;
   private final OperatorServer api;
 
@@ -141,7 +142,7 @@ public final class PaperSite implements AutoCloseable {
     config =
         ConfigFile.load(Files.writeString(dir.resolve("mpp.yml"), text), Optional.empty()).config();
     store = NodeStore.open(config.dataDir(), new StoreFixtures.Heard());
-    RunningNode node = new RunningNode(config);
+    node = new RunningNode(config);
     Consumer<SiteEvent> post = node::post;
     List<PaperServer> all = new ArrayList<>();
     Map<NodeAddress, NodePoller> byAddress = new HashMap<>();
@@ -292,7 +293,7 @@ public final class PaperSite implements AutoCloseable {
     Optional<NodeView> last = Optional.empty();
     while (System.nanoTime() - end < 0) {
       last =
-          loop.snapshot().stream()
+          Stream.ofNullable(node.snapshot())
               .flatMap(s -> s.local().pools().stream())
               .flatMap(p -> p.nodes().stream())
               .filter(n -> n.address().equals(address))

@@ -7,7 +7,6 @@ import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.snapshot.NodeSnapshot;
-import dev.mpp.node.wire.OverrideCodec;
 import dev.mpp.node.wire.ViewCodec;
 import dev.mpp.proto.v1.JournalEntry;
 import dev.mpp.proto.v1.JournalPage;
@@ -286,7 +285,7 @@ abstract class Follower<T> implements NodeControl.Watcher {
                 .setTo(ViewCodec.encode(node.state()))
                 .setStatus(ViewCodec.encode(node.status()))
                 .setMessage(node.message());
-        node.override().ifPresent(o -> change.setOverride(OverrideCodec.encode(o)));
+        node.override().ifPresent(o -> change.setOverride(ViewCodec.encode(o)));
         outbox.add(event().setNode(change).build());
       }
     }

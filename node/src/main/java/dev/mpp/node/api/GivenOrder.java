@@ -17,7 +17,7 @@ import dev.mpp.core.text.Elapsed;
 import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.api.control.NodeControl.MemberChange;
 import dev.mpp.node.snapshot.NodeSnapshot;
-import dev.mpp.node.wire.OverrideCodec;
+import dev.mpp.node.wire.ViewCodec;
 import dev.mpp.proto.v1.Order;
 import dev.mpp.proto.v1.OrderAnswer;
 import dev.mpp.proto.v1.OrderAnswer.Outcome;
@@ -315,7 +315,7 @@ final class GivenOrder {
   }
 
   private SiteEvent override(Order.SetServer what) {
-    NodeOverride parts = OverrideCodec.decode(what.getWhat()).what();
+    NodeOverride parts = ViewCodec.decode(what.getWhat()).what();
     refuseIf(parts.isNone(), "nothing is set: give --state, --status, --type or --weight");
     long seconds = what.getForSeconds();
     refuseIf(

@@ -9,6 +9,7 @@ import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.NodeOverride;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.Reach;
@@ -25,6 +26,7 @@ import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.CheckpointView;
 import dev.mpp.core.model.SiteView.LinkView;
 import dev.mpp.core.model.SiteView.NodeView;
+import dev.mpp.core.model.SiteView.OverrideView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.SiteView.Replica;
 import dev.mpp.core.model.State;
@@ -34,10 +36,12 @@ import dev.mpp.core.ready.ServerTraits.Kind;
 import dev.mpp.proto.v1.CommitOutcome;
 import dev.mpp.proto.v1.GuardKind;
 import dev.mpp.proto.v1.Health;
+import dev.mpp.proto.v1.Override;
 import dev.mpp.proto.v1.TraitList;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 
@@ -49,9 +53,9 @@ import java.util.TreeMap;
 public final class ViewCodec {
   static final WireEnum<Status, Health> HEALTH =
       new WireEnum<>(Status.FAIL, Health.HEALTH_UNSPECIFIED);
-  static final WireEnum<State, dev.mpp.proto.v1.State> STATE =
+  private static final WireEnum<State, dev.mpp.proto.v1.State> STATE =
       new WireEnum<>(State.UNKNOWN, dev.mpp.proto.v1.State.STATE_UNSPECIFIED);
-  static final WireEnum<NodeType, dev.mpp.proto.v1.NodeType> TYPE =
+  private static final WireEnum<NodeType, dev.mpp.proto.v1.NodeType> TYPE =
       new WireEnum<>(NodeType.SECONDARY, dev.mpp.proto.v1.NodeType.NODE_TYPE_UNSPECIFIED);
   private static final WireEnum<Reach, dev.mpp.proto.v1.Reach> REACH =
       new WireEnum<>(Reach.NONE, dev.mpp.proto.v1.Reach.REACH_UNSPECIFIED);
@@ -237,7 +241,7 @@ public final class ViewCodec {
             .setLastWallMillis(n.lastWallMillis())
             .setSkipped(n.skipped())
             .setMeasured(encode(n.measured()));
-    n.override().ifPresent(o -> b.setOverride(OverrideCodec.encode(o)));
+    n.override().ifPresent(o -> b.setOverride(encode(o)));
     n.facts().ifPresent(f -> b.setFacts(encode(f)));
     n.trouble().ifPresent(t -> b.setTrouble(t.code()));
     b.setCause(CAUSE.encode(n.cause().kind())).setCauseDetail(n.cause().detail());
@@ -257,10 +261,32 @@ public final class ViewCodec {
         n.getLastWallMillis(),
         n.getSkipped(),
         n.hasFacts() ? Optional.of(decode(n.getFacts())) : Optional.empty(),
-        n.hasOverride() ? Optional.of(OverrideCodec.decode(n.getOverride())) : Optional.empty(),
+        n.hasOverride() ? Optional.of(decode(n.getOverride())) : Optional.empty(),
         PollTrouble.of(n.getTrouble()),
         CAUSE.decode(n.getCause()).of(n.getCauseDetail()),
         new SiteView.Name(n.getAfterIncarnation(), n.getAfterSequence()));
+  }
+
+  public static Override encode(OverrideView o) {
+    Override.Builder b = Override.newBuilder().setBy(o.by()).setReason(o.reason());
+    o.what().state().ifPresent(s -> b.setState(encode(s)));
+    o.what().status().ifPresent(s -> b.setStatus(encode(s)));
+    o.what().type().ifPresent(t -> b.setType(TYPE.encode(t)));
+    o.what().weight().ifPresent(b::setWeight);
+    return b.setUntilWallMillis(o.untilWallMillis()).build();
+  }
+
+  /**
+   * @throws IllegalArgumentException if a part of it is not allowed; the message says which
+   */
+  public static OverrideView decode(Override o) {
+    NodeOverride what =
+        new NodeOverride(
+            STATE.given(o.getState()),
+            HEALTH.given(o.getStatus()),
+            TYPE.known(o.getType()),
+            o.hasWeight() ? OptionalInt.of(o.getWeight()) : OptionalInt.empty());
+    return new OverrideView(what, o.getUntilWallMillis(), o.getBy(), o.getReason());
   }
 
   private static dev.mpp.proto.v1.ServerFacts encode(ServerFacts f) {

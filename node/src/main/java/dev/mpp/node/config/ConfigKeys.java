@@ -72,13 +72,7 @@ public final class ConfigKeys {
           "messages");
 
   /** The Java machine makes them anew each time. */
-  private static final ClassValue<List<RecordComponent>> COMPONENTS =
-      new ClassValue<>() {
-        @Override
-        protected List<RecordComponent> computeValue(Class<?> type) {
-          return List.of(type.getRecordComponents());
-        }
-      };
+  private static final Map<Class<?>, List<RecordComponent>> COMPONENTS = new ConcurrentHashMap<>();
 
   /** What the file calls them. */
   private static final Map<RecordComponent, String> CALLED = new ConcurrentHashMap<>();
@@ -94,7 +88,7 @@ public final class ConfigKeys {
   public record Value(String text, String exact) {}
 
   public static List<RecordComponent> components(Class<?> type) {
-    return COMPONENTS.get(type);
+    return COMPONENTS.computeIfAbsent(type, t -> List.of(t.getRecordComponents()));
   }
 
   /** What {@code mpp.yml} calls a component; empty for one whose keys stand in the same block. */

@@ -1,5 +1,8 @@
 package dev.mpp.node.wire;
 
+import static java.util.Comparator.comparingInt;
+
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -55,15 +58,9 @@ public final class ConnectionLimit<C> {
     if (open.size() <= most && counts.getOrDefault(owner, 0) <= mostOfOne) {
       return Optional.empty();
     }
-    C oldest = connection;
-    int largest = 0;
-    for (Map.Entry<C, String> e : open.entrySet()) {
-      int own = counts.getOrDefault(e.getValue(), 0);
-      if (own > largest) {
-        largest = own;
-        oldest = e.getKey();
-      }
-    }
+    // Of equal ones max takes the first.
+    C oldest =
+        Collections.max(open.keySet(), comparingInt(c -> counts.getOrDefault(open.get(c), 0)));
     open.remove(oldest);
     ending.add(oldest);
     return Optional.of(oldest);

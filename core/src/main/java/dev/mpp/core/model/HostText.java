@@ -38,6 +38,15 @@ public record HostText(String host, boolean literal) {
     return new HostText(text, false);
   }
 
+  /** Whether a host as {@link NodeAddress} has it, IPv6 without brackets, is an address. */
+  public static boolean isLiteral(String host) {
+    try {
+      return parse(host.indexOf(':') >= 0 ? "[" + host + "]" : host).literal();
+    } catch (IllegalArgumentException e) {
+      return false;
+    }
+  }
+
   private static HostText ipv6(String text) {
     String inner =
         text.startsWith("[") && text.endsWith("]") ? text.substring(1, text.length() - 1) : "";

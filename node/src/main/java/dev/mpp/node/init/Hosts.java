@@ -13,11 +13,7 @@ final class Hosts {
   private Hosts() {}
 
   static boolean literal(String host) {
-    try {
-      return HostText.parse(host.indexOf(':') >= 0 ? "[" + host + "]" : host).literal();
-    } catch (IllegalArgumentException e) {
-      return false;
-    }
+    return HostText.isLiteral(host);
   }
 
   static boolean loopback(String host) {

@@ -42,15 +42,6 @@ final class ActiveServers {
   private final Map<Place, List<NodeAddress>> last = new HashMap<>();
   private final Map<ServiceName, Confirmed> confirmed = new HashMap<>();
 
-  private static boolean literal(NodeAddress server) {
-    String host = server.host();
-    try {
-      return HostText.parse(host.indexOf(':') < 0 ? host : "[" + host + "]").literal();
-    } catch (IllegalArgumentException e) {
-      return false;
-    }
-  }
-
   /**
    * The ledger's entry as it is now. A process that follows one that was restarted goes on with the
    * same server in the next epoch: what was said before holds.
@@ -87,7 +78,8 @@ final class ActiveServers {
         pool.map(PoolView::nodes).orElse(List.of()).stream()
             .filter(n -> n.state() == State.ACTIVE)
             .map(NodeView::address)
-            .filter(n -> !byServer || configured.servers().contains(n) || literal(n))
+            .filter(
+                n -> !byServer || configured.servers().contains(n) || HostText.isLiteral(n.host()))
             .toList();
     if (!active.isEmpty()) {
       last.put(place, active);

@@ -1219,10 +1219,10 @@ DELIMITER ;
 -- session is ended. The short second look lets a manager that lost its session for a moment come
 -- back. The event holds the lock itself while it fences, so that nobody can make the server writable
 -- in between. While somebody keeps it from reading mpp.armed it does nothing, and tries again.
--- The first attempt does not wait (an idle server is read-only within a millisecond); when a
+-- MariaDB's first attempt does not wait (an idle server is read-only within a millisecond); when a
 -- session is in the way every client is killed and the next attempt waits 1 s, during which no new
 -- write can start. MySQL cannot try without waiting that second, which is the whole budget: there the
--- clients are killed first. Spared: replication, system threads, and the manager unless it is writing.
+-- clients that run a statement are killed first, and the idle ones, who may be thousands, only then. Spared: replication, system threads, and the manager unless it is writing.
 -- MariaDB pauses 2 ms after ending a session in SLEEP() (see mpp.end_sessions): after 50 clients at most,
 -- and after every listener. Those need no limit: each process of MPP has one, and what a process leaves
 -- behind ends at the next run or within a minute. It would take 300 to use up the budget of a second.
@@ -1256,6 +1256,7 @@ DO BEGIN
     WHERE ID <> CONNECTION_ID()
       AND USER NOT IN ('system user', 'event_scheduler', 'mysql.session', 'mppfence')
       AND COMMAND NOT IN ('Binlog Dump', 'Binlog Dump GTID', 'Daemon', 'Killed')
+      /*!80000 AND (rounds > 1 OR COMMAND <> 'Sleep') */
       AND (USER <> '${manager.user}' OR COALESCE(INFO, '') LIKE '%mpp.canary%');
   DECLARE receivers CURSOR FOR
     SELECT ID FROM (

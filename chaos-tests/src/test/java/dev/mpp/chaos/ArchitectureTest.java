@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_240,
+          "core", 19_255,
           "checkpoints", 2_555,
           "dns-responder", 7_055,
-          "node", 50_660,
+          "node", 50_315,
           "deploy", 3_150,
           "chaos-tests", 17_970,
           "lab", 790,

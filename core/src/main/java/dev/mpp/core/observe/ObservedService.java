@@ -285,7 +285,11 @@ public final class ObservedService {
     if (poll instanceof SiteEvent.NodeAnswered e && tracks.get(e.node()) instanceof NodeTrack t) {
       ServerFacts facts = memory.complete(t.address, e.facts());
       t.answered(facts, e.askedAt(), SiteView.Name.NONE, watch.now(), e.wallMillis());
-      if (isPrimary(t) && !facts.readOnly()) {
+      // While a site is silent, the real primary may be there.
+      if (memory.doubted(t.address)
+          && isPrimary(t)
+          && !facts.readOnly()
+          && servers(watch).stream().allMatch(Sighting::heard)) {
         memory.trust(t.address); // the others have to have what it has
       }
       boolean unused = memory.write(t.address, turn);

@@ -95,6 +95,9 @@ public final class NodeTrack {
 
   private boolean strangersAway;
 
+  /** Since when its count has none too many, while nobody knows who has left; or NEVER. */
+  private long fellAt = LeaseClock.NEVER;
+
   /** By its last poll: its receiver runs, or tries to. */
   public boolean receives;
 
@@ -166,13 +169,19 @@ public final class NodeTrack {
    * Counts who acknowledges its writes by its last answer.
    *
    * @param known servers beside this one that may
-   * @param vouched one of those is seen to be connected. A count says how many have left, not who:
-   *     without that the one who stayed may be the stranger
+   * @param connectedAfter one of those was seen connected after that instant. A count says how many
+   *     have left, not who: until then the one who stayed may be the stranger
    */
-  public void acknowledgers(int known, boolean vouched, long now) {
+  public void acknowledgers(int known, long connectedAfter, long now) {
     ServerFacts.SemiSync s = facts == null ? ServerFacts.SemiSync.OFF : facts.semiSync();
     int seen = s.sourceEnabled() ? Math.max(0, s.clients() - known) : 0;
-    if (seen == 0 && !vouched && s.sourceEnabled() && s.clients() == known) {
+    fellAt = seen > 0 ? Long.MAX_VALUE : Math.min(fellAt, now);
+    if (connectedAfter > fellAt || known == Integer.MAX_VALUE) {
+      fellAt = LeaseClock.NEVER;
+    } else if (seen == 0
+        && fellAt != LeaseClock.NEVER
+        && s.sourceEnabled()
+        && s.clients() == known) {
       seen = strangers;
     }
     strangersAway = seen == 0;

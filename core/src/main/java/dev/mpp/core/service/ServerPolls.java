@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +40,9 @@ final class ServerPolls {
   private static final long MOVED_ON = 5_000_000_000L;
 
   private record Position(long base, long grewAt) {}
+
+  /** From a poll at another site until its view is here, with room to spare. */
+  private static final long VIEW_TAKES = 2_000_000_000L;
 
   private final ServiceController state;
   private final HeartbeatLag heartbeats = new HeartbeatLag();
@@ -77,18 +81,8 @@ final class ServerPolls {
       t.closedAt = turn.now(); // whoever closed it
     }
     boolean counted = active && state.service.acknowledged();
-    boolean vouched =
-        !t.mayHaveStrangers()
-            || state
-                .first(
-                    s ->
-                        s.answers()
-                            && s.known().connected()
-                            && s.known().semiSync().acknowledging()
-                            && state.sendsTo(t.address, s),
-                    turn)
-                .isPresent();
-    t.acknowledgers(counted ? 1 : Integer.MAX_VALUE, vouched, turn.now());
+    long connected = t.mayHaveStrangers() ? acknowledgerSeen(t, turn) : LeaseClock.NEVER;
+    t.acknowledgers(counted ? 1 : Integer.MAX_VALUE, connected, turn.now());
     if (!mayWrite) {
       t.caughtUp = state.candidates.hasWhatActiveHad(t);
     }
@@ -147,6 +141,17 @@ final class ServerPolls {
         }
       }
     }
+  }
+
+  /** After when a server of the service was seen to acknowledge to that one; or NEVER. */
+  private long acknowledgerSeen(NodeTrack t, StepContext turn) {
+    Predicate<Sighting> acknowledges =
+        s ->
+            s.answers()
+                && s.known().connected()
+                && s.known().semiSync().acknowledging()
+                && state.sendsTo(t.address, s);
+    return state.first(acknowledges, turn).map(s -> s.at() - VIEW_TAKES).orElse(LeaseClock.NEVER);
   }
 
   /** The newest view of the site with the role that had come by then. */

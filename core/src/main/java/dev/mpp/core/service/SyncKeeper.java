@@ -214,7 +214,8 @@ public final class SyncKeeper {
     } else {
       calls.withdraw();
     }
-    if (acts && listIsUntrue()) {
+    // An opening states the list itself, with its server, and takes any later answer for its own.
+    if (acts && listIsUntrue() && state.openings.opening() == null) {
       delist(said, turn);
     }
   }
@@ -315,7 +316,7 @@ public final class SyncKeeper {
     }
     if (now < clearedAt + COUNTED && facts.semiSync().clients() < 2) {
       active.acknowledgers(
-          Integer.MAX_VALUE, true, now); // who was too many was a session that ended
+          Integer.MAX_VALUE, LeaseClock.NEVER, now); // who was too many was a session that ended
     }
     boolean anew = startedAnew(replica);
     if (!waiting) {

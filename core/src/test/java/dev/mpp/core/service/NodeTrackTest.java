@@ -4,6 +4,7 @@ import static dev.mpp.core.plan.HandPlay.NODE;
 import static dev.mpp.core.plan.HandPlay.S;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.plan.Facts;
 import org.junit.jupiter.api.Test;
@@ -17,7 +18,7 @@ final class NodeTrackTest {
   private void counts(int replicas, boolean knownIsHeard, int second) {
     Facts source = Facts.writable().noSource().waitingFor(replicas);
     track.answered(source.build(), second * SECOND, SiteView.Name.NONE, second * SECOND, 0);
-    track.acknowledgers(1, knownIsHeard, second * SECOND);
+    track.acknowledgers(1, knownIsHeard ? second * SECOND : LeaseClock.NEVER, second * SECOND);
   }
 
   /** What acknowledged before it was ACTIVE anew says nothing of now. */
@@ -26,18 +27,25 @@ final class NodeTrackTest {
     counts(2, true, 0);
     assertEquals(0, track.strangers(9 * SECOND), "a session that ended may be counted yet");
     assertEquals(1, track.strangers(10 * SECOND));
-    track.acknowledgers(Integer.MAX_VALUE, true, 11 * SECOND);
-    track.acknowledgers(1, true, 20 * SECOND);
+    track.acknowledgers(Integer.MAX_VALUE, 0, 11 * SECOND);
+    track.acknowledgers(1, 0, 20 * SECOND);
     assertEquals(0, track.strangers(21 * SECOND));
   }
 
   @Test
   void whoStaysOfTwoMayBeTheStrangerUntilTheKnownReplicaIsSeen() {
     for (int second = 0; second <= 20; second++) {
-      boolean heard = second < 4 || second > 12; // its last view is believed for a moment yet
-      counts(second < 2 ? 2 : 1, heard, second);
+      counts(second < 2 ? 2 : 1, second < 2 || second > 12, second);
       int expected = second >= 10 && second < 17 ? 1 : 0;
       assertEquals(expected, track.strangers(second * SECOND), "second " + second);
+    }
+  }
+
+  @Test
+  void aSessionThatEndedStaysEndedWhenTheReplicasSiteFallsSilentLater() {
+    for (int second = 0; second <= 20; second++) {
+      counts(second < 2 ? 2 : 1, second < 4, second);
+      assertEquals(0, track.strangers(second * SECOND), "second " + second);
     }
   }
 

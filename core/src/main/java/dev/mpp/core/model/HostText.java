@@ -41,10 +41,33 @@ public record HostText(String host, boolean literal) {
   /** Whether a host as {@link NodeAddress} has it, IPv6 without brackets, is an address. */
   public static boolean isLiteral(String host) {
     try {
-      return parse(host.indexOf(':') >= 0 ? "[" + host + "]" : host).literal();
+      return parse(bracketed(host)).literal();
     } catch (IllegalArgumentException e) {
       return false;
     }
+  }
+
+  /** As it stands before a port. */
+  public static String bracketed(String host) {
+    return host.indexOf(':') >= 0 ? "[" + host + "]" : host;
+  }
+
+  /**
+   * An IPv6 literal without brackets in the one spelling that servers show and compare as text (RFC
+   * 5952: lower case, the first longest run of zeros left out); anything else as it is.
+   */
+  public static String canonical(String host) {
+    if (host.indexOf(':') < 0 || !isLiteral(host)) {
+      return host;
+    }
+    // "/" and all eight groups; of ::ffff:10.0.0.1 the IPv4 address, as servers have it, too.
+    Object address = Inet6Address.ofLiteral(host);
+    String groups = address.toString().replace('/', ':') + ":";
+    String zeros = ":0".repeat(8) + ":";
+    while (zeros.length() > ":0:0:".length() && !groups.contains(zeros)) {
+      zeros = zeros.substring(2);
+    }
+    return groups.replaceFirst(zeros, "::").replaceAll("^:(?!:)|(?<!:):$", "");
   }
 
   private static HostText ipv6(String text) {

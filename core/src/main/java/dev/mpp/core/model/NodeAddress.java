@@ -4,6 +4,7 @@ import java.util.regex.Pattern;
 
 /**
  * Address of one MySQL server. The host is an IP literal (IPv6 without brackets) or a host name.
+ * All spellings of an IPv6 literal are one address: {@link HostText#canonical}.
  *
  * @param port 1 to 65535
  */
@@ -23,6 +24,7 @@ public record NodeAddress(String host, int port) implements Comparable<NodeAddre
     if (port < 1 || port > 65535) {
       throw new IllegalArgumentException("port " + port + " is outside 1-65535");
     }
+    host = HostText.canonical(host);
   }
 
   /**
@@ -80,6 +82,6 @@ public record NodeAddress(String host, int port) implements Comparable<NodeAddre
   /** {@code host:port}, with brackets around an IPv6 literal. */
   @Override
   public String toString() {
-    return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+    return HostText.bracketed(host) + ":" + port;
   }
 }

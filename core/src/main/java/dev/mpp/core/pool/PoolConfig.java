@@ -114,8 +114,7 @@ public record PoolConfig(
     }
     NodeAddress address = NodeAddress.parse(value);
     // It refuses an address that is written wrong.
-    HostText unused =
-        HostText.parse(value.startsWith("[") ? "[" + address.host() + "]" : address.host());
+    HostText unused = HostText.parse(value.replaceFirst(":[^:\\]]*$", ""));
     return new Member(address, type);
   }
 

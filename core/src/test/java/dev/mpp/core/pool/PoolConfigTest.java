@@ -32,6 +32,21 @@ class PoolConfigTest {
   }
 
   @ParameterizedTest
+  @CsvSource({
+    "2001:DB8:0:0:0:0:0:01, [2001:db8::1]",
+    "0:0:0:0:0:0:0:1, [::1]",
+    "1:0:0:0:0:0:0:0, [1::]",
+    "1::2:0:0:0:3, [1:0:0:2::3]",
+    "10:0:0:2:3::4, [10::2:3:0:0:4]",
+    "1::2:3:4:5:6:7, [1:0:2:3:4:5:6:7]",
+    "::ffff:10.0.0.1, 10.0.0.1"
+  })
+  void anIpv6AddressIsSpeltAsServersDo(String written, String host) {
+    assertEquals(
+        "name:p;primary:" + host, PoolConfig.parse("name:p;primary:[" + written + "]").text());
+  }
+
+  @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       quoteCharacter = '~',

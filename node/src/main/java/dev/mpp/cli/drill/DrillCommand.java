@@ -187,7 +187,7 @@ public final class DrillCommand extends Subcommand.Ordering {
     try {
       String secret = Files.readString(file).lines().findFirst().orElse("");
       List<ConfiguredServers.Server> all =
-          servers.all(err()).values().stream()
+          servers.all().values().stream()
               .filter(s -> s.service().name().name().equals(name) && !s.follower())
               .toList();
       if (all.isEmpty()) {

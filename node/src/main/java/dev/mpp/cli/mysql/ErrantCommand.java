@@ -53,7 +53,7 @@ public final class ErrantCommand extends ServersCommand {
 
   @Override
   int run() throws Unusable, IOException {
-    Server server = servers.one(node, err());
+    Server server = servers.one(node);
     Credentials account = administrator.orManager(server, terminal());
     try (ServerSession session = open(server.address(), account);
         ServerSession active = Divergence.findActive(server, servers.timeout())) {

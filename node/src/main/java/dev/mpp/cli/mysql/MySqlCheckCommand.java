@@ -71,7 +71,7 @@ public final class MySqlCheckCommand extends ServersCommand {
 
   @Override
   int run() throws Unusable {
-    List<Looked> looked = servers.chosen(nodes, err()).stream().map(this::look).toList();
+    List<Looked> looked = servers.chosen(nodes).stream().map(this::look).toList();
     looked.forEach(l -> among(l, looked));
     if (output.data()) {
       output.print(terminal(), () -> json(looked), () -> "");

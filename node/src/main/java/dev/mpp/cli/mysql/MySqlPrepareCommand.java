@@ -1,6 +1,7 @@
 package dev.mpp.cli.mysql;
 
 import dev.mpp.cli.client.CliFailure;
+import dev.mpp.core.model.HostText;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.Preparation;
 import dev.mpp.node.mysql.check.Preparation.Line;
@@ -127,7 +128,8 @@ public final class MySqlPrepareCommand extends ServersCommand {
   @Override
   int run() throws Unusable {
     int status = 0;
-    for (Server server : named.chosen(servers, err())) {
+    List.of(hosts, replicas).forEach(given -> given.replaceAll(HostText::canonical));
+    for (Server server : named.chosen(servers)) {
       status = Math.max(status, orElse(CliFailure.UNREACHABLE, () -> prepare(server)));
       if (narrow && status != 0) {
         return status; // what locks MPP out of one server must not reach the next

@@ -136,7 +136,7 @@ public final class MySqlRotatePasswordCommand extends ServersCommand {
   private Account account() throws Unusable {
     Map<String, Account> accounts = new LinkedHashMap<>();
     Map<String, String> examples = new LinkedHashMap<>();
-    for (Server server : servers.all(err()).values()) {
+    for (Server server : servers.all().values()) {
       String name = server.service().name().name();
       Account a = account(server);
       if (a != null && service.orElse(name).equals(name)) {

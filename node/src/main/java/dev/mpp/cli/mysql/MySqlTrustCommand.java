@@ -57,7 +57,7 @@ public final class MySqlTrustCommand extends ServersCommand {
           "--fingerprint takes the 64 digits that openssl x509 -noout -fingerprint -sha256 prints, and one NODE");
     }
     int status = 0;
-    for (Server server : named.chosen(servers, err())) {
+    for (Server server : named.chosen(servers)) {
       status =
           Math.max(
               status,

@@ -3,7 +3,6 @@ package dev.mpp.cli.mysql;
 import dev.mpp.node.wiring.ConfiguredServers;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.node.wiring.ConfiguredServers.Unusable;
-import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Option;
@@ -17,11 +16,11 @@ final class NamedServers {
   @Option(names = "--all", description = "Every server of mpp.yml.")
   private boolean all;
 
-  List<Server> chosen(ConfiguredServers servers, PrintWriter err) throws Unusable {
+  List<Server> chosen(ConfiguredServers servers) throws Unusable {
     if (all == !nodes.isEmpty()) {
       throw new Unusable("name servers, or say --all");
     }
-    return servers.chosen(nodes, err);
+    return servers.chosen(nodes);
   }
 
   /** How many were named; 0 with {@code --all}. */

@@ -131,7 +131,7 @@ public final class RejoinCommand extends ServersCommand {
 
   @Override
   int run() throws Unusable, IOException {
-    Server server = servers.one(node, err());
+    Server server = servers.one(node);
     if (discard && file == null) {
       throw new Unusable("--discard-errant needs --out FILE: nothing is given up without a copy");
     }

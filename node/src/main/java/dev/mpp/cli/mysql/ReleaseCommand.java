@@ -104,7 +104,7 @@ public final class ReleaseCommand extends ServersCommand {
   }
 
   private List<Server> chosen() throws Unusable {
-    List<Server> all = servers.chosen(List.of(), err());
+    List<Server> all = servers.chosen(List.of());
     List<String> names = all.stream().map(s -> s.service().name().name()).distinct().toList();
     if (service.isEmpty() && names.size() > 1) {
       throw new Unusable("name the service: " + String.join(", ", names));

@@ -1,6 +1,8 @@
 package dev.mpp.node.init;
 
+import dev.mpp.core.model.HostText;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.node.config.yaml.Addresses;
 import dev.mpp.node.mysql.check.Portrait;
 import dev.mpp.node.mysql.check.ServerSession;
 import java.io.IOException;
@@ -59,7 +61,7 @@ final class Discovery implements AutoCloseable {
   /** A failure of DNS would look like one of the server: the file gets an address. */
   private void literal(Member member) {
     NodeAddress best = member.address();
-    if (Hosts.literal(best.host()) || Hosts.loopback(best.host())) {
+    if (HostText.isLiteral(best.host()) || Addresses.loopback(best.host())) {
       return;
     }
     List<String> addresses = Hosts.resolve(best.host());
@@ -209,8 +211,8 @@ final class Discovery implements AutoCloseable {
 
   /** Loopback, seen from another host, is no address of the source. */
   private static boolean tunnelled(Member member, Portrait.Source source) {
-    return Hosts.loopback(source.address().host())
-        && member.names.stream().noneMatch(a -> Hosts.loopback(a.host()));
+    return Addresses.loopback(source.address().host())
+        && member.names.stream().noneMatch(a -> Addresses.loopback(a.host()));
   }
 
   /** Who commits something of its own while it is watched takes writes. */

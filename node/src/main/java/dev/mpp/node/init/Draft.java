@@ -1,6 +1,7 @@
 package dev.mpp.node.init;
 
 import dev.mpp.cli.terminal.Text;
+import dev.mpp.core.model.HostText;
 import dev.mpp.node.config.yaml.Question;
 import dev.mpp.node.mysql.check.Portrait;
 import java.util.HashSet;
@@ -92,7 +93,7 @@ final class Draft {
     int open = 0;
     for (Map.Entry<String, List<Member>> site : sites.servers().entrySet()) {
       String host = site.getValue().getFirst().host();
-      boolean usable = Hosts.literal(host) && taken.add(host);
+      boolean usable = HostText.isLiteral(host) && taken.add(host);
       String address = usable ? Yaml.scalar(host) : Question.MPP_ADDRESS.token(++open);
       line("  - {name: %s, address: %s, priority: %d}".formatted(site.getKey(), address, priority));
       priority = Math.max(10, priority / 2);
@@ -126,13 +127,13 @@ final class Draft {
         continue;
       }
       line("      - site: " + site);
-      if (here.size() > 1 && here.stream().allMatch(m -> Hosts.literal(m.host()))) {
+      if (here.size() > 1 && here.stream().allMatch(m -> HostText.isLiteral(m.host()))) {
         line("        addresses: servers  # DNS names the one that is ACTIVE");
       } else {
         String host = here.getFirst().host();
         // DNS tells the sites apart by their addresses: one of two sites leads to either.
         boolean usable =
-            Hosts.literal(host)
+            HostText.isLiteral(host)
                 && tree.members().stream()
                     .noneMatch(m -> !here.contains(m) && m.host().equals(host));
         String address = usable ? Yaml.scalar(host) : Question.SERVICE_ADDRESS.token(++open);

@@ -12,15 +12,6 @@ final class Hosts {
 
   private Hosts() {}
 
-  static boolean literal(String host) {
-    return HostText.isLiteral(host);
-  }
-
-  static boolean loopback(String host) {
-    return host.equals("localhost")
-        || (literal(host) && InetAddress.ofLiteral(host).isLoopbackAddress());
-  }
-
   /** Empty when nobody knows the name here. */
   static List<String> resolve(String host) {
     try {
@@ -35,7 +26,7 @@ final class Hosts {
 
   /** Servers of one such network are taken to be at one site: a /24, or a /64 of IPv6. */
   static String network(String host) {
-    if (!literal(host)) {
+    if (!HostText.isLiteral(host)) {
       return host;
     }
     InetAddress address = InetAddress.ofLiteral(host);

@@ -1,7 +1,9 @@
 package dev.mpp.node.init;
 
+import dev.mpp.core.model.HostText;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
+import dev.mpp.node.config.yaml.Addresses;
 import dev.mpp.node.mysql.check.Portrait;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.LinkException;
@@ -17,7 +19,7 @@ final class Member {
   /** Addresses before names, and what is the same everywhere before loopback. */
   private static final Comparator<NodeAddress> BEST =
       Comparator.comparingInt(
-          a -> (Hosts.loopback(a.host()) ? 2 : 0) + (Hosts.literal(a.host()) ? 0 : 1));
+          a -> (Addresses.loopback(a.host()) ? 2 : 0) + (HostText.isLiteral(a.host()) ? 0 : 1));
 
   /** Every address under which it was met; the first one is how it was found. */
   final Set<NodeAddress> names = new LinkedHashSet<>();

@@ -1,6 +1,7 @@
 package dev.mpp.node.init;
 
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.node.config.yaml.Addresses;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.Portrait;
 import dev.mpp.node.mysql.check.ServerCheck;
@@ -74,7 +75,7 @@ record TreeCheck(Discovery found, Tree tree, Sites sites, Changes changes) {
 
   /** An address that means another host wherever it is used. */
   private void loopback() {
-    List<Member> here = tree.members().stream().filter(m -> Hosts.loopback(m.host())).toList();
+    List<Member> here = tree.members().stream().filter(m -> Addresses.loopback(m.host())).toList();
     if (!here.isEmpty() && here.size() < tree.members().size()) {
       changes.say(
           here,

@@ -3,6 +3,7 @@ package dev.mpp.node.loop;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LedgerCommand;
+import dev.mpp.core.model.HostText;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -315,11 +316,11 @@ public final class CommandExecutor implements AutoCloseable {
 
   private static List<String> addresses(String host) {
     try {
-      List<InetAddress> all = List.of(InetAddress.getAllByName(host));
-      // On one machine a connection to any loopback address comes from the first.
-      Stream<String> first =
-          all.stream().filter(InetAddress::isLoopbackAddress).map(_ -> "127.0.0.1");
-      return Stream.concat(all.stream().map(InetAddress::getHostAddress), first).toList();
+      // On one machine a connection to any loopback address of IPv4 comes from the first.
+      return Stream.of(InetAddress.getAllByName(host))
+          .map(a -> HostText.canonical(a.getHostAddress()))
+          .flatMap(a -> a.startsWith("127.") ? Stream.of(a, "127.0.0.1") : Stream.of(a))
+          .toList();
     } catch (UnknownHostException e) {
       return List.of();
     }

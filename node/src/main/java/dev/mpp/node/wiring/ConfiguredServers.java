@@ -15,10 +15,6 @@ import dev.mpp.node.mysql.account.Encryption;
 import dev.mpp.node.mysql.account.KnownServersFile;
 import dev.mpp.node.mysql.account.ReplicationAccount;
 import dev.mpp.node.mysql.check.ServerCheck;
-import io.netty.util.NetUtil;
-import java.io.PrintWriter;
-import java.net.Inet4Address;
-import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -154,7 +150,7 @@ public final class ConfiguredServers {
   /** A node on the server's own host connects from the server's address. */
   private static List<String> nodes(MppConfig config, NodeAddress server) {
     List<String> addresses = new ArrayList<>();
-    if (HostText.parse(server.host()).literal()) {
+    if (HostText.isLiteral(server.host())) {
       addresses.add(server.host());
     }
     for (SiteConfig site : config.sites()) {
@@ -171,19 +167,17 @@ public final class ConfiguredServers {
   private static List<String> hosts(List<String> addresses) {
     Set<String> hosts = new TreeSet<>();
     for (String address : addresses) {
-      HostText host = HostText.parse(address);
-      if (!host.literal()) {
+      if (!HostText.isLiteral(address)) {
         return List.of("%");
       }
-      InetAddress literal = InetAddress.ofLiteral(host.host());
-      boolean local = literal instanceof Inet4Address && literal.isLoopbackAddress();
-      hosts.add(local ? LOOPBACK : NetUtil.toAddressString(literal));
+      String host = HostText.canonical(address);
+      hosts.add(host.startsWith("127.") ? LOOPBACK : host);
     }
     return List.copyOf(hosts);
   }
 
   /** Every server of the deployment, followers too, in the order of the file; once each. */
-  public Map<NodeAddress, Server> all(PrintWriter err) throws Unusable {
+  public Map<NodeAddress, Server> all() throws Unusable {
     MppConfig config;
     try {
       config = ConfigFile.load(file, Optional.empty()).config();
@@ -201,8 +195,8 @@ public final class ConfiguredServers {
   }
 
   /** One of a pool. */
-  public Server one(String node, PrintWriter err) throws Unusable {
-    Server server = chosen(List.of(node), err).getFirst();
+  public Server one(String node) throws Unusable {
+    Server server = chosen(List.of(node)).getFirst();
     if (server.follower()) {
       throw new Unusable(node + " is a follower outside of the pools: MPP leaves its data to you");
     }
@@ -210,8 +204,8 @@ public final class ConfiguredServers {
   }
 
   /** The named ones; all when none is named. */
-  public List<Server> chosen(List<String> nodes, PrintWriter err) throws Unusable {
-    Map<NodeAddress, Server> all = all(err);
+  public List<Server> chosen(List<String> nodes) throws Unusable {
+    Map<NodeAddress, Server> all = all();
     if (nodes.isEmpty()) {
       return List.copyOf(all.values());
     }

@@ -399,9 +399,8 @@ final class Rules {
         }
       }
       for (NodeAddress server : here.servers()) {
-        NodeAddress address = canonical(server);
-        Block other = pools.putIfAbsent(address, at);
-        when(other != null, at, "server-twice", address, other == null ? "" : other.name);
+        Block other = pools.putIfAbsent(server, at);
+        when(other != null, at, "server-twice", server, other == null ? "" : other.name);
       }
       List<String> written = at.strings("addresses");
       when(here.byServer() && written.size() > 1, at, "servers-alone");
@@ -418,18 +417,13 @@ final class Rules {
     }
   }
 
-  private static NodeAddress canonical(NodeAddress server) {
-    return new NodeAddress(Addresses.canonical(server.host()), server.port());
-  }
-
   /** Once every pool is known. */
   private void followers(ServiceConfig s) {
     for (ServiceSite here : s.sites()) {
       Block at = block(here);
       when(s.roles() instanceof RoleRule.Cluster && at.has("followers"), at, "cluster-followers");
       for (NodeAddress f : here.followers()) {
-        NodeAddress address = canonical(f);
-        when(pools.putIfAbsent(address, at) != null, at, "follower-twice", address);
+        when(pools.putIfAbsent(f, at) != null, at, "follower-twice", f);
       }
     }
   }

@@ -156,6 +156,11 @@ public record Rebuild(
   // MySQL
 
   private static void planClone(ServerSession here, ServerSession there) throws IOException {
+    if (there.address().host().contains(":")) {
+      throw new IOException(
+          "%s: MySQL's CLONE takes no IPv6 address; give this server a host name in mpp.yml. Or copy the data yourself (docs/repair.md)"
+              .formatted(there.address()));
+    }
     List<String> without = new ArrayList<>();
     for (ServerSession s : List.of(here, there)) {
       if (!s.ask(Dialect::clones)) {

@@ -2,6 +2,7 @@ package dev.mpp.node.mysql.check;
 
 import static dev.mpp.node.mysql.check.Checking.PREPARE;
 
+import dev.mpp.core.model.HostText;
 import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
@@ -381,7 +382,7 @@ final class Accounts {
       String sessions = "SELECT HOST AS host FROM information_schema.PROCESSLIST WHERE USER = ?";
       Set<String> clients = new TreeSet<>();
       Rows.column(c, sessions, manager)
-          .forEach(s -> clients.add(client(s.replaceFirst(":\\d+$", ""))));
+          .forEach(s -> clients.add(client(s.replaceAll("^\\[|]?:\\d+$", ""))));
       for (String from : clients) {
         if (!admits(hosts, from)) {
           throw new SQLException(
@@ -437,7 +438,7 @@ final class Accounts {
       return client.matches("[0-9.]+|.*:.*")
           ? covers(hosts, client)
           : Stream.of(InetAddress.getAllByName(client))
-              .anyMatch(a -> covers(hosts, a.getHostAddress()));
+              .anyMatch(a -> covers(hosts, HostText.canonical(a.getHostAddress())));
     } catch (UnknownHostException e) {
       return covers(hosts, client); // it may be in an account's name
     }

@@ -73,7 +73,7 @@ public final class Connector {
     this.passwords = new LoginPasswords(options.credentials().password(), options.clock());
     this.options = options;
     this.family = family;
-    this.literal = HostText.parse(options.address().host()).literal();
+    this.literal = HostText.isLiteral(options.address().host());
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.mpp.node.mysql.statements;
 
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.HostText;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServerFacts.Replication;
 import dev.mpp.node.mysql.account.Credentials;
@@ -91,9 +92,9 @@ public record Channel(boolean mariaDb, Map<String, String> row) {
     return new NodeAddress(source("Host"), Integer.parseInt(source("Port")));
   }
 
-  /** As {@code host:port}. */
+  /** As {@link NodeAddress} writes it, also where it is none. */
   public String source() {
-    return source("Host") + ":" + source("Port");
+    return HostText.bracketed(HostText.canonical(source("Host"))) + ":" + source("Port");
   }
 
   /** Whether the receiver was told to run; it may be connecting. */

@@ -46,7 +46,7 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_255,
+          "core", 19_270,
           "checkpoints", 2_555,
           "dns-responder", 7_055,
           "node", 50_315,

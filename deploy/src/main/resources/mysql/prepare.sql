@@ -336,6 +336,8 @@ GRANT EXECUTE ON PROCEDURE mpp.close_server TO '${manager.user}'@'${manager.host
 -- There all who are in SLEEP() share a mutex. A KILL that finds it taken, by the one who was killed just
 -- before, may take 2 s, and so long no SLEEP() ends. A SLEEP() in between waits until it is free;
 -- 50 times at most, or thousands who sleep would hold the fence up for certain.
+-- On MySQL who runs this file on a read-only server is spared: a KILL that meets a GRANT deadlocks the
+-- whole server (8.0.33: one has the victim's mutex and wants the lock of the accounts, the other the reverse).
 /*!80000 DROP PROCEDURE IF EXISTS mpp.end_sessions*/;;
 CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.end_sessions(
   IN ids LONGTEXT CHARACTER SET latin1)
@@ -359,11 +361,12 @@ BEGIN
     SET here = IF(next = 0, 0, next + 1);
     BEGIN
       DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN END;
-      /*M! IF NOT COALESCE(FIND_IN_SET(victim, spared), 0) THEN */
-      KILL victim;
-      SET ended = ended + 1;
-      /*M! DO IF(FIND_IN_SET(victim, sleepers), SLEEP(0.002), 0);
-      END IF; */
+      IF /*M! NOT COALESCE(FIND_IN_SET(victim, spared), 0)*/
+          /*!80000 NOT (@@GLOBAL.read_only = 1 AND victim <=> IS_USED_LOCK('mpp_prepare'))*/ THEN
+        KILL victim;
+        SET ended = ended + 1;
+        /*M! DO IF(FIND_IN_SET(victim, sleepers), SLEEP(0.002), 0); */
+      END IF;
     END;
   END WHILE;
   SELECT ended;

@@ -33,6 +33,12 @@ final class Crowd implements AutoCloseable {
     return taken.getLast();
   }
 
+  /** Also the place beyond the limit, if it is free: on MySQL MPP would get it. */
+  void fillAll() {
+    fill();
+    boolean unused = takes("root", "");
+  }
+
   private boolean takes(String user, String password) {
     try {
       return taken.add(db.connect(user, password));

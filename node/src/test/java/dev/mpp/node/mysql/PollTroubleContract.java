@@ -162,7 +162,7 @@ abstract class PollTroubleContract extends RealServers {
           () -> {
             // If the poll got a place, it loses it to somebody else.
             ServerProcess.killManager(root);
-            crowd.fill();
+            crowd.fillAll();
             return server.poll();
           };
       Poll refused =

@@ -1225,7 +1225,8 @@ DELIMITER ;
 -- MariaDB's first attempt does not wait (an idle server is read-only within a millisecond); when a
 -- session is in the way every client is killed and the next attempt waits 1 s, during which no new
 -- write can start. MySQL cannot try without waiting that second, which is the whole budget: there the
--- clients that run a statement are killed first, and the idle ones, who may be thousands, only then. Spared: replication, system threads, and the manager unless it is writing.
+-- clients that run a statement are killed first, and the idle ones, who may be thousands, only then.
+-- Spared: replication, system threads, and the manager unless it is writing.
 -- MariaDB pauses 2 ms after ending a session in SLEEP() (see mpp.end_sessions): after 50 clients at most,
 -- and after every listener. Those need no limit: each process of MPP has one, and what a process leaves
 -- behind ends at the next run or within a minute. It would take 300 to use up the budget of a second.

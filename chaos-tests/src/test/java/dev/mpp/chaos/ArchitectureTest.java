@@ -51,7 +51,7 @@ class ArchitectureTest {
           "dns-responder", 7_055,
           "node", 50_315,
           "deploy", 3_150,
-          "chaos-tests", 17_970,
+          "chaos-tests", 17_975,
           "lab", 790,
           "testkit", 555);
 

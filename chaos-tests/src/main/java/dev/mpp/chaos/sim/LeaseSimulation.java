@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -208,11 +209,12 @@ public final class LeaseSimulation {
           world.services.forEach(injuries::decide);
         }
         orders.recoverAll(); // errant transactions are an operator's to judge
-        if (world.shape.bound().isPresent()
-            || unserved(world).stream().anyMatch(s -> lastIsDoubted(world, s))) {
-          // And so is a loss beyond the bound, once the servers were looked at again; and whether
-          // to go on with doubtful data that were opened by force.
-          world.time.after(3_000 * MS, () -> giveUp(world, null));
+        // And so is a loss beyond the bound, once the servers were looked at again; and whether to
+        // go on when the server that was opened last lacks rows.
+        boolean bound = world.shape.bound().isPresent();
+        if (bound || unserved(world).stream().anyMatch(s -> lastIsDoubted(world, s))) {
+          world.time.after(
+              3_000 * MS, () -> giveUp(world, null, s -> bound || lastIsDoubted(world, s)));
         }
         // And so is which of several servers the application uses.
         world.time.after(2_000 * MS, () -> SimFirstDay.ask(world));
@@ -318,12 +320,12 @@ public final class LeaseSimulation {
       }
     }
     pass(world, 30_000 * MS);
-    giveUp(world, lost);
+    giveUp(world, lost, _ -> true);
     pass(world, 3_000 * MS);
     if (!unserved(world).isEmpty()) {
       new SimOrders(world).recoverAll(); // as the refusal says
       pass(world, 3_000 * MS);
-      giveUp(world, lost);
+      giveUp(world, lost, _ -> true);
     }
     pass(world, 20_000 * MS);
     List<String> bad =
@@ -387,8 +389,8 @@ public final class LeaseSimulation {
   }
 
   /** At one site that is there. */
-  private static void giveUp(SimWorld world, @Nullable SimSite lost) {
-    for (SimService s : unserved(world)) {
+  private static void giveUp(SimWorld world, @Nullable SimSite lost, Predicate<SimService> which) {
+    for (SimService s : unserved(world).stream().filter(which).toList()) {
       boolean given = false;
       for (SimSite site : world.sites) {
         if (site != lost && site.has(s) && !given) {

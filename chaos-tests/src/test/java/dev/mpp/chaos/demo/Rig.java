@@ -36,7 +36,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real servers and nodes on loopback addresses, put together by hand; all end with the test. */
-abstract class Rig {
+public abstract class Rig {
   final Ports ports;
   private final List<AutoCloseable> open = new ArrayList<>();
   private final Set<String> nodes = new TreeSet<>();
@@ -157,7 +157,7 @@ abstract class Rig {
   }
 
   /** The longest time without an accepted write since then. */
-  static long pauseMillis(Probe probe, long from) {
+  public static long pauseMillis(Probe probe, long from) {
     long last = from;
     long longest = 0;
     for (Attempt a : probe.attempts()) {

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.mpp.certs.Authority;
-import dev.mpp.chaos.check.Attempt;
 import dev.mpp.chaos.client.Login;
 import dev.mpp.chaos.client.Probe;
+import dev.mpp.chaos.demo.Rig;
 import dev.mpp.chaos.process.Child;
 import dev.mpp.chaos.process.Children;
 import dev.mpp.chaos.process.Console;
@@ -368,15 +368,7 @@ class TwinSplitTest {
   }
 
   private void report(String what, Probe probe, long from, long mostMillis) {
-    long last = from;
-    long longest = 0;
-    for (Attempt attempt : probe.attempts()) {
-      if (attempt.done() > from && attempt.outcome() == Attempt.Outcome.ACCEPTED) {
-        longest = Math.max(longest, attempt.done() - last);
-        last = attempt.done();
-      }
-    }
-    long millis = longest / 1_000_000;
+    long millis = Rig.pauseMillis(probe, from);
     System.out.println("TWIN " + what + ": longest time without a write " + millis + " ms");
     assertTrue(millis < mostMillis, () -> what + ": " + millis + " ms\n" + logs());
   }

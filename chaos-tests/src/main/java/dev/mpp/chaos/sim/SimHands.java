@@ -155,7 +155,13 @@ final class SimHands {
 
   private void propose(LedgerCommand command) {
     world.bugs.proposed(site, command);
-    world.ledger.propose(site, command);
+    if (world.broken.is(Break.PAIR_LETS_GO)
+        && command instanceof LedgerCommand.SetInSyncSites list
+        && site.pollers.stream().noneMatch(p -> world.server(p.address()).up)) {
+      site.releaseNow(list.service());
+    } else {
+      world.ledger.propose(site, command);
+    }
   }
 
   private void poll(SiteCommand.PollWithin p) {

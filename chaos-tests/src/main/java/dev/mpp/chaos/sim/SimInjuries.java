@@ -199,7 +199,7 @@ final class SimInjuries {
       }
       case 2 -> {
         stranger(active);
-        pass(30_000);
+        pass(5_000);
         world.net.trouble(active.site, 6_000, 0);
         pass(2_000);
         return true;
@@ -225,9 +225,8 @@ final class SimInjuries {
   void strangerInPartition(SimServer active) {
     told("a replica that MPP does not know acknowledges for good to", active);
     active.stranger(true);
-    pass(8_000);
     world.faults.links(() -> world.net.isolate(1 - active.site, true));
-    pass(19_000);
+    pass(9_000);
     world.faults.crash(active);
     pass(2_000);
     world.faults.links(() -> world.net.isolate(1 - active.site, false));

@@ -33,7 +33,7 @@ final class SimServer {
   private static final long JUMP = 1_000_000;
 
   /** By then MPP has taken the other site off the list for a stranger, if it runs. */
-  private static final long NOTICED = 25_000 * MS;
+  private static final long NOTICED = 5_000 * MS;
 
   final NodeAddress address;
 

@@ -480,8 +480,7 @@ public final class Evidence {
     if (!state.service.rpoZero() || state.cluster() || !wroteLast() || wrote(t.address)) {
       return Gap.NOTHING;
     }
-    RelayLog listed = lease.entry().relayLog();
-    if (facts.filter(f -> f.copying().relayLog().continues(listed)).isPresent()) {
+    if (acknowledgedAll(facts)) {
       return Gap.NOTHING;
     }
     if (confirmed.isEmpty()) {
@@ -637,12 +636,11 @@ public final class Evidence {
       unknown = () -> writer + " may take writes still";
       return;
     }
-    RelayLog listed = lease.entry().relayLog();
+    RelayLog listed = listed();
     Optional<GtidSet> had = memory.of(writer).active();
     List<Sighting> all = new ArrayList<>();
     for (Sighting s : state.everywhere(turn)) {
-      boolean acknowledged =
-          s.facts().filter(f -> f.copying().relayLog().continues(listed)).isPresent();
+      boolean acknowledged = acknowledgedAll(s.facts());
       boolean knows =
           closed == LeaseClock.NEVER
               // Nobody else was called, and it does not begin again by itself.
@@ -664,6 +662,15 @@ public final class Evidence {
             listed.known()
                 ? listed.server() + ", which acknowledged the last writes, has not answered since"
                 : "only " + writer + " has the last writes for certain";
+  }
+
+  /** Nobody, once this site knows better than the ledger. */
+  private RelayLog listed() {
+    return state.sync.listIsUntrue() ? RelayLog.UNKNOWN : lease.entry().relayLog();
+  }
+
+  private boolean acknowledgedAll(Optional<ServerFacts> facts) {
+    return facts.filter(f -> f.copying().relayLog().continues(listed())).isPresent();
   }
 
   /** After a restore of its data, or a reset of its binary log, it knows no more what it had. */

@@ -389,11 +389,12 @@ public final class SyncKeeper {
     } else if (held && settled) {
       release(active, look.replica().filter(r -> unrepeated(r, facts)).isPresent(), turn);
     } else if (waiting && active.mayHaveStrangers()) {
-      // A write may be at a replica that never takes over, and nowhere else.
+      // A write may be at a replica that never takes over, and nowhere else. If it is only a
+      // session that has ended, the list is short for a few seconds.
       waitingFor = null;
-      if (maybeListed && (several || active.strangers(now) > 0)) {
+      if (maybeListed) {
         untrueIn = entry().epoch();
-        delist("a replica too many acknowledges writes", turn);
+        delist("a replica too many may acknowledge writes", turn);
       }
     } else if (settled && !waiting) {
       if (again.due(now) && look.replica().filter(r -> follows(r, facts)).isPresent()) {

@@ -608,15 +608,33 @@ final class AcknowledgedButLostTest extends HandPlay {
   void aReplicaThatMppDoesNotKnowMayHaveTheOnlyCopy() {
     inSync();
     clients = 2;
-    rounds(30, "0-1-10", listed());
-    assertEquals(Set.of(A, B), entry().inSync(), "a session that ended may be counted yet");
-    rounds(10, "0-1-10", listed());
+    rounds(1, "0-1-10", listed());
     assertInSync(A);
+    assertFalse(shown().contains("too many"), "a session that ended may be counted yet");
+    assertStays(Set.of(A), 40, listed());
     assertContains(shown(), "1 replica too many acknowledges");
 
     clients = 1;
     rounds(32, "0-1-10", listed());
     assertInSync(A, B);
+  }
+
+  /** The list reaches the other site late when the two of a pair are cut apart. */
+  @Test
+  void theRoleIsKeptWithoutAServerUntilTheListIsTrue() {
+    inSync();
+    clients = 2;
+    poll(writing("0-1-12"));
+    for (int i = 0; i < 20; i++) {
+      now += 500 * MS;
+      refused(NODE, 1);
+      fenced(true);
+      assertFalse(proposes(LedgerCommand.Release.class), "b would take over without 11 and 12");
+      proposed(LedgerCommand.Renew.class).forEach(this::apply); // the others are lost
+    }
+    renewed(1500);
+    assertInSync(A);
+    assertEquals(Optional.empty(), entry().holder());
   }
 
   /** The one that MPP knows has lost its connection: who acknowledges is the other one. */

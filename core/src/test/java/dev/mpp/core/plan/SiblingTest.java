@@ -67,16 +67,34 @@ final class SiblingTest extends HandPlay {
     assertContains(view().guards().toString(), "only " + NODE + " has the last writes for certain");
   }
 
-  @Test
-  void whoAcknowledgedKnowsIt() {
+  /** The ledger lists the server of B, and commits wait for it. */
+  private void listed() {
+    acknowledgerHas("0-1-12");
+    poll(writable("0-1-12").waitingFor(1));
     Origin a = new Origin(A, "a1", 100_000);
     apply(new LedgerCommand.SetInSyncSites(a, S, entry().epoch(), Set.of(A, B), LISTED));
-    acknowledgerHas("0-1-12");
+  }
+
+  @Test
+  void whoAcknowledgedKnowsIt() {
+    listed();
     dies();
     assertEquals(List.of(), opened("0-1-12"), "it may have received more since that poll");
     acknowledgerHas("0-1-13");
     assertEquals(List.of(), opened("0-1-12"));
     assertEquals(List.of(SECOND), opened("0-1-13"));
+  }
+
+  /** Commits were confirmed without it, and the proposal that says so was lost. */
+  @Test
+  void whoIsListedWronglyDoesNot() {
+    listed();
+    poll(writable("0-1-20"));
+    commands.clear();
+    dies();
+    acknowledgerHas("0-1-12");
+    assertInSync(A, B);
+    assertEquals(List.of(), opened("0-1-12"));
   }
 
   /** Its site has one server less after a restart of MPP, and nobody who knows the last writes. */

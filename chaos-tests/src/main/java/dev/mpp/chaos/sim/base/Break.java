@@ -47,6 +47,8 @@ public enum Break {
   PAIR_HASTY("P5", "a proof need not last as long as the peer's checkpoints take to fail"),
   PAIR_NO_REACH("P6", "a holder of a pair goes on alone without reaching the world"),
   PAIR_DESERTS("P7", "a holder of a pair under rpo: zero goes on without its peer at once"),
+  PAIR_LETS_GO(
+      "P7", "a holder without a server gives the role up while it knows that the list is untrue"),
   PAIR_OVERLAPS(
       "P10", "a site of a pair agrees to the next epoch while a lease of its own may still run"),
   DENIED_IS_FENCED(
@@ -106,6 +108,7 @@ public enum Break {
           PAIR_HASTY,
           PAIR_NO_REACH,
           PAIR_OVERLAPS,
+          PAIR_LETS_GO,
           PAIR_DESERTS ->
           sites == 2;
       case HEARD_LATER, UNLISTED_ACKNOWLEDGES -> sites > 3; // it takes a third site with servers
@@ -167,6 +170,7 @@ public enum Break {
           OLDER_UNSEEN,
           STRANGER_UNSEEN,
           LOST_RELAY_UNSEEN,
+          PAIR_LETS_GO,
           PENDING_FENCE_LEAKS ->
           true;
       default -> false;

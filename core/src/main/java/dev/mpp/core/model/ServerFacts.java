@@ -238,6 +238,11 @@ public record ServerFacts(
           : this;
     }
 
+    /** Of a replica: what it passes on is not all that it received. */
+    public boolean leftRowsOut() {
+      return doubts.containsKey(Doubt.LEAVES_ROWS_OUT) || doubts.containsKey(Doubt.LEFT_ROWS_OUT);
+    }
+
     /** What the doubt arose from; empty when there is no such doubt. */
     public String by(Doubt doubt) {
       return doubts.getOrDefault(doubt, "");

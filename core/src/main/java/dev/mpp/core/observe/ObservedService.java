@@ -223,7 +223,7 @@ public final class ObservedService {
   /** Those of every site, by its own polls or by what its site says. */
   private List<Sighting> servers(Watch watch) {
     List<Sighting> all = new ArrayList<>();
-    pool.nodes().forEach(n -> all.add(track(n).sighting(config.self(), n)));
+    pool.nodes().forEach(n -> all.add(track(n.address()).sighting(config.self(), n)));
     for (Map.Entry<SiteId, List<NodeAddress>> at : service.pools().entrySet()) {
       SiteId site = at.getKey();
       if (!site.equals(config.self())) {
@@ -283,17 +283,14 @@ public final class ObservedService {
     polled = true;
     Watch watch = watch(turn);
     if (poll instanceof SiteEvent.NodeAnswered e && tracks.get(e.node()) instanceof NodeTrack t) {
-      ServerFacts facts = memory.complete(t.address, e.facts());
+      inherit(t, watch);
+      ServerFacts facts = memory.complete(t.address, e.facts(), replica(t.address, e.facts()));
       t.answered(facts, e.askedAt(), SiteView.Name.NONE, watch.now(), e.wallMillis());
-      // While a site is silent, the real primary may be there.
-      if (memory.doubted(t.address)
-          && isPrimary(t)
-          && !facts.readOnly()
-          && servers(watch).stream().allMatch(Sighting::heard)) {
-        memory.trust(t.address); // the others have to have what it has
+      trouble(t, Optional.empty(), "", watch);
+      if (!memory.of(t.address).doubts().isEmpty()) {
+        endDoubts(t.address, facts, turn);
       }
       boolean unused = memory.write(t.address, turn);
-      trouble(t, Optional.empty(), "", watch);
       judge(t, answered(t, facts, watch.now()), watch);
     } else if (poll instanceof SiteEvent.NodeUnreachable e
         && tracks.get(e.node()) instanceof NodeTrack t) {
@@ -306,14 +303,52 @@ public final class ObservedService {
     }
   }
 
+  private boolean wroteLast(NodeAddress node) {
+    return primary != null && primary.node().equals(node);
+  }
+
+  /** Nobody makes replicas read-only here. */
+  private boolean replica(NodeAddress node, ServerFacts facts) {
+    return facts.readOnly() || (primary != null && !cluster && !wroteLast(node));
+  }
+
+  /** The doubt of its source, which may be a replica of any site. */
+  private void inherit(NodeTrack t, Watch watch) {
+    for (Sighting s : servers(watch)) {
+      if (s.answers()
+          && s.known().copying().leftRowsOut()
+          && replica(s.node(), s.known())
+          && !wroteLast(s.node())) {
+        boolean unused = memory.passOn(s.node(), t, watch.now() - 2 * service.pollInterval());
+      }
+    }
+  }
+
+  /** By the table in {@link Doubt}, with the primary for the ACTIVE. */
+  private void endDoubts(NodeAddress node, ServerFacts facts, StepContext turn) {
+    List<Sighting> servers = servers(watch(turn));
+    // A server that is not seen may be the real primary.
+    Optional<Sighting> writer =
+        Writers.of(servers, cluster)
+            .primary()
+            .filter(_ -> servers.stream().allMatch(Sighting::answers));
+    if (writer.filter(w -> w.node().equals(node)).isPresent()) {
+      memory.trust(node); // the others have to have what it has
+    }
+    if (writer.isPresent()
+        || memory.of(node).active().stream().allMatch(facts.executed()::contains)) {
+      memory.olderCopy(node, null, turn);
+    }
+  }
+
   /**
    * The one order that is taken while MPP observes: {@code mpp recover} ends the doubts about a
    * server. Empty when it has none.
    */
   public Optional<Answer> recover(SiteEvent.OperatorRecover e, boolean trial, StepContext turn) {
-    Optional<NodeAddress> doubted = e.node().filter(memory::doubted);
+    Optional<NodeAddress> doubted = e.node().filter(tracks::containsKey).filter(memory::doubted);
     if (doubted.isPresent() && !trial) {
-      memory.trust(doubted.get());
+      memory.recovered(track(doubted.get()), e.copied(), turn);
       boolean unused = memory.write(doubted.get(), turn);
       watch(turn).ordered("recover", doubted.get().toString(), e.reason(), e.by());
     }
@@ -625,13 +660,13 @@ public final class ObservedService {
     List<NodeView> nodes = new ArrayList<>();
     for (PoolState.Node n : pool.nodes()) {
       long skips = skipped.getOrDefault(n.address(), 0L);
-      nodes.add(track(n).view(n, skips, Optional.empty()));
+      nodes.add(track(n.address()).view(n, skips, Optional.empty()));
     }
     // Who would be promoted here first: it answers and follows.
     Optional<ServerFacts> first =
         pool.byPriority().stream()
             .filter(PoolState.Node::candidate)
-            .flatMap(n -> track(n).facts().stream())
+            .flatMap(n -> track(n.address()).facts().stream())
             .findFirst();
     // To a site that manages the service, one that only watches is nobody to wait for.
     boolean eligible = verdict.ok() && first.isPresent() && lease.entry().servedBy().isEmpty();
@@ -656,7 +691,7 @@ public final class ObservedService {
         Optional.empty());
   }
 
-  private NodeTrack track(PoolState.Node n) {
-    return Objects.requireNonNull(tracks.get(n.address()));
+  private NodeTrack track(NodeAddress node) {
+    return Objects.requireNonNull(tracks.get(node));
   }
 }

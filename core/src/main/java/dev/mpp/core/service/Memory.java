@@ -54,8 +54,12 @@ public final class Memory {
 
   // ---- rows that positions do not show --------------------------------------------------------
 
-  /** What a server here answered, together with what it showed before. */
-  public ServerFacts complete(NodeAddress node, ServerFacts poll) {
+  /**
+   * What a server here answered, together with what it showed before.
+   *
+   * @param replica it has to have what another one wrote; under management: it is read-only
+   */
+  public ServerFacts complete(NodeAddress node, ServerFacts poll, boolean replica) {
     Copying now = poll.copying();
     Kept before = of(node);
     if (now.doubts().isEmpty()
@@ -64,11 +68,11 @@ public final class Memory {
         && before.harmless().isEmpty()) {
       return poll; // nearly always
     }
-    Map<Doubt, String> lasting = lasting(before.doubts(), poll);
+    Map<Doubt, String> lasting = replica ? lasting(before.doubts(), poll) : before.doubts();
     String harmless = harmless(before.harmless(), poll);
     all.put(node, before.with(lasting, harmless));
     Map<Doubt, String> doubts = new TreeMap<>(now.doubts());
-    if (poll.readOnly()) {
+    if (replica) {
       lasting.forEach(doubts::putIfAbsent);
       if (doubts.containsKey(Doubt.LEAVES_ROWS_OUT)) {
         doubts.remove(Doubt.LEFT_ROWS_OUT); // it goes on
@@ -79,9 +83,6 @@ public final class Memory {
 
   /** What is left out is missing when the setting is gone, too. */
   private static Map<Doubt, String> lasting(Map<Doubt, String> before, ServerFacts poll) {
-    if (poll.copying().doubts().isEmpty() || !poll.readOnly()) {
-      return before;
-    }
     Map<Doubt, String> next = new TreeMap<>(before);
     poll.copying()
         .doubts()
@@ -121,6 +122,34 @@ public final class Memory {
     change(node, doubts -> doubts.putIfAbsent(doubt, by));
   }
 
+  /**
+   * Rows that a replica left out are missing in its binary log, and so at whoever follows it.
+   *
+   * @param source has left rows out
+   * @return whether that server receives from it, or did until after {@code since}
+   */
+  public boolean passOn(NodeAddress source, NodeTrack t, long since) {
+    boolean received = t.received(source, since);
+    if (received) {
+      doubt(t.address, Doubt.LEFT_ROWS_OUT, "it received from " + source + ", which did");
+    }
+    return received;
+  }
+
+  /**
+   * {@code mpp recover} for that server. Polls tell a skipped transaction several times, and must
+   * not bring the doubt back.
+   *
+   * @param copied it has a new copy: without one nobody vouches for what no poll has told yet
+   */
+  public void recovered(NodeTrack t, boolean copied, StepContext turn) {
+    boolean told = of(t.address).doubts().containsKey(Doubt.LEFT_ROWS_OUT);
+    if ((told || copied) && t.trouble == null) {
+      turn.add(new SiteCommand.Repaired(service, t.address));
+    }
+    trust(t.address);
+  }
+
   /** Whether it has a doubt that {@link #trust} ends. */
   public boolean doubted(NodeAddress node) {
     return of(node).doubts().keySet().stream().anyMatch(d -> d != Doubt.OLDER_COPY);
@@ -141,7 +170,7 @@ public final class Memory {
    *
    * @param had null when it is again
    */
-  void olderCopy(NodeAddress node, @Nullable ActivePosition had, StepContext turn) {
+  public void olderCopy(NodeAddress node, @Nullable ActivePosition had, StepContext turn) {
     change(node, doubts -> doubts.remove(Doubt.OLDER_COPY));
     if (had != null) {
       change(node, doubts -> doubts.put(Doubt.OLDER_COPY, "some"));
@@ -151,8 +180,9 @@ public final class Memory {
   }
 
   /** As the site's other instance shows it, which decides for it now. */
-  public void shown(NodeAddress node, ServerFacts facts) {
-    all.put(node, of(node).with(lasting(Map.of(), facts), facts.copying().harmless()));
+  public void shown(NodeAddress node, ServerFacts facts, boolean replica) {
+    Map<Doubt, String> doubts = replica ? lasting(Map.of(), facts) : Map.of();
+    all.put(node, of(node).with(doubts, facts.copying().harmless()));
   }
 
   // ---- what it had as ACTIVE ------------------------------------------------------------------

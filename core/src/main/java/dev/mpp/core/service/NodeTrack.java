@@ -2,7 +2,6 @@ package dev.mpp.core.service;
 
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.Cause;
-import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
@@ -277,10 +276,7 @@ public final class NodeTrack {
 
   /** As a replica: what it passes on is not all that it received. */
   boolean leftRowsOut() {
-    return facts != null
-        && facts.readOnly()
-        && (facts.copying().doubts().containsKey(Doubt.LEAVES_ROWS_OUT)
-            || facts.copying().doubts().containsKey(Doubt.LEFT_ROWS_OUT));
+    return facts != null && facts.readOnly() && facts.copying().leftRowsOut();
   }
 
   /** By its last poll, which it answered. */

@@ -75,7 +75,8 @@ final class ServerPolls {
             // Of two sites with a server each there is nobody else whose it could be.
             state.several() || state.tracks().size() > 1
                 ? answer.with(answer.copying().of(e.node()))
-                : answer);
+                : answer,
+            answer.readOnly());
     t.answered(facts, e.askedAt(), heard(e.askedAt(), turn), turn.now(), e.wallMillis());
     if (t.closedAt == LeaseClock.NEVER && facts.readOnly() && !mayWrite && !t.fence.isPending()) {
       t.closedAt = turn.now(); // whoever closed it
@@ -123,7 +124,7 @@ final class ServerPolls {
     polled(e.node(), result, turn);
   }
 
-  /** Rows that a replica left out are missing in its binary log, and so at whoever follows it. */
+  /** Its doubt, to those here that follow it. */
   private void passOn(NodeTrack source, StepContext turn) {
     // What the last ACTIVE has is all there is.
     if (source.leftRowsOut()
@@ -132,11 +133,9 @@ final class ServerPolls {
       long since =
           Math.max(turn.now() - 2 * state.service.pollInterval(), source.closedAt + MOVED_ON);
       for (NodeTrack t : state.tracks()) {
-        if (t.received(source.address, since) && !state.isActive(t.address)) {
-          String by = "it received from " + source.address + ", which did";
-          state.memory.doubt(t.address, Doubt.LEFT_ROWS_OUT, by);
+        if (!state.isActive(t.address) && state.memory.passOn(source.address, t, since)) {
           remember(t.address, turn);
-          t.completed(state.memory.complete(t.address, t.known()));
+          t.completed(state.memory.complete(t.address, t.known(), t.known().readOnly()));
           state.polled();
         }
       }

@@ -142,12 +142,7 @@ public final class ServiceOrders {
       if (!trial && (node.isEmpty() || (accepted && node.get().equals(t.address)))) {
         t.channel.forget();
         if (node.isPresent()) {
-          // Without a new copy nobody vouches for a skipped transaction that no poll has told yet.
-          boolean told = state.memory.of(t.address).doubts().containsKey(Doubt.LEFT_ROWS_OUT);
-          if ((told || e.copied()) && t.trouble == null) {
-            turn.add(new SiteCommand.Repaired(state.name(), t.address));
-          }
-          state.memory.trust(t.address); // for all of a pool nobody vouches at once
+          state.memory.recovered(t, e.copied(), turn); // for all of a pool nobody vouches at once
         }
         state.polls.remember(t.address, turn);
       }

@@ -8,6 +8,7 @@ import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteId;
@@ -98,8 +99,10 @@ public final class PassivePool {
       return;
     }
     mirrored = view;
+    boolean observed = view.guards().stream().anyMatch(g -> g.kind() == Guard.Kind.OBSERVED);
     for (NodeView n : view.nodes()) {
-      n.facts().ifPresent(f -> memory.shown(n.address(), f));
+      boolean replica = observed && n.state() != State.ACTIVE; // also one that is writable
+      n.facts().ifPresent(f -> memory.shown(n.address(), f, replica || f.readOnly()));
       if (n.state() == State.ACTIVE && n.facts().filter(f -> !f.readOnly()).isPresent()) {
         GtidSet executed = n.facts().get().executed();
         SiteId site = state.view().site();

@@ -6,7 +6,9 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerState;
+import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.Kept;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.PollTrouble;
@@ -21,6 +23,7 @@ import dev.mpp.core.site.SiteController;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,6 +42,7 @@ final class ObservedLab {
   static final SiteId B = HandPlay.B;
   static final NodeAddress PRIMARY = HandPlay.NODE;
   static final NodeAddress REPLICA = HandPlay.OTHER;
+  static final NodeAddress FOLLOWER = HandPlay.SECOND;
 
   /** A server as the world has it. */
   static final class Server {
@@ -53,6 +57,17 @@ final class ObservedLab {
 
     Server(NodeAddress address) {
       this.address = address;
+    }
+
+    PoolConfig.Member member() {
+      return new PoolConfig.Member(
+          address, address.equals(FOLLOWER) ? NodeType.SECONDARY : NodeType.PRIMARY);
+    }
+
+    SiteEvent polled(long now) {
+      return trouble
+          .<SiteEvent>map(t -> new SiteEvent.NodeUnreachable(S, address, t, t.wording(), now / MS))
+          .orElseGet(() -> new SiteEvent.NodeAnswered(S, address, facts(), now, now / MS));
     }
 
     ServerFacts facts() {
@@ -88,6 +103,14 @@ final class ObservedLab {
       this.controller = controller();
     }
 
+    private List<Server> servers() {
+      return followerAt.equals(Optional.of(id)) ? List.of(server, follower) : List.of(server);
+    }
+
+    private List<NodeAddress> pool(SiteId site, NodeAddress first) {
+      return followerAt.equals(Optional.of(site)) ? List.of(first, FOLLOWER) : List.of(first);
+    }
+
     private SiteController controller() {
       SiteSettings config =
           new SiteSettings(
@@ -102,9 +125,8 @@ final class ObservedLab {
               List.of(
                   SiteSettings.Service.of(
                       S,
-                      PoolConfig.failover(
-                          "p", List.of(new PoolConfig.Member(server.address, NodeType.PRIMARY))),
-                      Map.of(A, List.of(PRIMARY), B, List.of(REPLICA)),
+                      PoolConfig.failover("p", servers().stream().map(Server::member).toList()),
+                      Map.of(A, pool(A, PRIMARY), B, pool(B, REPLICA)),
                       draft -> {
                         draft.holdDown = 5000 * MS;
                         draft.pollInterval = 250 * MS;
@@ -136,6 +158,7 @@ final class ObservedLab {
 
     private void perform(SiteCommand command) {
       switch (command) {
+        case SiteCommand.Remember r -> disk.put(r.node(), r.what());
         case SiteCommand.Propose p -> proposals.add(p.command());
         case SiteCommand.FenceNode f -> {
           server.readOnly = true;
@@ -203,23 +226,42 @@ final class ObservedLab {
   private final Deque<Runnable> answers = new ArrayDeque<>();
   final Server primary = new Server(PRIMARY);
   final Server replica = new Server(REPLICA);
+  final Server follower = new Server(FOLLOWER);
+  final Map<NodeAddress, Kept> disk = new HashMap<>();
   final Site a;
   final Site b;
 
   private final Optional<RpoBound> bound;
   private final boolean semiSync;
+  private final Optional<SiteId> followerAt;
 
   ObservedLab(boolean observe) {
     this(observe, Optional.empty(), false);
   }
 
   ObservedLab(boolean observe, Optional<RpoBound> bound, boolean semiSync) {
+    this(observe, bound, semiSync, Optional.empty());
+  }
+
+  /**
+   * @param followerAt the site that has a third server, which follows the replica
+   */
+  ObservedLab(
+      boolean observe, Optional<RpoBound> bound, boolean semiSync, Optional<SiteId> followerAt) {
+    this.followerAt = followerAt;
     this.semiSync = semiSync;
     this.bound = bound;
     replica.readOnly = true;
     replica.source = Optional.of(PRIMARY);
+    follower.readOnly = true;
+    follower.source = Optional.of(REPLICA);
     a = new Site(A, primary, observe);
     b = new Site(B, replica, observe);
+  }
+
+  /** What its site has on disk. */
+  Set<Doubt> doubts(NodeAddress node) {
+    return disk.getOrDefault(node, Kept.NOTHING).doubts().keySet();
   }
 
   void run(long millis) {
@@ -234,6 +276,7 @@ final class ObservedLab {
     if (primary.trouble.isEmpty() && !primary.readOnly) {
       primary.sequence++;
       replica.sequence = replica.trouble.isEmpty() ? primary.sequence : replica.sequence;
+      follower.sequence = replica.sequence;
     }
     for (Site s : List.of(a, b)) {
       if (!s.up) {
@@ -241,17 +284,7 @@ final class ObservedLab {
       }
       s.event(new SiteEvent.Tick());
       if (now / MS % 250 == 0) {
-        s.event(
-            s.server
-                .trouble
-                .<SiteEvent>map(
-                    t ->
-                        new SiteEvent.NodeUnreachable(
-                            S, s.server.address, t, t.wording(), now / MS))
-                .orElseGet(
-                    () ->
-                        new SiteEvent.NodeAnswered(
-                            S, s.server.address, s.server.facts(), now, now / MS)));
+        s.servers().forEach(server -> s.event(server.polled(now)));
       }
     }
     if (!majority) {

@@ -1,6 +1,7 @@
 package dev.mpp.core.observe;
 
 import static dev.mpp.core.observe.ObservedLab.A;
+import static dev.mpp.core.observe.ObservedLab.FOLLOWER;
 import static dev.mpp.core.observe.ObservedLab.PRIMARY;
 import static dev.mpp.core.observe.ObservedLab.REPLICA;
 import static dev.mpp.core.observe.ObservedLab.S;
@@ -14,16 +15,22 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.Management;
 import dev.mpp.core.model.Answer;
+import dev.mpp.core.model.Doubt;
+import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.Kept;
 import dev.mpp.core.model.PollTrouble;
+import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.State;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A service that MPP only watches, its way to a managed one, and back. */
 final class ObservedServiceTest {
@@ -33,6 +40,7 @@ final class ObservedServiceTest {
       case SiteCommand.PollWithin p -> true;
       case SiteCommand.Show s -> true;
       case SiteCommand.Remember r -> true;
+      case SiteCommand.Repaired r -> true; // for MPP's own polls
       case SiteCommand.Journal j -> true;
       case SiteCommand.Answered a -> true;
       case SiteCommand.PreferLeadership p -> true;
@@ -154,13 +162,19 @@ final class ObservedServiceTest {
 
   /** Polls tell it a few times, and no position shows it. */
   @ParameterizedTest
-  @CsvSource({"false, a->nobody", "true, a->b"})
+  @CsvSource({
+    "true, false, a->nobody",
+    "true, true, a->b",
+    "false, false, a->nobody",
+    "false, true, a->b"
+  })
   void aSkippedTransactionCountsUntilAnOperatorRecoversTheServer(
-      boolean recovers, String expected) {
+      boolean readOnly, boolean recovers, String expected) {
     var bound = new RpoBound(OptionalLong.of(60_000_000_000L), OptionalLong.empty());
     ObservedLab lab = new ObservedLab(true, Optional.of(bound), true);
     var recover = new SiteEvent.OperatorRecover(S, Optional.of(REPLICA), false, false, "ann", "");
     assertTrue(order(lab.b, recover).startsWith("ERROR: MPP only observes"));
+    lab.replica.readOnly = readOnly;
     lab.replica.leavesOut = "1 transaction was skipped";
     lab.run(1_000);
     lab.replica.leavesOut = "";
@@ -174,6 +188,80 @@ final class ObservedServiceTest {
     for (ObservedLab.Site s : List.of(lab.a, lab.b)) {
       assertTrue(s.wouldHave().getLast().contains(expected), s.wouldHave()::toString);
     }
+    onlyWatched(lab);
+  }
+
+  @Test
+  void afterARecoverPollsDoNotTellTheSameSkipAgain() {
+    ObservedLab lab = new ObservedLab(true);
+    lab.replica.leavesOut = "1 transaction was skipped";
+    lab.run(1_000);
+    lab.b.event(new SiteEvent.OperatorRecover(S, Optional.of(REPLICA), false, false, "ann", ""));
+    assertTrue(lab.b.commands.contains(new SiteCommand.Repaired(S, REPLICA)));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"a, true", "b, true", "b, false"})
+  void whoFollowsAReplicaLacksWhatThatLeftOut(String site, boolean readOnly) {
+    ObservedLab lab = new ObservedLab(true, Optional.empty(), false, Optional.of(new SiteId(site)));
+    lab.replica.readOnly = readOnly;
+    lab.run(5_000);
+    assertEquals(Set.of(), lab.doubts(FOLLOWER));
+    lab.replica.leavesOut = "replicate_ignore_db=shop";
+    lab.run(2_000);
+    assertEquals(Set.of(Doubt.LEFT_ROWS_OUT), lab.doubts(FOLLOWER));
+    onlyWatched(lab);
+  }
+
+  @Test
+  void aFilterOfThePrimaryIsNoDoubtAboutAnybody() {
+    ObservedLab lab = new ObservedLab(true, Optional.empty(), false, Optional.of(A));
+    lab.follower.source = Optional.of(PRIMARY);
+    lab.primary.source = Optional.of(REPLICA);
+    lab.primary.leavesOut = "replicate_ignore_db=shop";
+    lab.run(5_000);
+    assertEquals(Map.of(), lab.disk);
+  }
+
+  @Test
+  void aWritableReplicaIsNotTrustedBecauseThePrimaryIsDown() {
+    ObservedLab lab = new ObservedLab(true);
+    lab.replica.leavesOut = "1 transaction was skipped";
+    lab.run(5_000);
+    lab.replica.leavesOut = "";
+    lab.replica.readOnly = false;
+    lab.replica.source = Optional.empty();
+    lab.primary.trouble = Optional.of(PollTrouble.REFUSED);
+    lab.run(5_000);
+    assertEquals(Set.of(Doubt.LEFT_ROWS_OUT), lab.doubts(REPLICA));
+    lab.primary.trouble = Optional.empty();
+    lab.primary.readOnly = true;
+    lab.primary.source = Optional.of(REPLICA);
+    lab.run(5_000);
+    assertEquals(Set.of(), lab.doubts(REPLICA), "now the other one has to have what it has");
+  }
+
+  /** Found while MPP managed the service; no server takes writes at first. */
+  @ParameterizedTest
+  @ValueSource(strings = {"has it again", "takes the writes", "another takes the writes"})
+  void anOlderCopyIsOneUntil(String end) {
+    ObservedLab lab = new ObservedLab(true);
+    lab.primary.readOnly = true;
+    var had = Optional.of(GtidSet.parse("0-1-5000"));
+    lab.disk.put(PRIMARY, new Kept(Map.of(Doubt.OLDER_COPY, "some"), "", had, true, 1));
+    lab.a.event(new SiteEvent.Remembered(S, PRIMARY, lab.disk.get(PRIMARY)));
+    lab.run(5_000);
+    assertEquals(Set.of(Doubt.OLDER_COPY), lab.doubts(PRIMARY));
+    switch (end) {
+      case "has it again" -> lab.primary.sequence = 5_000;
+      case "takes the writes" -> lab.primary.readOnly = false;
+      default -> {
+        lab.replica.source = Optional.empty();
+        lab.replica.readOnly = false;
+      }
+    }
+    lab.run(2_000);
+    assertEquals(Set.of(), lab.doubts(PRIMARY));
     onlyWatched(lab);
   }
 

@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.RelayLog;
+import dev.mpp.node.mysql.account.ServerOptions;
+import dev.mpp.node.mysql.connection.LoginLimiter;
+import dev.mpp.node.mysql.server.ObservedServer;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import dev.mpp.node.mysql.statements.ServerPoll;
@@ -130,6 +133,33 @@ abstract class CopyingContract extends RealServers {
     source.run("SET sql_log_bin = 0; CREATE TABLE a.u (i INT PRIMARY KEY)");
     source.run("INSERT INTO a.u VALUES (1)");
     await("a poll names it", () -> leftOut().contains("1146"));
+  }
+
+  /** Replicas in production often are. */
+  @Test
+  void anObserverNamesWhatAWritableReplicaSkipped() throws Exception {
+    server.close();
+    var options = ServerOptions.of(replica.address(), "orders", MANAGER, seconds(5));
+    server = managed(new ObservedServer(options, LoginLimiter.perCore()));
+    replica.run("SET GLOBAL read_only = 0");
+    firstRowArrives();
+    assertEquals("", leftOut());
+    skipsRow(3);
+    await("a poll names it", () -> leftOut().contains("skipped"));
+    await("the next one is applied", () -> has(4) && appliedAll());
+    server.does(new ServerCommand.Repaired());
+    assertEquals("", leftOut(), "an operator vouches for it");
+
+    source.replicateFrom(replica);
+    source.tell("START SLAVE");
+    for (int row = 10; row < 13; row++) {
+      int own = row;
+      replica.run("INSERT INTO a.t VALUES (" + own + ")");
+      await(
+          "it went round",
+          () -> source.shows("COUNT(*) FROM a.t WHERE i = " + own) && appliedAll());
+      assertEquals("", leftOut(), "what comes back to it in a circle is not skipped");
+    }
   }
 
   /** And the row after it is written. */

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.node.mysql.account.Credentials;
@@ -105,6 +106,16 @@ abstract class ObservingContract extends RealServers {
         one.facts();
         two.facts();
       }
+      String filter =
+          either(
+              "SET GLOBAL replicate_do_db = '%s'",
+              "CHANGE REPLICATION FILTER replicate_do_db = (%s)");
+      replica.tell("STOP SLAVE");
+      replica.run(filter.formatted("app"));
+      assertEquals("replicate_do_db=app", two.copying().by(Doubt.LEAVES_ROWS_OUT));
+      replica.run(filter.formatted(""));
+      replica.tell("START SLAVE");
+      two.does(new ServerCommand.Repaired());
       one.fails(Managed.FENCE);
       one.fails(new ServerCommand.Prepare());
       two.fails(opening(1));

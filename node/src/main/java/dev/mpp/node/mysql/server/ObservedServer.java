@@ -2,9 +2,10 @@ package dev.mpp.node.mysql.server;
 
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.Commits;
-import dev.mpp.core.model.ServerFacts.Replication;
+import dev.mpp.core.model.ServerFacts.Copying;
 import dev.mpp.core.model.ServerFacts.SemiSync;
 import dev.mpp.core.model.ServerFacts.Vitals;
 import dev.mpp.node.mysql.MySqlServer;
@@ -20,6 +21,7 @@ import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.statements.Channel;
+import dev.mpp.node.mysql.statements.CopyingWatch;
 import dev.mpp.node.mysql.statements.Dialect;
 import dev.mpp.node.mysql.statements.Family;
 import java.sql.Connection;
@@ -31,15 +33,15 @@ import java.util.Optional;
 /**
  * A server that MPP only observes: one session, which reads with whatever privileges the account
  * has. With those that {@code mpp mysql prepare} gives it reads what a managed server is asked;
- * otherwise what it may, and says which grant shows more. Every command is refused, whoever gives
- * it. Thread-safe.
+ * otherwise what it may, and says which grant shows more. Every command that would reach the server
+ * is refused, whoever gives it. Thread-safe.
  */
 public final class ObservedServer implements MySqlServer {
   /** How long it goes on with less, before it asks for everything again. */
   private static final long LESS_FOR = Duration.ofSeconds(10).toNanos();
 
   private final ServerOptions options;
-  private final Family family = new Family();
+  private final Family family = new Family(true);
   private final Link session;
   private long lessUntil;
   private boolean less;
@@ -100,12 +102,11 @@ public final class ObservedServer implements MySqlServer {
     Map<String, String> row =
         Rows.row(c, "SELECT @@version AS version, " + d.closed() + " AS read_only, " + columns);
     String executed = Rows.text(row, "executed");
-    Optional<Replication> replication = Optional.empty();
+    Optional<Channel> source = Optional.empty();
     Vitals unseen = null;
     try {
       boolean looks = d.mariaDb() && Deeds.may(c).contains("look");
-      replication =
-          Channel.own(Rows.list(c, Channel.statement(d, looks)), d).map(o -> o.facts(executed));
+      source = Channel.own(Rows.list(c, Channel.statement(d, looks)), d);
     } catch (SQLException e) {
       if (!ServerError.DENIED.is(e)) {
         throw e;
@@ -116,19 +117,26 @@ public final class ObservedServer implements MySqlServer {
       unseen = Vitals.NONE.with(new Commits(Commits.Outcome.UNKNOWN, 0, remedy));
     }
     boolean waits = Rows.on(row, "source");
+    Map<String, String> status = source.map(Channel::row).orElse(Map.of());
+    String filters = CopyingWatch.leavesOut(Map.of(), status);
     ServerFacts facts =
         new ServerFacts(
-            Rows.text(row, "version"),
-            Rows.on(row, "read_only"),
-            GtidSet.parse(executed),
-            replication,
-            new SemiSync(waits, 0, 0, waits, Rows.on(row, "replica")),
-            false);
+                Rows.text(row, "version"),
+                Rows.on(row, "read_only"),
+                GtidSet.parse(executed),
+                source.map(s -> s.facts(executed)),
+                new SemiSync(waits, 0, 0, waits, Rows.on(row, "replica")),
+                false)
+            .with(new Copying(RelayLog.UNKNOWN, filters, Rows.number(status, "SQL_Delay"), "", ""));
     return unseen == null ? facts : facts.with(unseen);
   }
 
   @Override
   public Done perform(ServerCommand command, Duration budget) {
+    if (command instanceof ServerCommand.Repaired) {
+      family.repaired();
+      return Done.of(true, "forgotten");
+    }
     return Done.of(false, "MPP only observes this server and changes nothing on it");
   }
 

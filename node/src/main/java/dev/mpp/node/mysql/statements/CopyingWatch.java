@@ -63,6 +63,9 @@ public final class CopyingWatch {
 
   private final Dialect dialect;
 
+  /** MPP only observes it: it may be a replica though it is writable. */
+  private final boolean observed;
+
   /** An expression: session numbers of the threads of replication, as receivers/appliers. */
   private final String threads;
 
@@ -79,7 +82,8 @@ public final class CopyingWatch {
   private String skipped = "";
   private int skippedTold;
 
-  CopyingWatch(Dialect dialect) {
+  CopyingWatch(Dialect dialect, boolean observed) {
+    this.observed = observed;
     this.dialect = dialect;
     this.skips = dialect.mariaDb() ? new SkipWatch.OfMariaDb() : new SkipWatch.OfMySql();
     // Of MySQL's applier those workers are left out that have had nothing to do.
@@ -170,14 +174,14 @@ public final class CopyingWatch {
         .and(Doubt.DAMAGED, forced ? setting(FORCED, Rows.text(variables, FORCED)) : "");
   }
 
-  /** A server that is writable writes itself what its position says. */
+  /** A managed server that is writable writes itself what its position says. */
   private String lacks(Map<String, String> variables, Map<String, String> status) {
     // One that stands still may yet be made to skip what it stands at.
     if (repaired.getAndSet(false) && new Channel(dialect.mariaDb(), status).applies()) {
       skips.forget();
       skipped = "";
     }
-    if (!replica) {
+    if (!replica && (!observed || status.isEmpty() || circles(variables, status))) {
       skips.begin();
       return status.isEmpty() ? "" : leavesOut(variables, status);
     }
@@ -195,6 +199,12 @@ public final class CopyingWatch {
             leavesOut(variables, status))
         .filter(s -> !s.isEmpty())
         .collect(Collectors.joining(", "));
+  }
+
+  /** MariaDB: its own transactions come back to it, and look as if it skipped them. */
+  private static boolean circles(Map<String, String> variables, Map<String, String> status) {
+    String own = Rows.text(variables, "own").replaceFirst("\\d+$", "");
+    return !own.isEmpty() && ("," + Rows.text(status, "Gtid_IO_Pos")).contains("," + own);
   }
 
   /**

@@ -10,14 +10,27 @@ import org.jspecify.annotations.Nullable;
  * process are for the first one.
  */
 public final class Family {
+  private final boolean observed;
   private volatile @Nullable ServerPoll polls;
+
+  /** Of a server that MPP manages. */
+  public Family() {
+    this(false);
+  }
+
+  /**
+   * @param observed MPP does not make it read-only when it is a replica
+   */
+  public Family(boolean observed) {
+    this.observed = observed;
+  }
 
   /** Called at every login. */
   public synchronized Dialect seen(String version) throws LinkException {
     Dialect now = Dialect.of(version);
     ServerPoll known = polls;
     if (known == null) {
-      polls = new ServerPoll(now);
+      polls = new ServerPoll(now, observed);
     } else if (!known.dialect().equals(now)) {
       throw new LinkException(
           LinkException.Kind.SQL,

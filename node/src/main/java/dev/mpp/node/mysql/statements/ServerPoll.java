@@ -79,10 +79,10 @@ public final class ServerPoll {
 
   private long seldomAt;
 
-  ServerPoll(Dialect dialect) {
+  ServerPoll(Dialect dialect, boolean observed) {
     this.dialect = dialect;
     this.mariaDb = dialect.mariaDb();
-    this.copying = new CopyingWatch(dialect);
+    this.copying = new CopyingWatch(dialect, observed);
     this.names = mariaDb ? SemiSyncNames.MARIADB : SemiSyncNames.NONE;
     this.facts =
         "SELECT @@version AS version, @@global.event_scheduler AS scheduler, %s AS read_only, %s AS executed, %s, %s"

@@ -32,12 +32,11 @@ import java.util.stream.Stream;
 final class GeneralLog {
   private static final String FILE = "general.log";
 
-  private static final Pattern LINE =
+  /** The time, which MariaDB leaves out within a second; the session, command and argument. */
+  private static final Pattern ENTRY =
       Pattern.compile(
-          "^(?:\\d{6}\\s+[\\d:]+|\\d{4}-\\d\\d-\\d\\dT\\S+)?\\s*(\\d+)\\s(Connect|Query|Prepare|Execute|Init"
-              + " DB|Quit|Ping|Statistics|Field List|Kill|Reset stmt|Close stmt|Reset"
-              + " Connection|Change user|Binlog Dump\\S*|Register Slave|Register"
-              + " Replica|Shutdown|Refresh|Debug|Sleep|Bulk_execute)(?:\\s(.*))?$");
+          "(?:\\d{6} +[\\d:]+|\\d{4}-\\d\\d-\\d\\dT\\S+|\\t)\\t *(\\d+) ([A-Z][\\w ]*)\\t(.*)",
+          Pattern.DOTALL);
 
   private static final Set<String> READS =
       Set.of(
@@ -112,19 +111,25 @@ final class GeneralLog {
     List<String> changes = new ArrayList<>();
     int statements = 0;
     try (BufferedReader lines = Files.newBufferedReader(log, StandardCharsets.ISO_8859_1)) {
-      for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-        if (line.contains(STARTED)) {
+      String next = lines.readLine();
+      while (next != null) {
+        String first = next;
+        StringBuilder whole = new StringBuilder(first);
+        for (next = lines.readLine(); next != null && !begins(next); next = lines.readLine()) {
+          whole.append('\n').append(next);
+        }
+        if (first.endsWith(STARTED)) {
           // It counts its sessions anew, those of replication without a line for their beginning.
           sessions.clear();
           continue;
         }
-        Matcher found = LINE.matcher(line);
+        Matcher found = ENTRY.matcher(whole);
         if (!found.matches()) {
           continue;
         }
         String session = found.group(1);
         String command = found.group(2);
-        String argument = found.group(3) == null ? "" : found.group(3).strip();
+        String argument = found.group(3).strip();
         if (command.equals("Connect")) {
           sessions.remove(session);
           if (argument.startsWith(user + "@")) {
@@ -144,6 +149,11 @@ final class GeneralLog {
       throw new UncheckedIOException(e);
     }
     return new Result(statements, changes);
+  }
+
+  /** Any other line goes on with the one before it. */
+  private static boolean begins(String line) {
+    return line.endsWith(STARTED) || ENTRY.matcher(line).matches();
   }
 
   /** The statements of a text that is {@link #plain}, without what only orders them. */

@@ -47,6 +47,32 @@ class GeneralLogTest {
   }
 
   @Test
+  void aStatementIsReadToItsLastLine() throws IOException {
+    GeneralLog.Result found =
+        read(
+            "261220 12:15:50\t     8 Connect\tmpp@127.0.0.1 on  using TCP/IP",
+            "\t\t     8 Query\tSELECT 'a text;",
+            "of two lines' -- and a comment",
+            "  FROM t",
+            "\t\t     9 Set option\t",
+            "\t\t     9 Query\tSELECT 1;",
+            "DELETE FROM t",
+            "\t\t     8 Query\t",
+            "STOP SLAVE",
+            "\t\t     8 Query\tSELECT 1,",
+            "  1 Sleep FROM t FOR",
+            "  UPDATE",
+            "/usr/sbin/mysqld, Version: 8.0.33 (MySQL Community Server - GPL). started with:",
+            "Tcp port: 3306  Unix socket: /tmp/mysql.sock",
+            "2026-12-20T12:15:50.123456Z\t    8 Connect\tmpp@127.0.0.1 on  using SSL/TLS",
+            "2026-12-20T12:15:50.123456Z\t    8 Query\tSELECT 1;",
+            "KILL 17");
+    var changes =
+        List.of("Query STOP SLAVE", "Query SELECT 1, 1 SLEEP FROM T FOR UPDATE", "Query KILL 17");
+    assertEquals(new GeneralLog.Result(4, changes), found);
+  }
+
+  @Test
   void aRestartedServerCountsItsSessionsAnew() throws IOException {
     GeneralLog.Result found =
         read(

@@ -55,10 +55,6 @@ public record History(
     return of(before, Watched::probes);
   }
 
-  List<Attempt> probesOther() {
-    return of(other, Watched::probes);
-  }
-
   List<Attempt> flagsBefore() {
     return of(before, Watched::flags);
   }

@@ -15,8 +15,10 @@ public final class Judge {
 
   public static Findings judge(History history, Expectation expectation) {
     OptionalLong outage = outageMillis(history.acks(), history.faultAt());
-    OptionalLong newActive = newActive(history, expectation);
-    OptionalLong dnsChange = dnsChange(history, expectation);
+    List<String> other = List.of(history.other());
+    List<String> mayServe =
+        expectation.takeover() ? other : history.servers().stream().map(Watched::server).toList();
+    OptionalLong served = firstWrite(history, mayServe);
     List<Ack> lost = lost(history.allAcks(), history.present());
     DualWritable.Result dual =
         DualWritable.measure(
@@ -48,16 +50,16 @@ public final class Judge {
     if (expectation.holderStays()) {
       violations.addAll(fenced(history));
     }
-    if (newActive.isEmpty()) {
+    if (served.isEmpty()) {
       violations.add("no server accepted a write after the fault");
     }
     if (outage.isEmpty()) {
       violations.add("the writers never got an acknowledgement after the fault");
     }
-    if (dnsChange.isEmpty()) {
+    if (firstAnswer(history, mayServe).isEmpty()) {
       violations.add("DNS never gave the address of the new server");
     }
-    long took = newActive.orElse(0);
+    long took = served.orElse(0);
     long limit = expectation.newActiveWithin().map(Duration::toMillis).orElse(Long.MAX_VALUE);
     if (took > limit) {
       violations.add("the new ACTIVE took %d ms, allowed are %d".formatted(took, limit));
@@ -65,8 +67,8 @@ public final class Judge {
     expectation.fencedFrom().ifPresent(from -> violations.addAll(unfenced(history, from)));
     return new Findings(
         outage,
-        dnsChange,
-        newActive,
+        firstAnswer(history, other),
+        firstWrite(history, other),
         history.allAcks().size(),
         lost.size(),
         expectation.flagsCount() ? Math.max(dual.millis(), flags.millis()) : dual.millis(),
@@ -109,20 +111,18 @@ public final class Judge {
         IntStream.range(1, at.size()).filter(i -> !at.get(i).equals(at.get(i - 1))).count();
   }
 
-  private static OptionalLong newActive(History history, Expectation expectation) {
-    List<Attempt> probes = expectation.takeover() ? history.probesOther() : history.probes();
-    return probes.stream()
+  private static OptionalLong firstWrite(History history, List<String> servers) {
+    return history.probes().stream()
+        .filter(probe -> servers.contains(probe.server()))
         .filter(probe -> probe.accepted() && probe.sent() >= history.faultAt())
         .mapToLong(probe -> millis(probe.done() - history.faultAt()))
         .min();
   }
 
-  private static OptionalLong dnsChange(History history, Expectation expectation) {
-    List<String> any = history.servers().stream().map(Watched::server).toList();
-    List<String> others = expectation.takeover() ? List.of() : any;
+  private static OptionalLong firstAnswer(History history, List<String> servers) {
     return history.sightings().stream()
         .filter(seen -> seen.at() >= history.faultAt())
-        .filter(seen -> seen.answer().equals(history.other()) || others.contains(seen.answer()))
+        .filter(seen -> servers.contains(seen.answer()))
         .mapToLong(seen -> millis(seen.at() - history.faultAt()))
         .min();
   }

@@ -108,6 +108,10 @@ final class CaseTrial extends Trial {
     }
     // What was mended comes back while others still write.
     Deadline.pause(Duration.ofSeconds(then.moves() ? 3 : 1));
+    if (!then.moves()) {
+      // Any server may have taken over: the figures are about that one.
+      other = load.writable().filter(p -> !p.equals(before)).orElse(other);
+    }
     if (then == Then.UNNOTICED) {
       unnoticed(at);
     }

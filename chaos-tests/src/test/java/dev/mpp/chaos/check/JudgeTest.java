@@ -55,6 +55,24 @@ class JudgeTest {
   }
 
   @Test
+  void theOldServerIsNotTheNewOneWhereAnyMayHaveTheRole() {
+    Expectation any = new Expectation(false, Optional.empty(), Optional.empty());
+    probe(a, A, 0, 1100, Outcome.ACCEPTED);
+    write(A, 0, 1100);
+    dns.add(new Sighting(B, A, ms(1002)));
+    Findings stays = judge(any);
+    assertEquals(List.of(), stays.violations());
+    assertEquals(OptionalLong.empty(), stays.newActiveMs());
+    assertEquals(OptionalLong.empty(), stays.dnsChangeMs());
+
+    probe(b, B, 1500, 3000, Outcome.ACCEPTED);
+    dns.add(new Sighting(B, B, ms(1450)));
+    Findings moves = judge(any);
+    assertEquals(OptionalLong.of(501), moves.newActiveMs());
+    assertEquals(OptionalLong.of(450), moves.dnsChangeMs());
+  }
+
+  @Test
   void aLostRowIsFound() {
     cleanFailover();
     present.remove(new Row(1, 500));

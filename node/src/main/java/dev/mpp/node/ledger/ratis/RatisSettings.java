@@ -1,5 +1,6 @@
 package dev.mpp.node.ledger.ratis;
 
+import dev.mpp.core.model.HostText;
 import dev.mpp.node.ledger.LedgerConfig;
 import dev.mpp.node.ledger.LedgerStorage;
 import dev.mpp.tls.Identity;
@@ -123,9 +124,11 @@ final class RatisSettings {
    */
   private static Optional<String> refusal(
       LedgerConfig config, Identity shown, String host, int port) {
+    // An IPv6 address comes in brackets, and spelt as it was when the members agreed on it.
+    String address = HostText.canonical(host.replaceAll("[\\[\\]]", ""));
     Optional<PeerRule> dialled =
         config.members().stream()
-            .filter(m -> m.address().equals(host) && m.port() == port)
+            .filter(m -> HostText.canonical(m.address()).equals(address) && m.port() == port)
             .findFirst()
             .map(m -> PeerRule.site(config.deployment(), m.site().name()));
     Optional<String> stranger = PeerRule.anySite(config.deployment()).refusal(shown, host, port);

@@ -175,8 +175,11 @@ public final class RatisCluster implements AutoCloseable {
 
   /** One more site, which nobody votes with yet. */
   SiteId another() {
+    return another("127.0." + (members.size() + 1) + ".1");
+  }
+
+  SiteId another(String address) {
     SiteId site = new SiteId("site" + (members.size() + 1));
-    String address = "127.0." + (members.size() + 1) + ".1";
     members.add(new LedgerMember(site, address, FreePorts.next(address)));
     return site;
   }

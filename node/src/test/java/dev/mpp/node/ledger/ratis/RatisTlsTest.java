@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerOutcome;
@@ -16,9 +17,12 @@ import dev.mpp.tls.MutualTls;
 import dev.mpp.tls.SiteTls;
 import dev.mpp.tls.TlsFiles;
 import dev.mpp.tls.Turned;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -105,6 +109,17 @@ final class RatisTlsTest {
 
   @Test
   void aSiteCannotVoteForAnother() {
+    outsider(
+        new MutualTls(ca.opened("site4"), new Turned()),
+        "it speaks for site site3, and its certificate is of site site4");
+  }
+
+  @Test
+  void membersAgreeOverIpv6AndTellNothingToAnotherSiteAtTheAddressOfOne() throws Exception {
+    assumeTrue(NetworkInterface.getByInetAddress(InetAddress.ofLiteral("::1")) != null, "no ::1");
+    cluster = new RatisCluster(dir.resolve("ledger"), 0, 1000);
+    List.of("::1", "0:0:0:0:0:0:0:1", "0::01").forEach(cluster::another);
+    cluster.secure(ca, turned);
     outsider(
         new MutualTls(ca.opened("site4"), new Turned()),
         "it speaks for site site3, and its certificate is of site site4");

@@ -55,19 +55,35 @@ abstract class Ipv6Contract extends RealServers {
     assertEquals(address(a).toString(), follower.replication().source());
     mpp.run("mysql", "check", address(b).toString()).says(": 0 errors, 0 warnings");
 
+    // It resolves names, and so shows who comes from ::1 as localhost. No site has IPv4 any more.
+    manage(options(a)).awaitFacts("MPP is logged in", _ -> true);
+    String sites = Files.readString(mpp.file("mpp.yml"));
+    Files.writeString(
+        mpp.file("mpp.yml"),
+        "insecure: true\n" + sites.replaceAll("127.0.([13]).1", "\"2001:db8::$1\""));
+    mpp.asRoot(
+            "mysql",
+            "prepare",
+            address(a).toString(),
+            "--narrow",
+            "--manager-host=::1",
+            "--manager-host=2001:db8::%")
+        .exits(0);
+
     if (!mariaDb) {
       Rebuild copy =
           new Rebuild(address(b), address(a), ServerProcess.ROOT, MANAGER, BUDGET, false);
       ServerSession here = keep(b.administrator());
       assertContains(
           assertThrows(IOException.class, () -> copy.planned(here)).getMessage(),
-          "CLONE takes no IPv6 address");
+          "CLONE takes no IPv6 address; give this server a host name in mpp.yml");
     }
   }
 
   /** The test itself goes on asking at 127.0.0.1. */
   private ServerProcess listening(int id) throws Exception {
-    ServerProcess server = bare(id, "--bind-address=127.0.0.1,::1", either("--ssl", ""));
+    String names = "--skip-name-resolve=" + (id == 1 ? "OFF" : "ON");
+    ServerProcess server = bare(id, "--bind-address=127.0.0.1,::1", names, either("--ssl", ""));
     server.locally(
         "CREATE USER IF NOT EXISTS root@'::1'; GRANT ALL ON *.* TO root@'::1' WITH GRANT OPTION");
     return server;

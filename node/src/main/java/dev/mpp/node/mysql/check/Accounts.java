@@ -428,8 +428,10 @@ final class Accounts {
     return admits(hosts(name), client(host));
   }
 
-  private static String client(String host) {
-    return host.equals("localhost") ? "127.0.0.1" : host;
+  /** A server that resolves names has one for the loopback addresses of IPv4 and of IPv6. */
+  private String client(String host) {
+    String loopback = server.address().host().contains(":") ? "::1" : "127.0.0.1";
+    return host.equals("localhost") ? loopback : host;
   }
 
   /** Whether one of these hosts of accounts is for a client: servers may show it by its name. */

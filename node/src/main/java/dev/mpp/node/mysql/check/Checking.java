@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.check;
 
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
@@ -17,12 +18,12 @@ import java.util.Optional;
  *
  * @param findings so far, in the order in which they were made
  */
-record Checking(Connection c, Dialect dialect, List<Finding> findings) {
+record Checking(NodeAddress address, Connection c, Dialect dialect, List<Finding> findings) {
   /** The remedy for whatever the prepare SQL makes, as the end of a finding's text. */
   static final String PREPARE = " | mpp mysql prepare --all";
 
   Checking(ServerSession server) {
-    this(server.connection(), server.dialect(), new ArrayList<>());
+    this(server.address(), server.connection(), server.dialect(), new ArrayList<>());
   }
 
   /** Adds a finding, written as {@link Finding#of} has it. */

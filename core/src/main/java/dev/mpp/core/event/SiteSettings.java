@@ -149,6 +149,8 @@ public record SiteSettings(
    * @param retryInterval while a node has failed polls
    * @param siteFailback whether ACTIVE returns by itself, with a planned switchover, to the
    *     preferred site or the one of highest priority once that was ready for the whole hold-down
+   * @param switchoverPause the longest this site stays fenced for a planned switchover before it
+   *     takes the role back
    * @param stallFails whether an ACTIVE node whose commits hang or are refused counts as failing;
    *     otherwise that is a warning
    * @param bound what a failover may lose at most without an operator's word; never with {@code
@@ -170,6 +172,7 @@ public record SiteSettings(
       long pollInterval,
       long retryInterval,
       boolean siteFailback,
+      long switchoverPause,
       boolean stallFails,
       Optional<RpoBound> bound,
       HookPolicy hooks,
@@ -224,6 +227,7 @@ public record SiteSettings(
           d.pollInterval,
           d.retryInterval,
           d.siteFailback,
+          d.switchoverPause,
           d.stallFails,
           d.bound,
           d.hooks,
@@ -242,6 +246,7 @@ public record SiteSettings(
     public long pollInterval = 1_000_000_000L;
     public long retryInterval = 250_000_000L;
     public boolean siteFailback;
+    public long switchoverPause = 3_000_000_000L;
     public boolean stallFails;
     public Optional<RpoBound> bound = Optional.empty();
     public HookPolicy hooks = HookPolicy.NONE;

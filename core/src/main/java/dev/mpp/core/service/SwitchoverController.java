@@ -37,15 +37,12 @@ import org.jspecify.annotations.Nullable;
  * HANDOVER  the ledger gives the role to the target           no way back from here on
  * </pre>
  *
- * Before HANDOVER is proposed any failure, an operator's word, or {@link #PAUSE} of fenced time
- * ends the move in the ledger, and the pool promotes its node again: the lease was held all the
- * time. After it only the ledger's answer counts; while there is none the node stays fenced, for
- * the hand-over may have been committed.
+ * Before HANDOVER is proposed any failure, an operator's word, or {@code switchover-pause} of
+ * fenced time ends the move in the ledger, and the pool promotes its node again: the lease was held
+ * all the time. After it only the ledger's answer counts; while there is none the node stays
+ * fenced, for the hand-over may have been committed.
  */
 public final class SwitchoverController {
-  /** The longest this site stays fenced before it takes the role back. */
-  private static final long PAUSE = 3_000_000_000L;
-
   private static final long RETRY = 700_000_000L;
 
   /** Between two orders by policy: one that failed would interrupt the service again. */
@@ -59,7 +56,8 @@ public final class SwitchoverController {
   private static final long CLOSE = 5_000;
 
   /**
-   * In that time the target has to apply what it had received; in the end twice as much will do.
+   * In that time the target has to apply what it had received. In the second half of the order's
+   * time it may take the whole pause that is allowed, less this much for the other phases.
    */
   private static final long APPLIES = 1_000_000_000L;
 
@@ -89,11 +87,6 @@ public final class SwitchoverController {
 
   public SwitchoverController(ServiceController state) {
     this.state = state;
-  }
-
-  /** Whether nothing here may be writable because of the move. */
-  private boolean fencing() {
-    return state.switchover.fences();
   }
 
   /** Looks at the ledger's order and goes as far as it can at this instant. */
@@ -168,7 +161,7 @@ public final class SwitchoverController {
   }
 
   private void over(StepContext turn) {
-    if (fencing() && state.lease.holds(turn.now())) {
+    if (state.switchover.fences() && state.lease.holds(turn.now())) {
       // The node was fenced a moment ago: it is looked at again before it is judged.
       state.role.looksAgain(turn.now());
       state.pollAll(0, turn);
@@ -233,10 +226,10 @@ public final class SwitchoverController {
     }
     if (state.switchover == SwitchoverPhase.HANDOVER) {
       handOver(turn);
-    } else if (fencing() && ended.isEmpty()) {
+    } else if (state.switchover.fences() && ended.isEmpty()) {
       if (!state.verdict.ok()) {
         end(m, state.verdict.reason(), turn);
-      } else if (turn.now() - fencedSince >= PAUSE) {
+      } else if (turn.now() - fencedSince >= state.service.switchoverPause()) {
         end(m, stalled(), turn);
       }
     }
@@ -248,7 +241,7 @@ public final class SwitchoverController {
       case FENCE -> "the fence could not be verified in time";
       case POSITION -> "its own server does not say in time what it has executed";
       case NONE, CATCH_UP, DRAIN, HANDOVER, TAKE_OVER ->
-          "the target did not show in time that it has executed everything";
+          "the target did not show within switchover-pause that it has executed everything";
     };
   }
 
@@ -286,7 +279,8 @@ public final class SwitchoverController {
     // That counts what was only received, and writes pause for as long as it takes to apply it.
     long received = pool.get().advance();
     long executed = pool.get().best().map(GtidSet::advance).orElse(received);
-    long within = turn.now() - since < m.budget() / 2 ? APPLIES : 2 * APPLIES;
+    boolean early = turn.now() - since < m.budget() / 2;
+    long within = early ? APPLIES : state.service.switchoverPause() - APPLIES;
     boolean marked = markedAt != LeaseClock.NEVER;
     if (executed >= received || (marked && executed >= mark && turn.now() - markedAt <= within)) {
       return Optional.empty();
@@ -296,7 +290,8 @@ public final class SwitchoverController {
       markedAt = turn.now();
     }
     return Optional.of(
-        "%s has not applied %d transactions".formatted(m.target(), received - executed));
+        "%s has not applied %d transactions: try again when less is written, or raise switchover-pause in mpp.yml, then mpp reload"
+            .formatted(m.target(), received - executed));
   }
 
   private void fence(SwitchoverEntry m, StepContext turn) {

@@ -30,6 +30,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A planned switchover at the holder's site and at the target, step by step. */
 final class SwitchoverTest extends HandPlay {
@@ -111,6 +113,40 @@ final class SwitchoverTest extends HandPlay {
     tick(200);
     bApplies("0-1-20", "0-1-22");
     assertEquals("FENCE", phase());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, CATCH_UP", "6, FENCE"})
+  void aTargetThatStaysFourSecondsBehindNeedsALongerPause(long pause, String phase) {
+    start(draft -> draft.switchoverPause = pause * 1_000 * MS, NODE);
+    steady();
+    bApplies("0-1-5", "0-1-10");
+    switchover();
+    commit();
+    seconds(4, "0-1-5", "0-1-10");
+    bApplies("0-1-10", "0-1-20");
+    assertEquals(phase, phase());
+    if (phase.equals("FENCE")) {
+      fenced(true);
+      pollAfter(1, stopped("0-1-20"));
+      seconds(4, "0-1-10", "0-1-20");
+      bApplies("0-1-20", "0-1-20");
+      assertEquals("HANDOVER", phase());
+    } else {
+      seconds(2, "0-1-10", "0-1-20");
+      String reason = entry().settings().lastSwitchover().orElseThrow().reason();
+      assertContains(reason, "b has not applied 10 transactions", "raise switchover-pause");
+    }
+  }
+
+  /** They pass, and B gets no further. */
+  private void seconds(int seconds, String executed, String received) {
+    for (int i = 0; i < 2 * seconds; i++) {
+      tick(500);
+      commit();
+      viewOfWitness();
+      bApplies(executed, received);
+    }
   }
 
   private void bApplies(String executed, String received) {

@@ -97,6 +97,7 @@ public final class Schema {
       services[].active | MIN..MAX | (1 to all) | no | of a cluster: with fewer than MIN usable servers the pool is FAIL, and no more than MAX are writable
       services[].node-failback | one of manual, auto, hostile | manual | no | whether a PRIMARY that is healthy again gets ACTIVE back from a SECONDARY: never by itself, as a planned hand-over, or at once
       services[].site-failback | one of manual, auto | manual | no | whether ACTIVE returns to the preferred site by itself, once that was ready for the `hold-down`
+      services[].switchover-pause | 2s..20s | 3s | no | how long a planned switchover between sites may stop writes before it is rolled back; the target may be behind by this less 1s
       services[].ladder | ladder | 1,2,3,4 | no | failed polls in a row that begin OK_INFO, OK_WARN, OK_CRITICAL and FAIL
       services[].fail-at | one of OK_WARN, OK_CRITICAL, FAIL | FAIL | no | status at which a server has failed
       services[].lag-limit | 1s..24h | 30s | no | more replication lag is a failure of replication

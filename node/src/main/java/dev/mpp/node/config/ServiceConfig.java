@@ -22,6 +22,7 @@ import java.util.stream.Collectors;
  * @param holdDown uninterrupted health before a proven recovery
  * @param lagLimit replication lag above it is a replication failure
  * @param siteFailback whether ACTIVE returns to the preferred site by itself
+ * @param switchoverPause the longest that a planned switchover between sites stops writes
  * @param heartbeat MPP's own commits on the ACTIVE server
  * @param fence what a fence does besides
  * @param replication the account with which servers follow each other if MPP decides who follows
@@ -45,6 +46,7 @@ public record ServiceConfig(
     MySqlConfig mysql,
     boolean semiSync,
     SiteFailback siteFailback,
+    Duration switchoverPause,
     Heartbeat heartbeat,
     FenceConfig fence,
     Optional<MySqlConfig.Replication> replication,

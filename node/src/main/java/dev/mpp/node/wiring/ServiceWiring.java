@@ -158,6 +158,7 @@ public final class ServiceWiring {
           draft.lagLimit = s.lagLimit().toSeconds();
           draft.holdDown = s.holdDown().toNanos();
           draft.siteFailback = s.siteFailback() == ServiceConfig.SiteFailback.AUTO;
+          draft.switchoverPause = s.switchoverPause().toNanos();
           draft.stallFails = s.heartbeat().onStall() == ServiceConfig.OnStall.FAIL;
           draft.bound = s.bound();
           draft.hooks = s.fence().policy();

@@ -1,6 +1,7 @@
 package dev.mpp.node.http;
 
 import dev.mpp.access.Role;
+import dev.mpp.core.model.HostText;
 import dev.mpp.node.http.login.Logins;
 import dev.mpp.node.http.login.Person;
 import dev.mpp.node.http.login.Refusal;
@@ -67,7 +68,8 @@ public record Admission(boolean onHost, Logins logins) {
     InetAddress from = request.getRemoteAddress().getAddress();
     InetAddress own = request.getServerAddress().getAddress();
     if (!from.isLoopbackAddress() && !from.equals(own)) {
-      String here = own.getHostAddress() + ":" + request.getServerAddress().getPort();
+      String here =
+          HostText.bracketed(own.getHostAddress()) + ":" + request.getServerAddress().getPort();
       throw refused(
           "only from the node's own host: ssh -L 7480:%s HOST, then http://localhost:7480/"
               .formatted(here));

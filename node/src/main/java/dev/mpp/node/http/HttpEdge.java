@@ -1,5 +1,6 @@
 package dev.mpp.node.http;
 
+import dev.mpp.core.model.HostText;
 import dev.mpp.json.JsonText;
 import dev.mpp.node.http.connection.NewestConnections;
 import dev.mpp.node.http.connection.TlsListener;
@@ -97,8 +98,9 @@ public final class HttpEdge implements AutoCloseable {
       server.register(connections);
       server.start();
       long millis = (System.nanoTime() - begin) / 1_000_000;
-      LOG.info("HTTP on {}:{} after {} ms", bind.getHostString(), server.getPort(), millis);
-      tls.ifPresent(t -> LOG.info("HTTPS on {}:{}", bind.getHostString(), t.port()));
+      String at = HostText.bracketed(bind.getHostString());
+      LOG.info("HTTP on {}:{} after {} ms", at, server.getPort(), millis);
+      tls.ifPresent(t -> LOG.info("HTTPS on {}:{}", at, t.port()));
 
     } catch (RuntimeException e) {
       context.close();

@@ -2,6 +2,7 @@ package dev.mpp.node.peers;
 
 import static dev.mpp.node.peers.PeerStream.NO_RTT;
 
+import dev.mpp.core.model.HostText;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.ready.ServerTraits;
@@ -174,7 +175,7 @@ public final class PeerExchange implements AutoCloseable {
 
     var unused = thread.scheduleAtFixedRate(this::tick, TICK, TICK, TimeUnit.NANOSECONDS);
 
-    String at = config.bind().getHostString() + ":" + port();
+    String at = HostText.bracketed(config.bind().getHostString()) + ":" + port();
     LOG.info("exchanging views with {} peers, listening on {}", links.size(), at);
   }
 
@@ -508,7 +509,7 @@ public final class PeerExchange implements AutoCloseable {
         PeerRule rule = PeerRule.site(config.deployment(), site.name());
         channel =
             transport.channel(at.getHostString(), at.getPort(), rule).executor(thread).build();
-        out = new Stream(at.getHostString() + ":" + at.getPort(), this, null);
+        out = new Stream(HostText.bracketed(at.getHostString()) + ":" + at.getPort(), this, null);
         PeerExchangeGrpc.newStub(channel).exchange(out);
         out.sendHello();
       } catch (RuntimeException e) {

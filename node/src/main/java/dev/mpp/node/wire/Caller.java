@@ -1,5 +1,6 @@
 package dev.mpp.node.wire;
 
+import dev.mpp.core.model.HostText;
 import dev.mpp.tls.Identity;
 import dev.mpp.tls.SiteTls;
 import io.grpc.Attributes;
@@ -30,7 +31,7 @@ public record Caller(String address, Optional<Identity> certified) {
     String address =
         attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress inet
                 && inet.getAddress() != null
-            ? inet.getAddress().getHostAddress() + ":" + inet.getPort()
+            ? HostText.bracketed(inet.getAddress().getHostAddress()) + ":" + inet.getPort()
             : "unknown";
 
     var session = Optional.ofNullable(attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));

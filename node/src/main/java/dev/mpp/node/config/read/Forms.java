@@ -2,6 +2,7 @@ package dev.mpp.node.config.read;
 
 import static java.util.Map.entry;
 
+import dev.mpp.core.model.HostText;
 import dev.mpp.core.model.Ladder;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
@@ -81,7 +82,9 @@ final class Forms {
       Map.ofEntries(
           entry("site name", SiteId::new),
           entry("service name", ServiceName::new),
-          entry("IP", same(text -> Addresses.literal(text).orElseThrow())),
+          entry(
+              "IP",
+              text -> Addresses.literal(text).map(_ -> Addresses.canonical(text)).orElseThrow()),
           entry("HOST:PORT", NodeAddress::parse),
           entry("network", same(text -> AccessList.of(List.of(text)))),
           entry("URL", text -> Addresses.web(text).orElseThrow()),
@@ -218,7 +221,7 @@ final class Forms {
       throw new Refused("is \"" + text + "\", which is not an IP address", "correct it");
     }
     return Addresses.literal(text).isPresent()
-        ? text
+        ? Addresses.canonical(text)
         : shaped("domain", text.toLowerCase(Locale.ROOT));
   }
 
@@ -240,7 +243,7 @@ final class Forms {
           "is \"" + text + "\", which is not an address with a port",
           "write \"192.0.2.53:53\" or \"[2001:db8::53]:53\"");
     }
-    return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+    return HostText.bracketed(host) + ":" + port;
   }
 
   private static URI issuer(String text) {

@@ -294,7 +294,7 @@ final class Rules {
         twins(site, at);
       }
       for (String address : addresses(site)) {
-        SiteConfig other = owners.putIfAbsent(Addresses.canonical(address), site);
+        SiteConfig other = owners.putIfAbsent(address, site);
         when(other == site && !at.has("instances"), at, "address-twice", site.id(), address);
         if (other != null && other != site) {
           when(true, at, "address-shared", other.id(), site.id(), address);
@@ -411,7 +411,7 @@ final class Rules {
               .collect(Collectors.joining(", "));
       when(written.contains("servers") && !names.isEmpty(), at, "servers-names", names);
       for (String address : here.addresses()) {
-        Block other = owners.putIfAbsent(Addresses.canonical(address), at);
+        Block other = owners.putIfAbsent(address, at);
         when(other != null, at, "service-address", address, other == null ? "" : other.name);
       }
     }
@@ -430,8 +430,7 @@ final class Rules {
 
   /** A server where MPP itself listens. */
   private void ports(Block at, NodeAddress server, SiteConfig site) {
-    String host = Addresses.canonical(server.host());
-    if (addresses(site).stream().map(Addresses::canonical).anyMatch(host::equals)) {
+    if (addresses(site).contains(server.host())) {
       ConfigKeys.values(site.ports())
           .forEach(
               (n, p) -> when(p.equals(server.port()), at, "server-port", server, n, site.id()));
@@ -546,10 +545,7 @@ final class Rules {
     for (String address : here.addresses()) {
       for (ServiceSite other : s.sites()) {
         PoolConfig pool = other.pool();
-        boolean has =
-            pool.nodes().stream()
-                .map(m -> Addresses.canonical(m.address().host()))
-                .anyMatch(Addresses.canonical(address)::equals);
+        boolean has = pool.nodes().stream().anyMatch(m -> m.address().host().equals(address));
         int writable = pool.roles() instanceof RoleRule.Cluster c ? c.max() : 1;
         boolean some = writable < pool.nodes().size();
         when(has && other == here && some, at, "one-of-several", address);

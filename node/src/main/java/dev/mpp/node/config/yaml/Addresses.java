@@ -1,5 +1,6 @@
 package dev.mpp.node.config.yaml;
 
+import dev.mpp.core.model.HostText;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -31,8 +32,10 @@ public final class Addresses {
     return NUMERIC.matcher(text).matches();
   }
 
+  /** Also of a host as a URL has it, IPv6 in brackets. */
   public static boolean loopback(String host) {
     return host.equals("localhost")
+        || host.equals("[::1]")
         || literal(host).map(InetAddress::isLoopbackAddress).orElse(false);
   }
 
@@ -51,6 +54,6 @@ public final class Addresses {
 
   /** One text for all spellings of an address. */
   public static String canonical(String host) {
-    return literal(host).map(InetAddress::getHostAddress).orElse(host);
+    return literal(host).map(a -> HostText.canonical(a.getHostAddress())).orElse(host);
   }
 }

@@ -40,9 +40,7 @@ record Sites(Map<String, List<Member>> servers, boolean guessed) {
     }
 
     private static boolean withPort(String text) {
-      return text.startsWith("[")
-          ? text.indexOf("]:") > 0
-          : text.indexOf(':') > 0 && text.indexOf(':') == text.lastIndexOf(':');
+      return text.matches("(\\[.*]|[^:]+):[^:]*");
     }
 
     boolean has(Member member) {

@@ -11,19 +11,10 @@ public final class HostPort {
    * @throws IllegalArgumentException if it is no IP literal with an optional port
    */
   public static InetSocketAddress literal(String text, int defaultPort) {
-    String host = text;
-    String port = String.valueOf(defaultPort);
-    int colon = text.lastIndexOf(':');
-    if (text.startsWith("[")) {
-      int end = text.indexOf(']');
-      host = end < 0 ? text : text.substring(1, end);
-      if (end >= 0 && end + 1 < text.length()) {
-        port = text.charAt(end + 1) == ':' ? text.substring(end + 2) : "";
-      }
-    } else if (colon >= 0 && text.indexOf(':') == colon) {
-      host = text.substring(0, colon);
-      port = text.substring(colon + 1);
-    }
+    // The colons of an IPv6 address without brackets are all its own.
+    int colon = text.matches("(\\[.*]|[^:]*):[^:]*") ? text.lastIndexOf(':') : -1;
+    String host = colon < 0 ? text : text.substring(0, colon);
+    String port = colon < 0 ? String.valueOf(defaultPort) : text.substring(colon + 1);
     if (!port.matches("[0-9]{1,5}") || Integer.parseInt(port) > 65_535) {
       throw new IllegalArgumentException(
           "\"" + text + "\" has no port from 0 to 65535; write 192.0.2.1:53 or [2001:db8::1]:53");

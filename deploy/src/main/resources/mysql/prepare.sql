@@ -16,7 +16,7 @@
 -- On a MySQL server with super_read_only=1 nobody can create anything, so that it is switched off for
 -- the moment (read_only stays on: applications cannot write), while this session holds the dead-man's
 -- lock, so that MPP does not open the server meanwhile, and mpp_prepare, by which an armed dead-man
--- knows that this is no intruder. Without the lock it stays closed, and the first CREATE ends with
+-- knows that this is no intruder. Without both it stays closed, and the first CREATE ends with
 -- error 1290; so it does when a node of MPP that polls in this moment closes the server again: run it
 -- again. Should it end early, MPP or SET GLOBAL super_read_only=1 closes the server again.
 
@@ -30,7 +30,7 @@ SET NAMES utf8mb4 COLLATE utf8mb4_general_ci;
 /*M! SET SESSION sql_log_off = 1, long_query_time = 31536000*/;
 /*!80000 SET @mpp_before = @@GLOBAL.super_read_only*/;
 /*!80000 DO IF(@mpp_before, GET_LOCK('mpp_prepare', 5), 0)*/;
-/*!80000 DO IF(@mpp_before, GET_LOCK('mpp_lease', 5), 0)*/;
+/*!80000 DO IF(IS_USED_LOCK('mpp_prepare') <=> CONNECTION_ID(), GET_LOCK('mpp_lease', 5), 0)*/;
 /*!80000 SET GLOBAL super_read_only = IF(IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(), 0, @mpp_before)*/;
 
 CREATE DATABASE IF NOT EXISTS mpp CHARACTER SET utf8mb4;
@@ -338,6 +338,7 @@ GRANT EXECUTE ON PROCEDURE mpp.close_server TO '${manager.user}'@'${manager.host
 -- 50 times at most, or thousands who sleep would hold the fence up for certain.
 -- On MySQL who runs this file on a read-only server is spared: a KILL that meets a GRANT deadlocks the
 -- whole server (8.0.33: one has the victim's mutex and wants the lock of the accounts, the other the reverse).
+-- Any account may take that lock: it counts for those that could switch super_read_only off anyway.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.end_sessions*/;;
 CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.end_sessions(
   IN ids LONGTEXT CHARACTER SET latin1)
@@ -360,9 +361,17 @@ BEGIN
     SET victim = SUBSTRING(ids, here, IF(next = 0, 20, next - here));
     SET here = IF(next = 0, 0, next + 1);
     BEGIN
+      /*!80000 DECLARE prepares INT DEFAULT 0; */
       DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN END;
-      IF /*M! NOT COALESCE(FIND_IN_SET(victim, spared), 0)*/
-          /*!80000 NOT (@@GLOBAL.read_only = 1 AND victim <=> IS_USED_LOCK('mpp_prepare'))*/ THEN
+      /*!80000 IF @@GLOBAL.read_only = 1 AND victim <=> IS_USED_LOCK('mpp_prepare') THEN
+        WITH RECURSIVE administrator (name) AS (
+          SELECT User FROM mysql.user WHERE Super_priv = 'Y'
+          UNION SELECT USER FROM mysql.global_grants WHERE PRIV = 'SYSTEM_VARIABLES_ADMIN'
+          UNION SELECT r.TO_USER FROM mysql.role_edges AS r JOIN administrator ON r.FROM_USER = name)
+        SELECT COUNT(*) INTO prepares FROM information_schema.PROCESSLIST AS p, administrator
+        WHERE p.ID = victim AND name = CONVERT(p.USER USING utf8mb3) COLLATE utf8mb3_bin;
+      END IF; */
+      IF NOT /*M! COALESCE(FIND_IN_SET(victim, spared), 0)*//*!80000 prepares*/ THEN
         KILL victim;
         SET ended = ended + 1;
         /*M! DO IF(FIND_IN_SET(victim, sleepers), SLEEP(0.002), 0); */
@@ -1403,7 +1412,7 @@ DO BEGIN
 END;;
 DELIMITER ;
 
-REPLACE INTO mpp.version (id, version) VALUES (1, 6);
+REPLACE INTO mpp.version (id, version) VALUES (1, 7);
 
 /*!80000 SET GLOBAL super_read_only =
   IF(IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(), @mpp_before, @@GLOBAL.super_read_only)*/;

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 abstract class ForeignLockContract extends RealServers {
   private static final String TAKE = "SELECT GET_LOCK('mpp_lease', 0)";
 
-  private ServerProcess db;
-  private Managed server;
+  ServerProcess db;
+  Managed server;
 
   @BeforeEach
   void start() throws Exception {
@@ -45,11 +45,14 @@ abstract class ForeignLockContract extends RealServers {
     assertFalse(db.isReadOnly());
   }
 
-  /** Also while the server is read-only: otherwise that session could keep MPP from opening it. */
+  /**
+   * Also while the server is read-only, and whatever else it holds: otherwise that session could
+   * keep MPP from opening it.
+   */
   @Test
   void theSessionIsEndedAndTheManagersIsNot() throws Exception {
     Connection app = keep(db.app());
-    Rows.query(app, TAKE);
+    Rows.query(app, TAKE + ", GET_LOCK('mpp_prepare', 0)");
     server.open(1);
     assertThrows(SQLException.class, () -> Rows.query(app, "DO 1"), "its session is ended");
     String holder = db.ask("SELECT IS_USED_LOCK('mpp_lease')");

@@ -3,10 +3,12 @@ package dev.mpp.node.mysql;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.node.mysql.MySqlServer.Poll;
+import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import dev.mpp.node.mysql.statements.Events;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -107,6 +109,22 @@ class MySqlPrepareAndCheckTest extends PrepareAndCheckContract {
   private static String told(Managed server) {
     server.poll();
     return String.join("; ", server.mpp.events());
+  }
+
+  @Test
+  void whoHoldsALockThatPrepareNeedsIsNamed() throws Exception {
+    ServerProcess db = start(32);
+    Mpp own = new Mpp(dir, db, bare);
+    String before = db.logged();
+    Connection app = keep(db.app());
+    String id = Rows.value(app, "SELECT CONNECTION_ID()");
+    for (String lock : List.of("mpp_prepare", "mpp_lease")) {
+      Rows.query(app, "DO RELEASE_ALL_LOCKS(), GET_LOCK(?, 10)", lock);
+      own.prepare(db).exits(1).complains(" of app@", "holds the lock " + lock, "KILL " + id);
+      assertUntouched(db, before);
+    }
+    db.run("KILL " + id);
+    own.prepare(db).exits(0);
   }
 
   /** A node of MPP that polls meanwhile closes the server again and again. */

@@ -33,7 +33,7 @@ final class Accounts {
   private static final String FENCE = "'mppfence'@'localhost'";
   private static final String HOLDER =
       "SELECT ID AS id, USER AS user, HOST AS host FROM information_schema.PROCESSLIST"
-          + " WHERE ID = IS_USED_LOCK('mpp_lease')";
+          + " WHERE ID = IS_USED_LOCK(?)";
 
   /** Privileges on everything that the manager must not have. */
   private static final Pattern MARIADB_TOO_MUCH =
@@ -227,7 +227,7 @@ final class Accounts {
   }
 
   private void lock() throws SQLException {
-    Map<String, String> row = Rows.row(c, HOLDER);
+    Map<String, String> row = Rows.row(c, HOLDER, "mpp_lease");
     String user = Rows.text(row, "user");
     if (row.isEmpty() || user.equals(manager) || user.equals("mppfence")) {
       server.say("OK LOCK | %s holds mpp_lease", row.isEmpty() ? "nobody" : user);
@@ -235,6 +235,20 @@ final class Accounts {
       server.say(
           "ERROR LOCK | session %s of %s@%s holds mpp_lease, which is MPP's; the dead-man ends such sessions | find out who takes that lock, and why",
           Rows.text(row, "id"), user, Rows.text(row, "host"));
+    }
+  }
+
+  /** Refuses to prepare a read-only MySQL server while a stranger has a lock that this takes. */
+  void requireLocks() throws SQLException {
+    String stranger = HOLDER + " AND ID <> CONNECTION_ID() AND USER NOT IN (?, 'mppfence')";
+    for (String lock : List.of("mpp_prepare", "mpp_lease")) {
+      Map<String, String> row = Rows.row(c, stranger, lock, manager);
+      if (!row.isEmpty()) {
+        throw new SQLException(
+            "session %s of %s@%s holds the lock %s, which is MPP's: unless that is another command of mpp, KILL %1$s; then run this again"
+                .formatted(
+                    Rows.text(row, "id"), Rows.text(row, "user"), Rows.text(row, "host"), lock));
+      }
     }
   }
 

@@ -394,6 +394,7 @@ public final class Preparation {
           closeAfter(e);
           throw e;
         }
+        accounts.requireLocks();
       }
     }
   }

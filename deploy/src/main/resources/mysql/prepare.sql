@@ -707,6 +707,8 @@ BEGIN
         LAST_EXECUTED IS NOT NULL AS executed,
         COALESCE(TIMESTAMPDIFF(SECOND, LAST_EXECUTED, UTC_TIMESTAMP()), 0) AS age,
         TIMESTAMPDIFF(SECOND, LAST_ALTERED, UTC_TIMESTAMP()) AS since,
+        NOT (INTERVAL_VALUE <=> '1' AND INTERVAL_FIELD <=> 'SECOND' AND ENDS IS NULL
+          AND STARTS < UTC_TIMESTAMP() + INTERVAL 5 SECOND) AS rescheduled,
         @@GLOBAL.event_scheduler AS scheduler, @@GLOBAL.super_read_only AS closed
       FROM information_schema.EVENTS WHERE EVENT_SCHEMA = 'mpp' AND EVENT_NAME = 'dead_man';
     WHEN 'events' THEN

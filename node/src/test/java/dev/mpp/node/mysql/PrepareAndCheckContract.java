@@ -108,6 +108,81 @@ abstract class PrepareAndCheckContract extends RealServers {
     assertUntouched(db, before);
   }
 
+  /** Each by itself, while the version says that all is well. */
+  @Test
+  void whatWasChangedInTheSchemaIsNamedAndMadeAnewWithItsRows() throws Exception {
+    ServerProcess db = start(29);
+    Mpp own = new Mpp(dir, db, bare);
+    own.prepare(db).exits(0);
+    String before = db.logged();
+    db.locally("INSERT INTO mpp.armed (id, semi_sync) VALUES (1, 'as it was')");
+    String procedures =
+        "SELECT GROUP_CONCAT('DROP PROCEDURE mpp.', ROUTINE_NAME SEPARATOR ';')"
+            + " FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'mpp'";
+    String[][] changes = {
+      {"ALTER TABLE mpp.armed DROP grace_of", "mpp.armed lacks [grace_of bigint unsigned]"},
+      {"ALTER TABLE mpp.sources ADD more INT", "mpp.sources has [more int]"},
+      {"ALTER TABLE mpp.left_open ENGINE = MyISAM", "mpp.left_open has [engine=myisam]"},
+      {"DROP TABLE mpp.canary", "mpp.canary is missing"},
+      {db.ask(procedures), "mpp.wake missing"},
+      {
+        "ALTER DEFINER = mppfence@localhost EVENT mpp.dead_man ON SCHEDULE EVERY 1 HOUR",
+        "mpp.dead_man is not scheduled for every second"
+      },
+    };
+    for (String[] change : changes) {
+      db.locally("SET time_zone = '+00:00'; " + change[0]);
+      own.check(db).exits(1).says(change[1]);
+      preparedAndRight(own, db);
+    }
+    assertEquals("as it was", db.ask("SELECT semi_sync FROM mpp.armed WHERE id = 1"));
+    assertUntouched(db, before);
+  }
+
+  /** The replica is none of the service: a repair past the binary log would stop it. */
+  @Test
+  void theCanaryOfAnEarlierTrialIsNamedEverywhereWithARemedyThatReplicates() throws Exception {
+    ServerProcess db = start(30);
+    ServerProcess replica = start(31);
+    Mpp own = new Mpp(dir, db, bare);
+    replica.replicateFrom(db);
+    replica.tell("START SLAVE");
+    db.run("SET GLOBAL read_only = 0");
+    db.run(
+        """
+        DROP TABLE mpp.canary;
+        CREATE TABLE mpp.canary (service VARCHAR(64) NOT NULL PRIMARY KEY, epoch BIGINT UNSIGNED NOT NULL);
+        INSERT INTO mpp.canary VALUES ('orders', 5000)\
+        """);
+    String remedy = "DROP TABLE IF EXISTS mpp.canary";
+    String[] told = {"mpp.canary lacks [site varchar(64) not null", remedy};
+    String before = db.logged();
+    own.prepare(db).exits(1).says("is not ready for MPP").says(told);
+    own.check(db).exits(1).says(told);
+    assertEquals(before, db.logged());
+    Managed server = managed(db.manage(seconds(1), seconds(1))).answering();
+    ServerCommand adopt = new ServerCommand.Adopt("orders", 1, "paris");
+    server.hold();
+    server.fails(adopt, "run mpp mysql prepare");
+    assertContains(awaitWarning(server, remedy), told);
+
+    db.run(remedy);
+    own.prepare(db).exits(0);
+    server.does(adopt);
+    await("the replica has it", () -> replica.shows("(SELECT site = 'paris' FROM mpp.canary)"));
+
+    db.run("DELETE FROM mpp.canary");
+    db.run(awaitWarning(server, "has lost the row").replaceFirst(".*(INSERT .*\\)).*", "$1"));
+    server.awaitFacts("all is well", f -> f.vitals().login().problem().isEmpty());
+    assertEquals("1", db.ask("SELECT epoch FROM mpp.canary WHERE service = 'orders'"));
+    assertEquals(db.name(), replica.follows());
+  }
+
+  private static String awaitWarning(Managed server, String part) throws Exception {
+    var facts = server.awaitFacts(part, f -> f.vitals().login().problem().contains(part));
+    return facts.vitals().login().problem();
+  }
+
   @Test
   void aBareServerIsPreparedOnceAndNothingIsLogged() throws Exception {
     String before = bare.logged();

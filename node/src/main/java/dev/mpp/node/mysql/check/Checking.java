@@ -36,7 +36,8 @@ record Checking(Connection c, Dialect dialect, List<Finding> findings) {
 
   /**
    * Looks at a part that the account may not be allowed to see: a refusal becomes its only finding,
-   * with the grant that is missing, and the other parts are looked at.
+   * with the grant that is missing, and the other parts are looked at. So does a table of MPP that
+   * is not as it should be.
    *
    * @param check what this part is called when it cannot be seen
    */
@@ -45,14 +46,17 @@ record Checking(Connection c, Dialect dialect, List<Finding> findings) {
     try {
       part.look();
     } catch (SQLException e) {
-      if (!ServerError.DENIED.is(e)) {
-        throw e;
-      }
       String said = String.valueOf(e.getMessage());
       findings.subList(before, findings.size()).clear();
-      say(
-          "UNSEEN %s | this account may not look: %s | GRANT %s TO %s",
-          check, said, Privileges.wanted(said), Privileges.account(c));
+      if (ServerError.DENIED.is(e)) {
+        say(
+            "UNSEEN %s | this account may not look: %s | GRANT %s TO %s",
+            check, said, Privileges.wanted(said), Privileges.account(c));
+      } else if (ServerError.UNPREPARED.is(e)) {
+        say("ERROR %s | it cannot be looked at: %s" + PREPARE, check, said);
+      } else {
+        throw e;
+      }
     }
   }
 

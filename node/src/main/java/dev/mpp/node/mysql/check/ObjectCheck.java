@@ -6,28 +6,32 @@ import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.Sources;
+import dev.mpp.node.mysql.sql.Table;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
- * What the prepare SQL makes on a server: the dead-man's event, the procedures, and the version by
- * which all of it was made.
+ * What the prepare SQL makes on a server: the dead-man's event, the procedures, the tables, and the
+ * version by which all of it was made.
  *
  * @param sql what it would make now
  * @param outdated why it has to run again, by that version; empty when it has not
  * @param sources the servers that this one may be told to follow
  * @param event what the server says of the dead-man; empty when there is none
  * @param changed procedures that are not as it would make them, as far as the account may see that
+ * @param tables that are not, likewise
  */
 record ObjectCheck(
     PrepareSql sql,
     String outdated,
     String sources,
     Map<String, String> event,
-    List<String> changed) {
+    List<String> changed,
+    List<Table> tables) {
   private static final String DEFINER = "mppfence@localhost";
   private static final String EVENT = "mpp.dead_man";
 
@@ -44,6 +48,8 @@ record ObjectCheck(
       SELECT definer, status, body, time_zone AS zone, last_executed IS NOT NULL AS executed,
         COALESCE(TIMESTAMPDIFF(SECOND, last_executed, UTC_TIMESTAMP()), 0) AS age,
         TIMESTAMPDIFF(SECOND, modified, UTC_TIMESTAMP()) AS since,
+        NOT (INTERVAL_VALUE <=> '1' AND INTERVAL_FIELD <=> 'SECOND' AND ENDS IS NULL
+          AND STARTS < UTC_TIMESTAMP() + INTERVAL 5 SECOND) AS rescheduled,
         @@global.event_scheduler AS scheduler
       FROM mysql.event WHERE db = 'mpp' AND name = 'dead_man'\
       """;
@@ -54,6 +60,8 @@ record ObjectCheck(
         TIME_ZONE AS zone, LAST_EXECUTED IS NOT NULL AS executed,
         COALESCE(TIMESTAMPDIFF(SECOND, LAST_EXECUTED, UTC_TIMESTAMP()), 0) AS age,
         TIMESTAMPDIFF(SECOND, LAST_ALTERED, UTC_TIMESTAMP()) AS since,
+        NOT (INTERVAL_VALUE <=> '1' AND INTERVAL_FIELD <=> 'SECOND' AND ENDS IS NULL
+          AND STARTS < UTC_TIMESTAMP() + INTERVAL 5 SECOND) AS rescheduled,
         @@global.event_scheduler AS scheduler, @@global.super_read_only AS closed
       FROM information_schema.EVENTS
       WHERE EVENT_SCHEMA = 'mpp' AND EVENT_NAME = 'dead_man'\
@@ -62,7 +70,14 @@ record ObjectCheck(
   static ObjectCheck of(Checking server, PrepareSql sql) throws SQLException {
     String outdated = PrepareSql.outdated(server.c());
     String sources = Sources.noted(server.c()).orElse("");
-    return new ObjectCheck(sql, outdated, sources, deadMan(server), changed(server.c(), sql));
+    List<Table> tables = new ArrayList<>();
+    for (Map.Entry<String, String> table : sql.tables().entrySet()) {
+      tables.add(Table.at(server.c(), table.getKey(), table.getValue()));
+    }
+    // That a server which was never prepared has nothing needs no list.
+    tables.removeIf(t -> t.right() || (t.found().isEmpty() && !outdated.isEmpty()));
+    List<String> changed = changed(server.c(), sql, outdated.isEmpty());
+    return new ObjectCheck(sql, outdated, sources, deadMan(server), changed, tables);
   }
 
   /** What the server says of the dead-man's event; empty without one. */
@@ -75,11 +90,13 @@ record ObjectCheck(
   }
 
   /** To an account that may only call them the server shows no bodies, and not all of them. */
-  private static List<String> changed(Connection c, PrepareSql sql) throws SQLException {
+  private static List<String> changed(Connection c, PrepareSql sql, boolean prepared)
+      throws SQLException {
     Map<String, String> changed = new LinkedHashMap<>(sql.bodies());
     changed.remove(EVENT);
-    boolean shown = false;
-    for (Map<String, String> row : Rows.list(c, PROCEDURES)) {
+    List<Map<String, String>> rows = Rows.list(c, PROCEDURES);
+    boolean shown = prepared && rows.isEmpty(); // as after a dump without --routines
+    for (Map<String, String> row : rows) {
       String body = Rows.text(row, "body");
       shown |= !body.isEmpty();
       if (Rows.text(row, "definer").equals(DEFINER)
@@ -101,6 +118,7 @@ record ObjectCheck(
     return outdated.isEmpty()
         && sources.equals(sql.sources())
         && changed.isEmpty()
+        && tables.stream().allMatch(Table::needsOperator)
         && (!guarded() || wrong().isEmpty());
   }
 
@@ -125,6 +143,7 @@ record ObjectCheck(
           "ERROR PROCEDURES | %s missing, or not of this version of MPP" + PREPARE,
           String.join(", ", changed));
     }
+    tables.forEach(t -> server.say("ERROR SCHEMA | %s | %s", t.problem(), t.remedy()));
     if (sources.equals(Sources.ANY)) {
       server.say(
           "WARNING SOURCES | whoever has MPP's password may have it follow any server" + PREPARE);
@@ -154,6 +173,8 @@ record ObjectCheck(
       return "mpp.dead_man runs as " + Rows.text(event, "definer") + ", not as " + DEFINER;
     } else if (!PrepareSql.same(Rows.text(event, "body"), sql.bodies().getOrDefault(EVENT, ""))) {
       return "mpp.dead_man is not the one of this version of MPP";
+    } else if (Rows.on(event, "rescheduled") && zone.equals(ZONE)) {
+      return "mpp.dead_man is not scheduled for every second from now on";
     }
     return zone.equals(ZONE)
         ? ""

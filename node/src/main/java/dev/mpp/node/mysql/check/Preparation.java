@@ -7,6 +7,7 @@ import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.SqlText;
+import dev.mpp.node.mysql.sql.Table;
 import dev.mpp.node.mysql.statements.Channel;
 import dev.mpp.node.mysql.statements.Dialect;
 import dev.mpp.node.mysql.statements.SemiSyncNames;
@@ -152,7 +153,12 @@ public final class Preparation {
     Credentials masked = ServerCheck.masked(manager.user());
     List<String> shown =
         wanted.sql(mariaDb, masked, hosts, login.map(ReplicationLogin::masked)).statements();
-    boolean whole = !ObjectCheck.of(checking, wanted.sql(mariaDb)).current();
+    ObjectCheck objects = ObjectCheck.of(checking, wanted.sql(mariaDb));
+    for (Table table : objects.tables()) {
+      table.repair().forEach(this::make);
+      undecided = table.needsOperator() ? table.problem() + ": " + table.remedy() : undecided;
+    }
+    boolean whole = !objects.current();
     boolean begun = false;
     for (int i = 0; i < real.size(); i++) {
       String sql = real.get(i);

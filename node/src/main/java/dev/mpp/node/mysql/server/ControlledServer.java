@@ -17,13 +17,17 @@ import dev.mpp.node.mysql.connection.LoginLimiter;
 import dev.mpp.node.mysql.sql.CommitStates;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.LinkException;
+import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.SqlText;
+import dev.mpp.node.mysql.sql.Table;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
@@ -41,6 +45,9 @@ final class ControlledServer implements MySqlServer {
 
   /** Has the server know what a fence calls, so that a fence has not to wait for its disk. */
   private static final String READY = "CALL mpp.close_server(0);CALL mpp.end_sessions('')";
+
+  /** With another shape of these the dead-man sleeps, or the next opening fails. */
+  private static final Set<String> WATCHED = Set.of("mpp.armed", "mpp.canary");
 
   private static final Duration ARMING = Duration.ofSeconds(3);
 
@@ -66,10 +73,18 @@ final class ControlledServer implements MySqlServer {
   /** Of {@link ServerLinks#promotion}. */
   private final AtomicLong lastMark = new AtomicLong();
 
-  /** By which it became ACTIVE, as long as it is. Guarded by {@code arming}, as the dead-man is. */
-  private ServerCommand.@Nullable Adopt active;
+  /**
+   * By which it became ACTIVE, as long as it is. Changed under {@code arming}, as the dead-man is.
+   */
+  private volatile ServerCommand.@Nullable Adopt active;
 
   private final ReentrantLock arming = new ReentrantLock();
+
+  /** Of {@link #WATCHED}, by name. Only the keeper uses it. */
+  private final Map<String, String> tables = new TreeMap<>();
+
+  /** What somebody has to mend in the schema {@code mpp}, with the remedy; empty when nothing. */
+  private volatile String damage = "";
 
   private record Found(String why, long at) {}
 
@@ -144,7 +159,7 @@ final class ControlledServer implements MySqlServer {
 
   /** What a new session would meet comes before what one could not do. */
   private Login login(Login last) {
-    String rest = events.problem();
+    String rest = damage.isEmpty() ? events.problem() : damage;
     return last.problem().isEmpty() && !rest.isEmpty() ? new Login(false, rest) : last;
   }
 
@@ -219,6 +234,30 @@ final class ControlledServer implements MySqlServer {
     }
   }
 
+  private String damage(Connection c) throws SQLException {
+    if (tables.isEmpty()) {
+      tables.putAll(
+          PrepareSql.of(s.dialect().mariaDb(), s.options.credentials(), List.of()).tables());
+      tables.keySet().retainAll(WATCHED);
+    }
+    for (Map.Entry<String, String> made : tables.entrySet()) {
+      Table table = Table.at(c, made.getKey(), made.getValue());
+      if (!table.right()) {
+        return table.problem() + ": " + table.remedy();
+      }
+    }
+    ServerCommand.Adopt by = active;
+    boolean beats = s.promoted() && !s.readOnly && !s.options.heartbeat().isZero();
+    if (by == null || !beats || !heartbeats.last().equals(Commits.NONE)) {
+      return "";
+    }
+    // MPP does not write it again: a replica that still has the row would stop.
+    return Rows.any(c, "SELECT 1 FROM mpp.canary WHERE service = ?", by.service())
+        ? ""
+        : "mpp.canary has lost the row of this service, which heartbeats need: run INSERT INTO mpp.canary (service, epoch, site) VALUES (%s, %d, %s) there, with sql_log_bin=0 if the replicas still have it"
+            .formatted(SqlText.literal(by.service()), by.epoch(), SqlText.literal(by.site()));
+  }
+
   private void active(ServerCommand.@Nullable Adopt by) {
     arming.lock();
     active = by;
@@ -237,6 +276,9 @@ final class ControlledServer implements MySqlServer {
     }
     if (answers() && !s.readOnly) {
       keepArmed();
+    }
+    if (answers() && s.admin.idle()) {
+      damage = s.admin.glance(s.options.pollTimeout(), this::damage).orElse(damage);
     }
     if (answers()) {
       if (logins.unfinished()) {

@@ -418,9 +418,9 @@ final class ServerOpening {
     /** Answers with the flag, and the epoch that the data has afterwards. */
     Map<String, String> write(Connection c, Dialect dialect) throws SQLException {
       if (dialect.mariaDb()) {
-        Rows.query(c, CANARY, holder, service, epoch, site, history);
+        Deeds.run(c, CANARY, holder, service, epoch, site, history);
       } else {
-        Rows.query(c, MYSQLS_CANARY, service, epoch, site, holder);
+        Deeds.run(c, MYSQLS_CANARY, service, epoch, site, holder);
       }
       return Rows.row(c, CANARY_READ, service);
     }

@@ -17,7 +17,8 @@ public final class Deeds {
   private Deeds() {}
 
   /**
-   * @param call {@code CALL mpp.…}, which says all that it does in its result or by an error
+   * @param call {@code CALL mpp.…}, or another use of that schema, which says all that it does in
+   *     its result or by an error
    * @throws SQLException with the remedy where the server was not prepared for it
    */
   public static List<List<Map<String, String>>> run(Connection c, String call, Object... parameters)
@@ -25,7 +26,7 @@ public final class Deeds {
     try {
       return Rows.query(c, call, parameters);
     } catch (SQLException e) {
-      throw ServerError.NO_PROCEDURE_OR_SCHEMA.is(e)
+      throw ServerError.NO_PROCEDURE_OR_SCHEMA.is(e) || ServerError.UNPREPARED.is(e)
           ? new SQLException(
               e.getMessage() + ": run mpp mysql prepare for this server",
               e.getSQLState(),

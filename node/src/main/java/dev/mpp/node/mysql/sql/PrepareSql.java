@@ -169,6 +169,13 @@ public final class PrepareSql {
     return bodies;
   }
 
+  /** The statements that make its tables, by name. */
+  public Map<String, String> tables() {
+    return parsed().stream()
+        .filter(sql -> sql.startsWith("CREATE TABLE IF NOT EXISTS "))
+        .collect(Collectors.toMap(sql -> sql.split(" ", -1)[5], sql -> sql));
+  }
+
   /**
    * Whether two bodies are the same. Comments and spaces do not count: the mysql client leaves
    * comments out of what it sends.

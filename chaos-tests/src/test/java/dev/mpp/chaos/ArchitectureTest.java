@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_270,
+          "core", 19_315,
           "checkpoints", 2_555,
           "dns-responder", 7_055,
-          "node", 50_315,
-          "deploy", 3_150,
-          "chaos-tests", 17_975,
+          "node", 50_515,
+          "deploy", 3_160,
+          "chaos-tests", 17_990,
           "lab", 790,
           "testkit", 555);
 

@@ -14,6 +14,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Heartbeats on a real server that is writable, and what is in their way. */
@@ -147,6 +148,21 @@ abstract class HeartbeatContract extends RealServers {
     hangsWhile(
         "LOCK TABLES mpp.canary WRITE",
         "Waiting for table metadata lock (LOCK TABLES or a change of mpp.canary is in the way)");
+  }
+
+  /** The look at the application's events, every ten seconds, reads that table too. */
+  @Test
+  @Tag("nightly")
+  void aLookThatMeetsALockedTableDoesNotStay() throws Exception {
+    String waiting =
+        "SELECT ID FROM information_schema.PROCESSLIST WHERE USER LIKE 'mpp%'"
+            + " AND STATE LIKE '%metadata lock' AND INFO LIKE '%event %'";
+    try (Connection root = db.root()) {
+      Rows.query(root, "LOCK TABLES mpp.canary WRITE");
+      var first =
+          Eventually.value(seconds(40), "a look", () -> db.rows(waiting), s -> !s.isEmpty());
+      await("it has given up", () -> !db.rows(waiting).containsAll(first));
+    }
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.mpp.node.mysql.admin;
 
 import dev.mpp.node.mysql.check.Preparation.Step;
 import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.SqlText;
@@ -51,6 +52,7 @@ public record PasswordChange(ServerSession server, List<Account> accounts) {
    */
   private static final List<String> OPENING =
       List.of(
+          PrepareSql.SPARED,
           "DO IF(@mpp_before, GET_LOCK('mpp_lease', 5), 0)",
           "SET GLOBAL super_read_only = IF(IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(), 0, @@GLOBAL.super_read_only)");
 
@@ -58,7 +60,7 @@ public record PasswordChange(ServerSession server, List<Account> accounts) {
   private static final List<String> CLOSING =
       List.of(
           "SET GLOBAL super_read_only = IF(IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(), 1, @@GLOBAL.super_read_only)",
-          "DO RELEASE_LOCK('mpp_lease')");
+          "DO RELEASE_LOCK('mpp_lease'), RELEASE_LOCK('mpp_prepare')");
 
   /** What the server takes for one {@code 'user'@'host'}, as it was read. */
   sealed interface Account {

@@ -7,6 +7,7 @@ import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.connection.ShownCertificate;
 import dev.mpp.node.mysql.sql.LinkException;
+import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
@@ -219,6 +220,7 @@ public record Rebuild(
       Rows.query(c, "SET SESSION sql_log_bin = 0");
       Rows.query(c, "STOP REPLICA");
       Rows.query(c, "SET GLOBAL clone_valid_donor_list = ?", donor.toString());
+      Rows.query(c, PrepareSql.SPARED);
       Rows.query(c, "SET GLOBAL super_read_only = 0;GRANT " + RIGHTS + " ON *.* TO " + grantee);
     }
   }
@@ -250,6 +252,7 @@ public record Rebuild(
       Connection c = administrator.connection();
       Rows.query(c, "SET SESSION sql_log_bin = 0");
       String revoke = "REVOKE " + RIGHTS + " ON *.* FROM " + Privileges.account(known.connection());
+      Rows.query(c, PrepareSql.SPARED);
       Rows.query(c, "SET GLOBAL super_read_only = 0;" + revoke + ";SET GLOBAL super_read_only = 1");
       close(known);
     } catch (SQLException | IOException e) {

@@ -4,6 +4,7 @@ import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.check.Preparation;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Deeds;
+import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.SqlText;
@@ -159,7 +160,7 @@ public record Removal(ServerSession server, List<String> statements) {
       try {
         if (closed) {
           // read_only stays on: applications cannot write meanwhile.
-          Rows.query(c, "SET GLOBAL super_read_only = 0");
+          Rows.query(c, PrepareSql.SPARED + ";SET GLOBAL super_read_only = 0");
         }
         for (String sql : statements) {
           at = sql;
@@ -167,7 +168,7 @@ public record Removal(ServerSession server, List<String> statements) {
         }
       } finally {
         if (closed) {
-          Rows.query(c, "SET GLOBAL super_read_only = 1");
+          Rows.query(c, "SET GLOBAL super_read_only = 1;DO RELEASE_LOCK('mpp_prepare')");
         }
       }
     } catch (SQLException e) {

@@ -115,7 +115,8 @@ final class ApplicationEvents {
 
   /** What is as it should not be is changed; of an ACTIVE server also what others have to know. */
   private void look(boolean active) throws LinkException {
-    List<Map<String, String>> events = s.admin.briefly(c -> events().all(c, true));
+    List<Map<String, String>> events =
+        s.admin.briefly(c -> Rows.impatiently(c, () -> events().all(c, true)));
     List<String> names =
         events.stream().filter(ApplicationEvents::runs).map(e -> Rows.text(e, "name")).toList();
     String other = active ? ".*SIDE_DISABLED" : "ENABLED";
@@ -165,7 +166,8 @@ final class ApplicationEvents {
         .filter(e -> !Rows.text(e, "status").equals("ENABLED") && !runs(e))
         .forEach(e -> wanted.add(Rows.text(e, "noted")));
     String rows = "SELECT service FROM mpp.canary WHERE service LIKE 'event%'";
-    Set<String> noted = s.admin.briefly(c -> new TreeSet<>(Rows.column(c, rows)));
+    Set<String> noted =
+        s.admin.briefly(c -> new TreeSet<>(Rows.impatiently(c, () -> Rows.column(c, rows))));
     if (!wanted.equals(noted) && (!unknown || noted.contains(Events.NOTED))) {
       boolean unused = apart(c -> write(c, wanted, noted));
     }

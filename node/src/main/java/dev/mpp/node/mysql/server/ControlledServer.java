@@ -278,7 +278,10 @@ final class ControlledServer implements MySqlServer {
       keepArmed();
     }
     if (answers() && s.admin.idle()) {
-      damage = s.admin.glance(s.options.pollTimeout(), this::damage).orElse(damage);
+      damage =
+          s.admin
+              .glance(s.options.pollTimeout(), c -> Rows.impatiently(c, () -> damage(c)))
+              .orElse(damage);
     }
     if (answers()) {
       if (logins.unfinished()) {

@@ -509,14 +509,13 @@ final class ServerOpening {
   }
 
   Done setReadOnly(Connection c) throws SQLException {
-    String before = Rows.value(c, "SELECT @@lock_wait_timeout");
-    Rows.query(c, "SET SESSION lock_wait_timeout = 1");
-    try {
-      s.fencing().close(c);
-    } finally {
-      Rows.query(c, "SET SESSION lock_wait_timeout = " + before);
-    }
-    boolean on = Rows.value(c, "SELECT @@GLOBAL." + s.dialect().readOnly()).equals("1");
+    boolean on =
+        Rows.impatiently(
+            c,
+            () -> {
+              s.fencing().close(c);
+              return Rows.isSet(c, s.dialect().readOnly());
+            });
     return Done.of(on, on ? "" : s.dialect().readOnly() + " is still off");
   }
 

@@ -24,6 +24,12 @@ import java.util.stream.Stream;
  * administrators while it runs.
  */
 public final class PrepareSql {
+  /**
+   * Before an administrator's session changes accounts on a read-only MySQL: a fence spares who has
+   * this lock, as a KILL that meets a GRANT deadlocks the server.
+   */
+  public static final String SPARED = "DO GET_LOCK('mpp_prepare', 1)";
+
   private static final String FILE = "prepare.sql";
   private static final Pattern MADE =
       Pattern.compile(

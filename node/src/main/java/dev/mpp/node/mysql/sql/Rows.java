@@ -129,6 +129,21 @@ public final class Rows {
     return value(c, "SELECT @@global." + variable).equals("1");
   }
 
+  /**
+   * Waits a second at most for a lock on a table. MySQL lets a statement wait on when its client
+   * has given up and left.
+   */
+  public static <T> T impatiently(Connection c, ServerError.Question<T> question)
+      throws SQLException {
+    String before = value(c, "SELECT @@lock_wait_timeout");
+    query(c, "SET SESSION lock_wait_timeout = 1");
+    try {
+      return question.ask();
+    } finally {
+      query(c, "SET SESSION lock_wait_timeout = " + before);
+    }
+  }
+
   /** Sends statements as they are: braces mean nothing to the driver. */
   public static void verbatim(Connection c, List<String> statements) throws SQLException {
     try (Statement s = c.createStatement()) {

@@ -1238,8 +1238,9 @@ DELIMITER ;
 -- write can start. MySQL cannot try without waiting that second, which is the whole budget: there the
 -- clients that run a statement are killed first, and the idle ones, who may be thousands, only then.
 -- Spared: replication, system threads, and the manager unless it is writing.
--- MariaDB pauses 2 ms after ending a session in SLEEP() (see mpp.end_sessions): after 50 clients at most,
--- and after every listener. Those need no limit: each process of MPP has one, and what a process leaves
+-- On MariaDB ending a session in SLEEP() may take 2 s (see mpp.end_sessions). So those come last, writers
+-- before readers, and before each of the first 50 it pauses 2 ms and tries the flag.
+-- It pauses after every listener, too. Those need no limit: each process of MPP has one, and what a process leaves
 -- behind ends at the next run or within a minute. It would take 300 to use up the budget of a second.
 -- On MySQL a commit that waits for a semi-synchronous acknowledgement cannot be killed: it holds the flag
 -- up, and is not acknowledged. Waiting is not switched off here.
@@ -1272,7 +1273,8 @@ DO BEGIN
       AND USER NOT IN ('system user', 'event_scheduler', 'mysql.session', 'mppfence')
       AND COMMAND NOT IN ('Binlog Dump', 'Binlog Dump GTID', 'Daemon', 'Killed')
       /*!80000 AND (rounds > 1 OR COMMAND <> 'Sleep') */
-      AND (USER <> '${manager.user}' OR COALESCE(INFO, '') LIKE '%mpp.canary%');
+      AND (USER <> '${manager.user}' OR COALESCE(INFO, '') LIKE '%mpp.canary%')
+      /*M! ORDER BY IF(STATE = 'User sleep', 1 + (INFO LIKE 'SELECT%' OR INFO LIKE 'DO %'), 0)*/;
   DECLARE receivers CURSOR FOR
     SELECT ID FROM (
       SELECT ID, USER AS account, TRIM(LEADING '[' FROM TRIM(TRAILING ']' FROM
@@ -1398,10 +1400,12 @@ DO BEGIN
         OPEN clients;
         FETCH clients INTO victim, sleeps;
         WHILE more = 1 DO
-          KILL victim;
           /*M! IF sleeps AND pauses < 50 THEN
             SET pauses = pauses + 1 + SLEEP(0.002);
+            SET SESSION lock_wait_timeout = 0;
+            SET GLOBAL read_only = 1;
           END IF; */
+          KILL victim;
           FETCH clients INTO victim, sleeps;
         END WHILE;
         CLOSE clients;
@@ -1414,7 +1418,7 @@ DO BEGIN
 END;;
 DELIMITER ;
 
-REPLACE INTO mpp.version (id, version) VALUES (1, 7);
+REPLACE INTO mpp.version (id, version) VALUES (1, 8);
 
 /*!80000 SET GLOBAL super_read_only =
   IF(IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(), @mpp_before, @@GLOBAL.super_read_only)*/;

@@ -49,9 +49,9 @@ class ArchitectureTest {
           "core", 19_315,
           "checkpoints", 2_555,
           "dns-responder", 7_055,
-          "node", 50_515,
-          "deploy", 3_160,
-          "chaos-tests", 17_990,
+          "node", 50_520,
+          "deploy", 3_165,
+          "chaos-tests", 18_010,
           "lab", 790,
           "testkit", 555);
 

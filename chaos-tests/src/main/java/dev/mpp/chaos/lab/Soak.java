@@ -4,15 +4,14 @@ import dev.mpp.chaos.check.History;
 import dev.mpp.chaos.process.Deadline;
 import dev.mpp.chaos.process.Folder;
 import dev.mpp.chaos.process.Tool;
-import dev.mpp.chaos.process.Trouble;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Hours on one deployment, with a fault every three minutes. No MPP is killed, so that what one of
@@ -28,11 +27,13 @@ public final class Soak implements Observer {
   /** Compiled code, and what is under way, differ by so much. */
   private static final double NOISE = 1.1;
 
-  private static final Pattern LIVE_BYTES = Pattern.compile("Total\\s+\\d+\\s+(\\d+)");
+  /** A line of jcmd's histogram: rank, instances, bytes, class. */
+  private static final Pattern LIVE_BYTES = Pattern.compile("\\d+: +\\d+ +(\\d+) +(\\S+)");
 
   private final List<Case> faults = Cases.forHours();
   private final long begun = System.nanoTime();
   private final Map<String, Long> settled = new HashMap<>();
+  private final Map<Site, Map<String, Long>> settledHeaps = new HashMap<>();
   private int played;
 
   private Soak() {}
@@ -55,34 +56,57 @@ public final class Soak implements Observer {
     Lab lab = trial.scene.own();
     for (Site site : lab.sites()) {
       Path ledger = lab.place(site).folder().resolve("data/ledger");
-      weigh(trial, site.label() + "LedgerKb", Folder.bytes(ledger));
-      weigh(trial, site.label() + "HeapKb", liveBytes(lab, site));
+      weigh(trial, site.label() + "LedgerKb", Folder.bytes(ledger), "");
+      Map<String, Long> heap = liveBytes(lab, site);
+      if (settling()) {
+        settledHeaps.put(site, heap);
+      }
+      long bytes = heap.values().stream().mapToLong(b -> b).sum();
+      weigh(
+          trial,
+          site.label() + "HeapKb",
+          bytes,
+          grown(settledHeaps.getOrDefault(site, heap), heap));
     }
   }
 
-  private void weigh(Trial trial, String figure, long bytes) {
+  private boolean settling() {
+    return EVERY.multipliedBy(played).compareTo(SETTLED) <= 0;
+  }
+
+  private void weigh(Trial trial, String figure, long bytes, String detail) {
     long kb = bytes / 1_024;
     trial.figures.put(figure, OptionalLong.of(kb));
     if (bytes == 0) {
       trial.trouble(figure + " could not be measured");
     }
-    if (EVERY.multipliedBy(played).compareTo(SETTLED) <= 0) {
+    if (settling()) {
       settled.merge(figure, kb, Math::max);
     } else if (kb > Math.max(SEGMENT_KB, NOISE * settled.getOrDefault(figure, 0L))) {
-      trial.trouble("%s: %d, in the first half hour %d".formatted(figure, kb, settled.get(figure)));
+      trial.trouble(
+          "%s: %d, in the first half hour %d%s".formatted(figure, kb, settled.get(figure), detail));
     }
   }
 
-  /** What is left of a node's heap after a full collection, by the word of its JVM. */
-  private static long liveBytes(Lab lab, Site site) {
+  private static String grown(Map<String, Long> before, Map<String, Long> now) {
+    return now.keySet().stream()
+        .map(type -> Map.entry(type, (now.get(type) - before.getOrDefault(type, 0L)) / 1_024))
+        .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
+        .limit(8)
+        .map(more -> more.getKey() + " +" + more.getValue())
+        .collect(Collectors.joining(", ", "; since then ", ""));
+  }
+
+  /** By class, what is left of a node's heap after a full collection, by the word of its JVM. */
+  private static Map<String, Long> liveBytes(Lab lab, Site site) {
     String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
     long pid = lab.running(Part.NODE, site).orElseThrow().pid();
-    Matcher total =
-        LIVE_BYTES.matcher(Tool.ask(jcmd, Long.toString(pid), "GC.class_histogram").orElse(""));
-    if (!total.find()) {
-      throw new Trouble("jcmd does not say how large the heap of " + site.label() + " is", "");
-    }
-    return Long.parseLong(total.group(1));
+    return LIVE_BYTES
+        .matcher(Tool.ask(jcmd, Long.toString(pid), "GC.class_histogram").orElse(""))
+        .results()
+        // The serial collector leaves dead space in place, but for every fourth time: up to 3 MB.
+        .filter(m -> !m.group(2).contains("jdk.internal.vm.Filler"))
+        .collect(Collectors.toMap(m -> m.group(2), m -> Long.valueOf(m.group(1)), Long::sum));
   }
 
   @Override

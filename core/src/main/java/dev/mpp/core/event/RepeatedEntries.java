@@ -70,13 +70,14 @@ public final class RepeatedEntries {
     }
 
     Journal count(long now) {
-      String times = counted + (counted == 1 ? " more time" : " more times");
       String within = Elapsed.whole((lastAt - countedSince) / 1_000_000);
+      String times = "%d more times within %s, the last one".formatted(counted, within);
       String ago = Elapsed.whole((now - lastAt) / 1_000_000);
+      String text =
+          "%s %s ago: %s".formatted(counted == 1 ? "once more," : times, ago, last.reason());
       counted = 0;
       pause = Math.min(pause + 1, PAUSES.length - 1);
-      return last.because(
-          "%s within %s, the last one %s ago: %s".formatted(times, within, ago, last.reason()));
+      return last.because(text);
     }
   }
 

@@ -56,6 +56,11 @@ final class RepeatedEntriesTest {
     assertEquals(4, journal.size());
     entry(1_001, "follow", "", "replication started", "");
     assertEquals("replication started", journal.getLast());
+    for (long s = 1_002; s < 1_005; s++) {
+      entry(s, "follow", "", "replication started", "");
+    }
+    tick(1_070);
+    assertEquals("once more, 66 s ago: replication started", journal.getLast());
   }
 
   @Test

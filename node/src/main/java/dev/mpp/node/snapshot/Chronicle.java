@@ -239,7 +239,7 @@ public final class Chronicle {
     } else if (entry.kind().equals("state")
         && entry.from().equals(State.ACTIVE.name())
         && t.cause.isEmpty()) {
-      t.cause = entry.reason();
+      t.cause = entry.reason().replaceFirst(", [A-Z_]+/-?\\d+$", ""); // without the ladder's step
     }
   }
 

@@ -24,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Polling, the tripwire, and that looking leaves no trace. */
@@ -39,6 +40,9 @@ abstract class ServerContract extends RealServers {
   /** An id from before: the tripwire of an earlier test may be there for some seconds. */
   private long before;
 
+  /** What polls had for the journal. */
+  private final StringBuilder notes = new StringBuilder();
+
   @BeforeAll
   void start() throws Exception {
     db = start(11);
@@ -51,6 +55,7 @@ abstract class ServerContract extends RealServers {
     }
     before = Long.parseLong(db.ask("SELECT CONNECTION_ID()"));
     server = managed(db.manage(POLL));
+    notes.setLength(0);
     awaitAnswer();
   }
 
@@ -60,7 +65,9 @@ abstract class ServerContract extends RealServers {
   }
 
   ServerFacts facts() {
-    return assertInstanceOf(Poll.Answered.class, server.poll()).facts();
+    Poll.Answered poll = assertInstanceOf(Poll.Answered.class, server.poll());
+    notes.append(poll.note());
+    return poll.facts();
   }
 
   @Test
@@ -127,7 +134,26 @@ abstract class ServerContract extends RealServers {
         "ALTER EVENT mpp.dead_man ON SCHEDULE EVERY 1 SECOND STARTS NOW() + INTERVAL 1 HOUR");
     await(seconds(15), "MPP sees it", () -> !facts().deadMan());
     await(seconds(15), "and wakes it", () -> facts().deadMan());
+    await(seconds(5), "and says so", () -> facts().deadMan() && !notes.isEmpty());
+    assertTrue(notes.toString().contains("clock set back?"), notes.toString());
     server.fence(seconds(5));
+  }
+
+  @Test
+  @Tag("nightly")
+  void aServerThatWasDownIsNotBlamedForItsClock() throws Exception {
+    db.run("SET GLOBAL read_only = 0");
+    await(seconds(10), "the dead-man runs", () -> facts().deadMan());
+    letPass(seconds(2));
+    db.kill();
+    letPass(seconds(6));
+    db.restart();
+    for (int i = 0; i < 600; i++) {
+      notes.append(server.poll() instanceof Poll.Answered a ? a.note() : "");
+      letPass(millis(5));
+    }
+    assertEquals("", notes.toString());
+    await(seconds(10), "the dead-man runs", () -> facts().deadMan());
   }
 
   /** Summer time ends in the zone of whoever runs the file by hand. */

@@ -117,6 +117,27 @@ class ChronicleTest {
         verdict());
   }
 
+  @Test
+  void aCauseFromTheJournalComesWithoutTheLaddersStep() {
+    pass(2_000);
+    String why = "the ACTIVE server was found read-only";
+    chronicle.journalled(
+        new SiteCommand.Journal(
+            Snapshots.SERVICE.name(),
+            "state",
+            "",
+            "ACTIVE",
+            "STANDBY",
+            7,
+            why + ", OK_INFO/1",
+            "",
+            0,
+            Optional.empty()));
+    active = SITE1;
+    pass(1_000);
+    assertEquals(why, chronicle.last(Snapshots.SERVICE).orElseThrow().cause());
+  }
+
   /** Site2 took over within seconds, and site1 hears of it a minute later. */
   @Test
   void aSiteThatWasCutOffMeanwhileNamesNoLengthAndNoLoss() {

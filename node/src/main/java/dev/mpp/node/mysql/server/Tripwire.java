@@ -46,6 +46,7 @@ final class Tripwire {
   private final Semaphore answered = new Semaphore(0);
   private volatile Runnable listener = () -> {};
   private volatile OptionalLong ran = OptionalLong.empty();
+  private volatile long listensSince;
   private final AtomicBoolean waking = new AtomicBoolean();
   private final AtomicReference<String> note = new AtomicReference<>("");
   private boolean runs;
@@ -82,6 +83,7 @@ final class Tripwire {
       try {
         answered.acquire();
         s.logins.inReserve(() -> s.tripwire.set(s.connector.connect(READ_TIMEOUT_MILLIS, d -> "")));
+        listensSince = s.clock.getAsLong();
         hold();
       } catch (LinkException e) {
         boolean held = s.tripwire.get() != null;
@@ -165,7 +167,9 @@ final class Tripwire {
       doubtful = !held;
       if (!runs && now - wokenAt >= SILENT && waking.compareAndSet(false, true)) {
         wokenAt = now;
-        Thread.ofVirtual().name("dead-man-wake").start(this::wake);
+        // Of a server that has just come back, the silence is that of its absence.
+        boolean witnessed = s.tripwire.get() != null && now - listensSince > SILENT / 2;
+        Thread.ofVirtual().name("dead-man-wake").start(() -> wake(witnessed));
       }
     }
     return facts.withDeadMan(runs);
@@ -179,14 +183,16 @@ final class Tripwire {
     return CommitStates.waitsForSession(Rows.text(Rows.row(c, WAITING), "state"));
   }
 
-  private void wake() {
+  private void wake(boolean witnessed) {
     String silent = "its dead-man (event mpp.dead_man) ";
     try {
       s.admin.within(Duration.ofNanos(SILENT), c -> Rows.query(c, "CALL mpp.wake()"));
-      tell(
-          silent
-              + "had not run for 5 s and was started anew: was the server's clock set back? Let"
-              + " chrony or ntpd slew it");
+      if (witnessed) {
+        tell(
+            silent
+                + "had not run for 5 s and was started anew: was the server's clock set back? Let"
+                + " chrony or ntpd slew it");
+      }
     } catch (LinkException e) {
       tell(silent + "has not run for 5 s, and cannot be started anew: " + e.getMessage());
     } finally {

@@ -324,14 +324,16 @@ public final class ObservedService {
     }
   }
 
-  /** By the table in {@link Doubt}, with the primary for the ACTIVE. */
+  /** By the table in {@link Doubt}. A primary that others follow ends them all, its own too. */
   private void endDoubts(NodeAddress node, ServerFacts facts, StepContext turn) {
     List<Sighting> servers = servers(watch(turn));
-    // A server that is not seen may be the real primary.
+    // A server that is not seen may be the real primary, and one that nobody follows a writable
+    // replica that was stopped.
     Optional<Sighting> writer =
         Writers.of(servers, cluster)
             .primary()
-            .filter(_ -> servers.stream().allMatch(Sighting::answers));
+            .filter(_ -> servers.stream().allMatch(Sighting::answers))
+            .filter(w -> cluster || servers.size() == 1 || Writers.followed(w, servers));
     if (writer.filter(w -> w.node().equals(node)).isPresent()) {
       memory.trust(node); // the others have to have what it has
     }
@@ -462,15 +464,12 @@ public final class ObservedService {
   private void outage(Watch watch) {
     Sighting last = primary;
     Optional<String> ended = last == null ? Optional.empty() : ended(last, watch);
-    if (last != null && ended.isPresent()) {
-      if (!lost) {
-        lost = true;
-        decide(last, ended.get(), watch);
-      }
-      return;
+    if (last != null && ended.isPresent() && !lost) {
+      lost = true;
+      decide(last, ended.get(), watch);
     }
     Sighting now = writers.primary().orElse(null);
-    if (now == null) {
+    if (now == null || (ended.isPresent() && wroteLast(now.node()))) {
       return;
     }
     String from = last == null ? "" : last.site().name();

@@ -52,6 +52,9 @@ public final class SwitchoverController {
   private static final long BUDGET = 30_000_000_000L;
   private static final long QUICK_POLL = 20_000_000L;
 
+  /** A longer pause than this is only for a target that is ready, and applies what it has. */
+  private static final long STALLED = 3_000_000_000L;
+
   /** Transactions that the target may be behind when the fence begins. */
   private static final long CLOSE = 5_000;
 
@@ -227,10 +230,14 @@ public final class SwitchoverController {
     if (state.switchover == SwitchoverPhase.HANDOVER) {
       handOver(turn);
     } else if (state.switchover.fences() && ended.isEmpty()) {
+      long paused = turn.now() - fencedSince;
+      boolean drains = state.switchover == SwitchoverPhase.DRAIN;
       if (!state.verdict.ok()) {
         end(m, state.verdict.reason(), turn);
-      } else if (turn.now() - fencedSince >= state.service.switchoverPause()) {
+      } else if (paused >= state.service.switchoverPause() || (paused >= STALLED && !drains)) {
         end(m, stalled(), turn);
+      } else if (paused >= STALLED) {
+        absent(m, turn).ifPresent(why -> end(m, why, turn));
       }
     }
     endAgain(m, turn);
@@ -260,14 +267,18 @@ public final class SwitchoverController {
     }
   }
 
+  private Optional<String> absent(SwitchoverEntry m, StepContext turn) {
+    Optional<PoolView> pool = state.shown(m.target(), turn);
+    return pool.isEmpty()
+        ? Optional.of(m.target() + " is not heard")
+        : pool.filter(p -> !p.eligible()).map(p -> m.target() + " is not ready: " + p.reason());
+  }
+
   /** What the target still lacks, by its own fresh view. */
   private Optional<String> notReady(SwitchoverEntry m, StepContext turn) {
-    Optional<PoolView> pool = state.shown(m.target(), turn);
+    Optional<PoolView> pool = state.shown(m.target(), turn).filter(PoolView::eligible);
     if (pool.isEmpty()) {
-      return Optional.of(m.target() + " is not heard");
-    }
-    if (!pool.get().eligible()) {
-      return Optional.of(m.target() + " is not ready: " + pool.get().reason());
+      return absent(m, turn);
     }
     NodeTrack active = state.active();
     long mine =
@@ -290,7 +301,7 @@ public final class SwitchoverController {
       markedAt = turn.now();
     }
     return Optional.of(
-        "%s has not applied %d transactions: try again when less is written, or raise switchover-pause in mpp.yml, then mpp reload"
+        "%s has not applied %d transactions: try again when less is written, or raise switchover-pause in mpp.yml at every site, then mpp reload"
             .formatted(m.target(), received - executed));
   }
 

@@ -379,7 +379,7 @@ public final class SyncKeeper {
     busy = !settled || waitingFor != null || listing != 0 || facts.semiSync().waitingSessions() > 0;
     if (maybeListed && (!waiting || !trouble.isEmpty())) {
       boolean untrue = !waiting || !look.own().isEmpty() || trouble.equals(APART);
-      untrueIn = untrue ? entry().epoch() : untrueIn;
+      untrueIn = untrue || active.mayHaveStrangers() ? entry().epoch() : untrueIn;
       delist(waiting ? trouble : "semi-sync was switched off", turn);
     } else if (vacant) {
       replace(node, facts, look.own(), turn);
@@ -682,13 +682,12 @@ public final class SyncKeeper {
    */
   Optional<RelayLog> acknowledges(SiteId site, NodeTrack source, StepContext turn) {
     ServerFacts mine = source.facts().orElse(null);
-    if (mine == null || !mine.semiSync().sourceEnabled() || mine.semiSync().clients() == 0) {
+    if (mine == null || !mine.semiSync().sourceEnabled() || mine.semiSync().clients() != 1) {
       return Optional.empty();
     }
     return state.servers(site, turn).stream()
         .filter(r -> r.usable() && follows(r, mine))
         .filter(r -> !state.several() || state.sendsTo(source.address, r))
-        .filter(r -> !state.several() || mine.semiSync().clients() == 1)
         .map(r -> r.known().copying().relayLog())
         .findFirst();
   }

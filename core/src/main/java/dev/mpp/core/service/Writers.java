@@ -44,7 +44,8 @@ public record Writers(List<Sighting> all, Optional<Sighting> primary) {
     return new Writers(writers, primary);
   }
 
-  private static boolean followed(Sighting source, List<Sighting> servers) {
+  /** Whether one of the servers replicates from that one. */
+  public static boolean followed(Sighting source, List<Sighting> servers) {
     return servers.stream()
         .anyMatch(s -> s.facts().isPresent() && s.follows() && s.hasSource(source));
   }

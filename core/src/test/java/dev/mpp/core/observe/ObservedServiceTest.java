@@ -241,6 +241,42 @@ final class ObservedServiceTest {
     assertEquals(Set.of(), lab.doubts(REPLICA), "now the other one has to have what it has");
   }
 
+  /** The former primary stays down, and the new one had skipped a transaction long ago. */
+  @Test
+  void afterAFailoverByHandTheNewPrimaryIsWatched() {
+    ObservedLab lab = new ObservedLab(true, Optional.empty(), false, Optional.of(A));
+    lab.follower.source = Optional.of(PRIMARY);
+    lab.replica.leavesOut = "1 transaction was skipped";
+    lab.run(5_000);
+    lab.replica.leavesOut = "";
+    lab.primary.trouble = Optional.of(PollTrouble.REFUSED);
+    lab.run(10_000);
+    lab.replica.readOnly = false;
+    lab.replica.source = Optional.empty();
+    lab.run(2_000);
+    assertTrue(lab.a.wouldHave().getLast().contains("takes writes 1"), lab.a.wouldHave()::toString);
+    lab.follower.source = Optional.of(REPLICA);
+    lab.run(5_000);
+    assertEquals(Set.of(), lab.doubts(FOLLOWER));
+    lab.replica.trouble = Optional.of(PollTrouble.REFUSED);
+    lab.run(10_000);
+    assertTrue(lab.a.wouldHave().getLast().contains(" b->"), lab.a.wouldHave()::toString);
+    onlyWatched(lab);
+  }
+
+  @Test
+  void aWritableReplicaIsNotTrustedBecauseItWasStopped() {
+    ObservedLab lab = new ObservedLab(true);
+    lab.replica.leavesOut = "1 transaction was skipped";
+    lab.run(5_000);
+    lab.replica.leavesOut = "";
+    lab.replica.readOnly = false;
+    lab.replica.source = Optional.empty();
+    lab.primary.readOnly = true;
+    lab.run(5_000);
+    assertEquals(Set.of(Doubt.LEFT_ROWS_OUT), lab.doubts(REPLICA));
+  }
+
   /** Found while MPP managed the service; no server takes writes at first. */
   @ParameterizedTest
   @ValueSource(strings = {"has it again", "takes the writes", "another takes the writes"})
@@ -258,6 +294,7 @@ final class ObservedServiceTest {
       default -> {
         lab.replica.source = Optional.empty();
         lab.replica.readOnly = false;
+        lab.primary.source = Optional.of(REPLICA);
       }
     }
     lab.run(2_000);

@@ -139,6 +139,19 @@ final class SwitchoverTest extends HandPlay {
     }
   }
 
+  @Test
+  void aLongerPauseIsNotSpentOnATargetThatIsGone() {
+    start(draft -> draft.switchoverPause = 20_000 * MS, NODE);
+    fencedForB();
+    pollAfter(1, stopped("0-1-12"));
+    for (int i = 0; i < 10; i++) {
+      tick(500);
+      commit();
+      viewOfWitness();
+    }
+    assertEquals("b is not heard", entry().settings().lastSwitchover().orElseThrow().reason());
+  }
+
   /** They pass, and B gets no further. */
   private void seconds(int seconds, String executed, String received) {
     for (int i = 0; i < 2 * seconds; i++) {
@@ -337,6 +350,13 @@ final class SwitchoverTest extends HandPlay {
   private void pollAndCommit(Facts facts) {
     poll(facts);
     commit();
+  }
+
+  @Test
+  void theFormerActiveIsNotListedBesideAnotherThatAcknowledges() {
+    takenOver();
+    pollAfter(20, stopped().with(new ServerFacts.SemiSync(true, 2, 0, true, true, 0, "", true)));
+    assertTrue(proposed(SetInSyncSites.class).stream().noneMatch(c -> c.sites().contains(B)));
   }
 
   @Test

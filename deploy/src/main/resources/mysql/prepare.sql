@@ -1,4 +1,4 @@
--- What MPP needs on a MariaDB server (10.11 or newer) or a MySQL server (8.0.26 or newer): the
+-- What MPP needs on a MariaDB server (10.11 to 11.8) or a MySQL server (8.0.26 or newer): the
 -- manager's account, the dead-man event and the procedures of every opening with their locked account,
 -- and some tables. What only one of the two is told stands in comments that the other one passes over:
 -- /*M! for MariaDB */, /*!80000 for MySQL */. By hand use the server's own client: another one may leave
@@ -31,7 +31,7 @@ SET NAMES utf8mb4 COLLATE utf8mb4_general_ci;
 /*!80000 SET @mpp_before = @@GLOBAL.super_read_only*/;
 /*!80000 DO IF(@mpp_before, GET_LOCK('mpp_prepare', 5), 0)*/;
 /*!80000 DO IF(IS_USED_LOCK('mpp_prepare') <=> CONNECTION_ID(), GET_LOCK('mpp_lease', 5), 0)*/;
-/*!80000 SET GLOBAL super_read_only = IF(IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(), 0, @mpp_before)*/;
+/*!80000 SET GLOBAL super_read_only = IF(IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(), 0, @@GLOBAL.super_read_only)*/;
 
 CREATE DATABASE IF NOT EXISTS mpp CHARACTER SET utf8mb4;
 
@@ -1286,7 +1286,8 @@ DO BEGIN
   DECLARE listeners CURSOR FOR
     SELECT ID FROM information_schema.PROCESSLIST
     WHERE USER = '${manager.user}' AND INFO LIKE 'DO SLEEP(%mpp.dead_man%';
-  DECLARE CONTINUE HANDLER FOR NOT FOUND SET more = 0;
+  -- 24000: the cursor could not be opened.
+  DECLARE CONTINUE HANDLER FOR NOT FOUND, SQLSTATE '24000' SET more = 0;
   DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END;
   -- MPP measures by its own clock how long ago this ran. The pause: see mpp.end_sessions.
   SET more = 1;
@@ -1299,10 +1300,14 @@ DO BEGIN
   END WHILE;
   CLOSE listeners;
   SET SESSION lock_wait_timeout = 1;
-  SELECT COUNT(*), COALESCE(MAX(grace_of), 0), COALESCE(MAX(
-      grace_from <= UTC_TIMESTAMP(6) AND UTC_TIMESTAMP(6) < grace_until
-      AND UTC_TIMESTAMP(6) < grace_seen + INTERVAL 5 SECOND AND grace_of < CONNECTION_ID()), 0)
-    INTO armed, keeper, excused FROM mpp.armed;
+  -- By itself: a table of another shape costs the grace, not the fence.
+  SELECT COUNT(*) INTO armed FROM mpp.armed;
+  IF armed = 1 THEN
+    SELECT COUNT(*), COALESCE(MAX(grace_of), 0), COALESCE(MAX(
+        grace_from <= UTC_TIMESTAMP(6) AND UTC_TIMESTAMP(6) < grace_until
+        AND UTC_TIMESTAMP(6) < grace_seen + INTERVAL 5 SECOND AND grace_of < CONNECTION_ID()), 0)
+      INTO armed, keeper, excused FROM mpp.armed;
+  END IF;
   WHILE armed = 1 AND looks < 2 DO
     SET looks = looks + 1;
     SET holder = IS_USED_LOCK('mpp_lease');

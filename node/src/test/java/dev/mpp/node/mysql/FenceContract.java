@@ -307,6 +307,18 @@ public abstract class FenceContract extends RealServers {
     }
   }
 
+  @Test
+  void theDeadManFencesThoughItsTableLostAColumn() throws Exception {
+    promote();
+    db.locally("ALTER TABLE mpp.armed RENAME COLUMN grace_of TO other");
+    try {
+      server.close();
+      await(seconds(5), "the dead-man fences", db::isFenced);
+    } finally {
+      db.locally("ALTER TABLE mpp.armed RENAME COLUMN other TO grace_of");
+    }
+  }
+
   /** As {@link #fencesPastManyThatSleep}: one such KILL would take twice the dead-man's budget. */
   @RepeatedTest(10)
   @Tag("nightly")

@@ -1,6 +1,7 @@
 package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.mpp.node.mysql.MySqlServer.Poll;
 import dev.mpp.node.mysql.sql.Rows;
@@ -11,7 +12,9 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @WithMySql
@@ -109,6 +112,30 @@ class MySqlPrepareAndCheckTest extends PrepareAndCheckContract {
   private static String told(Managed server) {
     server.poll();
     return String.join("; ", server.mpp.events());
+  }
+
+  /** MPP holds its lock, and opens the server while that is waited for. */
+  @Test
+  @Tag("nightly")
+  void aServerThatIsOpenedMeanwhileStaysOpen() throws Exception {
+    ServerProcess db = start(33);
+    Connection manager = keep(db.as(MANAGER));
+    Rows.query(manager, "DO GET_LOCK('mpp_lease', 10)");
+    var prepared = new FutureTask<>(() -> new Mpp(dir, db, bare).prepare(db));
+    db.locally("DROP PROCEDURE mpp.wake");
+    Thread.startVirtualThread(prepared);
+    await("it waits", () -> db.sessions("STATE = 'User lock' AND INFO LIKE '%mpp_lease%'") > 0);
+    db.run("SET GLOBAL read_only = 0");
+    prepared.get().exits(0);
+    assertFalse(db.isReadOnly());
+  }
+
+  @Test
+  void aTablespaceIsNoOtherShape() throws Exception {
+    ServerProcess db = start(34);
+    Mpp own = new Mpp(dir, db, bare);
+    db.locally("ALTER TABLE mpp.canary TABLESPACE innodb_system");
+    own.prepare(db).exits(0);
   }
 
   @Test

@@ -135,6 +135,12 @@ abstract class PrepareAndCheckContract extends RealServers {
       own.check(db).exits(1).says(change[1]);
       preparedAndRight(own, db);
     }
+    db.locally("ALTER TABLE mpp.armed ADD more INT");
+    try (Connection dba = db.root()) {
+      Rows.query(dba, "BEGIN;SELECT * FROM mpp.armed");
+      own.prepare(db).exits(1).complains("Lock wait timeout");
+    }
+    preparedAndRight(own, db);
     assertEquals("as it was", db.ask("SELECT semi_sync FROM mpp.armed WHERE id = 1"));
     assertUntouched(db, before);
   }

@@ -141,6 +141,19 @@ abstract class ServerContract extends RealServers {
 
   @Test
   @Tag("nightly")
+  void aDeadManWithoutItsTableIsNone() throws Exception {
+    await(seconds(10), "the dead-man runs", () -> facts().deadMan());
+    db.locally("RENAME TABLE mpp.armed TO mpp.other");
+    try {
+      await(seconds(15), "it does not count", () -> !facts().deadMan());
+    } finally {
+      db.locally("RENAME TABLE mpp.other TO mpp.armed");
+    }
+    await(seconds(15), "it counts again", () -> facts().deadMan());
+  }
+
+  @Test
+  @Tag("nightly")
   void aServerThatWasDownIsNotBlamedForItsClock() throws Exception {
     db.run("SET GLOBAL read_only = 0");
     await(seconds(10), "the dead-man runs", () -> facts().deadMan());

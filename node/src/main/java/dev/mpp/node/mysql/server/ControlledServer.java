@@ -46,7 +46,7 @@ final class ControlledServer implements MySqlServer {
   /** Has the server know what a fence calls, so that a fence has not to wait for its disk. */
   private static final String READY = "CALL mpp.close_server(0);CALL mpp.end_sessions('')";
 
-  /** With another shape of these the dead-man sleeps, or the next opening fails. */
+  /** With another shape of these the next planned restart, or the next opening, fails. */
   private static final Set<String> WATCHED = Set.of("mpp.armed", "mpp.canary");
 
   private static final Duration ARMING = Duration.ofSeconds(3);
@@ -117,6 +117,7 @@ final class ControlledServer implements MySqlServer {
           s.poll.call(
               now + s.options.pollTimeout().toNanos(),
               c -> tripwire.judged(c, s.family.polls().read(c, now, s.poll.id() != before), now));
+      facts = facts.withDeadMan(facts.deadMan() && !damage.startsWith("mpp.armed is missing"));
       s.semiSync = facts.semiSync();
       s.readOnly = facts.readOnly();
       fence.met(false);
@@ -157,10 +158,11 @@ final class ControlledServer implements MySqlServer {
     return s.poll.glance(s.options.pollTimeout(), c -> Rows.row(c, sql)).orElse(Map.of());
   }
 
-  /** What a new session would meet comes before what one could not do. */
+  /** A login that is refused comes first, then a damaged schema, then the other warnings. */
   private Login login(Login last) {
     String rest = damage.isEmpty() ? events.problem() : damage;
-    return last.problem().isEmpty() && !rest.isEmpty() ? new Login(false, rest) : last;
+    boolean first = damage.isEmpty() ? !last.problem().isEmpty() : last.refused();
+    return first || rest.isEmpty() ? last : new Login(false, rest);
   }
 
   /**

@@ -39,7 +39,7 @@ public record Table(String name, String create, List<String> found) {
         key = "primary key (" + column(part) + ")";
       } else if (part.startsWith(")")) {
         parts.add(key);
-        part = column(part.replace(" = ", "=").substring(1).strip());
+        part = part.replaceFirst(".*?engine ?= ?(\\w+).*", "engine=$1");
       }
       parts.add(part.replace(KEY, ""));
     }
@@ -100,7 +100,10 @@ public record Table(String name, String create, List<String> found) {
       steps.add(
           "INSERT IGNORE INTO %1$s_new (%2$s) SELECT %2$s FROM %1$s".formatted(name, columns));
     }
+    // While it waits for somebody's transaction the dead-man waits behind it.
+    steps.add("SET @mpp_waits = @@lock_wait_timeout, SESSION lock_wait_timeout = 1");
     steps.add("RENAME TABLE %1$s TO %1$s_old, %1$s_new TO %1$s".formatted(name));
+    steps.add("SET SESSION lock_wait_timeout = @mpp_waits");
     steps.add("DROP TABLE " + name + "_old");
     return steps;
   }

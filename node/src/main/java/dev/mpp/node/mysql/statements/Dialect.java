@@ -12,7 +12,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A family of servers: MariaDB 10.11 and newer, or MySQL 8.0.26 and newer, 8.4 and 9. Where the two
+ * A family of servers: MariaDB 10.11 to 11.8, or MySQL 8.0.26 and newer, 8.4 and 9. Where the two
  * are told different things both texts stand side by side, and {@link #either} takes one.
  *
  * @param name as in messages
@@ -22,6 +22,12 @@ public record Dialect(String name, boolean mariaDb) {
   private static final Dialect MYSQL = new Dialect("MySQL", false);
   private static final Pattern NUMBERS = Pattern.compile("(\\d+)\\.(\\d+)\\.(\\d+)");
   private static final long OLDEST_MARIADB = 10_011_000;
+
+  /**
+   * From here on {@code read_only} is a word (MDEV-36425), and {@code 'ON' = 0} is true: the
+   * procedures and the dead-man would take a closed server for an open one.
+   */
+  private static final long TOO_NEW_MARIADB = 12_000_000;
 
   /** The first one with the names of today for replicas, sources and semi-synchronous plugins. */
   private static final long OLDEST_MYSQL = 8_000_026;
@@ -43,11 +49,12 @@ public record Dialect(String name, boolean mariaDb) {
         number = number * 1000 + Long.parseLong(m.group(i));
       }
     }
-    if (number < (mariaDb ? OLDEST_MARIADB : OLDEST_MYSQL)) {
+    if (number < (mariaDb ? OLDEST_MARIADB : OLDEST_MYSQL)
+        || (mariaDb && number >= TOO_NEW_MARIADB)) {
       throw new LinkException(
           LinkException.Kind.SQL,
           PollTrouble.UNSUPPORTED,
-          "%s %s is not supported: MPP needs MySQL 8.0.26 or newer, or MariaDB 10.11 or newer"
+          "%s %s is not supported: MPP needs MySQL 8.0.26 or newer, or MariaDB 10.11 to 11.8"
               .formatted(mariaDb ? "MariaDB" : "MySQL", version));
     }
     return of(mariaDb);

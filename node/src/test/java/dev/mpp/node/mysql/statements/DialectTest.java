@@ -23,15 +23,16 @@ class DialectTest {
           "11.4.5-MariaDB-log",
           "5.5.5-10.11.6-MariaDB-0+deb12u1",
           "10.11.19-MariaDB",
-          "12.0.2-MariaDB"
+          "11.8.9-MariaDB"
         }) {
       assertEquals("MariaDB", Dialect.of(mariaDb).name(), mariaDb);
     }
   }
 
   @Test
-  void whatIsTooOldIsRefusedByItsVersion() {
-    for (String old : new String[] {"5.7.44", "8.0.25", "5.5.5-10.6.18-MariaDB", "nonsense"}) {
+  void whatIsTooOldOrTooNewIsRefusedByItsVersion() {
+    for (String old :
+        new String[] {"5.7.44", "8.0.25", "5.5.5-10.6.18-MariaDB", "12.0.2-MariaDB", "nonsense"}) {
       LinkException e = assertThrows(LinkException.class, () -> Dialect.of(old), old);
       assertTrue(e.getMessage().contains(old + " is not supported"), e.getMessage());
       assertTrue(e.getMessage().contains("MySQL 8.0.26 or newer"), e.getMessage());

@@ -184,12 +184,16 @@ public final class CommandExecutor implements AutoCloseable {
   }
 
   private Supplier<Done> work(NodeAddress node, ServerCommand command, long budgetNanos) {
-    return () -> server(node).perform(command, Duration.ofNanos(budgetNanos));
+    Duration budget = Duration.ofNanos(budgetNanos);
+    MySqlServer s = local.get(node);
+    // The loop must not end for a server that a reload has just taken out.
+    return s == null ? () -> server(node).perform(command, budget) : s.order(command, budget);
   }
 
   private void change(
       ServiceName service, NodeAddress node, long id, ServerCommand command, Duration budget) {
-    change(service, node, id, s -> s.perform(command, budget));
+    Supplier<Done> work = work(node, command, budget.toNanos());
+    change(service, node, id, _ -> work.get());
   }
 
   private void change(

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /**
  * One MySQL or MariaDB server as MPP controls it. Methods block the calling (virtual) thread for at
@@ -41,6 +42,14 @@ public interface MySqlServer extends AutoCloseable {
 
   /** Carries the command out, or says why not, within the budget. */
   Done perform(ServerCommand command, Duration budget);
+
+  /**
+   * The same for a thread of its own. Commands count in the order of these calls, which never
+   * block, whichever thread runs first.
+   */
+  default Supplier<Done> order(ServerCommand command, Duration budget) {
+    return () -> perform(command, budget);
+  }
 
   /**
    * What came of a command.

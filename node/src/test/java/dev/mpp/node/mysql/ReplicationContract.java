@@ -40,6 +40,10 @@ abstract class ReplicationContract extends RealPair {
   /** One story: replicate, switch over, lose a server, come back; then what must be refused. */
   @Test
   void promotesWithEverythingAppliedAndComesBack() throws Exception {
+    // A promotion that fails at once: its fence's thread runs first, and it follows all the same.
+    var overtaken = two.mpp.order(new ServerCommand.Prepare(), seconds(10));
+    two.fence();
+    assertTrue(overtaken.get().ok());
     two.startReplication();
     one.open(1);
     try (Writers writers = new Writers(first, 8)) {

@@ -154,7 +154,7 @@ abstract class ServerContract extends RealServers {
 
   @Test
   @Tag("nightly")
-  void aServerThatWasDownIsNotBlamedForItsClock() throws Exception {
+  void aServerThatWasDownIsNotBlamedForItsDeadMan() throws Exception {
     db.run("SET GLOBAL read_only = 0");
     await(seconds(10), "the dead-man runs", () -> facts().deadMan());
     letPass(seconds(2));
@@ -162,7 +162,9 @@ abstract class ServerContract extends RealServers {
     letPass(seconds(6));
     db.restart();
     for (int i = 0; i < 600; i++) {
-      notes.append(server.poll() instanceof Poll.Answered a ? a.note() : "");
+      if (server.poll() instanceof Poll.Answered a) {
+        notes.append(a.note()).append(a.facts().deadMan() ? "" : "no dead-man ");
+      }
       letPass(millis(5));
     }
     assertEquals("", notes.toString());

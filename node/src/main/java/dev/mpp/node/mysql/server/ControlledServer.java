@@ -31,6 +31,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -318,6 +319,24 @@ final class ControlledServer implements MySqlServer {
 
   @Override
   public Done perform(ServerCommand command, Duration budget) {
+    return order(command, budget).get();
+  }
+
+  @Override
+  public Supplier<Done> order(ServerCommand command, Duration budget) {
+    long mark =
+        s.promotion.updateAndGet(
+            before ->
+                switch (command) {
+                  case ServerCommand.Prepare _, ServerCommand.Open _, ServerCommand.Adopt _ ->
+                      lastMark.incrementAndGet();
+                  case ServerCommand.Fence _ -> 0;
+                  default -> before;
+                });
+    return () -> perform(command, budget, mark);
+  }
+
+  private Done perform(ServerCommand command, Duration budget, long mark) {
     long start = s.clock.getAsLong();
     long deadline = start + budget.toNanos();
     if (command instanceof ServerCommand.Fence f) {
@@ -325,7 +344,7 @@ final class ControlledServer implements MySqlServer {
     }
     Done d;
     try {
-      d = told(command, deadline);
+      d = told(command, deadline, mark);
     } catch (LinkException e) {
       d = Done.of(false, e.getMessage());
     }
@@ -334,18 +353,15 @@ final class ControlledServer implements MySqlServer {
         d.outcome(), d.detail(), micros, d.ended(), d.executed(), d.unapplied(), d.applies());
   }
 
-  private Done told(ServerCommand command, long deadline) throws LinkException {
+  private Done told(ServerCommand command, long deadline, long mark) throws LinkException {
     return switch (command) {
       case ServerCommand.Fence f -> fence(f, deadline);
       case ServerCommand.Prepare _ -> {
-        long mark = mark();
         Done d = opening.prepare(deadline);
         unmark(mark, d.ok() || !d.applies().isEmpty());
         yield d;
       }
       case ServerCommand.Open o -> {
-        // Whoever was ACTIVE last itself is opened although its preparation failed.
-        long unused = mark();
         Done d = opening.open(o, deadline);
         if (d.ok()) {
           s.readOnly = false;
@@ -355,7 +371,6 @@ final class ControlledServer implements MySqlServer {
         yield d;
       }
       case ServerCommand.Adopt a -> {
-        long mark = mark();
         Done d = opening.adopt(a, true, deadline);
         unmark(mark, d.ok());
         if (d.ok()) {
@@ -364,7 +379,6 @@ final class ControlledServer implements MySqlServer {
         yield d;
       }
       case ServerCommand.Release _ -> {
-        long mark = s.promotion.get();
         active(null); // before it is disarmed, and nobody is arming it now
         Done d = opening.release(deadline);
         unmark(mark, !d.ok());
@@ -394,13 +408,6 @@ final class ControlledServer implements MySqlServer {
     };
   }
 
-  /** A promotion begins. */
-  private long mark() {
-    long next = lastMark.incrementAndGet();
-    s.promotion.set(next);
-    return next;
-  }
-
   /** The promotion with this mark ended: it stays promoted, or not. */
   private void unmark(long mark, boolean stays) {
     if (!stays) {
@@ -410,7 +417,6 @@ final class ControlledServer implements MySqlServer {
 
   private Done fence(ServerCommand.Fence f, long deadline) {
     s.fences.incrementAndGet();
-    s.promotion.set(0);
     try {
       if (!s.readOnly) {
         events.beforeFlag(deadline);

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -116,6 +117,11 @@ public final class MySqlServers {
     @Override
     public Done perform(ServerCommand command, Duration budget) {
       return now.perform(command, budget);
+    }
+
+    @Override
+    public Supplier<Done> order(ServerCommand command, Duration budget) {
+      return now.order(command, budget);
     }
 
     @Override

@@ -82,8 +82,7 @@ final class Tripwire {
     while (!s.closed) {
       try {
         answered.acquire();
-        s.logins.inReserve(() -> s.tripwire.set(s.connector.connect(READ_TIMEOUT_MILLIS, d -> "")));
-        listensSince = s.clock.getAsLong();
+        s.logins.inReserve(this::connect);
         hold();
       } catch (LinkException e) {
         boolean held = s.tripwire.get() != null;
@@ -99,6 +98,17 @@ final class Tripwire {
       }
     }
     s.tripwire.drop();
+  }
+
+  private void connect() throws LinkException {
+    Session session = s.connector.connect(READ_TIMEOUT_MILLIS, d -> "");
+    listensSince = s.clock.getAsLong();
+    s.tripwire.set(session);
+  }
+
+  /** Whether a session has been there for long enough to have been told of a run. */
+  private boolean listens() {
+    return s.tripwire.get() != null && s.clock.getAsLong() - listensSince > SILENT / 2;
   }
 
   /** Returns only by an exception. A query cut short by KILL QUERY is simply asked again. */
@@ -123,12 +133,11 @@ final class Tripwire {
 
   /**
    * When the dead-man ran last, on the clock's scale; empty before the first time. While there is
-   * no session to tell it, now: nobody could know.
+   * no session to tell it, or only a new one, now: nobody could know.
    */
   private OptionalLong deadManRan() {
     OptionalLong last = ran;
-    boolean deaf = s.tripwire.get() == null;
-    return deaf && last.isPresent() ? OptionalLong.of(s.clock.getAsLong()) : last;
+    return !listens() && last.isPresent() ? OptionalLong.of(s.clock.getAsLong()) : last;
   }
 
   /** What was done since the last call, for the journal; empty when nothing. */
@@ -167,8 +176,7 @@ final class Tripwire {
       doubtful = !held;
       if (!runs && now - wokenAt >= SILENT && waking.compareAndSet(false, true)) {
         wokenAt = now;
-        // Of a server that has just come back, the silence is that of its absence.
-        boolean witnessed = s.tripwire.get() != null && now - listensSince > SILENT / 2;
+        boolean witnessed = listens(); // not of a server that has only just come up
         Thread.ofVirtual().name("dead-man-wake").start(() -> wake(witnessed));
       }
     }

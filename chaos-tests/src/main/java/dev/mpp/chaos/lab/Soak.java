@@ -89,8 +89,10 @@ public final class Soak implements Observer {
   }
 
   private static String grown(Map<String, Long> before, Map<String, Long> now) {
-    return now.keySet().stream()
-        .map(type -> Map.entry(type, (now.get(type) - before.getOrDefault(type, 0L)) / 1_024))
+    return now.entrySet().stream()
+        .map(
+            t ->
+                Map.entry(t.getKey(), (t.getValue() - before.getOrDefault(t.getKey(), 0L)) / 1_024))
         .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
         .limit(8)
         .map(more -> more.getKey() + " +" + more.getValue())

@@ -12,6 +12,8 @@ final class PingChild {
   public static void main(String[] args) throws InterruptedException {
     CheckpointSpec spec =
         Asking.spec(Duration.ofMillis(Long.parseLong(args[1])), "icmp", args[0], 0, p -> p);
+    // The first one links the native calls, on a busy machine for longer than a hasty one may take.
+    Verdict unused = Probes.platform().of(spec).run();
     long start = System.nanoTime();
     Verdict verdict = Probes.platform().of(spec).run();
     long millis = (System.nanoTime() - start) / 1_000_000;

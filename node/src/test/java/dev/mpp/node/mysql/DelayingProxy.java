@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -17,6 +18,7 @@ final class DelayingProxy implements AutoCloseable {
   private final ServerSocket server;
   private final int target;
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();
+  private volatile List<Socket> unaware = List.of();
   private volatile long delay;
   private final AtomicLong answers = new AtomicLong(Long.MAX_VALUE);
 
@@ -39,29 +41,36 @@ final class DelayingProxy implements AutoCloseable {
     answers.set(bytes);
   }
 
+  /** As when the server's host loses power: a client learns of the end only by asking. */
+  void endsSilently() {
+    unaware = List.copyOf(sockets);
+  }
+
   boolean dark() {
     return answers.get() < 0;
   }
 
   private void accept() {
-    try {
-      while (true) {
+    while (!server.isClosed()) {
+      try {
         Socket client = server.accept();
         sockets.add(client);
         Socket upstream = new Socket(InetAddress.getLoopbackAddress(), target);
         sockets.add(upstream);
         Thread.startVirtualThread(() -> pump(client, upstream, true));
         Thread.startVirtualThread(() -> pump(upstream, client, false));
+      } catch (IOException e) {
+        // closed, or the server is down: that client is never greeted
       }
-    } catch (IOException e) {
-      // closed
     }
   }
 
   private void pump(Socket from, Socket to, boolean held) {
     byte[] buffer = new byte[16384];
-    try (InputStream in = from.getInputStream();
-        OutputStream out = to.getOutputStream()) {
+    try (Socket _ = from;
+        Closeable _ = () -> (!held && unaware.contains(to) ? from : to).close()) {
+      InputStream in = from.getInputStream();
+      OutputStream out = to.getOutputStream();
       for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
         long until = System.nanoTime() + (held ? delay : 0);
         for (long left = until - System.nanoTime(); left > 0; left = until - System.nanoTime()) {

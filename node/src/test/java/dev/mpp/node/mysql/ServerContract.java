@@ -5,10 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.node.mysql.MySqlServer.Done;
 import dev.mpp.node.mysql.MySqlServer.Poll;
+import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
@@ -26,6 +28,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Polling, the tripwire, and that looking leaves no trace. */
 abstract class ServerContract extends RealServers {
@@ -33,6 +37,10 @@ abstract class ServerContract extends RealServers {
   private static final Duration BEAT = millis(500);
   private static final Set<PollTrouble> TIMED_OUT =
       Set.of(PollTrouble.CONNECT_TIMEOUT, PollTrouble.NO_GREETING, PollTrouble.NO_ANSWER);
+
+  /** What a clock that is set back does to the scheduler: its next run lies in the future. */
+  private static final String SET_BACK =
+      "ALTER EVENT mpp.dead_man ON SCHEDULE EVERY 1 SECOND STARTS NOW() + INTERVAL 1 HOUR";
 
   ServerProcess db;
   Managed server;
@@ -123,15 +131,13 @@ abstract class ServerContract extends RealServers {
     return server.perform(opening(1), seconds(10));
   }
 
-  /** What a clock that is set back does to the scheduler: its next run lies in the future. */
   @Test
   void aDeadManThatSleepsIsWoken() throws Exception {
     server.hold();
     await(seconds(5), "the lock is held", () -> db.shows("IS_USED_LOCK('mpp_lease') > 0"));
     db.run("SET GLOBAL read_only = 0");
     await(seconds(10), "the dead-man runs", () -> facts().deadMan());
-    db.unlogged(
-        "ALTER EVENT mpp.dead_man ON SCHEDULE EVERY 1 SECOND STARTS NOW() + INTERVAL 1 HOUR");
+    db.unlogged(SET_BACK);
     await(seconds(15), "MPP sees it", () -> !facts().deadMan());
     await(seconds(15), "and wakes it", () -> facts().deadMan());
     await(seconds(5), "and says so", () -> facts().deadMan() && !notes.isEmpty());
@@ -152,23 +158,38 @@ abstract class ServerContract extends RealServers {
     await(seconds(15), "it counts again", () -> facts().deadMan());
   }
 
-  @Test
+  /**
+   * What ran before a restart says nothing about now. A promotion begins as soon as the dead-man
+   * counts, so it must not count and then cease to; and the pause is not the fault of a clock.
+   */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
   @Tag("nightly")
-  void aServerThatWasDownIsNotBlamedForItsDeadMan() throws Exception {
-    db.run("SET GLOBAL read_only = 0");
+  void afterARestartTheDeadManCountsOnceItRan(boolean powerFailed) throws Exception {
+    DelayingProxy line = keep(new DelayingProxy(db.address().port()));
+    NodeAddress address = new NodeAddress("127.0.0.1", line.port());
+    server.mpp.close();
+    server = manage(ServerOptions.of(address, "orders", MANAGER, seconds(2))).answering();
     await(seconds(10), "the dead-man runs", () -> facts().deadMan());
-    letPass(seconds(2));
+    if (mariaDb) {
+      db.locally(SET_BACK);
+    }
+    if (powerFailed) {
+      line.endsSilently();
+    }
     db.kill();
     letPass(seconds(6));
     db.restart();
-    for (int i = 0; i < 600; i++) {
+    db.as(MANAGER).close(); // MySQL has forgotten the password, and MPP trusts no proxy with it
+    StringBuilder counts = new StringBuilder();
+    for (long begin = System.nanoTime(); System.nanoTime() - begin < seconds(8).toNanos(); ) {
       if (server.poll() instanceof Poll.Answered a) {
-        notes.append(a.note()).append(a.facts().deadMan() ? "" : "no dead-man ");
+        counts.append(a.facts().deadMan() ? 'y' : 'n').append(a.note());
       }
-      letPass(millis(5));
+      letPass(millis(50));
     }
-    assertEquals("", notes.toString());
-    await(seconds(10), "the dead-man runs", () -> facts().deadMan());
+    // MySQL's scheduler sleeps while the server is closed.
+    assertTrue(counts.toString().matches(either("n+y+", "y+")), counts.toString());
   }
 
   /** Summer time ends in the zone of whoever runs the file by hand. */

@@ -87,6 +87,9 @@ final class ControlledServer implements MySqlServer {
   /** What somebody has to mend in the schema {@code mpp}, with the remedy; empty when nothing. */
   private volatile String damage = "";
 
+  /** Without that table the dead-man cannot be armed, and does not count. */
+  private volatile boolean armedMissing;
+
   private record Found(String why, long at) {}
 
   ControlledServer(ServerOptions options, LoginLimiter handshakes) {
@@ -117,8 +120,11 @@ final class ControlledServer implements MySqlServer {
       ServerFacts facts =
           s.poll.call(
               now + s.options.pollTimeout().toNanos(),
-              c -> tripwire.judged(c, s.family.polls().read(c, now, s.poll.id() != before), now));
-      facts = facts.withDeadMan(facts.deadMan() && !damage.startsWith("mpp.armed is missing"));
+              c -> {
+                boolean anew = s.poll.id() != before;
+                return tripwire.judged(c, s.family.polls().read(c, now, anew), now, anew);
+              });
+      facts = facts.withDeadMan(facts.deadMan() && !armedMissing);
       s.semiSync = facts.semiSync();
       s.readOnly = facts.readOnly();
       fence.met(false);
@@ -245,6 +251,9 @@ final class ControlledServer implements MySqlServer {
     }
     for (Map.Entry<String, String> made : tables.entrySet()) {
       Table table = Table.at(c, made.getKey(), made.getValue());
+      if (table.name().equals("mpp.armed")) {
+        armedMissing = table.found().isEmpty();
+      }
       if (!table.right()) {
         return table.problem() + ": " + table.remedy();
       }

@@ -47,6 +47,10 @@ final class Tripwire {
   private volatile Runnable listener = () -> {};
   private volatile OptionalLong ran = OptionalLong.empty();
   private volatile long listensSince;
+
+  /** Whether the session was made, or told of a run, since polls had to connect anew. */
+  private volatile boolean current;
+
   private final AtomicBoolean waking = new AtomicBoolean();
   private final AtomicReference<String> note = new AtomicReference<>("");
   private boolean runs;
@@ -103,6 +107,7 @@ final class Tripwire {
   private void connect() throws LinkException {
     Session session = s.connector.connect(READ_TIMEOUT_MILLIS, d -> "");
     listensSince = s.clock.getAsLong();
+    current = true;
     s.tripwire.set(session);
   }
 
@@ -127,6 +132,7 @@ final class Tripwire {
       long now = s.clock.getAsLong();
       if (now - start < (SLEEP_SECONDS - 1) * 1_000_000_000L) {
         ran = OptionalLong.of(now);
+        current = true;
       }
     }
   }
@@ -149,8 +155,16 @@ final class Tripwire {
    * The facts of a poll, with the dead-man as it is. Called by polls only, one at a time.
    *
    * @param now when that poll began, monotonic nanoseconds
+   * @param anew whether it is the first of its session, so that the server may have restarted
    */
-  ServerFacts judged(Connection c, ServerFacts facts, long now) throws SQLException {
+  ServerFacts judged(Connection c, ServerFacts facts, long now, boolean anew) throws SQLException {
+    if (anew) {
+      current = false;
+      doubtful = true;
+      if (facts.readOnly() && s.tripwire.get() == null) {
+        ran = OptionalLong.empty(); // it is not opened before a run was seen again
+      }
+    }
     boolean paused = now - polledAt > SILENT / 2; // this process may have been suspended
     polledAt = now;
     if (!facts.readOnly() && !writable) {
@@ -168,7 +182,7 @@ final class Tripwire {
       runs = true;
       doubtful = false;
       told = false;
-    } else if (last.isEmpty() || !paused) {
+    } else if (last.isEmpty() || !paused || (anew && facts.readOnly())) {
       // One that nobody has seen to run yet does not count, and is woken like the others.
       boolean held = last.isPresent() && facts.readOnly() && heldUp(c);
       // Between two attempts the scheduler waits for nobody for an instant.
@@ -176,6 +190,10 @@ final class Tripwire {
       doubtful = !held;
       if (!runs && now - wokenAt >= SILENT && waking.compareAndSet(false, true)) {
         wokenAt = now;
+        if (!current) {
+          s.tripwire.drop(); // a host that lost power has closed no session
+          ran = OptionalLong.empty();
+        }
         boolean witnessed = listens(); // not of a server that has only just come up
         Thread.ofVirtual().name("dead-man-wake").start(() -> wake(witnessed));
       }

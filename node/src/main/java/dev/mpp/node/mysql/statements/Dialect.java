@@ -25,7 +25,9 @@ public record Dialect(String name, boolean mariaDb) {
 
   /**
    * From here on {@code read_only} is a word (MDEV-36425), and {@code 'ON' = 0} is true: the
-   * procedures and the dead-man would take a closed server for an open one.
+   * procedures and the dead-man would take a closed server for an open one. Whoever admits 12.3 has
+   * to refuse {@code binlog_storage_engine}: with it a server commits before a replica has
+   * acknowledged.
    */
   private static final long TOO_NEW_MARIADB = 12_000_000;
 

@@ -34,9 +34,6 @@ public final class ServerPoll {
   /** What costs more than a poll should is read this often. */
   public static final long SELDOM = Duration.ofSeconds(2).toNanos();
 
-  /** MariaDB 12.3 and newer; no row before. */
-  private static final String BINARY_LOG = "SHOW GLOBAL VARIABLES LIKE 'binlog_storage_engine'";
-
   /**
    * MySQL: whether the flag is on, and when somebody set it last. As long as this stays the same,
    * whatever the server wrote itself was a FLUSH or the like: with the flag it refuses all else, an
@@ -212,25 +209,9 @@ public final class ServerPoll {
   }
 
   private void begin(Connection c) throws SQLException {
-    String refusal = mariaDb ? refusal(Rows.list(c, BINARY_LOG)) : "";
-    if (!refusal.isEmpty()) {
-      throw new SQLException(refusal);
-    }
     names = mariaDb ? names : SemiSyncNames.NONE;
     waits = false;
     copying.begin(c, looks);
-  }
-
-  /**
-   * With its binary log in InnoDB a server commits before a replica has acknowledged: there is no
-   * {@code AFTER_SYNC}, on which {@code rpo: zero} rests.
-   */
-  static String refusal(List<Map<String, String>> variables) {
-    String engine = Rows.text(Rows.top(variables), "Value");
-    return engine.isEmpty()
-        ? ""
-        : "binlog_storage_engine=%s is not supported: such a server commits before a replica has the transaction; take the line out of its configuration and restart it"
-            .formatted(engine);
   }
 
   /** MariaDB: what a replica wrote itself, by the last poll. Thread-safe. */

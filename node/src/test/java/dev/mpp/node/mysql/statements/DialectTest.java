@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.node.mysql.sql.LinkException;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -47,15 +46,6 @@ class DialectTest {
     LinkException e = assertThrows(LinkException.class, () -> family.seen("11.4.5-MariaDB"));
     assertTrue(e.getMessage().contains("was a MySQL server and is now MariaDB"), e.getMessage());
     assertSame(first, family.get());
-  }
-
-  /** MariaDB 12.3: a row of SHOW GLOBAL VARIABLES; older servers have none. */
-  @Test
-  void aBinaryLogInTheEngineIsRefused() {
-    assertEquals("", ServerPoll.refusal(List.of()));
-    assertEquals("", ServerPoll.refusal(List.of(Map.of("Value", ""))));
-    String refusal = ServerPoll.refusal(List.of(Map.of("Value", "innodb")));
-    assertTrue(refusal.startsWith("binlog_storage_engine=innodb is not supported"), refusal);
   }
 
   @Test

@@ -51,17 +51,21 @@ final class DelayingProxy implements AutoCloseable {
   }
 
   private void accept() {
-    while (!server.isClosed()) {
-      try {
+    try {
+      while (true) {
         Socket client = server.accept();
         sockets.add(client);
-        Socket upstream = new Socket(InetAddress.getLoopbackAddress(), target);
-        sockets.add(upstream);
-        Thread.startVirtualThread(() -> pump(client, upstream, true));
-        Thread.startVirtualThread(() -> pump(upstream, client, false));
-      } catch (IOException e) {
-        // closed, or the server is down: that client is never greeted
+        try {
+          Socket upstream = new Socket(InetAddress.getLoopbackAddress(), target);
+          sockets.add(upstream);
+          Thread.startVirtualThread(() -> pump(client, upstream, true));
+          Thread.startVirtualThread(() -> pump(upstream, client, false));
+        } catch (IOException down) {
+          client.close();
+        }
       }
+    } catch (IOException e) {
+      // closed
     }
   }
 

@@ -117,6 +117,9 @@ abstract class ServerContract extends RealServers {
         assertEquals("", facts.vitals().unable());
         letPass(millis(250));
       }
+      ServerProcess.killManager(backup);
+      awaitAnswer();
+      await(seconds(3), "it counts on new sessions, too", () -> facts().deadMan());
       server.hold();
       // A promotion tries twice: on a busy machine the first look at who is in the way comes late.
       Done opened = open();
@@ -182,12 +185,16 @@ abstract class ServerContract extends RealServers {
     db.restart();
     db.as(MANAGER).close(); // MySQL has forgotten the password, and MPP trusts no proxy with it
     StringBuilder counts = new StringBuilder();
-    for (long begin = System.nanoTime(); System.nanoTime() - begin < seconds(8).toNanos(); ) {
+    for (int poll = 0; poll < 200; poll++) {
       if (server.poll() instanceof Poll.Answered a) {
         counts.append(a.facts().deadMan() ? 'y' : 'n').append(a.note());
       }
+      if (poll == 60) {
+        db.run("SET GLOBAL read_only = 0");
+      }
       letPass(millis(50));
     }
+    server.fence(seconds(5));
     // MySQL's scheduler sleeps while the server is closed.
     assertTrue(counts.toString().matches(either("n+y+", "y+")), counts.toString());
   }

@@ -51,6 +51,9 @@ final class Tripwire {
   /** Whether the session was made, or told of a run, since polls had to connect anew. */
   private volatile boolean current;
 
+  /** Whether the server may have restarted since the last run that was told. */
+  private volatile boolean unseen;
+
   private final AtomicBoolean waking = new AtomicBoolean();
   private final AtomicReference<String> note = new AtomicReference<>("");
   private boolean runs;
@@ -133,6 +136,7 @@ final class Tripwire {
       if (now - start < (SLEEP_SECONDS - 1) * 1_000_000_000L) {
         ran = OptionalLong.of(now);
         current = true;
+        unseen = false;
       }
     }
   }
@@ -161,9 +165,10 @@ final class Tripwire {
     if (anew) {
       current = false;
       doubtful = true;
-      if (facts.readOnly() && s.tripwire.get() == null) {
-        ran = OptionalLong.empty(); // it is not opened before a run was seen again
-      }
+      unseen |= s.tripwire.get() == null;
+    }
+    if (!current && s.family.mySql() && facts.readOnly()) {
+      listenAnew(); // no run will show whether the session is still there
     }
     boolean paused = now - polledAt > SILENT / 2; // this process may have been suspended
     polledAt = now;
@@ -178,7 +183,8 @@ final class Tripwire {
     // MySQL's scheduler sleeps while super_read_only is on, and takes a moment to wake.
     boolean excused = s.family.mySql() && (facts.readOnly() || now - writableSince < SILENT);
     boolean lately = last.isPresent() && now - last.getAsLong() < SILENT;
-    if (excused || lately) {
+    // What ran before a restart keeps an open server open, and opens none.
+    if (excused || (lately && (!unseen || (runs && writable)))) {
       runs = true;
       doubtful = false;
       told = false;
@@ -191,14 +197,19 @@ final class Tripwire {
       if (!runs && now - wokenAt >= SILENT && waking.compareAndSet(false, true)) {
         wokenAt = now;
         if (!current) {
-          s.tripwire.drop(); // a host that lost power has closed no session
-          ran = OptionalLong.empty();
+          listenAnew();
         }
         boolean witnessed = listens(); // not of a server that has only just come up
         Thread.ofVirtual().name("dead-man-wake").start(() -> wake(witnessed));
       }
     }
     return facts.withDeadMan(runs);
+  }
+
+  /** A host that lost power has closed no session: this one may be dead without a word. */
+  private void listenAnew() {
+    s.tripwire.drop();
+    unseen = true;
   }
 
   /**

@@ -169,10 +169,7 @@ abstract class ServerContract extends RealServers {
   @ValueSource(booleans = {false, true})
   @Tag("nightly")
   void afterARestartTheDeadManCountsOnceItRan(boolean powerFailed) throws Exception {
-    DelayingProxy line = keep(new DelayingProxy(db.address().port()));
-    NodeAddress address = new NodeAddress("127.0.0.1", line.port());
-    server.mpp.close();
-    server = manage(ServerOptions.of(address, "orders", MANAGER, seconds(2))).answering();
+    DelayingProxy line = behindAProxy();
     await(seconds(10), "the dead-man runs", () -> facts().deadMan());
     if (mariaDb) {
       db.locally(SET_BACK);
@@ -197,6 +194,30 @@ abstract class ServerContract extends RealServers {
     server.fence(seconds(5));
     // MySQL's scheduler sleeps while the server is closed.
     assertTrue(counts.toString().matches(either("n+y+", "y+")), counts.toString());
+  }
+
+  /** A firewall that forgets idle connections: polls go on, and the tripwire hears nothing. */
+  @Test
+  @Tag("nightly")
+  void aTripwireThatEndedSilentlyIsReplaced() throws Exception {
+    DelayingProxy line = behindAProxy();
+    db.run("SET GLOBAL read_only = 0");
+    await(seconds(10), "the dead-man runs", () -> facts().deadMan());
+    awaitTripwire();
+    line.endsSilently();
+    db.run("KILL " + tripwire());
+    await(seconds(15), "no run is heard", () -> !facts().deadMan());
+    await(seconds(15), "one is heard again", () -> facts().deadMan());
+    db.run(db.setReadOnly());
+  }
+
+  private DelayingProxy behindAProxy() throws Exception {
+    DelayingProxy line = keep(new DelayingProxy(db.address().port()));
+    NodeAddress address = new NodeAddress("127.0.0.1", line.port());
+    server.close();
+    before = Long.parseLong(db.ask("SELECT CONNECTION_ID()"));
+    server = manage(ServerOptions.of(address, "orders", MANAGER, seconds(2))).answering();
+    return line;
   }
 
   /** Summer time ends in the zone of whoever runs the file by hand. */

@@ -8,6 +8,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,26 +58,25 @@ public record Session(Connection connection, long id, String version) {
 
   /** Where the one session of a role is kept while there is one. Any thread may drop it. */
   public static final class Slot {
-    private volatile @Nullable Session session;
+    private final AtomicReference<@Nullable Session> session = new AtomicReference<>();
 
     public @Nullable Session get() {
-      return session;
+      return session.get();
     }
 
     public void set(Session made) {
-      session = made;
+      session.set(made);
     }
 
     /** The server's id of it, 0 when there is none. */
     public long id() {
-      Session s = session;
+      Session s = session.get();
       return s == null ? 0 : s.id();
     }
 
     /** Breaks it, also under a call that is running. */
     public void drop() {
-      Session s = session;
-      session = null;
+      Session s = session.getAndSet(null);
       if (s != null) {
         s.abort();
       }

@@ -48,7 +48,7 @@ final class Tripwire {
   private volatile OptionalLong ran = OptionalLong.empty();
   private volatile long listensSince;
 
-  /** Whether the session was made, or told of a run, since polls had to connect anew. */
+  /** Whether the session was made, or told of a run, since there was reason to doubt it. */
   private volatile boolean current;
 
   /** Whether the server may have restarted since the last run that was told. */
@@ -199,6 +199,7 @@ final class Tripwire {
         if (!current) {
           listenAnew();
         }
+        current = false; // if waking does not help, it may be the session that is silent
         boolean witnessed = listens(); // not of a server that has only just come up
         Thread.ofVirtual().name("dead-man-wake").start(() -> wake(witnessed));
       }

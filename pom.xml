@@ -35,6 +35,8 @@
     <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
     <!-- Classes and methods with @Tag("nightly"); the profile "nightly" leaves out none. -->
     <left.out>nightly</left.out>
+    <!-- Random searches play so many times their seeds. -->
+    <seeds.times>1</seeds.times>
     <node.forks>6</node.forks>
     <!-- A second Maven at the same time has another. -->
     <build.folder>target</build.folder>
@@ -289,7 +291,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.4</version>
           <configuration>
-            <argLine>-Xmx512m -XX:+UseSerialGC ${test.compiler} -Djdk.virtualThreadScheduler.parallelism=16 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow ${test.options}</argLine>
+            <argLine>-Xmx512m -XX:+UseSerialGC ${test.compiler} -Djdk.virtualThreadScheduler.parallelism=16 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dmpp.seeds.times=${seeds.times} ${test.options}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <excludedGroups>${left.out}</excludedGroups>
           </configuration>
@@ -427,6 +429,7 @@
       <id>nightly</id>
       <properties>
         <left.out />
+        <seeds.times>4</seeds.times>
         <!-- Most of what is added takes every processor. -->
         <node.forks>2</node.forks>
       </properties>

@@ -16,8 +16,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class LeaseSimulationTest {
-  private static final int SEEDS = 10;
-  private static final int WITH_SEVERAL_SERVERS = 4;
+  private static final int TIMES = Integer.getInteger("mpp.seeds.times", 1);
+  private static final int SEEDS = 3 * TIMES;
+  private static final int WITH_SEVERAL_SERVERS = TIMES;
   private static final long FROM = 1;
 
   @ParameterizedTest
@@ -106,7 +107,7 @@ final class LeaseSimulationTest {
   @ValueSource(ints = {2, 3, 5})
   void whatIsSkippedChangesNothing(int sites) {
     LeaseSimulation.Plan plan = new LeaseSimulation.Plan(sites, 2, Broken.NOTHING);
-    for (long seed = FROM; seed < FROM + 4; seed++) {
+    for (long seed = FROM; seed < FROM + TIMES; seed++) {
       LeaseSimulation.Result quick = LeaseSimulation.run(plan, seed, true);
       LeaseSimulation.Result all = LeaseSimulation.run(plan, seed, true, false, Decided.BY_NOBODY);
       assertEquals(all.story(), quick.story(), "seed " + seed);

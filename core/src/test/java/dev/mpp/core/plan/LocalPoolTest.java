@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Test;
 
 /** No order of faults, late answers, orders and reloads opens two servers of a site. */
 final class LocalPoolTest {
-  private static final int SEEDS = Integer.getInteger("mpp.local.seeds", 100);
+  private static final int TIMES = Integer.getInteger("mpp.seeds.times", 1);
+  private static final int SEEDS = Integer.getInteger("mpp.local.seeds", 25 * TIMES);
 
   @Test
   void neverMoreWritableServersThanTheRuleAllowsAndOneAfterEverythingHealed() {

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** Two instances of one site: who acts, what it costs, and what must never happen. */
 final class TwinTest {
+  private static final int TIMES = Integer.getInteger("mpp.seeds.times", 1);
   private TwinLab lab;
   private Instance a;
   private Instance b;
@@ -114,7 +115,7 @@ final class TwinTest {
   /** Only the one that acted has read of the server that is ACTIVE. */
   @Test
   void aServerThatTheTwinDoesNotKnowHasTheTimeToCloseItself() {
-    for (long seed = 1; seed <= 20; seed++) {
+    for (long seed = 1; seed <= 5L * TIMES; seed++) {
       start(seed);
       b.reload(NODE);
       lab.run(1000);
@@ -147,7 +148,7 @@ final class TwinTest {
 
   @Test
   void killedTheTwinActsWithinTwoSeconds() {
-    for (long seed = 1; seed <= 20; seed++) {
+    for (long seed = 1; seed <= 5L * TIMES; seed++) {
       start(seed);
       lab.run(lab.random.nextInt(700));
       a.kill();
@@ -160,7 +161,7 @@ final class TwinTest {
 
   @Test
   void frozenTheTwinActsWithinTwoSecondsAndTheOneThatWakesTouchesNothing() {
-    for (long seed = 1; seed <= 20; seed++) {
+    for (long seed = 1; seed <= 5L * TIMES; seed++) {
       start(seed);
       lab.run(lab.random.nextInt(700));
       a.frozen = true;
@@ -256,7 +257,7 @@ final class TwinTest {
 
   @Test
   void whateverHappensAtMostOneServerIsWritable() {
-    for (long seed = 1; seed <= 60; seed++) {
+    for (long seed = 1; seed <= 15L * TIMES; seed++) {
       lab = new TwinLab(seed, 1 + (int) (seed % 3));
       lab.run(6000);
       lab.rough = true;

@@ -15,9 +15,10 @@ import org.junit.jupiter.api.Test;
  * elsewhere; the seeds count up from there.
  */
 class PoolSearchTest {
+  private static final int TIMES = Integer.getInteger("mpp.seeds.times", 1);
   private static final long FIRST_SEED = Long.getLong("mpp.pool.seed", 0);
-  private static final long INVARIANT_STEPS = Long.getLong("mpp.pool.steps", 1_500_000);
-  private static final long TWIN_STEPS = Long.getLong("mpp.pool.steps", 500_000);
+  private static final long INVARIANT_STEPS = Long.getLong("mpp.pool.steps", 375_000L * TIMES);
+  private static final long TWIN_STEPS = Long.getLong("mpp.pool.steps", 125_000L * TIMES);
   private static final List<String> DANGERS =
       List.of(
           "UNKNOWN>STANDBY",

@@ -63,6 +63,16 @@ public record MariaDbGtidSet(Map<Stream, Long> last, List<GtidGap> gaps) impleme
     return known.equals(gaps) ? this : new MariaDbGtidSet(last, known);
   }
 
+  /**
+   * An equal set, for whoever keeps many: each view of another site brings a copy of the same gaps,
+   * which take most of a set's memory.
+   */
+  public MariaDbGtidSet sharingGapsOf(GtidSet earlier) {
+    return earlier instanceof MariaDbGtidSet e && e.gaps.equals(gaps)
+        ? new MariaDbGtidSet(last, e.gaps)
+        : this;
+  }
+
   static MariaDbGtidSet of(String text) {
     Map<Stream, Long> last = new TreeMap<>();
     for (String item : text.split(",", -1)) {

@@ -10,6 +10,7 @@ import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.Gap;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Kept;
+import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts;
@@ -293,8 +294,11 @@ public final class Evidence {
    * @param seen what it had before, the oldest first
    */
   public static void add(Deque<ActivePosition> seen, Sighting s, boolean fenced) {
-    GtidSet executed = s.known().executed();
     ActivePosition last = seen.peekLast();
+    GtidSet executed = s.known().executed();
+    if (last != null && executed instanceof MariaDbGtidSet m) {
+      executed = m.sharingGapsOf(last.executed());
+    }
     long quiet = s.known().semiSync().waitingSessions() > 0 ? LeaseClock.NEVER : s.at();
     if (last != null && !last.node().equals(s.node())) {
       seen.clear();

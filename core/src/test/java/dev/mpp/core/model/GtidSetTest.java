@@ -2,9 +2,11 @@ package dev.mpp.core.model;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
@@ -15,6 +17,20 @@ class GtidSetTest {
   private static final String B = "4f22fa47-71ca-11e1-9e33-c80aa9429562";
   private static final String[] SOURCES = {A, B, A + ":nightly"};
   private static final int NUMBERS = 12;
+
+  @Test
+  void equalGapsAreKeptOnce() {
+    MariaDbGtidSet earlier = gapped("0-1-1000200", "0-1000101>1-99");
+    MariaDbGtidSet later = gapped("0-1-1000300", "0-1000101>1-99");
+    assertEquals(later, later.sharingGapsOf(earlier));
+    assertSame(earlier.gaps(), later.sharingGapsOf(earlier).gaps());
+    MariaDbGtidSet other = gapped("0-1-1000300", "0-1000101>1-98");
+    assertSame(other, other.sharingGapsOf(earlier));
+  }
+
+  private static MariaDbGtidSet gapped(String executed, String gap) {
+    return MariaDbGtidSet.of(executed).withGaps(List.of(GtidGap.parse(gap)));
+  }
 
   @Test
   void mySqlSetsAsServersWriteThem() {

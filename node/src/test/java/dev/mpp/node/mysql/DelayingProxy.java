@@ -19,6 +19,7 @@ final class DelayingProxy implements AutoCloseable {
   private final int target;
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();
   private volatile List<Socket> unaware = List.of();
+  private volatile int forgotten;
   private volatile long delay;
   private final AtomicLong answers = new AtomicLong(Long.MAX_VALUE);
 
@@ -44,6 +45,11 @@ final class DelayingProxy implements AutoCloseable {
   /** As when the server's host loses power: a client learns of the end only by asking. */
   void endsSilently() {
     unaware = List.copyOf(sockets);
+  }
+
+  /** No more answers for the one client that the server knows by this port. */
+  void forgets(int port) {
+    forgotten = port;
   }
 
   boolean dark() {
@@ -80,7 +86,7 @@ final class DelayingProxy implements AutoCloseable {
         for (long left = until - System.nanoTime(); left > 0; left = until - System.nanoTime()) {
           LockSupport.parkNanos(left);
         }
-        if (held || answers.addAndGet(-n) >= 0) {
+        if (held || (from.getLocalPort() != forgotten && answers.addAndGet(-n) >= 0)) {
           out.write(buffer, 0, n);
           out.flush();
         }

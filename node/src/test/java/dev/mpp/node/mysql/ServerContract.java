@@ -204,8 +204,8 @@ abstract class ServerContract extends RealServers {
     db.run("SET GLOBAL read_only = 0");
     await(seconds(10), "the dead-man runs", () -> facts().deadMan());
     awaitTripwire();
-    line.endsSilently();
-    db.run("KILL " + tripwire());
+    String port = "SELECT SUBSTRING_INDEX(HOST, ':', -1) FROM information_schema.PROCESSLIST";
+    line.forgets(Integer.parseInt(db.ask(port + " WHERE ID = " + tripwire())));
     await(seconds(15), "no run is heard", () -> !facts().deadMan());
     await(seconds(15), "one is heard again", () -> facts().deadMan());
     db.run(db.setReadOnly());

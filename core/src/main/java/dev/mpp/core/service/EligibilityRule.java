@@ -147,18 +147,19 @@ public final class EligibilityRule {
           () -> node + " is not fenced yet",
           "MPP fences it at once; if this stays, look at what sets read_only=0 there");
     }
-    if (!f.deadMan()) {
-      found.fails(
-          Guard.Kind.NO_DEAD_MAN,
-          () -> node + " has " + NodeTrack.NO_DEAD_MAN,
-          "run: mpp mysql prepare " + node + ", and set event_scheduler=ON there");
-    }
     if (f.vitals().login().refused()) {
       String problem = f.vitals().login().problem();
       found.fails(
           Guard.Kind.NODE,
           () -> node + " cannot be opened, which takes a new session: " + problem,
           "MPP tries again within seconds of the change");
+    }
+    // After the login: without a session nobody hears the dead-man run.
+    if (!f.deadMan()) {
+      found.fails(
+          Guard.Kind.NO_DEAD_MAN,
+          () -> node + " has " + NodeTrack.NO_DEAD_MAN,
+          "run: mpp mysql prepare " + node + ", and set event_scheduler=ON there");
     }
     if (!f.vitals().unable().isEmpty() && !lastResort(now)) {
       found.fails(

@@ -71,6 +71,16 @@ final class UnableStandbyTest extends HandPlay {
     assertContains(fault.remedy(), "mpp why-not " + S);
   }
 
+  /** Its dead-man cannot be heard then, and to prepare the server would change nothing. */
+  @Test
+  void oneThatAdmitsNoSessionIsBlamedForThatFirst() {
+    var refused = new ServerFacts.Login(true, "raise max_user_connections");
+    standby(stopped().noDeadMan().with(ServerFacts.Vitals.NONE.with(refused)));
+    at(4000);
+    assertContains(sentence(), refused.problem());
+    assertGuarded(Guard.Kind.NO_DEAD_MAN, true);
+  }
+
   /** To recover it is refused until then. */
   @Test
   void oneThatAnOverrideHoldsInAFailedStateIsSaidToBeLiftedFirst() {

@@ -133,6 +133,11 @@ abstract class PrepareAndCheckContract extends RealServers {
     for (String[] change : changes) {
       db.locally("SET time_zone = '+00:00'; " + change[0]);
       own.check(db).exits(1).says(change[1]);
+      if (change[0].startsWith("DROP PROCEDURE")) {
+        Mpp.Result blind = own.run("mysql", "check", db.name());
+        assertTrue(blind.exit() != 0, blind.out());
+        blind.says("mpp mysql prepare");
+      }
       preparedAndRight(own, db);
     }
     db.locally("ALTER TABLE mpp.armed ADD more INT");
@@ -143,6 +148,21 @@ abstract class PrepareAndCheckContract extends RealServers {
     preparedAndRight(own, db);
     assertEquals("as it was", db.ask("SELECT semi_sync FROM mpp.armed WHERE id = 1"));
     assertUntouched(db, before);
+  }
+
+  @Test
+  void whatAnAccountMayNotSeeIsNotCalledMissing() throws Exception {
+    ServerProcess db = start(30);
+    db.locally("CREATE USER dba@'%'; GRANT SELECT ON mpp.* TO dba@'%'");
+    db.locally("GRANT SELECT ON mysql.%s TO dba@'%%'".formatted(either("event", "user")));
+    db.locally(
+        "GRANT PROCESS, %s ON *.* TO dba@'%%'"
+            .formatted(either("BINLOG MONITOR, SLAVE MONITOR", "REPLICATION CLIENT")));
+    Mpp own = new Mpp(dir, db, bare);
+    own.typing("\n", "mysql", "check", db.name(), "--admin", "dba")
+        .says("UNSEEN   DEAD_MAN", "GRANT EXECUTE ON PROCEDURE mpp.look TO")
+        .neverSays("mpp.wake missing")
+        .neverSays("there is no event");
   }
 
   /** The replica is none of the service: a repair past the binary log would stop it. */

@@ -5,6 +5,7 @@ import static dev.mpp.node.mysql.check.Checking.PREPARE;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.Sources;
 import dev.mpp.node.mysql.sql.Table;
 import java.sql.Connection;
@@ -96,6 +97,10 @@ record ObjectCheck(
     changed.remove(EVENT);
     List<Map<String, String>> rows = Rows.list(c, PROCEDURES);
     boolean shown = prepared && rows.isEmpty(); // as after a dump without --routines
+    if (shown) {
+      // What is hidden from this account looks missing, too, but a call of it is denied.
+      ServerError.UNKNOWN_PROCEDURE.means(List.of(), () -> Rows.query(c, "CALL mpp.look()"));
+    }
     for (Map<String, String> row : rows) {
       String body = Rows.text(row, "body");
       shown |= !body.isEmpty();

@@ -173,7 +173,15 @@ public final class ServerCheck {
    */
   public static Report of(ServerSession session, Wanted wanted) throws IOException {
     ServerCheck check = new ServerCheck(session, wanted);
-    session.tell(wanted.use() == Use.FOLLOWER ? c -> check.follower() : c -> check.member(session));
+    try {
+      session.tell(
+          wanted.use() == Use.FOLLOWER ? c -> check.follower() : c -> check.member(session));
+    } catch (IOException e) {
+      String remedy = "; MPP's own account gets its rights from mpp mysql prepare";
+      throw e.getCause() instanceof SQLException cause && ServerError.DENIED.is(cause)
+          ? session.failed(cause, remedy)
+          : e;
+    }
     return session.ask(c -> new Report(check.server.identity(), check.server.findings()));
   }
 

@@ -33,6 +33,7 @@ public record Privileges(Map<String, Set<String>> on) {
   private static final Pattern PRIVILEGES = Pattern.compile("the ([A-Z_, ]+) privilege\\(s\\)");
 
   private static final Pattern TABLE = Pattern.compile("([A-Z]+) command denied to user .*");
+  private static final Pattern ROUTINE = Pattern.compile("for routine '(.+)'");
 
   public Privileges {
     Map<String, Set<String>> copy = new TreeMap<>();
@@ -148,6 +149,10 @@ public record Privileges(Map<String, Set<String>> on) {
         names.remove("SUPER");
       }
       return names.getLast() + " ON *.*";
+    }
+    m = ROUTINE.matcher(refusal);
+    if (m.find()) {
+      return "EXECUTE ON PROCEDURE " + m.group(1);
     }
     m = TABLE.matcher(refusal);
     return (m.matches() ? m.group(1) : "SELECT") + " ON mysql.*";

@@ -7,6 +7,8 @@ import java.util.Set;
 public enum ServerError {
   /** ER_OPTION_PREVENTS_STATEMENT: the server is read-only, or was closed again meanwhile. */
   READ_ONLY(1290),
+  /** ER_SP_DOES_NOT_EXIST, which only an account that might call it is told. */
+  UNKNOWN_PROCEDURE(1305),
   /** ER_SP_DOES_NOT_EXIST, ER_PROCACCESS_DENIED_ERROR: it is not there, or not for this account. */
   NO_PROCEDURE(1305, 1370),
   /** The same, or that of its schema: ER_DBACCESS_DENIED_ERROR, ER_BAD_DB_ERROR. */

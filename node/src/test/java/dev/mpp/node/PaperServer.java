@@ -12,14 +12,24 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Supplier;
 
-/** A server in memory that writes down when two of its kind were writable at once. */
+/**
+ * A server in memory that writes down when two of its kind were writable at once, and commands out
+ * of order.
+ */
 public class PaperServer implements MySqlServer {
   private static final GtidSet GTIDS = GtidSet.parse("0-1-10");
 
   private final NodeAddress address;
   private final List<PaperServer> all;
   private final List<String> violations;
+  private final Set<Thread> orderers = ConcurrentHashMap.newKeySet();
+  private final Queue<ServerCommand> ordered = new ConcurrentLinkedQueue<>();
   private volatile Runnable lost = () -> {};
   public volatile boolean readOnly = true;
   public volatile boolean alive = true;
@@ -69,8 +79,21 @@ public class PaperServer implements MySqlServer {
     lost = listener;
   }
 
+  /** A promotion's thread may run after that of a later fence: the loop says which came first. */
+  @Override
+  public Supplier<Done> order(ServerCommand command, Duration budget) {
+    if (orderers.add(Thread.currentThread()) && orderers.size() > 1) {
+      violations.add("commands in no order, from " + orderers);
+    }
+    ordered.add(command);
+    return () -> perform(command, budget);
+  }
+
   @Override
   public Done perform(ServerCommand command, Duration budget) {
+    if (!ordered.remove(command) && command instanceof ServerCommand.Open) {
+      violations.add(command + " has no place among the fences");
+    }
     return switch (command) {
       case ServerCommand.Fence _ -> {
         readOnly = true;

@@ -57,6 +57,13 @@ class RatisAgreementTest {
 
   /** Does not ask the replicas' own state: only what each of them told, entry by entry. */
   private void assertSameStreams() {
+    // An entry counts as applied a moment before it is told.
+    RatisCluster.await(
+        Duration.ofSeconds(10),
+        "streams of one length",
+        () ->
+            cluster.up().stream().map(s -> cluster.run(s).applied().size()).distinct().count()
+                == 1);
     List<String> first = cluster.run(cluster.up().getFirst()).applied();
     for (SiteId s : cluster.up()) {
       assertEquals(first, cluster.run(s).applied(), "the stream of " + s);

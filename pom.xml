@@ -30,8 +30,7 @@
   <properties>
     <!-- Of one module, for the Java that runs its tests. -->
     <test.options />
-    <!-- Most tests run once in a process that lives for a minute: the optimising compiler costs more than it saves.
-         Modules that compute have it. -->
+    <!-- Most tests run once in a process that lives for a minute: the optimising compiler costs more than it saves. -->
     <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
     <!-- Classes and methods with @Tag("nightly"); the profile "nightly" leaves out none. -->
     <left.out>nightly</left.out>

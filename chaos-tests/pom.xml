@@ -9,10 +9,6 @@
   <artifactId>mpp-chaos-tests</artifactId>
   <name>MPP chaos-tests: the demo, scenarios, independent checkers</name>
 
-  <properties>
-    <test.compiler />
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.mpp</groupId>
@@ -145,6 +141,10 @@
     <profile>
       <!-- What drives Chromium for the tests of the dashboard: 200 MB, once. -->
       <id>nightly</id>
+      <properties>
+        <!-- Thousands of seeds are worth the optimising compiler. -->
+        <test.compiler />
+      </properties>
       <dependencies>
         <dependency>
           <groupId>com.microsoft.playwright</groupId>

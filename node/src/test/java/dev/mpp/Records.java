@@ -6,36 +6,50 @@ import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Changed copies of records that have too many components to write them all. */
 public final class Records {
+  /** Reflection is slow, and some tests make a million copies. */
+  private static final Map<Class<?>, Shape> SHAPES = new ConcurrentHashMap<>();
+
+  private record Shape(List<String> names, Method[] accessors, Constructor<?> canonical) {}
+
   private Records() {}
 
   /**
    * @param changes in turn the name of a component, which has to exist, and its new value
    */
+  @SuppressWarnings("unchecked") // a record has no subclasses
   public static <R extends Record> R with(R record, Object... changes) {
-    RecordComponent[] all = record.getClass().getRecordComponents();
-    List<String> names = Stream.of(all).map(RecordComponent::getName).toList();
-
+    Shape shape = SHAPES.computeIfAbsent(record.getClass(), Records::shape);
     try {
-      Object[] values = new Object[all.length];
-      for (int i = 0; i < all.length; i++) {
-        Method accessor = all[i].getAccessor();
-        accessor.setAccessible(true); // the record may be private to its test
-        values[i] = accessor.invoke(record);
+      Object[] values = new Object[shape.accessors.length];
+      for (int i = 0; i < values.length; i++) {
+        values[i] = shape.accessors[i].invoke(record);
       }
       for (int i = 0; i < changes.length; i += 2) {
-        assertTrue(names.contains(changes[i]), changes[i] + " is none of " + names);
-        values[names.indexOf(changes[i])] = changes[i + 1];
+        Object name = changes[i];
+        assertTrue(shape.names.contains(name), () -> name + " is none of " + shape.names);
+        values[shape.names.indexOf(name)] = changes[i + 1];
       }
-      Class<?>[] types = Stream.of(all).map(RecordComponent::getType).toArray(Class<?>[]::new);
-      @SuppressWarnings("unchecked") // a record has no subclasses
-      Constructor<R> canonical = ((Class<R>) record.getClass()).getDeclaredConstructor(types);
-      canonical.setAccessible(true);
-      return canonical.newInstance(values);
+      return (R) shape.canonical.newInstance(values);
     } catch (ReflectiveOperationException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  private static Shape shape(Class<?> type) {
+    List<RecordComponent> all = List.of(type.getRecordComponents());
+    Method[] accessors = all.stream().map(RecordComponent::getAccessor).toArray(Method[]::new);
+    Class<?>[] types = all.stream().map(RecordComponent::getType).toArray(Class<?>[]::new);
+    try {
+      Constructor<?> canonical = type.getDeclaredConstructor(types);
+      canonical.setAccessible(true); // the record may be private to its test
+      Method.setAccessible(accessors, true);
+      return new Shape(all.stream().map(RecordComponent::getName).toList(), accessors, canonical);
+    } catch (NoSuchMethodException e) {
       throw new AssertionError(e);
     }
   }

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.Screen;
-import dev.mpp.node.Main;
 import dev.mpp.node.resolve.HostPort;
 import java.io.StringWriter;
 import java.net.DatagramPacket;
@@ -54,7 +53,7 @@ final class DnsCommandsTest {
   private static Result mpp(String... args) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
-    int exit = Main.commandLine(Screen.of(out, err)).execute(args);
+    int exit = Screen.run(Screen.of(out, err), args);
     return new Result(exit, out.toString(), err.toString());
   }
 
@@ -80,8 +79,7 @@ final class DnsCommandsTest {
           Thread.ofPlatform()
               .start(
                   () -> {
-                    var unused =
-                        Main.commandLine(Screen.of(out, err)).execute(words.toArray(String[]::new));
+                    var unused = Screen.run(Screen.of(out, err), words.toArray(String[]::new));
                   });
     }
 

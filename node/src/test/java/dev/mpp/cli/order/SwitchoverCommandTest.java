@@ -20,6 +20,7 @@ import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
@@ -70,7 +71,7 @@ final class SwitchoverCommandTest extends AtBench {
 
   private SiteEvent.OperatorSwitchover ordered() {
     while (control.orders.isEmpty()) {
-      Thread.onSpinWait();
+      LockSupport.parkNanos(1_000_000);
     }
     return (SiteEvent.OperatorSwitchover) control.orders.getFirst();
   }

@@ -59,6 +59,7 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -301,7 +302,7 @@ public final class PaperSite implements AutoCloseable {
       if (last.isPresent() && wanted.test(last.get())) {
         return last.get();
       }
-      Thread.onSpinWait();
+      LockSupport.parkNanos(2_000_000);
     }
     throw new AssertionError(address + " is not " + what + " within 20 s: " + last);
   }

@@ -65,7 +65,7 @@ class MariaDbDivergenceTest extends DivergenceContract {
         () -> {
           while (!one.perform(new ServerCommand.StartReplication(), seconds(1)).ok()
               && !Thread.currentThread().isInterrupted()) {
-            Thread.onSpinWait();
+            letPass(millis(10));
           }
         });
   }

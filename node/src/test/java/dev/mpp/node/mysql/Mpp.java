@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.Screen;
 import dev.mpp.core.model.NodeAddress;
-import dev.mpp.node.Main;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.io.IOException;
 import java.io.StringWriter;
@@ -116,8 +115,7 @@ public final class Mpp {
 
   private static Result execute(String input, StringWriter out, List<String> args) {
     StringWriter err = new StringWriter();
-    int exit =
-        Main.commandLine(Screen.typing(out, err, input)).execute(args.toArray(String[]::new));
+    int exit = Screen.run(Screen.typing(out, err, input), args.toArray(String[]::new));
     return new Result(exit, out.toString(), err.toString());
   }
 

@@ -94,6 +94,12 @@ abstract class CopyingContract extends RealServers {
 
   @Test
   void everythingThatLosesRowsIsNamed() throws Exception {
+    // MariaDB says that its skip counter was set, also to 0: that first time must not be news.
+    replica.tell("STOP SLAVE");
+    replica.run(unfiltered());
+    server.close();
+    server = manage(replica);
+    runs();
     assertEquals("", leftOut());
     for (Map.Entry<String, String> filter : filters().entrySet()) {
       replica.tell("STOP SLAVE");

@@ -49,7 +49,7 @@ class ArchitectureTest {
           "core", 19_330,
           "checkpoints", 2_555,
           "dns-responder", 7_055,
-          "node", 50_585,
+          "node", 50_595,
           "deploy", 3_165,
           "chaos-tests", 18_010,
           "lab", 790,

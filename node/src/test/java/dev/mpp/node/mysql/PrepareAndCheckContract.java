@@ -22,6 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
  */
 abstract class PrepareAndCheckContract extends RealServers {
   private static final NodeAddress NOBODY = new NodeAddress("192.0.2.1", 3306);
+  private static final String DROP_PROCEDURES =
+      "SELECT GROUP_CONCAT('DROP PROCEDURE mpp.', ROUTINE_NAME SEPARATOR ';')"
+          + " FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'mpp'";
   private static final String CHAIN_PASSWORD = "ch41n's \\ pass";
 
   @TempDir Path dir;
@@ -116,15 +119,12 @@ abstract class PrepareAndCheckContract extends RealServers {
     own.prepare(db).exits(0);
     String before = db.logged();
     db.locally("INSERT INTO mpp.armed (id, semi_sync) VALUES (1, 'as it was')");
-    String procedures =
-        "SELECT GROUP_CONCAT('DROP PROCEDURE mpp.', ROUTINE_NAME SEPARATOR ';')"
-            + " FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'mpp'";
     String[][] changes = {
       {"ALTER TABLE mpp.armed DROP grace_of", "mpp.armed lacks [grace_of bigint unsigned]"},
       {"ALTER TABLE mpp.sources ADD more INT", "mpp.sources has [more int]"},
       {"ALTER TABLE mpp.left_open ENGINE = MyISAM", "mpp.left_open has [engine=myisam]"},
       {"DROP TABLE mpp.canary", "mpp.canary is missing"},
-      {db.ask(procedures), "mpp.wake missing"},
+      {db.ask(DROP_PROCEDURES), "mpp.wake missing"},
       {
         "ALTER DEFINER = mppfence@localhost EVENT mpp.dead_man ON SCHEDULE EVERY 1 HOUR",
         "mpp.dead_man is not scheduled for every second"
@@ -159,10 +159,17 @@ abstract class PrepareAndCheckContract extends RealServers {
         "GRANT PROCESS, %s ON *.* TO dba@'%%'"
             .formatted(either("BINLOG MONITOR, SLAVE MONITOR", "REPLICATION CLIENT")));
     Mpp own = new Mpp(dir, db, bare);
-    own.typing("\n", "mysql", "check", db.name(), "--admin", "dba")
-        .says("UNSEEN   DEAD_MAN", "GRANT EXECUTE ON PROCEDURE mpp.look TO")
-        .neverSays("mpp.wake missing")
-        .neverSays("there is no event");
+    String[] check = {"mysql", "check", db.name(), "--admin", "dba"};
+    Mpp.Result blind = own.typing("\n", check).neverSays("there is no event");
+    finds(blind, "UNSEEN", "PROCEDURES");
+    finds(blind, "WARNING", "SOURCES"); // what it sees is still said
+
+    db.locally("GRANT SELECT ON *.* TO dba@'%'");
+    if (!mariaDb) {
+      own.typing("\n", check).says("GRANT EXECUTE ON PROCEDURE mpp.look TO"); // shows the event
+    }
+    db.locally(db.ask(DROP_PROCEDURES));
+    finds(own.typing("\n", check).exits(1), "ERROR", "PROCEDURES");
   }
 
   /** The replica is none of the service: a repair past the binary log would stop it. */

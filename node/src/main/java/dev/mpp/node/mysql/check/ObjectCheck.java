@@ -4,6 +4,7 @@ import static dev.mpp.node.mysql.check.Checking.PREPARE;
 
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.PrepareSql;
+import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.Sources;
@@ -97,10 +98,6 @@ record ObjectCheck(
     changed.remove(EVENT);
     List<Map<String, String>> rows = Rows.list(c, PROCEDURES);
     boolean shown = prepared && rows.isEmpty(); // as after a dump without --routines
-    if (shown) {
-      // What is hidden from this account looks missing, too, but a call of it is denied.
-      ServerError.UNKNOWN_PROCEDURE.means(List.of(), () -> Rows.query(c, "CALL mpp.look()"));
-    }
     for (Map<String, String> row : rows) {
       String body = Rows.text(row, "body");
       shown |= !body.isEmpty();
@@ -111,6 +108,18 @@ record ObjectCheck(
       }
     }
     return shown ? List.copyOf(changed.keySet()) : List.of();
+  }
+
+  /**
+   * Whether the procedures would look missing to this account though they were there: it may not
+   * read everything, sees none, and is not told that there is none when it calls one.
+   */
+  private static boolean blind(Connection c) throws SQLException {
+    return !Privileges.may(c, "SELECT")
+        && Deeds.may(c).isEmpty()
+        && ServerError.DENIED.means(
+            true,
+            () -> ServerError.UNKNOWN_PROCEDURE.means(false, () -> Rows.any(c, "CALL mpp.look()")));
   }
 
   /** A follower outside of the pools has no dead-man. */
@@ -127,7 +136,9 @@ record ObjectCheck(
         && (!guarded() || wrong().isEmpty());
   }
 
-  void tell(Checking server) {
+  void tell(Checking server) throws SQLException {
+    boolean blind = !changed.isEmpty() && blind(server.c());
+    String unseen = " | this account may not see it | look with MPP's own, or an administrator's";
     server.say(
         outdated.isEmpty()
             ? "OK PREPARED | by this version of MPP"
@@ -138,12 +149,16 @@ record ObjectCheck(
               ? "OK DEAD_MAN | a follower has none"
               : "ERROR DEAD_MAN | a follower has mpp.dead_man, which may make it read-only"
                   + PREPARE);
+    } else if (blind && event.isEmpty() && !server.mariaDb()) {
+      server.say("UNSEEN DEAD_MAN" + unseen);
     } else if (wrong().isEmpty()) {
       server.say(running());
     } else {
       server.say("ERROR DEAD_MAN | %s: MPP makes no such server writable" + PREPARE, wrong());
     }
-    if (!changed.isEmpty()) {
+    if (blind) {
+      server.say("UNSEEN PROCEDURES" + unseen);
+    } else if (!changed.isEmpty()) {
       server.say(
           "ERROR PROCEDURES | %s missing, or not of this version of MPP" + PREPARE,
           String.join(", ", changed));

@@ -177,7 +177,7 @@ public final class ServerCheck {
       session.tell(
           wanted.use() == Use.FOLLOWER ? c -> check.follower() : c -> check.member(session));
     } catch (IOException e) {
-      String remedy = "; MPP's own account gets its rights from mpp mysql prepare";
+      String remedy = "; grant that, or for MPP's own account run mpp mysql prepare";
       throw e.getCause() instanceof SQLException cause && ServerError.DENIED.is(cause)
           ? session.failed(cause, remedy)
           : e;

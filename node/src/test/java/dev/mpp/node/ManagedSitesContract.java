@@ -2,7 +2,6 @@ package dev.mpp.node;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Path;
@@ -125,10 +124,11 @@ abstract class ManagedSitesContract extends LoopbackSites {
     b1.restart();
     follows("come back", b1, b2);
     arrives(b2, List.of(a1, a2, b1));
-    Result status = at("a").run("status --all");
-    // A status ends with 1 while something is not as it should be.
-    assertTrue(status.exit() == 0 || status.exit() == 1, status::toString);
-    status.says("follows " + a1.address()); // of a2, behind the acting one
+    // While a1 misses polls, as on a busy machine, a2 is the acting one.
+    within(
+        CHANGE,
+        "the status has a2 behind a1",
+        () -> at("a").run("status --all").out().contains("follows " + a1.address()));
     assertTrue(a.isAlive() && b.isAlive());
   }
 

@@ -59,7 +59,7 @@ class MySqlLoginBlockTest extends LoginBlockContract {
     }
     // Its session here is noticed to be gone at the next heartbeat only.
     db.run("KILL " + db.ask(READERS));
-    await("MPP asks again by itself", () -> offline().equals("1"));
+    await("MPP asks again by itself", () -> db.shows("@@global.offline_mode"));
     promote();
     assertEquals("0", offline());
   }

@@ -200,7 +200,8 @@ final class OperatorServiceTest {
 
   @Test
   void aSlowFollowerCostsBoundedMemoryAndIsToldWhatItLost() {
-    Iterator<WatchEvent> events = stub().watch(WatchRequest.getDefaultInstance());
+    Iterator<WatchEvent> events =
+        stub().withDeadlineAfter(1, TimeUnit.MINUTES).watch(WatchRequest.getDefaultInstance());
     events.next();
     String big = "x".repeat(2_000);
     for (int i = 0; i < 20_000; i++) {

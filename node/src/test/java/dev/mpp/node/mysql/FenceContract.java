@@ -244,7 +244,7 @@ public abstract class FenceContract extends RealServers {
       long start = System.nanoTime();
       if (mariaDb) {
         Done fence = server.fails(Managed.FENCE, FENCE_BUDGET);
-        assertTrue(fence.detail().matches(".*root@\\S+ \\(session \\d+\\).*"), fence.detail());
+        assertTrue(fence.detail().matches(".*root@\\S+ \\(session \\d+[,)].*"), fence.detail());
       } else {
         Done fence = server.fence(FENCE_BUDGET);
         assertTrue(writers.lastAck() - start - fence.micros() * 1000 < SLACK.toNanos());

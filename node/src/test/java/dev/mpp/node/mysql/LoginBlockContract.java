@@ -10,6 +10,7 @@ import dev.mpp.node.mysql.MySqlServer.Poll;
 import dev.mpp.node.mysql.account.FenceOptions;
 import dev.mpp.node.mysql.account.FenceOptions.Account;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -131,9 +132,14 @@ abstract class LoginBlockContract extends RealServers {
   void whatWasHalfDoneIsUndone() throws Exception {
     manage(ACCOUNTS);
     // The fence of the start may have locked it already.
-    db.locally(
-        "INSERT IGNORE INTO mpp.blocked (user, host) VALUES ('app', '%'), ('gone', '%');"
-            + " ALTER USER app@'%' ACCOUNT UNLOCK");
+    ServerError.Question<Boolean> halfDone =
+        () -> {
+          db.locally(
+              "INSERT IGNORE INTO mpp.blocked (user, host) VALUES ('app', '%'), ('gone', '%');"
+                  + " ALTER USER app@'%' ACCOUNT UNLOCK");
+          return true;
+        };
+    await("no late fence comes between", () -> ServerError.READ_ONLY.means(false, halfDone));
     promote();
     db.app().close();
     assertEquals("", blocked());

@@ -120,7 +120,8 @@ class RatisAgreementTest {
     SiteId leader = cluster.leader();
     cluster.claim(leader);
     cluster.awaitSame();
-    SiteId lagging = cluster.follower();
+    // Not by its role: on a busy machine another one may have been elected by now.
+    SiteId lagging = cluster.up().stream().filter(s -> !s.equals(leader)).findFirst().orElseThrow();
     cluster.stop(lagging);
     // Long commands, so that the log's segments fill and are dropped.
     List<LedgerCommand.Held> held = new ArrayList<>(List.of(new LedgerCommand.Held(SERVICE, 1)));

@@ -11,7 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Changed copies of records that have too many components to write them all. */
 public final class Records {
-  /** Reflection is slow, and some tests make a million copies. */
+  /** Reflection is slow, and some tests make many copies. */
   private static final Map<Class<?>, Shape> SHAPES = new ConcurrentHashMap<>();
 
   private record Shape(List<String> names, Method[] accessors, Constructor<?> canonical) {}

@@ -2,6 +2,7 @@ package dev.mpp.node;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Path;
@@ -128,7 +129,12 @@ abstract class ManagedSitesContract extends LoopbackSites {
     within(
         CHANGE,
         "the status has a2 behind a1",
-        () -> at("a").run("status --all").out().contains("follows " + a1.address()));
+        () -> {
+          Result status = at("a").run("status --all");
+          // A status ends with 1 while something is not as it should be.
+          assertTrue(status.exit() == 0 || status.exit() == 1, status::toString);
+          return status.out().contains("follows " + a1.address());
+        });
     assertTrue(a.isAlive() && b.isAlive());
   }
 

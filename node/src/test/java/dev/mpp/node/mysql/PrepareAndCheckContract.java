@@ -134,9 +134,7 @@ abstract class PrepareAndCheckContract extends RealServers {
       db.locally("SET time_zone = '+00:00'; " + change[0]);
       own.check(db).exits(1).says(change[1]);
       if (change[0].startsWith("DROP PROCEDURE")) {
-        Mpp.Result blind = own.run("mysql", "check", db.name());
-        assertTrue(blind.exit() != 0, blind.out());
-        blind.says("mpp mysql prepare");
+        own.run("mysql", "check", db.name()).exits(either(3, 1)).says("mpp mysql prepare");
       }
       preparedAndRight(own, db);
     }

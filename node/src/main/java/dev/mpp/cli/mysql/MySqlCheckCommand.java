@@ -45,7 +45,7 @@ import picocli.CommandLine.Parameters;
       "  mpp mysql check 10.1.0.1:3306 --admin root --admin-password-file /root/.mysql-root",
       "  mpp mysql check --json | jq '.[].findings[] | select(.level == \"ERROR\")'",
       "",
-      "Exit status: 0 no error, 1 errors, 2 wrong usage, 3 a server cannot be reached.",
+      "Exit status: 0 no error, 1 errors, 2 wrong usage, 3 a server is unreachable or refuses.",
     })
 public final class MySqlCheckCommand extends ServersCommand {
   private static final Finding UNPROVEN =

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * What the prepare SQL makes on a server: the dead-man's event, the procedures, the tables, and the
@@ -24,15 +25,15 @@ import java.util.Map;
  * @param outdated why it has to run again, by that version; empty when it has not
  * @param sources the servers that this one may be told to follow
  * @param event what the server says of the dead-man; empty when there is none
- * @param changed procedures that are not as it would make them, as far as the account may see that
- * @param tables that are not, likewise
+ * @param changed procedures that are not as it would make them; empty when they are hidden
+ * @param tables that are not, as far as the account may see that
  */
 record ObjectCheck(
     PrepareSql sql,
     String outdated,
     String sources,
     Map<String, String> event,
-    List<String> changed,
+    Optional<List<String>> changed,
     List<Table> tables) {
   private static final String DEFINER = "mppfence@localhost";
   private static final String EVENT = "mpp.dead_man";
@@ -78,7 +79,7 @@ record ObjectCheck(
     }
     // That a server which was never prepared has nothing needs no list.
     tables.removeIf(t -> t.right() || (t.found().isEmpty() && !outdated.isEmpty()));
-    List<String> changed = changed(server.c(), sql, outdated.isEmpty());
+    Optional<List<String>> changed = changed(server.c(), sql, outdated.isEmpty());
     return new ObjectCheck(sql, outdated, sources, deadMan(server), changed, tables);
   }
 
@@ -92,12 +93,15 @@ record ObjectCheck(
   }
 
   /** To an account that may only call them the server shows no bodies, and not all of them. */
-  private static List<String> changed(Connection c, PrepareSql sql, boolean prepared)
+  private static Optional<List<String>> changed(Connection c, PrepareSql sql, boolean prepared)
       throws SQLException {
     Map<String, String> changed = new LinkedHashMap<>(sql.bodies());
     changed.remove(EVENT);
     List<Map<String, String>> rows = Rows.list(c, PROCEDURES);
     boolean shown = prepared && rows.isEmpty(); // as after a dump without --routines
+    if (shown && hidden(c)) {
+      return Optional.empty();
+    }
     for (Map<String, String> row : rows) {
       String body = Rows.text(row, "body");
       shown |= !body.isEmpty();
@@ -107,16 +111,12 @@ record ObjectCheck(
         changed.remove(Rows.text(row, "name"));
       }
     }
-    return shown ? List.copyOf(changed.keySet()) : List.of();
+    return Optional.of(shown ? List.copyOf(changed.keySet()) : List.of());
   }
 
-  /**
-   * Whether the procedures would look missing to this account though they were there: it may not
-   * read everything, sees none, and is not told that there is none when it calls one.
-   */
-  private static boolean blind(Connection c) throws SQLException {
+  /** The account may not read everything, and is not told that there is none when it calls one. */
+  private static boolean hidden(Connection c) throws SQLException {
     return !Privileges.may(c, "SELECT")
-        && Deeds.may(c).isEmpty()
         && ServerError.DENIED.means(
             true,
             () -> ServerError.UNKNOWN_PROCEDURE.means(false, () -> Rows.any(c, "CALL mpp.look()")));
@@ -131,13 +131,12 @@ record ObjectCheck(
   boolean current() {
     return outdated.isEmpty()
         && sources.equals(sql.sources())
-        && changed.isEmpty()
+        && changed.equals(Optional.of(List.of()))
         && tables.stream().allMatch(Table::needsOperator)
         && (!guarded() || wrong().isEmpty());
   }
 
   void tell(Checking server) throws SQLException {
-    boolean blind = !changed.isEmpty() && blind(server.c());
     String unseen = " | this account may not see it | look with MPP's own, or an administrator's";
     server.say(
         outdated.isEmpty()
@@ -149,19 +148,19 @@ record ObjectCheck(
               ? "OK DEAD_MAN | a follower has none"
               : "ERROR DEAD_MAN | a follower has mpp.dead_man, which may make it read-only"
                   + PREPARE);
-    } else if (blind && event.isEmpty() && !server.mariaDb()) {
+    } else if (changed.isEmpty() && event.isEmpty() && !server.mariaDb()) {
       server.say("UNSEEN DEAD_MAN" + unseen);
     } else if (wrong().isEmpty()) {
       server.say(running());
     } else {
       server.say("ERROR DEAD_MAN | %s: MPP makes no such server writable" + PREPARE, wrong());
     }
-    if (blind) {
+    if (changed.isEmpty()) {
       server.say("UNSEEN PROCEDURES" + unseen);
-    } else if (!changed.isEmpty()) {
+    } else if (!changed.get().isEmpty()) {
       server.say(
           "ERROR PROCEDURES | %s missing, or not of this version of MPP" + PREPARE,
-          String.join(", ", changed));
+          String.join(", ", changed.get()));
     }
     tables.forEach(t -> server.say("ERROR SCHEMA | %s | %s", t.problem(), t.remedy()));
     if (sources.equals(Sources.ANY)) {

@@ -36,7 +36,8 @@
     <left.out>nightly</left.out>
     <!-- Random searches play so many times their seeds. -->
     <seeds.times>1</seeds.times>
-    <node.forks>6</node.forks>
+    <node.forks>5</node.forks>
+    <chaos.forks>3</chaos.forks>
     <!-- A second Maven at the same time has another. -->
     <build.folder>target</build.folder>
     <!-- More options of Error Prone. -->
@@ -249,9 +250,8 @@
           <configuration>
             <release>${java.release}</release>
             <parameters>true</parameters>
-            <!-- Error Prone lives in javac; a forked javac is the one place where its exports can be
-                 given whichever Java runs Maven itself. -->
-            <fork>true</fork>
+            <!-- javac runs in Maven, where it stays warm, with the options of .mvn/jvm.config. Those with -J say
+                 the same to a javac of its own, which there is when an older Java runs Maven. -->
             <showWarnings>true</showWarnings>
             <!-- It runs for half a minute, in which its own optimising compiler takes as much time as the work. -->
             <compilerArgs>
@@ -431,6 +431,7 @@
         <seeds.times>4</seeds.times>
         <!-- Most of what is added takes every processor. -->
         <node.forks>2</node.forks>
+        <chaos.forks>2</chaos.forks>
       </properties>
     </profile>
     <profile>

@@ -64,11 +64,12 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- By name: the dashboard, which waits for a minute, begins early, and the simulations compute meanwhile. -->
+        <!-- By name: the dashboard, which waits for a minute, begins early, and the simulations compute meanwhile.
+             With three at a time the last of them is not left alone for long. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <forkCount>2</forkCount>
+          <forkCount>${chaos.forks}</forkCount>
           <runOrder>alphabetical</runOrder>
         </configuration>
       </plugin>

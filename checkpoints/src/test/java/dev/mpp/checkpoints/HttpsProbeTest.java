@@ -68,7 +68,7 @@ class HttpsProbeTest {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
     command.addAll(List.of("-genkeypair", "-keyalg", "EC", "-storepass", "changeit"));
-    command.addAll(List.of("-keystore", file.toString()));
+    command.addAll(List.of("-keystore", file.toString(), "-J-XX:TieredStopAtLevel=1"));
     command.addAll(List.of(more.split(" ")));
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -64,6 +64,7 @@ class IcmpNamespaceTest {
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "--enable-native-access=ALL-UNNAMED",
             "-Xmx64m",
+            "-XX:TieredStopAtLevel=1",
             "-cp",
             absolute(System.getProperty("java.class.path")),
             PingChild.class.getName(),

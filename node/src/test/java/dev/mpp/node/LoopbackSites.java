@@ -1,10 +1,15 @@
 package dev.mpp.node;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import dev.mpp.Programs;
 import dev.mpp.cli.Shell;
 import dev.mpp.node.config.ConfigFixtures;
+import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.mysql.Eventually;
+import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.mysql.sql.ServerProcess;
+import dev.mpp.node.reload.ConfigReload;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -18,19 +23,24 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code mpp node} as processes of their own, on loopback, beside a world that greets. */
+/** {@code mpp node} on loopback, beside a world that greets. */
 abstract class LoopbackSites {
   @TempDir Path dir;
   private final Map<String, String> operators = new HashMap<>();
   final List<AutoCloseable> opened = new ArrayList<>();
   private final List<Process> nodes = new ArrayList<>();
+  final List<String> violations = new CopyOnWriteArrayList<>();
   private ServerSocket world;
 
   @BeforeEach
@@ -61,6 +71,7 @@ abstract class LoopbackSites {
     for (AutoCloseable o : opened) {
       o.close();
     }
+    assertEquals(List.of(), violations);
   }
 
   /** A free one for each of a node's ports, by its name. */
@@ -140,6 +151,26 @@ abstract class LoopbackSites {
     profiles: {quick: {port: %d, timeout: 300ms, interval: 300ms}}
     """
         .formatted(mode, world.getLocalPort());
+  }
+
+  /**
+   * A new node in this process, which costs a fraction of one of its own.
+   *
+   * @param violations told when it ends by itself
+   */
+  static NodeProcess inside(
+      Path file, Optional<String> site, MySqlServers.Opener servers, Consumer<String> violations)
+      throws Exception {
+    ConfigReload.Source source = () -> ConfigFile.load(file, site);
+    IntConsumer exit = status -> violations.accept("it ended with " + status);
+    var node = new NodeProcess(source.read().config(), source, servers, violations, exit, false);
+    try {
+      node.start(NodeProcess.Start.BOOTSTRAP);
+      return node;
+    } catch (Exception e) {
+      node.close();
+      throw e;
+    }
   }
 
   final Process node(String site, Path file) throws IOException {

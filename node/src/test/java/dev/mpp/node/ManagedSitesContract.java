@@ -4,18 +4,20 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.node.mysql.Eventually;
+import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /**
- * Two sites with two servers each, as {@code mpp node} processes: four servers that nobody
- * configured to replicate, a switchover between the sites, and a failover inside one.
+ * Two sites with two servers each: four servers that nobody configured to replicate, a switchover
+ * between the sites, and a failover inside one.
  */
 abstract class ManagedSitesContract extends LoopbackSites {
   private static final Duration START = Duration.ofSeconds(180);
@@ -91,8 +93,9 @@ abstract class ManagedSitesContract extends LoopbackSites {
     ServerProcess b1 = started(63);
     ServerProcess b2 = started(64);
     Path file = config();
-    Process a = node("a", file);
-    Process b = node("b", file);
+    for (String site : List.of("a", "b")) {
+      opened.addFirst(inside(file, Optional.of(site), MySqlServers::open, violations::add));
+    }
     within(START, "a site serves", () -> writable(a1) || writable(b1));
 
     if (writable(b1)) {
@@ -135,7 +138,6 @@ abstract class ManagedSitesContract extends LoopbackSites {
           assertTrue(status.exit() == 0 || status.exit() == 1, status::toString);
           return status.out().contains("follows " + a1.address());
         });
-    assertTrue(a.isAlive() && b.isAlive());
   }
 
   private void switchover(String from, String to) throws Exception {

@@ -4,13 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.Opened;
 import dev.mpp.Programs;
-import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.MariaDbProcess;
 import dev.mpp.node.mysql.Writers;
 import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.mysql.sql.ServerProcess;
-import dev.mpp.node.reload.ConfigReload;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -67,17 +65,10 @@ final class NewReplicaTest {
     Programs.secret(dir.resolve("manager"), ServerProcess.MANAGER.password().get());
     Programs.secret(dir.resolve("repl"), "repl");
     configure("primary:" + first.address());
-    ConfigReload.Source source = () -> ConfigFile.load(dir.resolve("mpp.yml"), Optional.empty());
     NodeProcess node =
-        new NodeProcess(
-            source.read().config(),
-            source,
-            MySqlServers::open,
-            violations::add,
-            status -> violations.add("it ended with " + status),
-            false);
-    opened.add(node);
-    node.start(NodeProcess.Start.BOOTSTRAP);
+        opened.add(
+            LoopbackSites.inside(
+                dir.resolve("mpp.yml"), Optional.empty(), MySqlServers::open, violations::add));
     Eventually.within(LIMIT, "the only server takes writes", () -> writable(first));
 
     try (Writers writers = new Writers(first, 4)) {

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A witness, which needs no server: how it ends, and what it leaves behind. */
@@ -64,6 +65,7 @@ class NodeEndsTest extends LoopbackSites {
   }
 
   @Test
+  @Tag("nightly")
   void sigtermEndsItInOrderAlsoDuringTheStart() throws Exception {
     Path file = configuration();
     terminated(started(file, () -> Files.exists(dir.resolve("data/w"))));

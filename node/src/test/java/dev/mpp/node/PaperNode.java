@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /** A node with servers in memory, which end with its process: a kill takes the whole site. */
 final class PaperNode {
@@ -23,44 +24,40 @@ final class PaperNode {
    * @param args as of {@code mpp}: {@code node --config FILE --site NAME --bootstrap}
    */
   public static void main(String[] args) throws Exception {
-    NodeProcess unused = start(Path.of(args[2]), args[4], () -> System.out.println("writable"));
+    List<String> untold = new CopyOnWriteArrayList<>(); // those in the test's process are judged
+    var unused = start(Path.of(args[2]), args[4], untold, () -> System.out.println("writable"));
   }
 
   /**
    * @param writable told when a server of this site takes writes
    */
-  static NodeProcess start(Path file, String site, Runnable writable) throws Exception {
-    ConfigFile.Loaded loaded = ConfigFile.load(file, Optional.of(site));
-    MppConfig config = loaded.config();
+  static NodeProcess start(Path file, String site, List<String> violations, Runnable writable)
+      throws Exception {
+    MppConfig config = ConfigFile.load(file, Optional.of(site)).config();
     List<PaperServer> all = new ArrayList<>();
     Map<NodeAddress, PaperServer> servers = new HashMap<>();
     for (ServiceConfig service : config.services()) {
       for (ServiceConfig.ServiceSite pool : service.sites()) {
         for (var node : pool.pool().nodes()) {
-          PaperServer server = new Server(node.address(), all, writable);
+          PaperServer server = new Server(node.address(), all, violations, writable);
           server.alive = pool.site().equals(config.site());
           all.add(server);
           servers.put(node.address(), server);
         }
       }
     }
-    NodeProcess process =
-        new NodeProcess(
-            config,
-            () -> loaded,
-            (options, logins) -> Objects.requireNonNull(servers.get(options.address())),
-            why -> System.out.println(site + " cannot go on: " + why),
-            status -> {},
-            false);
-    process.start(NodeProcess.Start.BOOTSTRAP);
-    return process;
+    return LoopbackSites.inside(
+        file,
+        Optional.of(site),
+        (options, logins) -> Objects.requireNonNull(servers.get(options.address())),
+        violations::add);
   }
 
   private static final class Server extends PaperServer {
     private final Runnable writable;
 
-    Server(NodeAddress address, List<PaperServer> all, Runnable writable) {
-      super(address, all, new ArrayList<>());
+    Server(NodeAddress address, List<PaperServer> all, List<String> violations, Runnable writable) {
+      super(address, all, violations);
       this.writable = writable;
     }
 

@@ -9,11 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.cli.Shell;
 import dev.mpp.core.model.NodeAddress;
-import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.MySqlServer.Done;
 import dev.mpp.node.mysql.ServerCommand;
-import dev.mpp.node.reload.ConfigReload;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -110,16 +108,12 @@ final class ReloadTest {
       servers.put(a, new Watched(a, all, violations));
       all.add(servers.get(a));
     }
-    ConfigReload.Source source = () -> ConfigFile.load(dir.resolve("mpp.yml"), Optional.empty());
     node =
-        new NodeProcess(
-            source.read().config(),
-            source,
+        LoopbackSites.inside(
+            dir.resolve("mpp.yml"),
+            Optional.empty(),
             (options, handshakes) -> Objects.requireNonNull(servers.get(options.address())),
-            violations::add,
-            status -> violations.add("it ended with " + status),
-            false);
-    node.start(NodeProcess.Start.BOOTSTRAP);
+            violations::add);
     Eventually.within(
         Duration.ofSeconds(60), "a server takes writes", () -> !servers.get(P).readOnly);
     soon("DNS answers", () -> ttl() > 0);

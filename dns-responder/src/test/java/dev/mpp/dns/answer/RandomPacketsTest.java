@@ -40,7 +40,7 @@ import org.xbill.DNS.Type;
  */
 class RandomPacketsTest {
   private static final int MUTATED = 60_000;
-  private static final int PACKETS = 100_000;
+  private static final int PACKETS = 25_000 * Integer.getInteger("mpp.seeds.times", 1);
   private static final int[] TYPES = {0, 1, 2, 5, 6, 16, 28, 33, 41, 43, 250, 251, 252, 255, 999};
   private static final int[] CLASSES = {1, 1, 1, 1, 3, 4, 254, 255, 0};
   private static final int[] OPTIONS = {3, 8, 10, 10, 11, 12, 65001};

@@ -39,6 +39,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -198,12 +199,14 @@ class HostileServerTest {
   }
 
   @Test
+  @Tag("nightly")
   void rowsWithoutEndAndWithoutContent() throws Exception {
     says(Until.POLL, HostileServerTest::rowsWithoutEnd, "MB of memory");
   }
 
   /** With every session that MPP keeps open. */
   @Test
+  @Tag("nightly")
   void pollsOfRowsWithoutEnd() throws Exception {
     try (HostileServer server =
             new HostileServer(certificate, Until.POLL, HostileServerTest::rowsWithoutEnd);

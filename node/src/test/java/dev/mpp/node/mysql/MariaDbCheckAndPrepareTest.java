@@ -6,7 +6,7 @@ import dev.mpp.node.mysql.sql.ServerProcess;
 import java.sql.SQLException;
 import java.util.List;
 
-class MariaDbPrepareAndCheckTest extends PrepareAndCheckContract {
+class MariaDbCheckAndPrepareTest extends CheckAndPrepareContract {
   @Override
   void hasOnlyItsUsualFindings(Mpp.Result checked) throws SQLException {
     checked.says(

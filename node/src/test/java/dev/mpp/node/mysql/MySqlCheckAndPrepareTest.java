@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @WithMySql
-class MySqlPrepareAndCheckTest extends PrepareAndCheckContract {
+class MySqlCheckAndPrepareTest extends CheckAndPrepareContract {
   @Override
   void hasOnlyItsUsualFindings(Mpp.Result checked) {
     assertEquals(

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * {@code mpp mysql prepare} and {@code check}, with a server that is prepared and one that is not.
  */
-abstract class PrepareAndCheckContract extends RealServers {
+abstract class CheckAndPrepareContract extends RealServers {
   private static final NodeAddress NOBODY = new NodeAddress("192.0.2.1", 3306);
   private static final String DROP_PROCEDURES =
       "SELECT GROUP_CONCAT('DROP PROCEDURE mpp.', ROUTINE_NAME SEPARATOR ';')"

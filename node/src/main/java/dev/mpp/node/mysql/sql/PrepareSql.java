@@ -35,8 +35,8 @@ public final class PrepareSql {
       Pattern.compile(
           "(?:CREATE|CREATE OR REPLACE|ALTER) DEFINER\\s*=\\s*\\S+ (?:EVENT|PROCEDURE)"
               + " (mpp\\.\\w+)");
-  private static final Pattern VERSION =
-      Pattern.compile("INTO mpp\\.version \\(id, version\\) VALUES \\(1, (\\d+)\\)");
+  private static final String VERSION =
+      resource(FILE, true).replaceFirst("(?s).*INTO mpp\\.version \\D+1, (\\d+).*", "$1");
 
   private static final String HOST = "${manager.host}";
   private static final String SOURCES = "REPLACE INTO mpp.sources (id, servers) VALUES (1, '";
@@ -71,12 +71,8 @@ public final class PrepareSql {
 
   /** Why a server has to be prepared, or once more, with the remedy; empty when it has not. */
   public static String outdated(Connection c) throws SQLException {
-    Matcher own = VERSION.matcher(resource(FILE, true));
-    if (!own.find()) {
-      throw new IllegalStateException(FILE + " says no version");
-    }
     String sql = "SELECT version FROM mpp.version WHERE id = 1";
-    return ServerError.UNPREPARED.means("", () -> Rows.value(c, sql)).equals(own.group(1))
+    return ServerError.UNPREPARED.means("", () -> Rows.value(c, sql)).equals(VERSION)
         ? ""
         : "it was not prepared by this version of MPP: run mpp mysql prepare for this server";
   }

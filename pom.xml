@@ -253,7 +253,7 @@
             <!-- javac runs in Maven, where it stays warm, with the options of .mvn/jvm.config. Those with -J say
                  the same to a javac of its own, which there is when an older Java runs Maven. -->
             <showWarnings>true</showWarnings>
-            <!-- It runs for half a minute, in which its own optimising compiler takes as much time as the work. -->
+            <!-- A javac of its own runs for half a minute, in which its own optimising compiler takes as much time as the work. -->
             <compilerArgs>
               <arg>-J-XX:TieredStopAtLevel=1</arg>
               <arg>-J-XX:+UseSerialGC</arg>
@@ -319,7 +319,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Java 25 is found among the installed JDKs whatever Java runs Maven. -->
+        <!-- Java 25 is found among the installed JDKs whatever Java, 17 or newer, runs Maven. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-toolchains-plugin</artifactId>
         <version>3.2.0</version>

@@ -198,6 +198,7 @@ abstract class LoopbackSites {
       Eventually.within(limit, what, c);
     } catch (AssertionError e) {
       StringBuilder logs = new StringBuilder(String.valueOf(e.getMessage()));
+      violations.forEach(why -> logs.append("\n--- ").append(why));
       for (String site : List.of("a", "b", "w")) {
         Path log = dir.resolve(site + ".log");
         if (Files.exists(log)) {

@@ -90,7 +90,7 @@ final class OneSiteTest extends LoopbackSites {
     ready("it acknowledges again");
 
     node.destroy();
-    node.waitFor();
+    assertEquals(0, node.waitFor(), "SIGTERM ends it in order");
     node("a", file("rpo: availability"));
     waitsForNobody();
   }

@@ -24,8 +24,8 @@ final class PaperNode {
    * @param args as of {@code mpp}: {@code node --config FILE --site NAME --bootstrap}
    */
   public static void main(String[] args) throws Exception {
-    List<String> untold = new CopyOnWriteArrayList<>(); // those in the test's process are judged
-    var unused = start(Path.of(args[2]), args[4], untold, () -> System.out.println("writable"));
+    List<String> violations = new CopyOnWriteArrayList<>();
+    var unused = start(Path.of(args[2]), args[4], violations, () -> System.out.println("writable"));
   }
 
   /**
@@ -50,7 +50,10 @@ final class PaperNode {
         file,
         Optional.of(site),
         (options, logins) -> Objects.requireNonNull(servers.get(options.address())),
-        violations::add);
+        why -> {
+          System.out.println(site + " cannot go on: " + why);
+          violations.add(why);
+        });
   }
 
   private static final class Server extends PaperServer {

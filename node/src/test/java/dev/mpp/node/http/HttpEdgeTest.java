@@ -35,7 +35,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -98,7 +97,6 @@ final class HttpEdgeTest {
 
   /** From many addresses, 200 new ones between two checks, and each of them begins a request. */
   @Test
-  @Tag("nightly")
   void aFloodOfSlowOnesRefusesNoCheck() throws Exception {
     byte[] begun = "GET /health HTTP/1.1\r\nX: ".getBytes(StandardCharsets.US_ASCII);
     List<Socket> held = new ArrayList<>();

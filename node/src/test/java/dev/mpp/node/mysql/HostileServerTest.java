@@ -199,7 +199,6 @@ class HostileServerTest {
   }
 
   @Test
-  @Tag("nightly")
   void rowsWithoutEndAndWithoutContent() throws Exception {
     says(Until.POLL, HostileServerTest::rowsWithoutEnd, "MB of memory");
   }

@@ -14,7 +14,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,7 +24,6 @@ class ProposalOrderTest {
 
   /** The claims of many services that start together; each is an entry of its own. */
   @Test
-  @Tag("nightly")
   void aBeatDoesNotWaitForThousandsOfClaims() throws Exception {
     try (RatisCluster cluster = new RatisCluster(directory, 3, 60_000)) {
       cluster.propose = Duration.ofSeconds(5); // the order is judged, on a machine however busy

@@ -200,20 +200,14 @@ abstract class ServerContract extends RealServers {
   @Test
   @Tag("nightly")
   void aTripwireThatEndedSilentlyIsReplaced() throws Exception {
+    db.locally("DELETE FROM mpp.armed"); // after another test's opening it would close the server
     DelayingProxy line = behindAProxy();
     db.run("SET GLOBAL read_only = 0");
     await(seconds(10), "the dead-man runs", () -> facts().deadMan());
-    // The newest: one that its client has closed stays in the list until the dead-man runs.
-    String port =
-        "SELECT SUBSTRING_INDEX(HOST, ':', -1) FROM information_schema.PROCESSLIST"
-            + " WHERE INFO LIKE 'DO SLEEP(60)%' ORDER BY ID DESC LIMIT 1";
-    await(
-        seconds(15),
-        "no run is heard",
-        () -> {
-          db.ask(port).lines().map(Integer::parseInt).forEach(line::forgets);
-          return !facts().deadMan();
-        });
+    awaitTripwire();
+    String port = "SELECT SUBSTRING_INDEX(HOST, ':', -1) FROM information_schema.PROCESSLIST";
+    line.forgets(Integer.parseInt(db.ask(port + " WHERE ID = " + tripwire())));
+    await(seconds(15), "no run is heard", () -> !facts().deadMan());
     await(seconds(15), "one is heard again", () -> facts().deadMan());
     db.run(db.setReadOnly());
   }

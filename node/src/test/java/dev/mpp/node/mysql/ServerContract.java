@@ -61,6 +61,9 @@ abstract class ServerContract extends RealServers {
     if (!db.isAlive()) {
       db.restart(); // A test that kills it failed.
     }
+    // After an opening the dead-man is armed, and would close what this test makes writable.
+    db.locally("DELETE FROM mpp.armed");
+    db.run(db.setReadOnly());
     before = Long.parseLong(db.ask("SELECT CONNECTION_ID()"));
     server = managed(db.manage(POLL));
     notes.setLength(0);
@@ -200,7 +203,6 @@ abstract class ServerContract extends RealServers {
   @Test
   @Tag("nightly")
   void aTripwireThatEndedSilentlyIsReplaced() throws Exception {
-    db.locally("DELETE FROM mpp.armed"); // after another test's opening it would close the server
     DelayingProxy line = behindAProxy();
     db.run("SET GLOBAL read_only = 0");
     await(seconds(10), "the dead-man runs", () -> facts().deadMan());

@@ -241,8 +241,8 @@ class LargestMessagesTest extends LoopbackSites {
                   - {site: a, probes: ["external:simple:127.0.0.1:quick"]}
                 """);
     Process a = node(PaperNode.class, "a", file);
-    opened.add(PaperNode.start(file, "w", violations, () -> {}));
-    opened.add(PaperNode.start(file, "b", violations, () -> {}));
+    opened.add(PaperNode.start(file, "w", violations::add, () -> {}));
+    opened.add(PaperNode.start(file, "b", violations::add, () -> {}));
     within(START, "a is ACTIVE", () -> promotions() == 1);
 
     String exchange = PeerExchangeGrpc.getExchangeMethod().getFullMethodName();

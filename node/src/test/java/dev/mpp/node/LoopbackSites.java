@@ -36,10 +36,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code mpp node} on loopback, beside a world that greets. */
 abstract class LoopbackSites {
+  /** What a node in a process of its own prints before a finding that has to fail the test. */
+  static final String VIOLATION = "violation: ";
+
   @TempDir Path dir;
   private final Map<String, String> operators = new HashMap<>();
   final List<AutoCloseable> opened = new ArrayList<>();
-  private final List<Process> nodes = new ArrayList<>();
+  private final Map<Process, String> nodes = new HashMap<>();
   final List<String> violations = new CopyOnWriteArrayList<>();
   private ServerSocket world;
 
@@ -65,8 +68,9 @@ abstract class LoopbackSites {
 
   @AfterEach
   void closeAll() throws Exception {
-    for (Process p : nodes) {
-      p.destroyForcibly().waitFor();
+    for (var node : nodes.entrySet()) {
+      node.getKey().destroyForcibly().waitFor();
+      log(node.getValue()).lines().filter(l -> l.contains(VIOLATION)).forEach(violations::add);
     }
     for (AutoCloseable o : opened) {
       o.close();
@@ -189,7 +193,7 @@ abstract class LoopbackSites {
             .redirectErrorStream(true)
             .redirectOutput(dir.resolve(site + ".log").toFile())
             .start();
-    nodes.add(p);
+    nodes.put(p, site);
     return p;
   }
 

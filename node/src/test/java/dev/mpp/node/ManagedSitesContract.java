@@ -151,7 +151,7 @@ abstract class ManagedSitesContract extends LoopbackSites {
     try {
       Eventually.within(limit, "", condition);
     } catch (AssertionError e) {
-      within(Duration.ZERO, what.get(), () -> false); // with the logs
+      within(Duration.ZERO, what.get(), () -> false); // with the servers' logs
     }
   }
 }

@@ -83,9 +83,9 @@ class NotifySitesTest extends LoopbackSites {
     Path file = config();
     Process a = node(PaperNode.class, "a", file);
     AtomicLong writable = new AtomicLong();
-    opened.add(PaperNode.start(file, "w", violations, () -> {}));
+    opened.add(PaperNode.start(file, "w", violations::add, () -> {}));
     within(LONG, "a runs", () -> log("a").contains("demo runs"));
-    opened.add(PaperNode.start(file, "b", violations, () -> writable.set(System.nanoTime())));
+    opened.add(PaperNode.start(file, "b", violations::add, () -> writable.set(System.nanoTime())));
     within(LONG, "a is ACTIVE", () -> log("a").contains("writable"));
     // Who never saw it ACTIVE cannot say how long nothing was written. Its renewals come each
     // second, and who tells looks ten times as often.

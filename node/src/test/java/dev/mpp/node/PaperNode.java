@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 
 /** A node with servers in memory, which end with its process: a kill takes the whole site. */
 final class PaperNode {
@@ -24,14 +24,14 @@ final class PaperNode {
    * @param args as of {@code mpp}: {@code node --config FILE --site NAME --bootstrap}
    */
   public static void main(String[] args) throws Exception {
-    List<String> violations = new CopyOnWriteArrayList<>();
+    Consumer<String> violations = why -> System.out.println(LoopbackSites.VIOLATION + why);
     var unused = start(Path.of(args[2]), args[4], violations, () -> System.out.println("writable"));
   }
 
   /**
    * @param writable told when a server of this site takes writes
    */
-  static NodeProcess start(Path file, String site, List<String> violations, Runnable writable)
+  static NodeProcess start(Path file, String site, Consumer<String> violations, Runnable writable)
       throws Exception {
     MppConfig config = ConfigFile.load(file, Optional.of(site)).config();
     List<PaperServer> all = new ArrayList<>();
@@ -50,16 +50,17 @@ final class PaperNode {
         file,
         Optional.of(site),
         (options, logins) -> Objects.requireNonNull(servers.get(options.address())),
-        why -> {
-          System.out.println(site + " cannot go on: " + why);
-          violations.add(why);
-        });
+        why -> violations.accept(site + " cannot go on: " + why));
   }
 
   private static final class Server extends PaperServer {
     private final Runnable writable;
 
-    Server(NodeAddress address, List<PaperServer> all, List<String> violations, Runnable writable) {
+    Server(
+        NodeAddress address,
+        List<PaperServer> all,
+        Consumer<String> violations,
+        Runnable writable) {
       super(address, all, violations);
       this.writable = writable;
     }

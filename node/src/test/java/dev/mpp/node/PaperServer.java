@@ -16,6 +16,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -27,14 +28,14 @@ public class PaperServer implements MySqlServer {
 
   private final NodeAddress address;
   private final List<PaperServer> all;
-  private final List<String> violations;
+  private final Consumer<String> violations;
   private final Set<Thread> orderers = ConcurrentHashMap.newKeySet();
   private final Queue<ServerCommand> ordered = new ConcurrentLinkedQueue<>();
   private volatile Runnable lost = () -> {};
   public volatile boolean readOnly = true;
   public volatile boolean alive = true;
 
-  public PaperServer(NodeAddress address, List<PaperServer> all, List<String> violations) {
+  public PaperServer(NodeAddress address, List<PaperServer> all, Consumer<String> violations) {
     this.address = address;
     this.all = all;
     this.violations = violations;
@@ -83,7 +84,7 @@ public class PaperServer implements MySqlServer {
   @Override
   public Supplier<Done> order(ServerCommand command, Duration budget) {
     if (orderers.add(Thread.currentThread()) && orderers.size() > 1) {
-      violations.add("commands in no order, from " + orderers);
+      violations.accept("commands in no order, from " + orderers);
     }
     ordered.add(command);
     return () -> perform(command, budget);
@@ -92,7 +93,7 @@ public class PaperServer implements MySqlServer {
   @Override
   public Done perform(ServerCommand command, Duration budget) {
     if (!ordered.remove(command) && command instanceof ServerCommand.Open) {
-      violations.add(command + " has no place among the fences");
+      violations.accept(command + " has no place among the fences");
     }
     return switch (command) {
       case ServerCommand.Fence _ -> {
@@ -115,7 +116,7 @@ public class PaperServer implements MySqlServer {
               .filter(other -> other != this && !other.readOnly)
               .forEach(
                   other ->
-                      violations.add(
+                      violations.accept(
                           address + " was made writable while " + other.address + " was"));
         }
         yield Done.of(alive, alive ? "" : "connection refused");

@@ -54,7 +54,7 @@ final class ReloadTest {
     final AtomicInteger fences = new AtomicInteger();
 
     Watched(NodeAddress address, List<PaperServer> all, List<String> violations) {
-      super(address, all, violations);
+      super(address, all, violations::add);
     }
 
     @Override
@@ -247,7 +247,7 @@ final class ReloadTest {
   @Test
   void aServiceComesAndGoes() throws Exception {
     List<PaperServer> apart = new ArrayList<>();
-    apart.add(new PaperServer(NEW, apart, violations));
+    apart.add(new PaperServer(NEW, apart, violations::add));
     Watched own = new Watched(LOG, apart, violations);
     apart.add(own);
     servers.put(LOG, own);

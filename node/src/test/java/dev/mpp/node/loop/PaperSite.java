@@ -152,7 +152,7 @@ public final class PaperSite implements AutoCloseable {
       if (open.isPresent()) {
         server = open.get().apply(a);
       } else {
-        PaperServer paper = new PaperServer(a, all, violations);
+        PaperServer paper = new PaperServer(a, all, violations::add);
         all.add(paper);
         servers.put(a, paper);
         server = paper;

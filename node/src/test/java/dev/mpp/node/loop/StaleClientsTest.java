@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -88,7 +89,7 @@ class StaleClientsTest {
             () -> now,
             store,
             (service, server) ->
-                new PaperServer(server, List.of(), List.of()) {
+                new PaperServer(server, List.of(), Assertions::fail) {
                   @Override
                   public SentAway sendAway(long upTo, Duration budget) {
                     sent.add((now - changed) / MS + " " + server.host() + " " + upTo);

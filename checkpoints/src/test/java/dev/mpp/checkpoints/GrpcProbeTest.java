@@ -119,9 +119,10 @@ class GrpcProbeTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aServerThatNeverSendsItsSettingsIsBounded(boolean tls) throws Exception {
-    // This one first: to load the classes of TLS may take longer than the time-out.
-    assertFalse(against(Asking.HASTY, repeats(1000, (byte) 0), tls).ok());
+    // This one first, with patience: to load the classes of TLS takes longer than a hasty probe.
+    assertFalse(against(Asking.PATIENT, Socket::close, tls).ok());
 
+    assertFalse(against(Asking.HASTY, repeats(1000, (byte) 0), tls).ok());
     assertEquals(Asking.SILENCE, against(Asking.HASTY, HostileServer.silence(), tls).message());
   }
 

@@ -86,7 +86,8 @@ public enum DnssecAlgorithm {
    * @throws GeneralSecurityException if the octets are no key
    */
   PrivateKey privateKey(byte[] octets) throws GeneralSecurityException {
-    if (octets.length != SECRET_OCTETS) {
+    // ECDSA's key is a number, which BIND writes without leading zeros: one in 256 is shorter.
+    if (this == ECDSAP256SHA256 ? octets.length > SECRET_OCTETS : octets.length != SECRET_OCTETS) {
       throw new GeneralSecurityException("not " + SECRET_OCTETS + " octets");
     }
     KeyFactory factory = KeyFactory.getInstance(keys);

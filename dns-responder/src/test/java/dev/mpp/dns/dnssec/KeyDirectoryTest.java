@@ -92,6 +92,24 @@ class KeyDirectoryTest {
     assertMentions(reason, String.join("\n", e.problems()));
   }
 
+  /** Made by BIND's dnssec-keygen for this test: its secret has 31 octets. */
+  @Test
+  void aSecretWithoutItsLeadingZeroIsRead() {
+    String open =
+        """
+        vip.example. IN DNSKEY 257 3 13 g3Q0B/q2UiNCoZd2vqDqPHvSbr+BkRHxKpR8NnrZVAirK/4ju/WOXci3 \
+        I73SXSLVfyVAREFv2ef3pav3hbpLiQ==
+        """;
+    String secret =
+        """
+        Private-key-format: v1.3
+        Algorithm: 13 (ECDSAP256SHA256)
+        PrivateKey: 8pyDR77b/Fb2Gof4NG4+N0VOOs5NAfTJ30ulZBLS7Q==
+        Created: 20261228034446
+        """;
+    assertEquals("Kvip.example.+013+41991", SigningKey.parse(ZONE, open, secret).fileName());
+  }
+
   @Test
   void whatCannotBeDoneIsRefused() throws Exception {
     assertUnreadable("no such directory");
@@ -140,6 +158,10 @@ class KeyDirectoryTest {
     Files.writeString(secret, other);
     assertUnreadable("do not belong together");
     Files.writeString(secret, good.replaceAll("PrivateKey: .*", "PrivateKey: AAAA"));
+    assertUnreadable("the key is broken");
+    Files.writeString(secret, good.replaceAll("PrivateKey: .*", "PrivateKey: AQAB"));
+    assertUnreadable("do not belong together");
+    Files.writeString(secret, good.replaceAll("PrivateKey: .*", "PrivateKey: " + "B".repeat(44)));
     assertUnreadable("not 32 octets");
     Files.writeString(secret, good.replaceAll("Activate: .*", "Activate: tomorrow"));
     assertUnreadable("YYYYMMDDHHMMSS");

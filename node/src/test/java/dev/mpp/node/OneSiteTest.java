@@ -40,12 +40,13 @@ final class OneSiteTest extends LoopbackSites {
     return flat(at("a").run(command).all());
   }
 
+  /** By the verdict: before anybody is ACTIVE, other sentences have the same last words. */
   private void ready(String what) throws Exception {
     within(
         LIMIT,
         what,
         () ->
-            mpp("status").contains("ready to take over")
+            mpp("status --short").matches(".*writable at a .*; [0-9., ]+ ready to take over.*")
                 && with("rpl_semi_sync_master_enabled", "1").size() == 1);
   }
 

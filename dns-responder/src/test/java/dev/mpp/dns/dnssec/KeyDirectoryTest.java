@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.security.GeneralSecurityException;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
@@ -108,6 +109,16 @@ class KeyDirectoryTest {
         Created: 20261228034446
         """;
     assertEquals("Kvip.example.+013+41991", SigningKey.parse(ZONE, open, secret).fileName());
+  }
+
+  /** It is no number: 31 octets are a damaged file. */
+  @Test
+  void aShortSecretOfEd25519IsRefused() {
+    byte[] secret = new byte[31];
+    var e =
+        assertThrows(
+            GeneralSecurityException.class, () -> DnssecAlgorithm.ED25519.privateKey(secret));
+    assertEquals("not 32 octets", e.getMessage());
   }
 
   @Test

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -233,6 +234,9 @@ class HostileClientsTest extends LoopbackSites {
     ports.keySet().forEach(name -> targets.put(name, s -> s));
     SSLSocketFactory browser = browser(authority);
     targets.put("https, inside", s -> browser.createSocket(s, OWN, https, true));
+    // The first connection loads the classes of TLS: among the attackers that outlasts the
+    // patience.
+    within(Duration.ofSeconds(60), "a handshake", () -> shakesHands(browser, https));
     Map<String, Integer> rounds = new java.util.concurrent.ConcurrentSkipListMap<>();
     List<Thread> clients = new ArrayList<>();
     List<Socket> held = new ArrayList<>();
@@ -281,6 +285,13 @@ class HostileClientsTest extends LoopbackSites {
         .openedOperator("ann")
         .context((shown, host, port) -> Optional.empty())
         .getSocketFactory();
+  }
+
+  private static boolean shakesHands(SSLSocketFactory browser, int port) throws IOException {
+    try (SSLSocket socket = (SSLSocket) browser.createSocket(OWN, port)) {
+      socket.setSoTimeout(30_000);
+      return socket.getSession().isValid();
+    }
   }
 
   private static boolean answers(Map<String, Integer> ports) {

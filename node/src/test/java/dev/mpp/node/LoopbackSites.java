@@ -70,12 +70,16 @@ abstract class LoopbackSites {
   void closeAll() throws Exception {
     for (var node : nodes.entrySet()) {
       node.getKey().destroyForcibly().waitFor();
-      log(node.getValue()).lines().filter(l -> l.contains(VIOLATION)).forEach(violations::add);
+      noteViolations(node.getValue());
     }
     for (AutoCloseable o : opened) {
       o.close();
     }
     assertEquals(List.of(), violations);
+  }
+
+  private void noteViolations(String site) throws IOException {
+    log(site).lines().filter(line -> line.contains(VIOLATION)).forEach(violations::add);
   }
 
   /** A free one for each of a node's ports, by its name. */
@@ -185,6 +189,9 @@ abstract class LoopbackSites {
    * @param main takes the place of MPP's own
    */
   final Process node(Class<?> main, String site, Path file) throws IOException {
+    if (nodes.containsValue(site)) {
+      noteViolations(site); // the log begins anew
+    }
     String options =
         "--enable-native-access=ALL-UNNAMED -Xmx192m -XX:+UseSerialGC -XX:TieredStopAtLevel=1";
     Process p =

@@ -38,18 +38,7 @@ abstract class AdoptionContract extends RealServers {
   /** Production: writable, and no MPP has ever held it. */
   @BeforeEach
   void manage() throws Exception {
-    // The fence that the test before waited for may still be ending sessions.
-    await(
-        "it is as in production",
-        () -> {
-          try {
-            db.locally("DELETE FROM mpp.armed; DELETE FROM mpp.canary");
-            db.run("SET GLOBAL read_only = 0");
-            return true;
-          } catch (SQLException ended) {
-            return false;
-          }
-        });
+    db.asNeverOpened("SET GLOBAL read_only = 0");
     server = manage(db).answering();
   }
 

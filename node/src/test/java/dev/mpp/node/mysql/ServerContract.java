@@ -61,9 +61,7 @@ abstract class ServerContract extends RealServers {
     if (!db.isAlive()) {
       db.restart(); // A test that kills it failed.
     }
-    // After an opening the dead-man is armed, and would close what this test makes writable.
-    db.locally("DELETE FROM mpp.armed");
-    db.run(db.setReadOnly());
+    db.asNeverOpened(db.setReadOnly());
     before = Long.parseLong(db.ask("SELECT CONNECTION_ID()"));
     server = managed(db.manage(POLL));
     notes.setLength(0);

@@ -370,6 +370,27 @@ public abstract class ServerProcess implements AutoCloseable {
     }
   }
 
+  /**
+   * For tests that share it: after an opening the dead-man is armed, and would close what the next
+   * one makes writable. The fence of the one before may still be ending sessions.
+   *
+   * @param flag the statement that leaves it read-only or writable
+   */
+  public void asNeverOpened(String flag) throws Exception {
+    Eventually.within(
+        Duration.ofSeconds(60),
+        "its dead-man is disarmed",
+        () -> {
+          try {
+            locally("DELETE FROM mpp.armed; DELETE FROM mpp.canary");
+            run(flag);
+            return true;
+          } catch (SQLException ended) {
+            return false;
+          }
+        });
+  }
+
   /** When the dead-man ran last, in UTC; empty before the first time. */
   public String deadManRan() throws SQLException {
     return ask("SELECT LAST_EXECUTED FROM information_schema.EVENTS WHERE EVENT_NAME = 'dead_man'");

@@ -24,7 +24,7 @@ import java.util.Optional;
 public sealed interface SiteEvent {
   /** Whether it cannot change who decides for a service. */
   default boolean routine() {
-    return this instanceof Tick || this instanceof NodeAnswered;
+    return this instanceof Tick || this instanceof ServiceEvent;
   }
 
   /** Concerns what one service does at this site, and nothing else. */

@@ -37,7 +37,7 @@ public record SiteView(
   public SiteView {
     roles = List.copyOf(roles);
     checkpoints = List.copyOf(checkpoints);
-    pools = List.copyOf(pools);
+    pools = pools instanceof ByService ? pools : new ByService<>(pools, PoolView::service);
     links = List.copyOf(links);
   }
 
@@ -104,7 +104,7 @@ public record SiteView(
   }
 
   public Optional<PoolView> pool(ServiceName service) {
-    return pools.stream().filter(p -> p.service().equals(service)).findFirst();
+    return ((ByService<PoolView>) pools).of(service);
   }
 
   /**

@@ -44,6 +44,13 @@ public final class SiteController {
   /** How finely time alone makes services think: far below every timing of the lease. */
   private static final long SWEEP = 5_000_000L;
 
+  /**
+   * Between two ticks, other events look for who is due only after so long for each service:
+   * several times what its thinking takes. A thousand that are busy are all due again when the last
+   * one has thought, and would think once for each event.
+   */
+  private static final long SWEEP_EACH = 100_000L;
+
   private final CheckpointBoard checkpoints;
   private final SiteServices services;
   private final LedgerFollower ledger;
@@ -54,7 +61,7 @@ public final class SiteController {
   private Optional<PairSnapshot> pair = Optional.empty();
 
   private @Nullable Map<ServiceName, Long> reaches;
-  private long nextSweep = LeaseClock.NEVER;
+  private long sweptAt = LeaseClock.NEVER;
   private boolean wasCut;
   private boolean started;
 
@@ -111,7 +118,7 @@ public final class SiteController {
       news = false;
       everybody |= services.manage(turn);
     }
-    evaluate(everybody, cut, turn);
+    evaluate(everybody, event instanceof SiteEvent.Tick, cut, turn);
     reaches(event, turn);
     // Before its first majority a site would have had no role to lose.
     boolean lost = cut && (checkpoints.pair() || ledger.joined());
@@ -127,14 +134,15 @@ public final class SiteController {
   }
 
   /** Those that the event concerns, and whoever is due by the time alone. */
-  private void evaluate(boolean everybody, boolean cut, StepContext turn) {
+  private void evaluate(boolean everybody, boolean tick, boolean cut, StepContext turn) {
     boolean all = everybody || cut != wasCut;
     wasCut = cut;
     if (!all) {
       services.touched.forEach(s -> evaluate(s, cut, turn));
     }
-    if (all || turn.now() >= nextSweep) {
-      nextSweep = turn.now() + SWEEP;
+    long pause = Math.max(SWEEP, tick ? 0 : SWEEP_EACH * services.services.size());
+    if (all || turn.now() >= sweptAt + pause) {
+      sweptAt = turn.now();
       for (ServiceController s : services.services.values()) {
         if (all || turn.now() >= s.dueAt()) {
           evaluate(s, cut, turn);

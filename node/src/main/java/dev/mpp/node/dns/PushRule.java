@@ -28,9 +28,9 @@ record PushRule(ServiceName service, long leaseNanos, boolean withdraw) {
 
   /** What to tell at {@code now}; empty: nothing. */
   Optional<PushPlan.Wanted> wanted(NodeSnapshot snapshot, long now) {
-    return snapshot.services().stream()
-        .filter(s -> s.name().equals(service) && holds(s, snapshot, now))
-        .findFirst()
+    return snapshot
+        .find(service)
+        .filter(s -> holds(s, snapshot, now))
         .flatMap(s -> wanted(s, snapshot));
   }
 

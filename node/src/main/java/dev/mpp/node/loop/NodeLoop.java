@@ -204,6 +204,7 @@ public final class NodeLoop implements AutoCloseable {
         long begin = time.nanos();
         if (begin - tickAt >= 0) {
           handle(new SiteEvent.Tick());
+          begin = time.nanos(); // however long many services took, letters get their time after it
           // Before it is due, time alone changes nothing.
           tickAt = Math.max(begin + TICK, Math.min(controller.dueAt(), begin + IDLE));
         }

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -201,12 +202,14 @@ public final class Chronicle {
    */
   private record Since(long nanos, boolean known, Fault fault, boolean told) {}
 
+  private record Broken(ServiceName service, String subject) {}
+
   /** How long a server has had its state. */
   private record Stay(State state, long nanos, boolean known) {}
 
   private final Consumer<Journal> journal;
   private final Map<ServiceName, Track> tracks = new HashMap<>();
-  private Map<String, Since> faults = new HashMap<>();
+  private Map<Broken, Since> faults = new HashMap<>();
   private Map<Server, Stay> states = new HashMap<>();
   private boolean looked;
   private long lookedAt;
@@ -300,10 +303,10 @@ public final class Chronicle {
   }
 
   private void lookAtFaults(NodeSnapshot s, long now, List<Journal> news) {
-    Map<String, Since> next = new HashMap<>();
+    Map<Broken, Since> next = new LinkedHashMap<>();
     for (Service service : s.services()) {
       for (Fault f : faults(s, service, now)) {
-        String key = key(service.name(), f);
+        Broken key = key(service.name(), f);
         Since before = next.getOrDefault(key, faults.get(key));
         boolean told = before != null && before.told();
         long since = before == null ? begins(s, f, now) : before.nanos();
@@ -317,17 +320,13 @@ public final class Chronicle {
       s.sites().forEach(site -> unwell(s, site, service.name(), now, next));
     }
 
-    for (Service service : s.services()) {
-      for (var before : faults.entrySet()) {
-        Since was = before.getValue();
-        if (was.told()
-            && before.getKey().startsWith(service.name() + " ")
-            && !next.containsKey(before.getKey())) {
-          long lasted = now - was.nanos();
-          String text =
-              was.fault().who() + " works again after " + Elapsed.whole(lasted / 1_000_000);
-          news.add(trouble(service, was.fault(), "ENDS", text, lasted));
-        }
+    for (var before : faults.entrySet()) {
+      Since was = before.getValue();
+      if (was.told() && !next.containsKey(before.getKey())) {
+        long lasted = now - was.nanos();
+        String text = was.fault().who() + " works again after " + Elapsed.whole(lasted / 1_000_000);
+        s.find(before.getKey().service())
+            .ifPresent(service -> news.add(trouble(service, was.fault(), "ENDS", text, lasted)));
       }
     }
     faults = next;
@@ -365,8 +364,8 @@ public final class Chronicle {
         && f.what() != Fault.What.IN_MAINTENANCE;
   }
 
-  private static String key(ServiceName service, Fault f) {
-    return service + " " + f.subject();
+  private static Broken key(ServiceName service, Fault f) {
+    return new Broken(service, f.subject());
   }
 
   private static long begins(NodeSnapshot s, Fault f, long now) {
@@ -378,11 +377,11 @@ public final class Chronicle {
 
   /** A server fails some polls before anybody calls it broken: that is when it began. */
   private void unwell(
-      NodeSnapshot s, SiteId site, ServiceName service, long now, Map<String, Since> next) {
+      NodeSnapshot s, SiteId site, ServiceName service, long now, Map<Broken, Since> next) {
     for (NodeView n : s.lastServers(site, service).filter(n -> n.req() > 0).toList()) {
       String who = n.address().toString();
       Fault f = new Fault(site, Optional.of(n.address()), Fault.What.RETURNS, who, "", "", false);
-      String key = key(service, f);
+      Broken key = key(service, f);
       next.putIfAbsent(key, faults.getOrDefault(key, new Since(now, looked, f, false)));
     }
   }

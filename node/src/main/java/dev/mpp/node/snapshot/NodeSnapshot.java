@@ -3,6 +3,7 @@ package dev.mpp.node.snapshot;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.Management;
 import dev.mpp.core.lease.SiteOrder;
+import dev.mpp.core.model.ByService;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
@@ -49,7 +50,7 @@ public record NodeSnapshot(
 
   public NodeSnapshot {
     peers = List.copyOf(peers);
-    services = List.copyOf(services);
+    services = new ByService<>(services, Service::name);
     siteOrders = Map.copyOf(siteOrders);
   }
 
@@ -103,7 +104,12 @@ public record NodeSnapshot(
    * @throws NoSuchElementException if there is none
    */
   public Service service(ServiceName name) {
-    return services.stream().filter(s -> s.name().equals(name)).findFirst().orElseThrow();
+    return find(name).orElseThrow();
+  }
+
+  /** Empty if there is none of that name. */
+  public Optional<Service> find(ServiceName name) {
+    return ((ByService<Service>) services).of(name);
   }
 
   /** Empty for this site itself. */
@@ -163,8 +169,7 @@ public record NodeSnapshot(
 
   /** The service's ACTIVE server, as its site said last. */
   public Optional<Standby.Active> activeServer(ServiceName service, long now) {
-    Optional<Service> known = services.stream().filter(s -> s.name().equals(service)).findFirst();
-    return Standby.active(service, views(), known.flatMap(s -> s.active(now)));
+    return Standby.active(service, views(), find(service).flatMap(s -> s.active(now)));
   }
 
   /**

@@ -78,9 +78,7 @@ public final class FollowerWatch extends Rounds {
   private static Optional<NodeSnapshot.Service> managed(@Nullable NodeSnapshot now, Place place) {
     return now == null || now.local().passive()
         ? Optional.empty()
-        : now.services().stream()
-            .filter(s -> s.name().equals(place.service()) && !now.observes(s))
-            .findFirst();
+        : now.find(place.service()).filter(s -> !now.observes(s));
   }
 
   private void begin(ServiceConfig service, Place place) {

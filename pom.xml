@@ -70,6 +70,7 @@
     <netty.version>4.2.21.Final</netty.version>
     <nullaway.version>0.12.12</nullaway.version>
     <playwright.version>1.64.0</playwright.version>
+    <prometheus.version>1.3.10</prometheus.version>
     <commons-net.version>3.13.0</commons-net.version>
     <picocli.version>4.7.7</picocli.version>
     <protobuf.version>4.36.1</protobuf.version>

@@ -49,7 +49,7 @@ class ArchitectureTest {
           "core", 19_355,
           "checkpoints", 2_555,
           "dns-responder", 7_055,
-          "node", 50_595,
+          "node", 50_510,
           "deploy", 3_165,
           "chaos-tests", 18_010,
           "lab", 790,
@@ -61,7 +61,7 @@ class ArchitectureTest {
   /** What an adapter shows to the loop and to its neighbours. */
   private static final Set<String> CONTRACTS =
       Set.of(
-          "dev.mpp.node.http.CounterSource",
+          "dev.mpp.node.http.Samples",
           "dev.mpp.node.ledger.Agreement",
           "dev.mpp.node.mysql.MySqlServer");
 

@@ -10,12 +10,12 @@ import dev.mpp.node.config.OpenIdConfig;
 import dev.mpp.node.config.SiteConfig;
 import dev.mpp.node.http.Admission;
 import dev.mpp.node.http.CheckAnswers;
-import dev.mpp.node.http.CounterSource;
 import dev.mpp.node.http.HealthSource;
 import dev.mpp.node.http.HttpEdge;
 import dev.mpp.node.http.LoadBalancerCheck;
 import dev.mpp.node.http.NodeMetrics;
 import dev.mpp.node.http.Operators;
+import dev.mpp.node.http.Samples;
 import dev.mpp.node.http.Surroundings;
 import dev.mpp.node.http.connection.TlsListener;
 import dev.mpp.node.http.login.Logins;
@@ -26,7 +26,6 @@ import dev.mpp.node.poll.SystemTime;
 import dev.mpp.node.resolve.ServiceAnswers;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.ServerHistory;
-import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,7 +36,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
@@ -64,15 +62,10 @@ final class HttpWiring implements AutoCloseable {
     this.history = history;
   }
 
-  /**
-   * Returns at once.
-   *
-   * @param gauges adds what others measure
-   */
-  HttpWiring start(
-      Optional<TlsListener> https, List<CounterSource> counters, Consumer<MeterRegistry> gauges) {
+  /** Returns at once. */
+  HttpWiring start(Optional<TlsListener> https, List<Samples.Source> measured) {
     Thread.Builder thread = Thread.ofPlatform().name("http-start");
-    var _ = edge.completeAsync(() -> listen(https, counters, gauges), thread::start);
+    var _ = edge.completeAsync(() -> listen(https, measured), thread::start);
     return this;
   }
 
@@ -99,18 +92,14 @@ final class HttpWiring implements AutoCloseable {
     }
   }
 
-  private AutoCloseable listen(
-      Optional<TlsListener> https, List<CounterSource> counters, Consumer<MeterRegistry> gauges) {
+  private AutoCloseable listen(Optional<TlsListener> https, List<Samples.Source> measured) {
     SystemTime time = node.time();
     Supplier<NodeSnapshot> snapshots = node::shown;
     Duration lease = config.lease().duration();
-    NodeMetrics metrics = new NodeMetrics(snapshots, time::nanos, counters);
-    gauges.accept(metrics.registry());
-
     List<Object> sources = new ArrayList<>();
     sources.add(new CheckAnswers(new LoadBalancerCheck(true, lease), snapshots, time::nanos));
     sources.add(new HealthSource(snapshots, time::nanos, lease));
-    sources.add(metrics);
+    sources.add(new NodeMetrics(snapshots, time::nanos, measured));
     if (config.dashboard() || config.https().isPresent()) {
       sources.add(new Operators(() -> questions));
       Optional<OpenIdConfig> openid = config.https().flatMap(HttpsConfig::openid);

@@ -10,7 +10,7 @@ import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.dns.DnsMetrics;
 import dev.mpp.node.dns.DnsOutbound;
 import dev.mpp.node.dns.DnsTables;
-import dev.mpp.node.http.CounterSource;
+import dev.mpp.node.http.Samples;
 import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.resolve.DnsServers;
 import dev.mpp.node.resolve.KeyWatch;
@@ -96,10 +96,10 @@ final class NodeDns implements AutoCloseable {
     }
   }
 
-  List<CounterSource> counters() {
-    List<CounterSource> all = new ArrayList<>(DnsMetrics.of(responder));
-    outbound.ifPresent(o -> all.addAll(o.counters()));
-    return all;
+  void measure(Samples to) {
+    DnsMetrics.measure(responder.counters().snapshot(), to);
+    outbound.ifPresent(o -> o.measure(to));
+    keys.ifPresent(k -> k.measure(to));
   }
 
   List<String> alarms() {

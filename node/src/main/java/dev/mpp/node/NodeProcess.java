@@ -17,8 +17,8 @@ import dev.mpp.node.api.OperatorService;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.SiteConfig;
 import dev.mpp.node.hook.RoleHooks;
-import dev.mpp.node.http.CounterSource;
 import dev.mpp.node.http.FirstVisit;
+import dev.mpp.node.http.Samples;
 import dev.mpp.node.http.connection.TlsListener;
 import dev.mpp.node.ledger.Agreement;
 import dev.mpp.node.loop.CommandExecutor;
@@ -60,7 +60,6 @@ import dev.mpp.tls.MutualTls;
 import dev.mpp.tls.PeerRule;
 import dev.mpp.tls.ServerCertificate;
 import dev.mpp.tls.SiteTls;
-import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -248,15 +247,11 @@ final class NodeProcess implements AutoCloseable {
     servers.keep(config);
     tls.ifPresent(s -> open(new CertificateWatch(s, time, node::journal, rejected::tick)).start());
 
-    List<CounterSource> counters = new ArrayList<>(List.of(rejected));
-    dns.ifPresent(d -> counters.addAll(d.counters()));
-    Consumer<MeterRegistry> gauges =
-        registry -> {
-          tls.ifPresent(site -> CertificateWatch.gauge(registry, site));
-          dns.flatMap(d -> d.keys).ifPresent(keys -> keys.gauge(registry));
-          traits.gauge(registry);
-        };
-    HttpWiring http = open(new HttpWiring(node, history).start(https, counters, gauges));
+    List<Samples.Source> measured = new ArrayList<>(List.of(rejected));
+    measured.add(to -> traits.measure(node.shown(), to));
+    dns.ifPresent(d -> measured.add(d::measure));
+    tls.ifPresent(site -> measured.add(to -> CertificateWatch.measure(site, to)));
+    HttpWiring http = open(new HttpWiring(node, history).start(https, measured));
     open(agreement).start();
     open(exchange).start();
     if (twins.isPresent()) {

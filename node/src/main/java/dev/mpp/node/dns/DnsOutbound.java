@@ -4,18 +4,15 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.dns.transfer.TransferZones;
 import dev.mpp.dns.transfer.TsigKey;
-import dev.mpp.node.http.CounterSource;
+import dev.mpp.node.http.Samples;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -143,37 +140,17 @@ public final class DnsOutbound implements AutoCloseable {
     return all.stream().flatMap(teller -> teller.alarm().stream()).toList();
   }
 
-  /** As metrics. */
-  public List<CounterSource> counters() {
-    List<CounterSource> counters = new ArrayList<>();
-    if (!notifies.isEmpty()) {
+  public void measure(Samples to) {
+    for (ZoneNotify n : notifies) {
       String help = "NOTIFY messages to secondaries by result";
-      counters.add(counter("notify", help, notifies, n -> n.server, ZoneNotify.Result.values()));
+      Samples at = to.and("server", Teller.text(n.server));
+      n.measure("mpp_dns_notify", help, ZoneNotify.Result.values(), at);
     }
-    if (!pushes.isEmpty()) {
+    for (PushWorker p : pushes) {
       String help = "Dynamic updates of other servers by result";
-      counters.add(
-          counter("push", help, pushes, p -> p.target.server(), PushWorker.Result.values()));
+      Samples at = to.and("server", Teller.text(p.target.server()));
+      p.measure("mpp_dns_push", help, PushWorker.Result.values(), at);
     }
-    return counters;
-  }
-
-  private static <T extends Teller> CounterSource counter(
-      String name, String help, List<T> of, Function<T, InetSocketAddress> to, Enum<?>[] results) {
-    return new DnsMetrics(
-        "mpp.dns." + name,
-        help,
-        () -> {
-          Map<Map<String, String>, Long> counts = new HashMap<>();
-          for (T teller : of) {
-            for (Enum<?> result : results) {
-              String server = Teller.text(to.apply(teller));
-              var labels = Map.of("server", server, "result", DnsMetrics.label(result));
-              counts.merge(labels, teller.count(result), Long::sum);
-            }
-          }
-          return counts;
-        });
   }
 
   /** Ends the threads; a message on its way is not waited for. */

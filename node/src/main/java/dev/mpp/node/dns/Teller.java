@@ -1,6 +1,7 @@
 package dev.mpp.node.dns;
 
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.node.http.Samples;
 import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.Optional;
@@ -61,6 +62,13 @@ abstract class Teller implements Runnable {
 
   final void counted(Enum<?> result) {
     counts.merge(result, 1L, Long::sum);
+  }
+
+  /** Also those that never came. */
+  final void measure(String name, String help, Enum<?>[] results, Samples to) {
+    for (Enum<?> result : results) {
+      to.and("result", DnsMetrics.label(result)).counter(name, help, count(result));
+    }
   }
 
   final long count(Enum<?> result) {

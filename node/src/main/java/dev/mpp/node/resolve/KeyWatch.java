@@ -3,10 +3,9 @@ package dev.mpp.node.resolve;
 import dev.mpp.checkpoints.dns.DnsClient;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.dns.dnssec.ZoneSigner;
+import dev.mpp.node.http.Samples;
 import dev.mpp.node.poll.Rounds;
 import dev.mpp.node.resolve.DnsServers.Server;
-import io.micrometer.core.instrument.Gauge;
-import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -19,7 +18,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -166,17 +164,11 @@ public final class KeyWatch extends Rounds {
     told = Set.copyOf(now.keySet());
   }
 
-  /** Seconds since 1970 at which the series of ZSKs ends; NaN without one. */
-  public void gauge(MeterRegistry registry) {
-    Gauge.builder("mpp.dns.zsk.series.end.timestamp", signer, KeyWatch::seriesEnd)
-        .description("When the ZSK after the last one there is due, in seconds since 1970")
-        .baseUnit("seconds")
-        .register(registry);
-  }
-
-  private static double seriesEnd(ZoneSigner signer) {
-    OptionalLong end = signer.ring().seriesEnds();
-    return end.isPresent() ? end.getAsLong() : Double.NaN;
+  /** Nothing without a series of ZSKs. */
+  public void measure(Samples to) {
+    String name = "mpp_dns_zsk_series_end_timestamp_seconds";
+    String help = "When the ZSK after the last one there is due, in seconds since 1970";
+    signer.ring().seriesEnds().ifPresent(end -> to.gauge(name, help, end));
   }
 
   /**

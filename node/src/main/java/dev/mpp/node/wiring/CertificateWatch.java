@@ -3,13 +3,12 @@ package dev.mpp.node.wiring;
 import dev.mpp.core.event.SiteCommand.Journal;
 import dev.mpp.node.config.HttpsConfig;
 import dev.mpp.node.config.MppConfig;
+import dev.mpp.node.http.Samples;
 import dev.mpp.node.poll.Rounds;
 import dev.mpp.tls.Identity;
 import dev.mpp.tls.ServerCertificate;
 import dev.mpp.tls.SiteTls;
 import dev.mpp.tls.TlsProblem;
-import io.micrometer.core.instrument.Gauge;
-import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -88,12 +87,9 @@ public final class CertificateWatch extends Rounds {
     }
   }
 
-  /** Seconds since 1970 at which they end. */
-  public static void gauge(MeterRegistry registry, SiteTls tls) {
-    Gauge.builder("mpp.certificate.expiry.timestamp", tls, t -> t.expires().getEpochSecond())
-        .description("When the first of this site's certificates expires, in seconds since 1970")
-        .baseUnit("seconds")
-        .register(registry);
+  public static void measure(SiteTls tls, Samples to) {
+    String help = "When the first of this site's certificates expires, in seconds since 1970";
+    to.gauge("mpp_certificate_expiry_timestamp_seconds", help, tls.expires().getEpochSecond());
   }
 
   @Override

@@ -1,11 +1,10 @@
 package dev.mpp.node.wiring;
 
 import dev.mpp.core.event.SiteCommand.Journal;
-import dev.mpp.node.http.CounterSource;
+import dev.mpp.node.http.Samples;
 import dev.mpp.tls.Rejections;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +18,7 @@ import java.util.function.LongSupplier;
  * written at once; more of the same kind within {@link #WINDOW} become one entry with a count at
  * its end. Sources beyond {@link #SOURCES} at a time share an entry: a flood fills no disk.
  */
-public final class RejectedAttempts implements Rejections, CounterSource {
+public final class RejectedAttempts implements Rejections, Samples.Source {
   static final Duration WINDOW = Duration.ofMinutes(1);
   static final int SOURCES = 64;
   static final String KIND = "rejected";
@@ -41,6 +40,7 @@ public final class RejectedAttempts implements Rejections, CounterSource {
   public RejectedAttempts(Consumer<Journal> journal, LongSupplier nanos) {
     this.journal = journal;
     this.nanos = nanos;
+    List.of("exchange", "ledger", "operator", "twin").forEach(endpoint -> totals.put(endpoint, 0L));
   }
 
   @Override
@@ -94,22 +94,8 @@ public final class RejectedAttempts implements Rejections, CounterSource {
   }
 
   @Override
-  public String name() {
-    return "mpp.rejected.attempts";
-  }
-
-  @Override
-  public String help() {
-    return "Connections and calls turned away for their certificate or their lack of one";
-  }
-
-  @Override
-  public Map<Map<String, String>, Long> counts() {
-    Map<Map<String, String>, Long> counts = new HashMap<>();
-    for (String endpoint : List.of("exchange", "ledger", "operator", "twin")) {
-      counts.put(Map.of("endpoint", endpoint), 0L);
-    }
-    totals.forEach((endpoint, n) -> counts.put(Map.of("endpoint", endpoint), n));
-    return counts;
+  public void measure(Samples to) {
+    String help = "Connections and calls turned away for their certificate or their lack of one";
+    totals.forEach((at, n) -> to.and("endpoint", at).counter("mpp_rejected_attempts", help, n));
   }
 }

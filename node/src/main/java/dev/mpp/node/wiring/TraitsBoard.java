@@ -7,17 +7,14 @@ import dev.mpp.core.ready.ServerTraits;
 import dev.mpp.core.ready.Standby;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
+import dev.mpp.node.http.Samples;
 import dev.mpp.node.loop.RunningNode;
-import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.MultiGauge;
-import io.micrometer.core.instrument.Tags;
-import java.util.ArrayList;
+import dev.mpp.node.snapshot.NodeSnapshot;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
 
 /** What the servers of every site are like, as this process heard last. Thread-safe. */
 public final class TraitsBoard implements Standby.Known {
@@ -25,10 +22,9 @@ public final class TraitsBoard implements Standby.Known {
 
   private final RunningNode node;
 
-  /** Servers and gauges that it does not have are gone. */
+  /** Servers that it does not have are gone. */
   private volatile MppConfig known;
 
-  private @Nullable MultiGauge gauges;
   private final Map<Server, ServerTraits> all = new ConcurrentHashMap<>();
   private final AtomicInteger news = new AtomicInteger();
 
@@ -52,12 +48,11 @@ public final class TraitsBoard implements Standby.Known {
   }
 
   /** Forgets what a reload has taken out. */
-  void followConfiguration() {
+  private void followConfiguration() {
     MppConfig now = node.config();
     if (known != now) {
       known = now;
       all.keySet().removeIf(server -> !isConfigured(server));
-      show();
     }
   }
 
@@ -66,39 +61,19 @@ public final class TraitsBoard implements Standby.Known {
     return news.get();
   }
 
-  /** How many things each site's servers have otherwise than the ACTIVE one. */
-  public synchronized void gauge(MeterRegistry registry) {
-    gauges =
-        MultiGauge.builder("mpp.standby.differences")
-            .description(
-                "What servers of the site have otherwise than the ACTIVE one (mpp ready);"
-                    + " NaN while one was not compared")
-            .register(registry);
-    show();
-  }
-
-  /** Services come and go with the configuration. */
-  private synchronized void show() {
-    List<MultiGauge.Row<?>> rows = new ArrayList<>();
-    for (ServiceConfig service : known.services()) {
+  public void measure(NodeSnapshot shown, Samples to) {
+    String help =
+        "What servers of the site have otherwise than the ACTIVE one (mpp ready); absent while one was not compared";
+    for (ServiceConfig service : node.config().services()) {
+      List<Standby> all = shown.standbys(service.name(), node.nanos(), this);
       for (SiteId site : service.siteIds()) {
-        Tags tags = Tags.of("service", service.name().name(), "site", site.name());
-        rows.add(MultiGauge.Row.of(tags, () -> count(service.name(), site)));
+        List<Standby> there = all.stream().filter(s -> s.site().equals(site)).toList();
+        if (there.stream().allMatch(Standby::compared)) {
+          Samples of = to.and("service", service.name().name()).and("site", site.name());
+          of.gauge("mpp_standby_differences", help, there.stream().mapToLong(Standby::count).sum());
+        }
       }
     }
-    if (gauges != null) {
-      gauges.register(rows);
-    }
-  }
-
-  private double count(ServiceName service, SiteId site) {
-    List<Standby> there =
-        node.shown().standbys(service, node.nanos(), this).stream()
-            .filter(s -> s.site().equals(site))
-            .toList();
-    return there.stream().allMatch(Standby::compared)
-        ? there.stream().mapToLong(Standby::count).sum()
-        : Double.NaN;
   }
 
   @Override

@@ -1,19 +1,17 @@
 package dev.mpp.node.dns;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.dns.DnsResponder;
 import dev.mpp.dns.DnsResponderConfig;
 import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zonefile.ZoneFile;
-import dev.mpp.node.http.CounterSource;
+import dev.mpp.node.http.Samples;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.xbill.DNS.Message;
@@ -27,10 +25,6 @@ class DnsMetricsTest {
   private static final String ZONE = "$TTL 60\nx.test. SOA n h 1 1 1 1 1\n@ NS n\nn A 192.0.2.1\n";
   private static final int QUERIES = 5;
 
-  private static Map<Map<String, String>, Long> counts(List<CounterSource> all, String name) {
-    return all.stream().filter(s -> s.name().equals(name)).findFirst().orElseThrow().counts();
-  }
-
   @Test
   void queriesAreCountedByCodeTypeAndTime() throws Exception {
     AnswerTable table =
@@ -42,12 +36,11 @@ class DnsMetricsTest {
       responder.start();
       ask(responder);
       responder.close();
-      List<CounterSource> all = DnsMetrics.of(responder);
-      long five = QUERIES;
-      assertEquals(five, counts(all, "mpp.dns.responses").get(Map.of("rcode", "noerror")));
-      assertEquals(five, counts(all, "mpp.dns.asked").get(Map.of("type", "a")));
-      assertEquals(five, counts(all, "mpp.dns.latency.bucket").get(Map.of("le", "+Inf")));
-      assertTrue(counts(all, "mpp.dns.latency.micros").get(Map.of()) > 0);
+      String text = Samples.text(to -> DnsMetrics.measure(responder.counters().snapshot(), to));
+      assertTrue(text.contains("\nmpp_dns_responses_total{rcode=\"noerror\"} 5.0\n"), text);
+      assertTrue(text.contains("\nmpp_dns_asked_total{type=\"a\"} 5.0\n"), text);
+      assertTrue(text.contains("\nmpp_dns_latency_total{le=\"+Inf\"} 5.0\n"), text);
+      assertTrue(text.matches("(?s).*\nmpp_dns_latency_micros_total [1-9].*"), text);
     }
   }
 

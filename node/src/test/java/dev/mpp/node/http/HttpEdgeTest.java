@@ -29,7 +29,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AutoClose;
@@ -47,21 +46,8 @@ final class HttpEdgeTest {
   @AutoClose private static final HttpClient CLIENT = HttpClient.newHttpClient();
   @AutoClose private static HttpEdge edge;
 
-  private static final class Queries implements CounterSource {
-    @Override
-    public String name() {
-      return "mpp.dns.queries";
-    }
-
-    @Override
-    public String help() {
-      return "Queries answered";
-    }
-
-    @Override
-    public Map<Map<String, String>, Long> counts() {
-      return Map.of(Map.of("rcode", "NOERROR"), QUERIES.get());
-    }
+  private static void queries(Samples to) {
+    to.and("rcode", "NOERROR").counter("mpp_dns_queries", "Queries answered", QUERIES.get());
   }
 
   @BeforeAll
@@ -72,7 +58,7 @@ final class HttpEdgeTest {
             Optional.empty(),
             new CheckAnswers(new LoadBalancerCheck(true, LEASE), CONTROL::snapshot, NOW::get),
             new HealthSource(CONTROL::snapshot, NOW::get, LEASE),
-            new NodeMetrics(CONTROL::snapshot, NOW::get, List.of(new Queries())));
+            new NodeMetrics(CONTROL::snapshot, NOW::get, List.of(HttpEdgeTest::queries)));
   }
 
   /** From one address, and not one of them asks for anything. */
@@ -385,6 +371,8 @@ final class HttpEdgeTest {
     for (String line : lines.split("\n")) {
       assertContains(text, "\n" + line + "\n");
     }
+    assertContains(text, "\nmpp_info{config=");
+    assertContains(text, "\njvm_memory_used_bytes{area=\"heap\"} ");
     QUERIES.incrementAndGet();
     assertContains(get("/metrics").body(), "mpp_dns_queries_total{rcode=\"NOERROR\"} 42.0");
   }

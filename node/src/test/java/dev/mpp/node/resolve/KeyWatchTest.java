@@ -9,7 +9,7 @@ import dev.mpp.dns.dnssec.KeyDirectory;
 import dev.mpp.dns.dnssec.SigningPolicy;
 import dev.mpp.dns.dnssec.ZoneSigner;
 import dev.mpp.dns.record.DnsName;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import dev.mpp.node.http.Samples;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -52,11 +52,10 @@ final class KeyWatchTest {
   @Test
   void aSeriesThatEndsIsToldOnceAndShownFromThenOn() throws Exception {
     KeyWatch watch = watch(3);
-    SimpleMeterRegistry metrics = new SimpleMeterRegistry();
-    watch.gauge(metrics);
+    double end = seconds() + Duration.ofDays(7 + 3 * 90).toSeconds();
     assertEquals(
-        seconds() + Duration.ofDays(7 + 3 * 90).toSeconds(),
-        metrics.get("mpp.dns.zsk.series.end.timestamp").gauge().value());
+        "mpp_dns_zsk_series_end_timestamp_seconds " + end,
+        Samples.text(watch::measure).lines().toList().getLast());
     for (int day = 0; day < 7 + 3 * 90 - 30; day++) {
       watch.tell();
       assertEquals(List.of(), watch.alarms(), "day " + day);

@@ -15,6 +15,7 @@ import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.yaml.ConfigException;
 import dev.mpp.node.config.yaml.Problem;
 import dev.mpp.node.dns.DnsTables;
+import dev.mpp.node.http.Samples;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -101,7 +102,11 @@ final class DnsOutboundSettingsTest {
                   + " at present"),
           outbound.lines());
       assertEquals(List.of(), outbound.alarms());
-      assertEquals(2, outbound.counters().size());
+      String text = Samples.text(outbound::measure);
+      assertTrue(
+          text.matches("(?s).*\nmpp_dns_notify_total\\{[^\n]*192.0.2.10:53\"} 0.0\n.*"), text);
+      assertTrue(
+          text.matches("(?s).*\nmpp_dns_push_total\\{[^\n]*192.0.2.20:5300\"} 0.0\n.*"), text);
     }
   }
 

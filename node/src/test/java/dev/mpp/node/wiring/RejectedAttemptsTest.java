@@ -2,12 +2,13 @@ package dev.mpp.node.wiring;
 
 import static dev.mpp.Texts.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.node.http.Samples;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 final class RejectedAttemptsTest {
@@ -39,8 +40,9 @@ final class RejectedAttemptsTest {
     assertEquals(2, journal.size());
     attempts.rejected("ledger", "192.0.2.9", "it does not speak TLS");
     assertEquals(3, journal.size());
-    assertEquals(1_001L, attempts.counts().get(Map.of("endpoint", "ledger")));
-    assertEquals(0L, attempts.counts().get(Map.of("endpoint", "operator")));
+    String text = Samples.text(attempts);
+    assertTrue(text.contains("mpp_rejected_attempts_total{endpoint=\"ledger\"} 1001.0\n"), text);
+    assertTrue(text.contains("mpp_rejected_attempts_total{endpoint=\"operator\"} 0.0\n"), text);
   }
 
   @Test

@@ -2,13 +2,18 @@ package dev.mpp.node.wiring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.SiteId;
+import dev.mpp.core.ready.ServerTraits;
+import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.config.ConfigFixtures;
 import dev.mpp.node.config.MppConfig;
+import dev.mpp.node.http.Samples;
 import dev.mpp.node.loop.RunningNode;
-import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import dev.mpp.node.snapshot.NodeSnapshot;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,33 +25,44 @@ final class TraitsBoardTest {
     String text =
         """
         deployment: demo
-        site: a
-        sites: [{name: a, address: 127.0.0.1}]
+        site: site1
+        sites: [{name: site1, address: 127.0.0.1}]
         services:
           - name: %s
             mysql: {user: mpp, password-env: PATH}
-            sites: [{site: a, addresses: [192.0.2.1], pool: "name:x;primary:127.0.0.1:13306"}]
+            sites: [{site: site1, addresses: [192.0.2.1], pool: "name:x;primary:10.1.0.1:3306;secondary:10.1.0.2:3306"}]
         """
             .formatted(service);
     return ConfigFixtures.config(dir, text);
   }
 
-  private static List<String> shown(MeterRegistry registry) {
-    return registry.find("mpp.standby.differences").gauges().stream()
-        .map(g -> g.getId().getTag("service") + " at " + g.getId().getTag("site"))
+  private static List<String> shown(TraitsBoard board) {
+    NodeSnapshot snapshot = Snapshots.standard();
+    return Samples.text(to -> board.measure(snapshot, to))
+        .lines()
+        .filter(l -> !l.startsWith("#"))
         .toList();
   }
 
+  private static void tell(TraitsBoard board, NodeAddress server, Map<String, String> plugins) {
+    var all = Map.of(ServerTraits.Kind.PLUGIN, plugins);
+    board.put(
+        new SiteId("site1"), new ServerTraits(Snapshots.SERVICE, server, "11.4.5-MariaDB", all));
+  }
+
   @Test
-  void gaugesComeAndGoWithTheServices() throws Exception {
-    RunningNode node = new RunningNode(config("one.example.org"));
+  void differencesAreShownOnceComparedAndGoWithTheirService() throws Exception {
+    RunningNode node = new RunningNode(config(Snapshots.SERVICE.name()));
     TraitsBoard board = new TraitsBoard(node);
-    MeterRegistry registry = new SimpleMeterRegistry();
-    board.gauge(registry);
-    assertEquals(List.of("one.example.org at a"), shown(registry));
+    String line = "mpp_standby_differences{service=\"mysql.eraser.com\",site=\"site1\"} ";
+    tell(board, Snapshots.P1, Map.of("ed25519", "AUTHENTICATION"));
+    assertEquals(List.of(), shown(board));
+    tell(board, Snapshots.S1, Map.of());
+    assertEquals(List.of(line + "1.0"), shown(board));
+    tell(board, Snapshots.S1, Map.of("ed25519", "AUTHENTICATION"));
+    assertEquals(List.of(line + "0.0"), shown(board));
 
     node.use(RunningNode.Settings.of(config("two.example.org"), Optional.empty()));
-    board.followConfiguration();
-    assertEquals(List.of("two.example.org at a"), shown(registry));
+    assertEquals(List.of(), shown(board).stream().filter(l -> l.startsWith(line)).toList());
   }
 }

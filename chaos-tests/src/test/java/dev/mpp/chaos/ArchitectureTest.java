@@ -49,9 +49,9 @@ class ArchitectureTest {
           "core", 19_355,
           "checkpoints", 2_555,
           "dns-responder", 7_055,
-          "node", 50_510,
+          "node", 50_520,
           "deploy", 3_165,
-          "chaos-tests", 18_010,
+          "chaos-tests", 18_020,
           "lab", 790,
           "testkit", 555);
 

@@ -54,6 +54,11 @@ public final class Cases {
                   "the ACTIVE site cut off from everybody; healed after the takeover")
               .by(s -> s.isolate(s.active()))
               .takeover(LEASE),
+          new Case(
+                  "split-active",
+                  "the ACTIVE site cut off from the other sites, but not from clients")
+              .by(s -> s.split(s.active()))
+              .takeover(LEASE),
           new Case("isolate-standby", "the standby site cut off from everybody for 10 s")
               .by(s -> s.isolate(s.standby()))
               .stays(10),

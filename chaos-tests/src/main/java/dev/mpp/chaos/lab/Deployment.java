@@ -27,8 +27,13 @@ public interface Deployment extends AutoCloseable {
   /** Packets of one site to another vanish; nobody is told. */
   void cut(Site from, Site to);
 
-  /** The site reaches none of the others, nor they it. */
+  /** As {@link #split}, and from the clients, too, where that can be done. */
   default void isolate(Site site) {
+    split(site);
+  }
+
+  /** The site reaches none of the others, nor they it. */
+  default void split(Site site) {
     sites().stream().filter(other -> !other.equals(site)).forEach(other -> sever(site, other));
   }
 

@@ -162,6 +162,11 @@ public record Scene(Deployment lab, Load load, Site active, Site leader, int tur
     return new Injury("isolate " + site.label(), List.of(site), () -> lab.isolate(site));
   }
 
+  /** From the other sites; clients still reach it. */
+  Injury split(Site site) {
+    return new Injury("split " + site.label(), List.of(site), () -> lab.split(site));
+  }
+
   /** Both ways between two sites. */
   public Injury link(Site a, Site b) {
     return new Injury("cut " + a + " - " + b, List.of(a, b), () -> lab.sever(a, b));

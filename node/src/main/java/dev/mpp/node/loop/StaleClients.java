@@ -47,6 +47,9 @@ import org.slf4j.LoggerFactory;
  * server that is down or frozen has it coming when it answers again. That a server has clients of
  * this kind is on disk, so that a restart of MPP forgets none and ends no other sessions. None of
  * this is needed for safety: that server is read-only, and one that takes writes sends nobody away.
+ *
+ * <p>Clients may reach two sites that do not reach each other. The former one then goes by the
+ * ledger alone; cut off from that, too, it assumes after two leases that another site has gone on.
  */
 public final class StaleClients extends Rounds {
   private static final Logger LOG = LoggerFactory.getLogger(StaleClients.class);
@@ -63,6 +66,9 @@ public final class StaleClients extends Rounds {
 
   /** On the way from a name server to a client's new connection. */
   private static final long ON_THE_WAY = Duration.ofMillis(300).toNanos();
+
+  /** In place of the server that takes writes, at a site that does not hear which it is. */
+  private static final String UNKNOWN = "whichever server takes writes";
 
   private static final Duration BUDGET = Duration.ofSeconds(2);
   private static final Duration TICK = Duration.ofMillis(200);
@@ -113,16 +119,22 @@ public final class StaleClients extends Rounds {
     Map<ServiceName, ServiceConfig> configured = new HashMap<>();
     config.get().services().forEach(c -> configured.put(c.name(), c));
     Map<ServiceName, List<Standby.Active>> active = active(s);
+    long leases = 2 * config.get().lease().duration().toNanos();
+    boolean cutOff = s.ledgerFreshAt() != Long.MIN_VALUE && now - s.ledgerFreshAt() > leases;
     for (NodeSnapshot.Service v : s.services()) {
       ServiceConfig service = configured.get(v.name());
       if (service != null
           && service.roles() instanceof RoleRule.Failover
           && v.entry().serving()
           && !s.observes(v)) {
-        active.getOrDefault(v.name(), List.of()).stream()
-            .filter(server -> v.active(now).equals(Optional.of(server.site())))
-            .findFirst()
-            .ifPresent(server -> follow(service, v.entry().epoch(), server, s, now));
+        Optional<Standby.Active> writer =
+            active.getOrDefault(v.name(), List.of()).stream()
+                .filter(server -> v.active(now).equals(Optional.of(server.site())))
+                .findFirst();
+        boolean elsewhere = v.active(now).map(at -> !at.equals(s.local().site())).orElse(cutOff);
+        if (writer.isPresent() || elsewhere) {
+          follow(service, v.entry().epoch(), writer, s, now);
+        }
       }
     }
   }
@@ -145,7 +157,11 @@ public final class StaleClients extends Rounds {
   }
 
   private void follow(
-      ServiceConfig service, long epoch, Standby.Active active, NodeSnapshot s, long now) {
+      ServiceConfig service,
+      long epoch,
+      Optional<Standby.Active> active,
+      NodeSnapshot s,
+      long now) {
     for (ServiceConfig.ServiceSite site : service.sites()) {
       for (NodeAddress server : site.servers()) {
         String key = "clients " + service.name() + " " + server;
@@ -203,13 +219,14 @@ public final class StaleClients extends Rounds {
       }
     }
 
-    void look(Standby.Active active, long epoch, NodeSnapshot s, long now) {
-      if (server.equals(active.server())) {
+    void look(Optional<Standby.Active> active, long epoch, NodeSnapshot s, long now) {
+      String writer = active.map(a -> a.server().toString()).orElse(UNKNOWN);
+      if (writer.equals(server.toString())) {
         clients(true);
         led = "";
       } else if (clients) {
-        if (!led.equals(active.server().toString())) {
-          led = active.server().toString();
+        if (!led.equals(writer)) {
+          led = writer;
           since = now;
           first = Long.MIN_VALUE;
           round = 0;
@@ -217,7 +234,9 @@ public final class StaleClients extends Rounds {
           next = now;
           asked = null;
         }
-        if (now >= next && (first != Long.MIN_VALUE || follows(epoch, s, now))) {
+        if (round < ROUNDS.size()
+            && now >= next
+            && (first != Long.MIN_VALUE || follows(epoch, s, now))) {
           pursue(active, s, now);
         }
       }
@@ -244,7 +263,7 @@ public final class StaleClients extends Rounds {
       return first + ROUNDS.get(which).toNanos();
     }
 
-    private void pursue(Standby.Active active, NodeSnapshot s, long now) {
+    private void pursue(Optional<Standby.Active> active, NodeSnapshot s, long now) {
       if (asked != null) {
         if (asked.isDone()) {
           answered(asked.join(), now);
@@ -269,11 +288,7 @@ public final class StaleClients extends Rounds {
 
     private void answered(SentAway a, long now) {
       if (a.ended() > 0) {
-        LOG.info(
-            "{}: {} clients were idle and are sent to {}, which takes writes",
-            server,
-            a.ended(),
-            led);
+        LOG.info("{}: {} clients were idle and are sent to {}", server, a.ended(), led);
       }
       upTo = a.upTo();
       if (a.ok() && a.busy() == 0) {
@@ -294,15 +309,17 @@ public final class StaleClients extends Rounds {
       while (round < ROUNDS.size() && at >= due(round)) {
         round++;
       }
-      if (round == ROUNDS.size()) {
+      // Where nobody took over, DNS has led them back.
+      if (round == ROUNDS.size() && !led.equals(UNKNOWN)) {
         clients(false);
       }
     }
 
-    private boolean mine(Standby.Active active, NodeSnapshot s, long now) {
+    private boolean mine(Optional<Standby.Active> active, NodeSnapshot s, long now) {
       SiteId self = s.local().site();
       boolean silent = s.peers().stream().noneMatch(p -> p.site().equals(site) && p.fresh(now));
-      return !s.local().passive() && (site.equals(self) || (active.site().equals(self) && silent));
+      boolean writes = active.filter(a -> a.site().equals(self)).isPresent();
+      return !s.local().passive() && (site.equals(self) || (writes && silent));
     }
   }
 }

@@ -194,6 +194,46 @@ class StaleClientsTest {
     assertEquals(List.of("2300 10.2.0.1 0", "32000 10.2.0.1 0"), sent);
   }
 
+  /** The lease is 6 s. */
+  @Test
+  void aSiteThatIsCutOffDoesItUntoldAndAgainWhenItHearsOfTheTakeover() {
+    agreed("site1", 1, true, 1);
+    pass(1_000);
+    cutOff();
+    pass(3_600_000);
+    assertEquals(List.of("14400 10.1.0.1 0", "44100 10.1.0.1 0", "74400 10.1.0.1 0"), sent);
+    sent.clear();
+    agreed("site2", 2, true, 2);
+    pass(90_000);
+    assertEquals(List.of("2300 10.1.0.1 0", "32000 10.1.0.1 0", "62300 10.1.0.1 0"), sent);
+  }
+
+  @Test
+  void theLedgerIsEnoughWhereTheActiveSiteIsNotHeard() {
+    agreed("site1", 1, true, 1);
+    pass(1_000);
+    agreed("site2", 2, true, 2);
+    snapshot = with(snapshot, "peers", List.of());
+    pass(90_000);
+    assertEquals(List.of("2300 10.1.0.1 0", "32000 10.1.0.1 0", "62300 10.1.0.1 0"), sent);
+  }
+
+  @Test
+  void aStandbyThatIsCutOffLeavesTheActiveServerAlone() {
+    agreed("site2", 1, true, 1);
+    pass(1_000);
+    cutOff();
+    pass(90_000);
+    assertEquals(List.of(), sent);
+  }
+
+  /** From now on nothing is heard, and the lease runs out. */
+  private void cutOff() {
+    var lapsing = Snapshots.lease(snapshot, now + 6_000 * MS);
+    snapshot = with(lapsing, "peers", List.of(), "ledgerFreshAt", now);
+    changed = now;
+  }
+
   @Test
   void whoIsBusyIsAskedForAgainAndNobodyWhoCameLater() {
     agreed("site1", 1, true, 1);

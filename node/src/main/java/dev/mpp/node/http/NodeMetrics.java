@@ -13,10 +13,10 @@ import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import io.prometheus.metrics.instrumentation.jvm.JvmMemoryMetrics;
-import io.prometheus.metrics.instrumentation.jvm.JvmThreadsMetrics;
 import io.prometheus.metrics.instrumentation.jvm.ProcessMetrics;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -51,7 +51,6 @@ public final class NodeMetrics {
     this.nanos = nanos;
     this.sources = List.copyOf(sources);
     JvmMemoryMetrics.builder().register(jvm);
-    JvmThreadsMetrics.builder().register(jvm);
     ProcessMetrics.builder().register(jvm);
   }
 
@@ -96,6 +95,9 @@ public final class NodeMetrics {
         "mpp_ledger_age_seconds",
         "How far the ledger replica may be behind; absent before the first command",
         age(s.ledgerFreshAt(), now));
+    // The library's collector would stop all threads to look for deadlocks.
+    int threads = ManagementFactory.getThreadMXBean().getThreadCount();
+    of.gauge("jvm_threads_current", "Threads of the platform, without virtual ones", threads);
     var ledger = s.ledger();
     of.gauge("mpp_ledger_term", "Term of the replication", ledger.term());
     of.gauge(

@@ -50,6 +50,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Clients may reach two sites that do not reach each other. The former one then goes by the
  * ledger alone; cut off from that, too, it assumes after two leases that another site has gone on.
+ * As it cannot know when, it repeats the last round.
  */
 public final class StaleClients extends Rounds {
   private static final Logger LOG = LoggerFactory.getLogger(StaleClients.class);
@@ -84,6 +85,7 @@ public final class StaleClients extends Rounds {
   private final BiFunction<ServiceName, NodeAddress, MySqlServer> reach;
 
   private final Executor threads;
+  private final long startedAt;
 
   /** By service and server, as in the store. */
   private final Map<String, Former> servers = new HashMap<>();
@@ -102,6 +104,7 @@ public final class StaleClients extends Rounds {
     this.store = store;
     this.reach = reach;
     this.threads = threads;
+    this.startedAt = nanos.getAsLong();
   }
 
   @Override
@@ -120,12 +123,12 @@ public final class StaleClients extends Rounds {
     config.get().services().forEach(c -> configured.put(c.name(), c));
     Map<ServiceName, List<Standby.Active>> active = active(s);
     long leases = 2 * config.get().lease().duration().toNanos();
-    boolean cutOff = s.ledgerFreshAt() != Long.MIN_VALUE && now - s.ledgerFreshAt() > leases;
+    boolean cutOff = now - Math.max(startedAt, s.ledgerFreshAt()) > leases;
     for (NodeSnapshot.Service v : s.services()) {
       ServiceConfig service = configured.get(v.name());
       if (service != null
           && service.roles() instanceof RoleRule.Failover
-          && v.entry().serving()
+          && (cutOff || v.entry().serving())
           && !s.observes(v)) {
         Optional<Standby.Active> writer =
             active.getOrDefault(v.name(), List.of()).stream()
@@ -234,9 +237,7 @@ public final class StaleClients extends Rounds {
           next = now;
           asked = null;
         }
-        if (round < ROUNDS.size()
-            && now >= next
-            && (first != Long.MIN_VALUE || follows(epoch, s, now))) {
+        if (now >= next && (first != Long.MIN_VALUE || follows(epoch, s, now))) {
           pursue(active, s, now);
         }
       }
@@ -309,8 +310,10 @@ public final class StaleClients extends Rounds {
       while (round < ROUNDS.size() && at >= due(round)) {
         round++;
       }
-      // Where nobody took over, DNS has led them back.
-      if (round == ROUNDS.size() && !led.equals(UNKNOWN)) {
+      if (round == ROUNDS.size() && led.equals(UNKNOWN)) {
+        first = at; // the last round again, a minute from now: DNS leads back until a takeover
+        round--;
+      } else if (round == ROUNDS.size()) {
         clients(false);
       }
     }

@@ -130,7 +130,8 @@ class StaleClientsTest {
         List.of(new NodeSnapshot.Service(SERVICE, entry, tomorrow, false, 0, "", List.of()));
     SiteView own = view("site1", ONE, one, epoch);
     snapshot =
-        new NodeSnapshot(now, own, peers, services, Snapshots.standard().ledger(), now, true, 0);
+        new NodeSnapshot(
+            now, own, peers, services, Snapshots.standard().ledger(), tomorrow, true, 0);
     changed = now;
   }
 
@@ -196,12 +197,22 @@ class StaleClientsTest {
 
   /** The lease is 6 s. */
   @Test
-  void aSiteThatIsCutOffDoesItUntoldAndAgainWhenItHearsOfTheTakeover() {
+  void aSiteThatIsCutOffDoesItUntoldAndAgainWhenItHearsOfTheTakeover() throws Exception {
     agreed("site1", 1, true, 1);
     pass(1_000);
     cutOff();
-    pass(3_600_000);
-    assertEquals(List.of("14400 10.1.0.1 0", "44100 10.1.0.1 0", "74400 10.1.0.1 0"), sent);
+    pass(200_000);
+    var when = sent.stream().map(s -> s.replace(" 10.1.0.1 0", "")).toList();
+    assertEquals(List.of("14400", "44100", "74400", "134400", "194400"), when);
+
+    sent.clear();
+    store.close();
+    start();
+    snapshot = with(snapshot, "ledgerFreshAt", Long.MIN_VALUE);
+    changed = now;
+    pass(20_000);
+    assertEquals(List.of("14400 10.1.0.1 0"), sent, "also when it is restarted meanwhile");
+
     sent.clear();
     agreed("site2", 2, true, 2);
     pass(90_000);

@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_355,
+          "core", 19_360,
           "checkpoints", 2_555,
           "dns-responder", 7_055,
-          "node", 50_520,
+          "node", 50_595,
           "deploy", 3_165,
           "chaos-tests", 18_020,
           "lab", 790,

@@ -13,7 +13,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -57,13 +56,6 @@ final class RaftMember {
   private static final Duration PAUSE = Duration.ofMillis(20);
   private static final Duration CHANGE = Duration.ofSeconds(20);
 
-  /**
-   * Under way at once, besides those that are never late. Each waits for the disks of a majority: a
-   * renewal would otherwise wait behind the claims of a thousand services that start together, and
-   * come after the end of the leases that they gave.
-   */
-  private static final int BESIDE_RENEWALS = 64;
-
   final RaftServer server;
   final RaftServer.Division division;
   final RaftClientRpc rpc;
@@ -73,7 +65,7 @@ final class RaftMember {
   private final AtomicLong calls = new AtomicLong();
   private final Map<RaftPeerId, Long> rebuiltNanos = new ConcurrentHashMap<>();
   private final Set<Thread> running = ConcurrentHashMap.newKeySet();
-  private final Semaphore besideRenewals = new Semaphore(BESIDE_RENEWALS, true);
+  private final ProposalWindow window;
   private volatile boolean closed;
 
   RaftMember(RaftServer.Division division, RaftClientRpc rpc, LedgerConfig.Timings timings) {
@@ -82,6 +74,7 @@ final class RaftMember {
     this.rpc = rpc;
     this.group = division.getMemberId().getGroupId();
     this.timings = timings;
+    this.window = new ProposalWindow(timings.electionMin().dividedBy(2));
   }
 
   DivisionInfo info() {
@@ -126,15 +119,12 @@ final class RaftMember {
         || command instanceof LedgerCommand.TakeOverInstance) {
       return carry(command, deadline);
     }
-    if (!besideRenewals.tryAcquire(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
-      throw new TimeoutException(
-          "not sent within %d ms: %d others are under way"
-              .formatted(timings.propose().toMillis(), BESIDE_RENEWALS));
-    }
+    window.enter(command, deadline - System.nanoTime());
+    long sent = System.nanoTime();
     try {
       return carry(command, deadline);
     } finally {
-      besideRenewals.release();
+      window.leave(command, System.nanoTime() - sent);
     }
   }
 

@@ -11,6 +11,7 @@ import dev.mpp.core.site.CheckpointBoard;
 import dev.mpp.core.site.SiteController;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -41,7 +42,10 @@ public final class ManyNodes {
         ports[index % ports.length]);
   }
 
-  public SiteController controller(long now) {
+  public SiteController controller(long now, SiteId... witnesses) {
+    Map<SiteId, SiteSettings.Member> members = new HashMap<>();
+    members.put(SELF, new SiteSettings.Member(false, 1));
+    List.of(witnesses).forEach(w -> members.put(w, new SiteSettings.Member(true, 0)));
     List<SiteSettings.Service> services = new ArrayList<>();
     for (int pool = 0; pool < POOLS; pool++) {
       services.add(config(pool));
@@ -53,7 +57,7 @@ public final class ManyNodes {
             "1",
             "test",
             new LeaseTiming(6_000 * ms, 500 * ms, 1_500 * ms, 0.001, 100 * ms, 4_000 * ms),
-            Map.of(SELF, new SiteSettings.Member(false, 1)),
+            members,
             services),
         new CheckpointBoard(List.of(), true),
         Map.of(),

@@ -94,7 +94,7 @@ public final class CostCommand implements Callable<Integer> {
     Predicate<Gauges> served = gauges -> (int) gauges.sum("mpp_service_serving") == services;
     BooleanSupplier settled =
         () -> lab.leader().isPresent() && lab.sites().stream().allMatch(s -> lab.says(s, served));
-    if (!Deadline.await(SETTLED_LIMIT, Duration.ofMillis(200), settled)) {
+    if (!Deadline.await(SETTLED_LIMIT, Duration.ofMillis(200 + 5L * services), settled)) {
       throw new Trouble("not every service got its ACTIVE within " + SETTLED_LIMIT, lab.describe());
     }
     lab.console().say("settled; warming up for " + WARM_UP.toSeconds() + " s");

@@ -87,13 +87,16 @@ public final class PeerTrack {
     return Optional.ofNullable(journal);
   }
 
-  public void link(boolean isUp, long rtt, long now) {
-    if (isUp && !up) {
+  /** Returns whether it came or went: most calls bring only the time of another echo. */
+  public boolean link(boolean isUp, long rtt, long now) {
+    boolean changed = isUp != up;
+    if (isUp && changed) {
       heardAt = now;
       last = new Object();
     }
     up = isUp;
     rttMicros = rtt;
+    return changed;
   }
 
   /** The newest view that had come by then; {@link SiteView.Name#NONE} when that is not known. */

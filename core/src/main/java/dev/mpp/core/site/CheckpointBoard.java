@@ -76,7 +76,9 @@ public final class CheckpointBoard {
     judge();
   }
 
-  void result(SiteEvent.CheckpointResult r) {
+  /** Returns whether a verdict may be another one now: most results say what the last one did. */
+  boolean result(SiteEvent.CheckpointResult r) {
+    ReachRule before = rule;
     @Nullable Entry e = entries.get(r.spec());
     if (e != null) {
       e.state = e.state.step(new Verdict(r.ok(), r.message(), 0), e.spec.ladder());
@@ -86,6 +88,7 @@ public final class CheckpointBoard {
       }
       judge();
     }
+    return !rule.equals(before);
   }
 
   /**

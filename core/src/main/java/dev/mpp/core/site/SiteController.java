@@ -45,11 +45,10 @@ public final class SiteController {
   private static final long SWEEP = 5_000_000L;
 
   /**
-   * Between two ticks, other events look for who is due only after so long for each service:
-   * several times what its thinking takes. A thousand that are busy are all due again when the last
-   * one has thought, and would think once for each event.
+   * Of more services, only ticks look for who is due: a thousand that are busy are all due again
+   * when the last one has thought, and would think once for each event.
    */
-  private static final long SWEEP_EACH = 100_000L;
+  private static final int FEW = 50;
 
   private final CheckpointBoard checkpoints;
   private final SiteServices services;
@@ -140,8 +139,7 @@ public final class SiteController {
     if (!all) {
       services.touched.forEach(s -> evaluate(s, cut, turn));
     }
-    long pause = Math.max(SWEEP, tick ? 0 : SWEEP_EACH * services.services.size());
-    if (all || turn.now() >= sweptAt + pause) {
+    if (all || ((tick || services.services.size() <= FEW) && turn.now() >= sweptAt + SWEEP)) {
       sweptAt = turn.now();
       for (ServiceController s : services.services.values()) {
         if (all || turn.now() >= s.dueAt()) {
@@ -189,8 +187,7 @@ public final class SiteController {
         return true;
       }
       case SiteEvent.CheckpointResult c -> {
-        checkpoints.result(c);
-        return true;
+        return checkpoints.result(c) || checkpoints.pair();
       }
       case SiteEvent.PeerHeard p -> {
         PeerTrack peer = services.peers.get(p.view().site());
@@ -200,8 +197,7 @@ public final class SiteController {
         return true;
       }
       case SiteEvent.PeerLink l -> {
-        peer(l.peer()).link(l.up(), l.rttMicros(), turn.now());
-        return true;
+        return peer(l.peer()).link(l.up(), l.rttMicros(), turn.now());
       }
       case SiteEvent.StandDown s -> {
         process.leave(s.reason(), turn);

@@ -12,6 +12,6 @@ public final class NoConnection {
 
   /** The error alone, for a line that names the server already; other text stays as it is. */
   public static String withoutHost(String text) {
-    return text.replaceAll(TO + "\\S+: ", "");
+    return text.contains(TO) ? text.replaceAll(TO + "\\S+: ", "") : text;
   }
 }

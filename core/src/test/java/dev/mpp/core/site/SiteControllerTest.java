@@ -19,14 +19,20 @@ import dev.mpp.core.event.SiteCommand.Prepare;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteEvent.LedgerRestored;
 import dev.mpp.core.event.SiteEvent.StandDown;
+import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerCommand.Claim;
 import dev.mpp.core.lease.LedgerCommand.Heard;
 import dev.mpp.core.lease.Origin;
 import dev.mpp.core.lease.SiteOrder;
 import dev.mpp.core.model.Guard.Kind;
+import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.State;
 import dev.mpp.core.plan.HandPlay;
+import dev.mpp.core.plan.Sites;
+import dev.mpp.core.pool.PoolConfig;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -132,6 +138,30 @@ final class SiteControllerTest extends HandPlay {
     commands.clear();
     poll(writable());
     assertEquals(1, take(FenceNode.class).size());
+  }
+
+  /** Of so many only ticks look for who is due. */
+  @Test
+  void amongHundredsOfServicesTheFirstTickThatIsDueFences() {
+    List<SiteSettings.Service> all = new ArrayList<>(settings.services());
+    for (int i = 0; i < 200; i++) {
+      List<NodeAddress> own = List.of(NodeAddress.parse("10.9.0." + (i + 1) + ":3306"));
+      PoolConfig pool = PoolConfig.failover("p" + i, Sites.members(own));
+      all.add(
+          SiteSettings.Service.of(
+              new ServiceName("s" + i + ".test"), pool, Map.of(A, own), _ -> {}));
+    }
+    var board = new CheckpointBoard(List.of(), true);
+    controller =
+        new SiteController(settings("", settings.members(), all), board, Map.of(), Map.of(), now);
+    becomeActive();
+    long due = controller.lease(S).validUntil() - TIMING.fenceBudget();
+    now = due - 10 * MS;
+    tick();
+    assertTrue(take(FenceNode.class).stream().noneMatch(f -> f.service().equals(S)));
+    assertTrue(controller.dueAt() <= due, "the loop is told when to tick");
+    tick(10);
+    assertTrue(take(FenceNode.class).stream().anyMatch(f -> f.service().equals(S)));
   }
 
   @Test

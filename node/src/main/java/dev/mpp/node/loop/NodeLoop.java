@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -102,6 +103,10 @@ public final class NodeLoop implements AutoCloseable {
   private final List<Runnable> answers = new ArrayList<>();
   private final Thread thread = Thread.ofPlatform().name("loop").unstarted(this::run);
   private final Map<ServiceName, PoolState> seen = new HashMap<>();
+
+  /** Of each peer, the newest view that waits: every service thinks about each one. */
+  private final Map<String, SiteView> views = new ConcurrentHashMap<>();
+
   private volatile boolean closed;
   private @Nullable SiteView published;
   private @Nullable InstanceState told;
@@ -137,7 +142,21 @@ public final class NodeLoop implements AutoCloseable {
 
   /** Hands an event in; waits only while the mailbox is full. */
   public void post(SiteEvent event) {
+    if (event instanceof SiteEvent.PeerHeard(SiteView view)) {
+      views.merge(sender(view), view, NodeLoop::newer);
+    }
     put(new Letter(event, null));
+  }
+
+  private static String sender(SiteView view) {
+    return view.site() + " " + view.passive();
+  }
+
+  /** As {@link PeerTrack#heard} would judge them. */
+  private static SiteView newer(SiteView first, SiteView then) {
+    boolean late =
+        first.incarnation().equals(then.incarnation()) && then.sequence() < first.sequence();
+    return late ? first : then;
   }
 
   /** Hands an operator's order in; completes with what to tell the operator. */
@@ -236,11 +255,19 @@ public final class NodeLoop implements AutoCloseable {
       poll(polled, letter.event());
       return true;
     }
-    boolean news = !isSignOfLife(letter.event());
+    SiteEvent event = letter.event();
+    if (event instanceof SiteEvent.PeerHeard(SiteView view)) {
+      SiteView newest = views.remove(sender(view));
+      if (newest == null) {
+        return false; // it took the turn of an older one, which counts as lost on its way
+      }
+      event = new SiteEvent.PeerHeard(newest);
+    }
+    boolean news = !isSignOfLife(event);
     if (news) {
       pace.urgent();
     }
-    List<Answer> said = handle(letter.event());
+    List<Answer> said = handle(event);
     CompletableFuture<List<Answer>> asked = letter.answer();
     if (asked != null) {
       // Who hears the answer may look next: the snapshot comes first.

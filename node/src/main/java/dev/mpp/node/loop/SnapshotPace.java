@@ -5,8 +5,9 @@ package dev.mpp.node.loop;
  * shown at once; positions, lags and times of day wait for {@link #EVERY}, mere ages for {@link
  * #IDLE}. However much happens, snapshots take no more than half of the loop's time: after one that
  * took a millisecond the next comes a millisecond later at the earliest. One that took longer than
- * {@link #LONGEST_REST} did so because the machine was busy with something else, and DNS answers by
- * the old one meanwhile: the next waits for no more than that. Instants are monotonic nanoseconds.
+ * {@link #LONGEST_REST}, unlike the one before, did so because the machine was busy with something
+ * else, and DNS answers by the old one meanwhile: the next waits for no more than that. Instants
+ * are monotonic nanoseconds.
  */
 final class SnapshotPace {
   static final long EVERY = 100_000_000L;
@@ -25,6 +26,7 @@ final class SnapshotPace {
   private boolean answer;
   private long endedAt;
   private long took;
+  private long rest;
 
   /** Something that readers act on has changed. */
   void urgent() {
@@ -50,7 +52,7 @@ final class SnapshotPace {
     if (!any || answer) {
       return now;
     }
-    return endedAt + (urgent ? Math.min(took, LONGEST_REST) : Math.max(news ? EVERY : IDLE, took));
+    return endedAt + (urgent ? rest : Math.max(news ? EVERY : IDLE, took));
   }
 
   void made(long begin, long end) {
@@ -59,6 +61,7 @@ final class SnapshotPace {
     news = false;
     answer = false;
     endedAt = end;
+    rest = Math.min(end - begin, Math.max(took, LONGEST_REST));
     took = end - begin;
   }
 }

@@ -250,6 +250,7 @@ public final class Notifier extends Rounds {
   @Override
   protected Duration round() {
     NodeSnapshot snapshot = around.snapshot().get();
+    long begun = around.nanos().getAsLong();
     boolean everything = rounds++ % SELDOM == 0;
     try {
       if (snapshot != null) {
@@ -258,7 +259,8 @@ public final class Notifier extends Rounds {
     } catch (RuntimeException e) {
       LOG.error("events cannot be told", e);
     }
-    return PACE;
+    // Of a thousand services a look takes long, and longest when the loop needs the processor.
+    return PACE.plusNanos(Math.min(4 * (around.nanos().getAsLong() - begun), 10 * PACE.toNanos()));
   }
 
   private void look(NodeSnapshot snapshot, boolean everything) {

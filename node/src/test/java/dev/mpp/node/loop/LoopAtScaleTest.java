@@ -3,10 +3,8 @@ package dev.mpp.node.loop;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.core.event.InstanceState;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServerFacts;
@@ -15,7 +13,6 @@ import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.node.ManyNodes;
-import dev.mpp.node.ledger.Agreement;
 import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.Figures;
 import dev.mpp.node.poll.SystemTime;
@@ -46,8 +43,6 @@ class LoopAtScaleTest {
   /** For what has to happen, however busy the machine is. */
   private static final Duration GENEROUS = Duration.ofSeconds(120);
 
-  private static final Agreement.Health HEALTH = new Agreement.Health("", "FOLLOWER", 1, 1);
-
   private final ManyNodes nodes = new ManyNodes(3306);
   private final SystemTime time = new SystemTime();
   private final AtomicReference<@Nullable Throwable> fatal = new AtomicReference<>();
@@ -57,7 +52,7 @@ class LoopAtScaleTest {
           nodes.controller(time.nanos()), shell, time, Map::of, List.of(), true, fatal::set);
 
   /** Performs nothing but fences, which succeed; notes when the loop came to what. */
-  private final class Recorder implements NodeLoop.Shell {
+  private final class Recorder extends BusyServicesTest.Idle {
     private final Map<NodeAddress, Long> posted = new ConcurrentHashMap<>();
     private final List<Long> proposals = new CopyOnWriteArrayList<>();
     private final AtomicInteger pictures = new AtomicInteger();
@@ -65,9 +60,6 @@ class LoopAtScaleTest {
     private final AtomicInteger saved = new AtomicInteger();
     private final List<Long> handled = Collections.synchronizedList(new ArrayList<>());
     private volatile Optional<NodeSnapshot> newest = Optional.empty();
-
-    @Override
-    public void twin(InstanceState state) {}
 
     @Override
     public void perform(SiteCommand command) {
@@ -88,16 +80,6 @@ class LoopAtScaleTest {
     }
 
     @Override
-    public JournalHead journalHead() {
-      return JournalHead.START;
-    }
-
-    @Override
-    public long journal(SiteCommand.Journal entry) {
-      return 1;
-    }
-
-    @Override
     public void changed(@Nullable PoolState before, PoolState after, SiteView.PoolView view) {
       saved.incrementAndGet();
     }
@@ -109,16 +91,6 @@ class LoopAtScaleTest {
       if (viewChanged) {
         views.incrementAndGet();
       }
-    }
-
-    @Override
-    public Map<NodeAddress, Long> skippedPolls() {
-      return Map.of();
-    }
-
-    @Override
-    public Agreement.Health ledger() {
-      return HEALTH;
     }
   }
 

@@ -33,4 +33,13 @@ class SnapshotPaceTest {
     assertEquals(SnapshotPace.LONGEST_REST, restAfter(125 * MS, true));
     assertEquals(300 * MS, restAfter(300 * MS, false));
   }
+
+  @Test
+  void whereEachOneTakesLongLettersGetAsMuchTime() {
+    SnapshotPace pace = new SnapshotPace();
+    pace.made(0, 200 * MS);
+    pace.made(220 * MS, 520 * MS);
+    pace.urgent();
+    assertEquals(720 * MS, pace.dueAt(520 * MS));
+  }
 }

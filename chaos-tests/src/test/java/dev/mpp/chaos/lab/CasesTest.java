@@ -40,7 +40,12 @@ class CasesTest {
   void aCaseSaysWhatMustComeOfIt() {
     assertTrue(Cases.named(Cases.SITES, "freeze-active-node").expects().contains("4000 ms"));
     assertEquals(
-        List.of("isolate-active", "kill-active", "kill-active-node", "freeze-active-node"),
+        List.of(
+            "isolate-active",
+            "split-active",
+            "kill-active",
+            "kill-active-node",
+            "freeze-active-node"),
         Cases.SITES.stream().filter(Case::endsLease).map(Case::label).toList());
   }
 

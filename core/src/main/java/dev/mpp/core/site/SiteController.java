@@ -45,8 +45,9 @@ public final class SiteController {
   private static final long SWEEP = 5_000_000L;
 
   /**
-   * Of more services, only ticks look for who is due: a thousand that are busy are all due again
-   * when the last one has thought, and would think once for each event.
+   * Of more services, only ticks look for who is due, and no echo of a peer is news: a thousand
+   * that are busy are all due again when the last one has thought, and would think once for each
+   * event.
    */
   private static final int FEW = 50;
 
@@ -139,7 +140,7 @@ public final class SiteController {
     if (!all) {
       services.touched.forEach(s -> evaluate(s, cut, turn));
     }
-    if (all || ((tick || services.services.size() <= FEW) && turn.now() >= sweptAt + SWEEP)) {
+    if (all || ((tick || few()) && turn.now() >= sweptAt + SWEEP)) {
       sweptAt = turn.now();
       for (ServiceController s : services.services.values()) {
         if (all || turn.now() >= s.dueAt()) {
@@ -148,6 +149,10 @@ public final class SiteController {
       }
     }
     services.touched.clear();
+  }
+
+  private boolean few() {
+    return services.services.size() <= FEW;
   }
 
   private void evaluate(ServiceController s, boolean cut, StepContext turn) {
@@ -197,7 +202,7 @@ public final class SiteController {
         return true;
       }
       case SiteEvent.PeerLink l -> {
-        return peer(l.peer()).link(l.up(), l.rttMicros(), turn.now());
+        return peer(l.peer()).link(l.up(), l.rttMicros(), turn.now()) || few();
       }
       case SiteEvent.StandDown s -> {
         process.leave(s.reason(), turn);

@@ -275,7 +275,8 @@ public final class StaleClients extends Rounds {
           over(now);
           return;
         }
-        if (upTo == 0 || (round + 1 < ROUNDS.size() && now >= due(round + 1))) {
+        boolean again = led.equals(UNKNOWN) && now - begun >= ROUNDS.getLast().toNanos();
+        if (upTo == 0 || (round + 1 < ROUNDS.size() ? now >= due(round + 1) : again)) {
           upTo = 0;
           begun = now;
         }

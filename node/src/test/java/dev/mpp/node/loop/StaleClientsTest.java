@@ -220,6 +220,19 @@ class StaleClientsTest {
   }
 
   @Test
+  void oneWhoStaysBusyAtASiteThatIsCutOffSparesNobodyWhoCameLater() {
+    agreed("site1", 1, true, 1);
+    pass(1_000);
+    cutOff();
+    pass(50_000);
+    answer = upTo -> new PaperServer.SentAway(true, 40, 0, 1, "");
+    pass(600_000);
+    sent.clear();
+    pass(70_000);
+    assertEquals(List.of("10.1.0.1 0", "10.1.0.1 40"), later().stream().sorted().toList());
+  }
+
+  @Test
   void theLedgerIsEnoughWhereTheActiveSiteIsNotHeard() {
     agreed("site1", 1, true, 1);
     pass(1_000);

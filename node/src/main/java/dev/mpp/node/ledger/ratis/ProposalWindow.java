@@ -38,7 +38,8 @@ final class ProposalWindow {
    * @throws TimeoutException it is not to be sent: lost, as any proposal may be
    */
   void enter(LedgerCommand command, long nanos) throws InterruptedException, TimeoutException {
-    if (!underWay.add(wish(command))) {
+    // Where there is room a repetition goes: the first may be waiting for a leader that is dead.
+    if (!underWay.add(wish(command)) && places.availablePermits() == 0) {
       throw new TimeoutException("not sent: the same is still under way");
     }
     boolean placed = false;

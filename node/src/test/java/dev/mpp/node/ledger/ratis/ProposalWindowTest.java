@@ -61,21 +61,17 @@ class ProposalWindowTest {
   }
 
   @Test
-  void aRepetitionIsNotSentBeforeTheFirstIsOver() throws Exception {
-    LedgerCommand first = claim(1, 7);
-    window.enter(first, 0);
-    assertThrows(TimeoutException.class, () -> window.enter(claim(1, 7), 0));
-    window.enter(claim(1, 8), 0);
-    window.leave(first, SLOW);
-    window.enter(claim(1, 7), 0);
+  void aRepetitionGoesWhereThereIsRoomAndWaitsForNone() throws Exception {
+    window.enter(claim(999, 7), 0);
+    window.enter(claim(999, 7), 0);
+    assertEquals(ProposalWindow.LEAST - 2, fill());
+    assertTrue(refusal(claim(999, 7), Long.MAX_VALUE).contains("the same is still under way"));
+    assertTrue(refusal(claim(999, 8), 0).contains("too many others"));
+    assertTrue(refusal(claim(999, 8), 0).contains("too many others"));
   }
 
-  @Test
-  void oneThatFoundNoPlaceMayComeAgain() throws Exception {
-    assertEquals(ProposalWindow.LEAST, fill());
-    assertThrows(TimeoutException.class, () -> window.enter(claim(999, 0), 0));
-    window.leave(sent.remove(), SLOW);
-    window.enter(claim(999, 0), 0);
+  private String refusal(LedgerCommand command, long nanos) {
+    return assertThrows(TimeoutException.class, () -> window.enter(command, nanos)).toString();
   }
 
   @Test

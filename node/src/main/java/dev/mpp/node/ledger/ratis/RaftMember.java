@@ -1,5 +1,7 @@
 package dev.mpp.node.ledger.ratis;
 
+import static org.apache.ratis.client.impl.ClientProtoUtils.toRaftRpcRequestProtoBuilder;
+
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerOutcome;
 import dev.mpp.node.ledger.LedgerCodec;
@@ -18,6 +20,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.client.RaftClientRpc;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
@@ -64,6 +67,7 @@ final class RaftMember {
   private final ClientId client = ClientId.randomId();
   private final AtomicLong calls = new AtomicLong();
   private final Map<RaftPeerId, Long> rebuiltNanos = new ConcurrentHashMap<>();
+  private final Map<RaftPeerId, Long> unansweredSince = new ConcurrentHashMap<>();
   private final Set<Thread> running = ConcurrentHashMap.newKeySet();
   private final ProposalWindow window;
   private volatile boolean closed;
@@ -311,36 +315,54 @@ final class RaftMember {
   }
 
   /**
-   * Rebuilds the connections to silent peers; blocks for milliseconds. The library sets neither
-   * keep-alive nor TCP user time-out on them, so after a cut TCP's back-off, not the network, would
-   * decide when a peer is heard again: the kernel retries old segments and connects ever more
-   * rarely. A new connection made each election time-out finds the healed network within that time,
-   * without host settings.
+   * Rebuilds a leader's connections to silent peers; blocks for milliseconds. The library sets
+   * neither keep-alive nor TCP user time-out on them, so after a cut TCP's back-off, not the
+   * network, would decide when a peer is heard again: the kernel retries old segments and connects
+   * ever more rarely. A new connection made each election time-out finds the healed network within
+   * that time, without host settings.
    */
   void rebuildSilent() {
-    for (RaftPeerId peer : silent(info().getRoleInfoProto())) {
-      LOG.debug("Ledger: {} is silent, connecting anew", peer);
-      promptly(() -> server.getServerRpc().handleException(peer, new IOException("silent"), true));
-    }
+    silent(info().getRoleInfoProto()).forEach(this::reconnect);
+  }
+
+  /** Of a leader: it knows who answers, though a new one counts from before it asked. */
+  private List<RaftPeerId> silent(RoleInfoProto role) {
+    long silence = timings.electionMax().toMillis();
+    return role.getLeaderInfo().getFollowerInfoList().stream()
+        .filter(f -> Math.min(role.getRoleElapsedTimeMs(), f.getLastRpcElapsedTimeMs()) > silence)
+        .map(f -> RaftPeerId.valueOf(f.getId().getId()))
+        .toList();
   }
 
   /**
-   * A leader knows who answers, though a new one counts from before it asked; a candidate that
-   * found no leader for long suspects everyone. That is later than elections take which are won: a
-   * connection that is closed under a new leader's first entry makes it a {@code StuckLeader}.
+   * Of a voter that does not lead: keeps the connections ready on which it would ask for votes.
+   * Nothing else uses them, so a dead one would be found only when the leader is lost; and gRPC
+   * tries an address that was down ever more rarely, at last every two minutes, and fails all calls
+   * in between. Waits for no answer.
    */
-  private List<RaftPeerId> silent(RoleInfoProto role) {
-    long silence = timings.electionMax().toMillis();
-    if (role.hasLeaderInfo() && role.getRoleElapsedTimeMs() >= silence) {
-      return role.getLeaderInfo().getFollowerInfoList().stream()
-          .filter(f -> f.getLastRpcElapsedTimeMs() > silence)
-          .map(f -> RaftPeerId.valueOf(f.getId().getId()))
-          .toList();
+  void probeVoters() throws IOException {
+    RaftPeerId leader = info().getLeaderId();
+    boolean mayStand = info().isFollower() || info().isCandidate();
+    var voters = otherVoters().stream().filter(id -> mayStand && !id.equals(leader)).toList();
+    unansweredSince.keySet().retainAll(voters);
+    long now = System.nanoTime();
+    for (RaftPeerId peer : voters) {
+      if (now - unansweredSince.computeIfAbsent(peer, _ -> now) > timings.electionMax().toNanos()) {
+        unansweredSince.remove(peer);
+        reconnect(peer);
+        continue;
+      }
+      // The one call between members that changes nothing; who does not lead answers it with no.
+      var question = ReadIndexRequestProto.newBuilder();
+      question.setServerRequest(toRaftRpcRequestProtoBuilder(division.getMemberId(), peer));
+      var answer = server.getServerRpc().async().readIndexAsync(question.build());
+      var unused = answer.thenRun(() -> unansweredSince.remove(peer));
     }
-    boolean lonely =
-        role.hasCandidateInfo()
-            && role.getCandidateInfo().getLastLeaderElapsedTimeMs() > 4 * silence;
-    return lonely ? otherVoters() : List.of();
+  }
+
+  private void reconnect(RaftPeerId peer) {
+    LOG.debug("Ledger: {} is silent, connecting anew", peer);
+    promptly(() -> server.getServerRpc().handleException(peer, new IOException("silent"), true));
   }
 
   private List<RaftPeerId> otherVoters() {
@@ -381,6 +403,7 @@ final class RaftMember {
   void stop() {
     closed = true;
     running.forEach(Thread::interrupt);
+    unansweredSince.keySet().forEach(this::reconnect);
     try {
       rebuildSilent();
     } catch (RuntimeException e) {

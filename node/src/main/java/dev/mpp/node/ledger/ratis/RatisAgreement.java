@@ -303,6 +303,7 @@ public final class RatisAgreement implements Agreement {
         if (System.nanoTime() - rebuilt >= rebuild.toNanos()) {
           rebuilt = System.nanoTime();
           r.rebuildSilent();
+          r.probeVoters();
           addFollowers(founders, r);
         }
       } catch (IOException | RuntimeException e) {

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -194,6 +195,23 @@ class RatisAgreementTest {
     cluster.beat(leader);
     cluster.awaitSame();
     assertSameStreams();
+  }
+
+  /** gRPC tries an address ever more rarely, at last every two minutes, and fails calls between. */
+  @Test
+  @Tag("nightly")
+  void aMajorityThatWasLostForLongCommitsAsSoonAsItIsBack() throws Exception {
+    cluster = new RatisCluster(directory, 3, 2000).startAll(true);
+    cluster.beat(cluster.leader());
+    cluster.awaitSame();
+    SiteId behind = cluster.follower();
+    cluster.stop(behind);
+    SiteId left = cluster.follower();
+    cluster.beat(left); // only this one can be elected now
+    cluster.stop(cluster.leader());
+    Thread.sleep(Duration.ofSeconds(52)); // the outage
+    cluster.start(behind, false);
+    cluster.beat(left);
   }
 
   @Test

@@ -22,9 +22,11 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Gatherers;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -37,10 +39,14 @@ import picocli.CommandLine.Option;
       "Real programs with the connection pools that people have write to a demo while it is broken:"
           + " how long until the writes of each succeed again, by the programs' own lines.",
       "They find the service by DNS, through a resolver of this run, or go through a balancer with"
-          + " the configuration that mpp integrations writes. Needs root."
+          + " the configuration that mpp integrations writes. Each fault is repeated until all have"
+          + " met it, two for each processor at a time. Needs root."
     })
 public final class ApplicationsCommand implements Callable<Integer> {
   public static final List<? extends Listed> INCIDENTS = Applications.INCIDENTS;
+
+  /** More programs at a time would measure this machine, and not MPP. */
+  private static final int TOGETHER = 2 * Runtime.getRuntime().availableProcessors();
 
   @Option(
       names = "--clients",
@@ -95,7 +101,10 @@ public final class ApplicationsCommand implements Callable<Integer> {
       List<Script> scripts = new ArrayList<>();
       for (Incident incident : incidents) {
         Case one = new Case(incident.label(), incident.text()).by(incident.injury());
-        scripts.add(one.tried(two, _ -> List.of(new Applications(demo, programs, able, incident))));
+        for (List<Client> some : able.stream().gather(Gatherers.windowFixed(TOGETHER)).toList()) {
+          scripts.add(
+              one.tried(two, _ -> List.of(new Applications(demo, programs, some, incident))));
+        }
       }
       return options.play(demo, scripts, reports -> options.note(table(reports, able)));
     }
@@ -106,17 +115,20 @@ public final class ApplicationsCommand implements Callable<Integer> {
     List<ObjectNode> rows = new ArrayList<>();
     for (Client client : clients) {
       rows.add(Table.row("client", client.label()));
-      reports.forEach(
-          r -> rows.getLast().put(r.script(), cell(r.runs().getFirst(), client.label())));
+      for (Report report : reports) {
+        cell(report.runs().getFirst(), client.label())
+            .ifPresent(text -> rows.getLast().put(report.script(), text));
+      }
     }
     return "Seconds until writes succeed again (failed writes)\n" + Table.text(rows);
   }
 
-  private static String cell(Run run, String client) {
+  private static Optional<String> cell(Run run, String client) {
     OptionalLong back = run.figure(client);
     String seconds =
         back.isEmpty() ? "never" : String.format(Locale.ROOT, "%.1f", back.getAsLong() / 1e3);
     long failed = run.figure(client + " failed").orElse(0);
-    return run.figures().containsKey(client) ? seconds + " (" + failed + ")" : "-";
+    return Optional.of(seconds + " (" + failed + ")")
+        .filter(_ -> run.figures().containsKey(client));
   }
 }

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Tries the same at one server again and again, with the application's account, whoever is ACTIVE,
@@ -35,12 +36,12 @@ public final class Probe implements AutoCloseable {
     this.loop = new Repeated(name + server, Duration.ofMillis(millis), this::once, this::giveUp);
   }
 
-  /** Writes every 10 ms. */
+  /** Writes every 10 ms, to rows in turn: a replica applies changes of one row one at a time. */
   public static Probe writes(String server, Login login) {
-    String insert =
-        "INSERT INTO probe (server, n) VALUES ('%s', 1) ON DUPLICATE KEY UPDATE n = n + 1"
-            .formatted(server);
-    return new Probe("probe-", 10, server, login, connection -> write(connection, insert));
+    String insert = "INSERT INTO probe VALUES ('%s/%d', 1) ON DUPLICATE KEY UPDATE n = n + 1";
+    AtomicInteger turn = new AtomicInteger();
+    Question write = c -> write(c, insert.formatted(server, turn.getAndIncrement() % 64));
+    return new Probe("probe-", 10, server, login, write);
   }
 
   private static Outcome write(Connection connection, String insert) throws SQLException {

@@ -264,7 +264,8 @@ final class CaseTrial extends Trial {
     if (one.pauseMillis > 0 && pause > one.pauseMillis) {
       trouble("no server took writes for %d ms, allowed are %d".formatted(pause, one.pauseMillis));
     }
-    if (one.has(Trait.ORDERLY)) {
+    // After one that was rolled back the server is ahead of the other by right.
+    if (one.has(Trait.ORDERLY) && findings.roleChanges() > 0) {
       List<String> errant = ErrantGtids.find(begin, state(before), state(other));
       if (!errant.isEmpty()) {
         trouble("%s has errant transactions: %s".formatted(before.label(), errant));

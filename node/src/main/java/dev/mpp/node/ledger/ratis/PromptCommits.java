@@ -52,6 +52,7 @@ public final class PromptCommits implements RpcType {
     @Override
     public AppendEntriesRequestProto newAppendEntriesRequest(long callId, boolean signOfLife)
         throws RaftLogIOException {
+      repeatFirstEntry();
       long committed = getRaftLog().getLastCommittedIndex();
       boolean tells =
           committed > Math.max(told, getFollower().getCommitIndex())
@@ -61,6 +62,18 @@ public final class PromptCommits implements RpcType {
         told = committed;
       }
       return super.newAppendEntriesRequest(callId, signOfLife || tells);
+    }
+
+    /**
+     * The library acknowledges entries only in answer to entries, and a new leader makes none
+     * before its first one is committed: were that answer lost, it would send signs of life for
+     * ever. So the entry follows each of them, as Raft has it (section 5.5 of the paper).
+     */
+    private void repeatFirstEntry() {
+      boolean idle = !hasAppendEntries() && !hasPendingDataRequests();
+      if (idle && getHeartbeatWaitTimeMs() <= 0 && !getServer().getInfo().isLeaderReady()) {
+        getFollower().computeNextIndex(n -> Math.max(n - 1, getFollower().getMatchIndex() + 1));
+      }
     }
   }
 }

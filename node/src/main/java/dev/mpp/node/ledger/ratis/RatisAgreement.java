@@ -93,7 +93,7 @@ public final class RatisAgreement implements Agreement {
   private volatile @Nullable Thread watch;
 
   /** Null before the start, and from the close on. */
-  private @Nullable RaftMember open() {
+  @Nullable RaftMember open() {
     return closing.get() ? null : running;
   }
 
@@ -265,7 +265,6 @@ public final class RatisAgreement implements Agreement {
 
   private void watch(RaftMember r, RaftGroup founders) {
     Duration rebuild = config.timings().electionMin();
-    StuckLeader stuck = new StuckLeader(rebuild.multipliedBy(3).dividedBy(4));
     Duration tick = Duration.ofMillis(Math.min(250, rebuild.toMillis()));
     long rebuilt = System.nanoTime();
     List<Member> voters = members();
@@ -294,10 +293,9 @@ public final class RatisAgreement implements Agreement {
           }
           voters = now;
         }
-        long term = info.getCurrentTerm();
-        if ((info.isLeader() && r.lostMajority())
-            || stuck.stuck(info.getCurrentRole(), info.isLeaderReady(), term, System.nanoTime())) {
-          LOG.warn("Ledger: {} leads but cannot commit, giving the leadership up", config.self());
+        if (info.isLeader() && r.lostMajority()) {
+          LOG.warn(
+              "Ledger: {} leads but hears no majority, giving the leadership up", config.self());
           r.handLeadership(null);
         }
         if (System.nanoTime() - rebuilt >= rebuild.toNanos()) {

@@ -62,6 +62,8 @@ public final class Case implements Listed {
     STOPPED,
     /** First another member than the ACTIVE's is made the leader. */
     OTHER_LEADER,
+    /** Another process goes on with the role, in the next epoch. */
+    NEXT_EPOCH,
     /** It comes and goes, 2 s each. */
     FLAPS,
     /** A standby that is behind is mended by waiting. */

@@ -186,13 +186,14 @@ final class CaseTrial extends Trial {
 
   /** No client may notice it: no failed write, and the same server all the time. */
   private void unnoticed(long at) {
+    long wanted = epoch + (one.has(Trait.NEXT_EPOCH) ? 1 : 0);
+    Deadline.await(COMEBACK_LIMIT, LOOK, () -> newest(Gauges::epoch) >= wanted);
     List<Writer.Failed> failed = load.failedSince(at);
     if (!failed.isEmpty()) {
       trouble(failed.size() + " writes failed, the first: " + failed.getFirst().why());
     }
-    long claims = newest(Gauges::epoch) - epoch;
-    if (claims != 0) {
-      trouble("the role was claimed " + claims + " times meanwhile");
+    if (newest(Gauges::epoch) != wanted) {
+      trouble("the epoch is %d, not %d".formatted(newest(Gauges::epoch), wanted));
     }
     Optional<Place> now = load.writable();
     if (!now.equals(Optional.of(before))) {
@@ -281,7 +282,7 @@ final class CaseTrial extends Trial {
     if (!now.equals(Optional.of(before.label())) && (claimed || now.isPresent())) {
       all.add("the role: " + before.label() + " to " + now.orElse("nobody"));
     } else if (claimed) {
-      all.add("the role given up, and taken again");
+      all.add("the same site in a new epoch");
     } else if (takeover.readOnlyMs().isPresent()) {
       all.add("the ACTIVE fenced, and opened again");
     }

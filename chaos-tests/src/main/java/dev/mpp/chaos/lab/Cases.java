@@ -270,6 +270,7 @@ public final class Cases {
                   "SIGTERM to the ACTIVE site's MPP, which is started again at once, as systemd"
                       + " does")
               .by(s -> new Injury("restart MPP", () -> s.own().restartNode(s.active())))
+              .with(Trait.NEXT_EPOCH)
               .then(Then.UNNOTICED)
               .lasts(10),
           new Case("reload", "100 edits of mpp.yml, good and bad ones, each read anew by a node")

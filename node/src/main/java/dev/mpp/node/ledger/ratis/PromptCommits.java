@@ -11,6 +11,7 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The library's transport by gRPC, with a leader that tells its followers at once what is
@@ -40,6 +41,7 @@ public final class PromptCommits implements RpcType {
   /** Of one follower. The library wakes it after each commit and after each answer. */
   private static final class Appender extends GrpcLogAppender {
     private long told = -1;
+    private long repeated = -1;
 
     Appender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
       super(server, leader, follower);
@@ -50,8 +52,8 @@ public final class PromptCommits implements RpcType {
      * under way it could not tell how far the follower has come; their answer wakes this again.
      */
     @Override
-    public AppendEntriesRequestProto newAppendEntriesRequest(long callId, boolean signOfLife)
-        throws RaftLogIOException {
+    public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(
+        long callId, boolean signOfLife) throws RaftLogIOException {
       repeatFirstEntry();
       long committed = getRaftLog().getLastCommittedIndex();
       boolean tells =
@@ -61,7 +63,14 @@ public final class PromptCommits implements RpcType {
       if (tells) {
         told = committed;
       }
-      return super.newAppendEntriesRequest(callId, signOfLife || tells);
+      var request = super.newAppendEntriesRequest(callId, signOfLife || tells);
+      // A repetition goes alone. A follower that still writes the first copy knows it by its first
+      // index, and would acknowledge what comes with it without writing that (Ratis 3.3).
+      return request != null
+              && request.getEntriesCount() > 1
+              && request.getEntries(0).getIndex() == repeated
+          ? request.toBuilder().clearEntries().addEntries(request.getEntries(0)).build()
+          : request;
     }
 
     /**
@@ -72,7 +81,8 @@ public final class PromptCommits implements RpcType {
     private void repeatFirstEntry() {
       boolean idle = !hasAppendEntries() && !hasPendingDataRequests();
       if (idle && getHeartbeatWaitTimeMs() <= 0 && !getServer().getInfo().isLeaderReady()) {
-        getFollower().computeNextIndex(n -> Math.max(n - 1, getFollower().getMatchIndex() + 1));
+        repeated = getFollower().getNextIndex() - 1;
+        getFollower().computeNextIndex(_ -> Math.max(repeated, getFollower().getMatchIndex() + 1));
       }
     }
   }

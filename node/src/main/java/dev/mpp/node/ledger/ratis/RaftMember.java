@@ -383,6 +383,15 @@ final class RaftMember {
   }
 
   /**
+   * Of a leader whose first entry is not committed, as when its disk hangs: only after longer than
+   * another election takes, which would cost one that is merely slow more than it saves.
+   */
+  boolean neverCommitted() {
+    long leads = info().getRoleInfoProto().getRoleElapsedTimeMs();
+    return !info().isLeaderReady() && leads > 2 * timings.electionMax().toMillis();
+  }
+
+  /**
    * Runs on a thread of its own that is already interrupted: closing a channel waits seconds for
    * its streams to end, which on a dead connection they never do, and an interrupted closer skips
    * that wait and fails the streams at once. Only then does the log appender open new ones.

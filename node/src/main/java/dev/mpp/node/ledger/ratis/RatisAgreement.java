@@ -293,9 +293,8 @@ public final class RatisAgreement implements Agreement {
           }
           voters = now;
         }
-        if (info.isLeader() && r.lostMajority()) {
-          LOG.warn(
-              "Ledger: {} leads but hears no majority, giving the leadership up", config.self());
+        if (info.isLeader() && (r.lostMajority() || r.neverCommitted())) {
+          LOG.warn("Ledger: {} leads but cannot commit, giving the leadership up", config.self());
           r.handLeadership(null);
         }
         if (System.nanoTime() - rebuilt >= rebuild.toNanos()) {

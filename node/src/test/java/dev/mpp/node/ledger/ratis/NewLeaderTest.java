@@ -1,6 +1,7 @@
 package dev.mpp.node.ledger.ratis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import dev.mpp.core.model.SiteId;
 import java.io.IOException;
@@ -8,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -19,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A leader takes no command before its first entry is acknowledged. Whatever happens to that, it
- * needs no second election: two in a row are longer than the ACTIVE server's dead-man waits.
+ * A leader takes no command before its first entry is acknowledged. A second election is the last
+ * resort then: two in a row are longer than the ACTIVE server's dead-man waits.
  */
 class NewLeaderTest {
   private static final String RECEIVED = "RaftServerImpl.appendEntries";
@@ -37,18 +39,29 @@ class NewLeaderTest {
 
   @Test
   void anAcknowledgementThatIsLate() {
-    staysLeader((_, _) -> holdBack(1_500));
+    assertEquals(0, electionsAfter((_, _) -> holdBack(1_500)));
   }
 
   @Test
   void anAcknowledgementThatIsLostWithItsConnection() {
-    staysLeader(
-        (leader, follower) -> {
-          Thread.currentThread().interrupt(); // as RaftMember.promptly
-          leader.server.getServerRpc().handleException(follower, new IOException("cut"), true);
-          boolean unused = Thread.interrupted();
-          holdBack(200);
-        });
+    long elections =
+        electionsAfter(
+            (leader, follower) -> {
+              Thread.currentThread().interrupt(); // as RaftMember.promptly
+              leader.server.getServerRpc().handleException(follower, new IOException("cut"), true);
+              boolean unused = Thread.interrupted();
+              holdBack(200);
+            });
+    assertEquals(0, elections);
+  }
+
+  @Test
+  void anAcknowledgementThatNeverComes() {
+    BiConsumer<RaftMember, RaftPeerId> hangs =
+        (leader, _) ->
+            RatisCluster.await(
+                Duration.ofSeconds(20), "end of the leadership", () -> !leader.info().isLeader());
+    assertNotEquals(0, electionsAfter(hangs));
   }
 
   private static void holdBack(long millis) {
@@ -56,13 +69,14 @@ class NewLeaderTest {
   }
 
   /** The injury comes when the only follower has that entry, and has not said so yet. */
-  private void staysLeader(BiConsumer<RaftMember, RaftPeerId> injury) {
+  private long electionsAfter(BiConsumer<RaftMember, RaftPeerId> injury) {
     cluster = new RatisCluster(directory, 3, 2000).startAll(true);
     SiteId first = cluster.leader();
     cluster.beat(first);
     cluster.awaitSame();
     long before = cluster.run(first).agreement.health().term();
     AtomicLong term = new AtomicLong();
+    AtomicBoolean injured = new AtomicBoolean();
     ThreadLocal<AppendEntriesRequestProto> request = new ThreadLocal<>();
     CodeInjectionForTesting.put(
         RECEIVED,
@@ -77,14 +91,15 @@ class NewLeaderTest {
           boolean ofNewLeader = r != null && r.getEntriesCount() > 0 && r.getLeaderTerm() > before;
           if (ofNewLeader && term.compareAndSet(0, r.getLeaderTerm())) {
             injury.accept(cluster.run(cluster.leader()).agreement.open(), (RaftPeerId) follower);
+            injured.set(true);
           }
           return true;
         });
 
     cluster.stop(first);
-    RatisCluster.await(Duration.ofSeconds(30), "new leader", () -> term.get() > 0);
+    RatisCluster.await(Duration.ofSeconds(30), "injured new leader", injured::get);
     SiteId left = cluster.up().getFirst();
     cluster.beat(left);
-    assertEquals(term.get(), cluster.run(left).agreement.health().term());
+    return cluster.run(left).agreement.health().term() - term.get();
   }
 }

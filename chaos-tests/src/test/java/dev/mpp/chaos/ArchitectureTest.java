@@ -49,7 +49,7 @@ class ArchitectureTest {
           "core", 19_360,
           "checkpoints", 2_555,
           "dns-responder", 7_055,
-          "node", 50_600,
+          "node", 50_755,
           "deploy", 3_165,
           "chaos-tests", 18_035,
           "lab", 790,

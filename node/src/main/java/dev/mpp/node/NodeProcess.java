@@ -97,6 +97,9 @@ final class NodeProcess implements AutoCloseable {
   /** The ledger and the journal need some of the disk; without any MPP fences and ends. */
   private static final long LEAST_BYTES = 256L << 20;
 
+  /** One write of the ledger that takes so long is told. */
+  private static final long HANGS_SECONDS = 5;
+
   /** With which it started: for what stays until a restart. {@link #node} has the rest. */
   private final MppConfig config;
 
@@ -210,7 +213,7 @@ final class NodeProcess implements AutoCloseable {
           }
         };
     TraitsBoard traits = new TraitsBoard(node);
-    Notifier notifier = open(notifier(store, tls));
+    Notifier notifier = open(notifier(store, tls, agreement));
     PeerExchange exchange = peers.exchange(transport, agreement, traits, notifier);
     TraitsWatch watch = open(new TraitsWatch(node, traits, exchange::publish));
     // A witness answers no DNS, and needs no keys.
@@ -349,7 +352,8 @@ final class NodeProcess implements AutoCloseable {
         node.nanos());
   }
 
-  private Notifier notifier(NodeStore store, Optional<SiteTls> tls) throws StoreException {
+  private Notifier notifier(NodeStore store, Optional<SiteTls> tls, Agreement agreement)
+      throws StoreException {
     List<SiteId> sites = config.sites().stream().map(SiteConfig::id).toList();
     Notifier.Surroundings around =
         new Notifier.Surroundings(
@@ -362,11 +366,16 @@ final class NodeProcess implements AutoCloseable {
               var _ = store.put("told", text);
             },
             () -> tls.flatMap(site -> CertificateWatch.warning(site, node.time())),
-            () -> full(config.dataDir()));
+            () -> diskTrouble(config.dataDir(), agreement));
     return new Notifier(config.deployment(), config.site(), sites, config.messages(), around);
   }
 
-  private static Optional<String> full(Path dataDir) {
+  private static Optional<String> diskTrouble(Path dataDir, Agreement agreement) {
+    if (agreement.diskWait().toSeconds() >= HANGS_SECONDS) {
+      return Optional.of(
+          "the disk of %s hangs: this site agrees to nothing and cannot take over; see dmesg"
+              .formatted(dataDir));
+    }
     try {
       long left = Files.getFileStore(dataDir).getUsableSpace();
       return left >= LEAST_BYTES

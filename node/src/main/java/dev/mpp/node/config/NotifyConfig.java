@@ -31,7 +31,7 @@ public record NotifyConfig(List<Target> targets, List<HookConfig> hooks) {
     NO_QUORUM,
     /** A site's certificate ends soon. */
     CERTIFICATE,
-    /** The disk with MPP's data is nearly full, and has room again. */
+    /** The disk with MPP's data is nearly full or hangs, and is in order again. */
     DISK
   }
 

@@ -6,6 +6,7 @@ import dev.mpp.core.lease.LedgerState;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -103,6 +104,13 @@ public interface Agreement extends AutoCloseable {
   /** What an operator should know of the members and their versions; empty when all is well. */
   default List<String> alarms() {
     return List.of();
+  }
+
+  /**
+   * For how long this member has waited for one write to its disk; zero while none is under way.
+   */
+  default Duration diskWait() {
+    return Duration.ZERO;
   }
 
   /** What this member knows of the replication, for display only. */

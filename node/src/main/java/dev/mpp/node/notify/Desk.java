@@ -263,9 +263,9 @@ final class Desk {
             "the certificate of " + self + " is in order again"));
     all.add(
         new Condition(
-            own(self, "disk", Event.DISK, "df -h"),
+            own(self, "disk", Event.DISK, "df -h; dmesg"),
             disk.get().map(what -> self + ": " + what),
-            "the disk with MPP's data at " + self + " has room again"));
+            "the disk with MPP's data at " + self + " is in order again"));
     return all;
   }
 

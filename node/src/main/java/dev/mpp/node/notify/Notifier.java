@@ -169,7 +169,9 @@ public final class Notifier extends Rounds {
     return chronicle;
   }
 
-  /** What an operator has to know: a full disk, and targets that cannot be reached. */
+  /**
+   * What an operator has to know: a disk that is full or hangs, and targets that cannot be reached.
+   */
   public List<String> alarms() {
     List<String> names = couriers.names();
 
@@ -284,9 +286,9 @@ public final class Notifier extends Rounds {
     Optional<String> before = disk;
     disk = around.disk().get();
     if (disk.isPresent() != before.isPresent()) {
-      String text = disk.orElse("there is room again for MPP's data");
+      String text = disk.orElse("the disk with MPP's data is in order again");
       LOG.warn("{}", text);
-      journal("disk", self.name(), disk.isPresent() ? "FULL" : "ROOM", text);
+      journal("disk", self.name(), disk.isPresent() ? "TROUBLE" : "OK", text);
     }
   }
 

@@ -80,6 +80,8 @@ public final class PairAgreement implements Agreement {
   /** Of the file, now or last. */
   private volatile @Nullable Thread writer;
 
+  private volatile long writingSince;
+
   private @Nullable PairLedger ledger;
   private @Nullable Server server;
 
@@ -117,8 +119,8 @@ public final class PairAgreement implements Agreement {
 
   /**
    * @param nanos the node's monotonic clock
-   * @param onFatal told when the disk refuses for seconds, with a sentence; the process should
-   *     fence and exit, so that its peer can go on alone
+   * @param onFatal told when the disk refuses or hangs for seconds, with a sentence; the process
+   *     should fence and exit, so that its peer can go on alone
    */
   public PairAgreement(
       Settings settings,
@@ -172,7 +174,17 @@ public final class PairAgreement implements Agreement {
   private void tick() {
     long now = nanos.getAsLong();
     ways.forEach(p -> p.tend(now));
+    // A peer that is heard is waited for, though it acknowledges nothing.
+    if (!config.solo() && diskWait().toNanos() > config.timing().lease()) {
+      fatal("the disk of %s hangs. Repair it, then start MPP again".formatted(settings.storage()));
+    }
     handle(new PairInput.Tick());
+  }
+
+  @Override
+  public Duration diskWait() {
+    Thread last = writer;
+    return Duration.ofNanos(last != null && last.isAlive() ? nanos.getAsLong() - writingSince : 0);
   }
 
   private void in(PairInput input) {
@@ -210,8 +222,10 @@ public final class PairAgreement implements Agreement {
         PairEnvelope e = PairCodec.encode(settings.deployment(), s.message());
         ways.forEach(p -> p.send(e));
       }
-      case PairOutput.Persist p ->
-          writer = Thread.ofVirtual().name("ledger-disk").start(() -> keep(p));
+      case PairOutput.Persist p -> {
+        writingSince = nanos.getAsLong();
+        writer = Thread.ofVirtual().name("ledger-disk").start(() -> keep(p));
+      }
       case PairOutput.Applied a -> {
         applied++;
         events.applied(a.command(), a.outcome(), a.after(), 0);

@@ -201,6 +201,10 @@ final class Incumbents {
     return holders.isEmpty() || holders.contains(site);
   }
 
+  boolean holds(SiteId site) {
+    return holders().anyMatch(site.name()::equals);
+  }
+
   private Stream<String> holders() {
     return state.entries().values().stream().flatMap(g -> g.holder().stream()).map(SiteId::name);
   }
@@ -238,7 +242,7 @@ final class Incumbents {
    */
   Optional<String> proposal(LedgerCommand command, int bytes) {
     SiteId by = command.origin().site();
-    if (bytes > (holders().anyMatch(by.name()::equals) ? LARGEST_ENTRY : SMALL)) {
+    if (bytes > (holds(by) ? LARGEST_ENTRY : SMALL)) {
       return Optional.of("%,d bytes are too much of %s".formatted(bytes, by));
     }
     return bounds(command).or(() -> unknown(command));

@@ -3,6 +3,7 @@ package dev.mpp.node.ledger.ratis;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
+import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
@@ -31,6 +32,11 @@ public final class PromptCommits implements RpcType {
   public RpcFactory newFactory(Parameters parameters) {
     return new GrpcFactory(parameters) {
       @Override
+      public GrpcServices newRaftServerRpc(RaftServer server) {
+        return super.newRaftServerRpc(Acknowledgements.around(server));
+      }
+
+      @Override
       public LogAppender newLogAppender(
           RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
         return new Appender(server, leader, follower);
@@ -41,7 +47,6 @@ public final class PromptCommits implements RpcType {
   /** Of one follower. The library wakes it after each commit and after each answer. */
   private static final class Appender extends GrpcLogAppender {
     private long told = -1;
-    private long repeated = -1;
 
     Appender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
       super(server, leader, follower);
@@ -63,14 +68,7 @@ public final class PromptCommits implements RpcType {
       if (tells) {
         told = committed;
       }
-      var request = super.newAppendEntriesRequest(callId, signOfLife || tells);
-      // A repetition goes alone. A follower that still writes the first copy knows it by its first
-      // index, and would acknowledge what comes with it without writing that (Ratis 3.3).
-      return request != null
-              && request.getEntriesCount() > 1
-              && request.getEntries(0).getIndex() == repeated
-          ? request.toBuilder().clearEntries().addEntries(request.getEntries(0)).build()
-          : request;
+      return super.newAppendEntriesRequest(callId, signOfLife || tells);
     }
 
     /**
@@ -81,8 +79,8 @@ public final class PromptCommits implements RpcType {
     private void repeatFirstEntry() {
       boolean idle = !hasAppendEntries() && !hasPendingDataRequests();
       if (idle && getHeartbeatWaitTimeMs() <= 0 && !getServer().getInfo().isLeaderReady()) {
-        repeated = getFollower().getNextIndex() - 1;
-        getFollower().computeNextIndex(_ -> Math.max(repeated, getFollower().getMatchIndex() + 1));
+        getFollower()
+            .computeNextIndex(next -> Math.max(next - 1, getFollower().getMatchIndex() + 1));
       }
     }
   }

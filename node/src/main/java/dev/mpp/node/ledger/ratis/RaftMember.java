@@ -4,8 +4,11 @@ import static org.apache.ratis.client.impl.ClientProtoUtils.toRaftRpcRequestProt
 
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerOutcome;
+import dev.mpp.core.model.SiteId;
+import dev.mpp.node.ledger.Agreement;
 import dev.mpp.node.ledger.LedgerCodec;
 import dev.mpp.node.ledger.LedgerConfig;
+import dev.mpp.node.ledger.MemberId;
 import dev.mpp.node.ledger.UnreadableLedgerException;
 import java.io.IOException;
 import java.time.Duration;
@@ -18,6 +21,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.apache.ratis.client.RaftClientRpc;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
@@ -71,6 +75,12 @@ final class RaftMember {
   private final Set<Thread> running = ConcurrentHashMap.newKeySet();
   private final ProposalWindow window;
   private volatile boolean closed;
+  private volatile Duration diskWait = Duration.ZERO;
+
+  /** The first index that waited for the disk at the last look, or -1; and since when. */
+  private long unwritten = -1;
+
+  private long waitsSince;
 
   RaftMember(RaftServer.Division division, RaftClientRpc rpc, LedgerConfig.Timings timings) {
     this.server = division.getRaftServer();
@@ -382,13 +392,44 @@ final class RaftMember {
     return role.hasLeaderInfo() && 2 * (others.size() - silent + 1) <= others.size() + 1;
   }
 
+  /** To be called often, by one thread. */
+  void lookAtDisk() {
+    long last = division.getRaftLog().getNextIndex() - 1;
+    long flushed = division.getRaftLog().getFlushIndex();
+    long now = System.nanoTime();
+    waitsSince = flushed + 1 == unwritten ? waitsSince : now;
+    unwritten = flushed < last ? flushed + 1 : -1;
+    diskWait = Duration.ofNanos(now - waitsSince);
+  }
+
+  /** As {@link Agreement#diskWait}, by the last look. */
+  Duration diskWait() {
+    return diskWait;
+  }
+
+  /** For longer than a follower waits for its leader. */
+  boolean diskHangs() {
+    return diskWait.compareTo(timings.electionMin()) > 0;
+  }
+
+  /** Of a leader: the voters that answered within the shortest election time. */
+  Stream<SiteId> answering() {
+    return info().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+        .filter(f -> f.getLastRpcElapsedTimeMs() < timings.electionMin().toMillis())
+        .map(f -> f.getId().getId().toStringUtf8())
+        .filter(MemberId::votes)
+        .map(id -> new SiteId(MemberId.site(id)));
+  }
+
   /**
-   * Of a leader whose first entry is not committed, as when its disk hangs: only after longer than
-   * another election takes, which would cost one that is merely slow more than it saves.
+   * Of a leader that is heard and commits nothing: the library commits only what is on the leader's
+   * own disk, and nothing before its first entry. Only after longer than another election takes,
+   * which would cost one that is merely slow more than it saves.
    */
-  boolean neverCommitted() {
+  boolean stuck() {
     long leads = info().getRoleInfoProto().getRoleElapsedTimeMs();
-    return !info().isLeaderReady() && leads > 2 * timings.electionMax().toMillis();
+    long waits = info().isLeaderReady() ? diskWait.toMillis() : leads;
+    return waits > 2 * timings.electionMax().toMillis();
   }
 
   /**

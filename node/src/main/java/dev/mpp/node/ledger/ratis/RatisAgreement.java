@@ -293,9 +293,18 @@ public final class RatisAgreement implements Agreement {
           }
           voters = now;
         }
-        if (info.isLeader() && (r.lostMajority() || r.neverCommitted())) {
+        r.lookAtDisk();
+        if (info.isLeader() && (r.lostMajority() || r.stuck())) {
           LOG.warn("Ledger: {} leads but cannot commit, giving the leadership up", config.self());
           r.handLeadership(null);
+        } else if (r.diskHangs()) {
+          // Another holder's lease would not outlast that wait; and who gives up is the first to
+          // stand for election again.
+          boolean any = r.diskWait().compareTo(config.timings().electionMax()) > 0;
+          r.answering()
+              .filter(site -> any || incumbents.holds(site))
+              .findFirst()
+              .ifPresent(this::yieldLeadership);
         }
         if (System.nanoTime() - rebuilt >= rebuild.toNanos()) {
           rebuilt = System.nanoTime();
@@ -349,6 +358,12 @@ public final class RatisAgreement implements Agreement {
             .map(p -> new Member(MemberId.site(p.getId()), p.getId().toString(), p.getAddress()))
             .sorted(Comparator.comparing(Member::site))
             .toList();
+  }
+
+  @Override
+  public Duration diskWait() {
+    RaftMember r = open();
+    return r == null ? Duration.ZERO : r.diskWait();
   }
 
   @Override
@@ -430,6 +445,7 @@ public final class RatisAgreement implements Agreement {
     if (r == null
         || !config.own().votes()
         || r.info().isLeader()
+        || r.diskHangs()
         || (askedNanos != Long.MIN_VALUE
             && now - askedNanos < config.timings().preferLeadership().toNanos())
         || !asking.compareAndSet(false, true)) {

@@ -60,8 +60,8 @@ final class RatisSettings {
     Log.setCorruptionPolicy(p, Log.CorruptionPolicy.EXCEPTION);
     Log.setUnsafeFlushEnabled(p, false);
     Log.setAsyncFlushEnabled(p, false);
-    // An entry that comes twice is not acknowledged before the first copy is on the disk.
-    Log.setAppendEntriesComposeEnabled(p, true);
+    // That queue acknowledges what it never writes: Acknowledgements keeps the order in its place.
+    Log.setAppendEntriesComposeEnabled(p, false);
     // Followers learn by PromptCommits what is committed, not by an entry after each of ours.
     Log.setLogMetadataEnabled(p, false);
     Log.setSegmentSizeMax(p, SizeInBytes.valueOf(2 * ENTRIES));

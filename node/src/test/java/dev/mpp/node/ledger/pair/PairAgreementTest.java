@@ -183,6 +183,21 @@ class PairAgreementTest {
     within(5, "one state", () -> a.state().equals(b.state()));
   }
 
+  /** Otherwise it would be heard, and waited for, as long as that lasts. */
+  @Test
+  void aSiteWhoseDiskHangsEnds() throws Exception {
+    bothBegin();
+    get(a.claim());
+    within(5, "b has written", () -> b.holder().isPresent() && b.agreement.diskWait().isZero());
+    Path next = dir.resolve("b").resolve(PairStorage.FILE + ".new");
+    assertEquals(0, new ProcessBuilder("mkfifo", next.toString()).start().waitFor());
+    var unused = a.propose(o -> new LedgerCommand.Pause(o, SERVICE, true, "ann", "drill"));
+    within(15, "b ends", () -> !b.fatal().isEmpty());
+    assertContains(b.fatal().getFirst(), "hangs");
+    assertEquals(List.of(), a.fatal());
+    Files.readAllBytes(next); // lets its writer go
+  }
+
   @Test
   void aRestartFindsWhatWasAgreed() throws Exception {
     bothBegin();

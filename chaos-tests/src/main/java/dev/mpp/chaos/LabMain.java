@@ -66,7 +66,8 @@ public final class LabMain implements Callable<Integer> {
 
   @Option(
       names = "--sites",
-      description = "two data sites and 1 to 5 witnesses: 3 to 7 (default: 3)")
+      description =
+          "two data sites and up to 5 witnesses: 2 to 7 (default: 3). Times are those with a witness")
   private int sites = 3;
 
   @Option(
@@ -114,9 +115,9 @@ public final class LabMain implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    if (names.isEmpty() || sites < 3 || sites > 7 || writers < 1) {
+    if (names.isEmpty() || sites < 2 || sites > 7 || writers < 1) {
       throw new Trouble(
-          "it needs a CASE, 3 to 7 --sites and one of the --writers", "./mpp chaos list has them");
+          "it needs a CASE, 2 to 7 --sites and one of the --writers", "./mpp chaos list has them");
     }
     Production usual = Production.network(sites);
     if (names.equals(List.of("by-hand"))) {
@@ -149,12 +150,11 @@ public final class LabMain implements Callable<Integer> {
       // With the longest TTL that is allowed nothing but the lease bounds what resolvers keep.
       usual = usual.with("ttl", "" + Production.LEASE);
     }
-    return play(
-        Cases.needSmallDisks(chosen) ? usual.withSmallDisks() : usual, Program.small(), chosen);
+    return play(usual, Program.small(), chosen);
   }
 
   private int play(Production production, Program node, List<Case> chosen) {
-    try (Lab lab = options.lab(production, node)) {
+    try (Lab lab = options.lab(production.withDisksFor(chosen), node)) {
       return options.play(lab, chosen.stream().map(c -> c.campaign(writers, resolvers)).toList());
     }
   }

@@ -51,7 +51,7 @@ class ArchitectureTest {
           "dns-responder", 7_055,
           "node", 50_755,
           "deploy", 3_165,
-          "chaos-tests", 18_035,
+          "chaos-tests", 18_130,
           "lab", 790,
           "testkit", 555);
 

@@ -69,9 +69,7 @@ public final class Case implements Listed {
     /** A standby that is behind is mended by waiting. */
     MENDED_BY_WAITING,
     /** Nothing may be left at the former ACTIVE that the new one lacks. */
-    ORDERLY,
-    /** It needs {@link Production#withSmallDisks}. */
-    SMALL_DISKS
+    ORDERLY
   }
 
   private final String label;
@@ -81,6 +79,7 @@ public final class Case implements Listed {
   final List<Target> targets = new ArrayList<>();
   Function<Scene, Injury> injury = scene -> new Injury("nothing", () -> {});
   Then then = Then.ANY;
+  Production.Disks disks = Production.Disks.SHARED;
   Duration lasts = Duration.ZERO;
   long withinMillis;
   long pauseMillis;
@@ -150,6 +149,11 @@ public final class Case implements Listed {
           promises("the old one is fenced within its dead-man's " + Cases.DEAD_MAN + " ms");
       default -> this;
     };
+  }
+
+  Case on(Production.Disks kind) {
+    disks = kind;
+    return this;
   }
 
   /** No longer without an accepted write. */

@@ -7,6 +7,7 @@ import dev.mpp.chaos.client.Login;
 import dev.mpp.chaos.lab.Case.Then;
 import dev.mpp.chaos.lab.Case.Trait;
 import dev.mpp.chaos.lab.Part.Order;
+import dev.mpp.chaos.lab.Production.Disks;
 import dev.mpp.chaos.process.Child;
 import dev.mpp.chaos.process.DatabaseServer;
 import dev.mpp.chaos.process.Deadline;
@@ -135,7 +136,27 @@ public final class Cases {
                       + " ACTIVE's")
               .by(s -> s.kill(s.leader(), NODE))
               .with(Trait.OTHER_LEADER)
-              .stays(5));
+              .stays(5),
+          new Case("hang-active-disk", "the ACTIVE site's disk hangs, for mysqld and mpp node")
+              .by(s -> s.hangDisk(s.active()))
+              .on(Disks.OWN)
+              .with(Trait.STOPPED)
+              .takeover(0),
+          new Case("hang-standby-disk", "the standby site's disk hangs for 15 s")
+              .by(s -> s.hangDisk(s.standby()))
+              .on(Disks.OWN)
+              .stays(15),
+          new Case("hang-peer-disk", "the same for 90 s, with --sites 2: MPP there has to end")
+              .by(Cases::hangUntilItEnds)
+              .on(Disks.OWN)
+              .stays(90),
+          new Case(
+                  "hang-leader-disk",
+                  "the disk of the replication's leader, made to be another than the ACTIVE, hangs for 10 s")
+              .by(s -> s.hangDisk(s.leader()))
+              .on(Disks.OWN)
+              .with(Trait.OTHER_LEADER)
+              .stays(10));
 
   /** Ways in which a real server fails. */
   public static final List<Case> FAILURES =
@@ -185,14 +206,14 @@ public final class Cases {
               .by(s -> held(s, s.standby(), "LOCK TABLES demo.ledger READ"))
               .with(Trait.AT_STANDBY)
               .with(Trait.MENDED_BY_WAITING)
-              .with(Trait.SMALL_DISKS)
+              .on(Disks.SMALL)
               .told("behind its source")
               .then(Then.KEPT),
           new Case("disk-full", "the disk of mysqld full")
               .by(Cases::diskFull)
               .told("disk is full")
               .with(Trait.STOPPED)
-              .with(Trait.SMALL_DISKS)
+              .on(Disks.SMALL)
               .takeover(0),
           new Case("stalled", "FLUSH TABLES WITH READ LOCK held")
               .by(s -> held(s, s.active(), "FLUSH TABLES WITH READ LOCK"))
@@ -344,10 +365,6 @@ public final class Cases {
     return all;
   }
 
-  public static boolean needSmallDisks(List<Case> cases) {
-    return cases.stream().anyMatch(one -> one.has(Trait.SMALL_DISKS));
-  }
-
   private static Case meanwhile(String fault, long pause, Function<Scene, Injury> injury) {
     return new Case("move-" + fault, fault + " in the middle of a planned switchover, for 10 s")
         .by(s -> Switchover.meanwhile(s, injury.apply(s)))
@@ -401,6 +418,17 @@ public final class Cases {
           s.lab().isolate(s.active()); // its kernel would go on sending for a minute
         },
         () -> links.widen(s.standby().label()));
+  }
+
+  private static Injury hangUntilItEnds(Scene s) {
+    Injury hang = s.hangDisk(s.standby());
+    Runnable mend =
+        () -> {
+          s.own().wholeDisk(s.standby()).mend();
+          Deadline.await(Duration.ofSeconds(5), () -> s.lab().ended().isPresent());
+          s.own().start(NODE, s.standby()); // as systemd does
+        };
+    return new Injury(hang.what(), hang.make(), mend);
   }
 
   private static Injury shutDown(Scene s) {

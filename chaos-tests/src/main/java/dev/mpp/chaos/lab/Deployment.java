@@ -95,7 +95,7 @@ public interface Deployment extends AutoCloseable {
 
   /** Every node is at the head of the ledger, hears all others, and they name one leader. */
   default Optional<Site> leader() {
-    if (sites().size() == 1) {
+    if (sites().size() <= 2) {
       return active(); // nobody votes
     }
     List<Optional<Gauges>> seen = sites().stream().map(this::gauges).toList();

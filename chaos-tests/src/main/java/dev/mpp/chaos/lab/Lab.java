@@ -67,6 +67,7 @@ public final class Lab implements Deployment {
   private final Map<Site, List<DatabaseServer>> servers = new LinkedHashMap<>();
   private final Map<Site, Mpp> nodes = new LinkedHashMap<>();
   private final Map<Site, SmallDisk> disks = new ConcurrentHashMap<>();
+  private final Map<Site, SiteDisk> siteDisks = new ConcurrentHashMap<>();
   private final List<AutoCloseable> open = new CopyOnWriteArrayList<>();
   private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -130,7 +131,7 @@ public final class Lab implements Deployment {
     for (String name : Network.removeStale()) {
       console.say("removed a namespace left over from an earlier lab: " + name);
     }
-    SmallDisk.unmountBelow(folder.root());
+    SiteDisk.unmountBelow(folder.root());
     production.sites().forEach(site -> Folder.wipe(folder.resolve(site.label())));
     // Certificates of an earlier lab's MySQL servers would have MPP demand TLS of MariaDB.
     List.of("bootstrapped", "known-servers").forEach(file -> Folder.wipe(folder.resolve(file)));
@@ -166,6 +167,9 @@ public final class Lab implements Deployment {
 
   /** Starts everything: servers side by side, then the nodes. What is missing is made. */
   public void up() {
+    if (production.disks() == Production.Disks.OWN) {
+      sites().forEach(site -> siteDisks.put(site, endsWithIt(SiteDisk.at(place(site).folder()))));
+    }
     nodes.forEach((site, node) -> node.configure(production.text(site)));
     production.world().forEach(this::checkpoint);
     together(data(), this::upWithServers);
@@ -184,7 +188,7 @@ public final class Lab implements Deployment {
         server.prepare();
       }
     }
-    if (production.smallDisks()) {
+    if (production.disks() == Production.Disks.SMALL) {
       disks.put(site, endsWithIt(new SmallDisk(server(site).data())));
     }
     start(Part.MYSQL, site);
@@ -375,6 +379,10 @@ public final class Lab implements Deployment {
         () -> new Trouble("on loopback no link can be cut", "./mpp chaos has a network"));
   }
 
+  SiteDisk wholeDisk(Site site) {
+    return Objects.requireNonNull(siteDisks.get(site), "the sites have no disks of their own");
+  }
+
   SmallDisk disk(Site site) {
     return Objects.requireNonNull(disks.get(site));
   }
@@ -382,6 +390,7 @@ public final class Lab implements Deployment {
   @Override
   public void heal() {
     network.ifPresent(Network::heal);
+    siteDisks.values().forEach(SiteDisk::mend);
     together(List.copyOf(servers.keySet()), site -> servers(site).forEach(s -> heal(site, s)));
     together(sites(), site -> heal(site, node(site)));
   }
@@ -598,6 +607,7 @@ public final class Lab implements Deployment {
     if (closed.getAndSet(true)) {
       return;
     }
+    siteDisks.values().forEach(SiteDisk::mend);
     if (network.isEmpty()) { // data that is made anew at each start is worth no waiting
       stop(nodes.values().stream(), Duration.ofSeconds(6));
       stop(servers().stream(), Duration.ofSeconds(15));

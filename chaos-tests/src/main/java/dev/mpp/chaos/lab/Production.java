@@ -2,6 +2,7 @@ package dev.mpp.chaos.lab;
 
 import dev.mpp.chaos.process.Reachable;
 import dev.mpp.chaos.process.Template;
+import dev.mpp.chaos.process.Trouble;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -17,7 +18,7 @@ import java.util.stream.IntStream;
  * @param services how many; with more than one their servers are stand-ins in the nodes' memory,
  *     because one server cannot have two services
  * @param servers at each site
- * @param smallDisks the servers' data is where it can fill up
+ * @param disks where the sites write
  * @param settings other values of the template than the usual ones
  */
 public record Production(
@@ -26,7 +27,7 @@ public record Production(
     String service,
     int services,
     int servers,
-    boolean smallDisks,
+    Disks disks,
     Map<String, String> settings) {
   public static final String SERVICE = "db.example.com";
   public static final String DEMO = "mysql.eraser.test";
@@ -34,9 +35,16 @@ public record Production(
   /** Seconds; the default, which all have that name no other profile. */
   public static final int LEASE = 6;
 
+  /** That of the lab; a {@link SmallDisk} for each server's data; a {@link SiteDisk} each. */
+  public enum Disks {
+    SHARED,
+    SMALL,
+    OWN
+  }
+
   /** One service, with one server at each site that is no witness. */
   public Production(List<Site> sites, Ports ports, String service) {
-    this(sites, ports, service, 1, 1, false, Map.of());
+    this(sites, ports, service, 1, 1, Disks.SHARED, Map.of());
   }
 
   /** In network namespaces, or containers: two sites with servers, and the rest witnesses. */
@@ -58,7 +66,7 @@ public record Production(
     String managed =
         "\n    replication: managed\n    replication-account:"
             + " {user: repl, password-file: ../secrets/repl, tls: false}";
-    return new Production(sites, ports, service, services, count, smallDisks, settings)
+    return new Production(sites, ports, service, services, count, disks, settings)
         .with("replication", count * data().size() == 2 ? "" : managed);
   }
 
@@ -66,18 +74,24 @@ public record Production(
   public Production with(String key, String value) {
     Map<String, String> all = new HashMap<>(settings);
     all.put(key, value);
-    return new Production(sites, ports, service, services, servers, smallDisks, all);
+    return new Production(sites, ports, service, services, servers, disks, all);
   }
 
   public Production withServices(int count) {
-    return new Production(sites, ports, service, count, servers, smallDisks, settings)
+    return new Production(sites, ports, service, count, servers, disks, settings)
         .with("poll", "{interval: 10s, retry-interval: 1s, timeout: 4s}");
   }
 
-  /** The same with data on small disks; who is behind for 10 s lags. */
-  public Production withSmallDisks() {
-    return new Production(sites, ports, service, services, servers, true, settings)
-        .with("lag-limit", "10s");
+  /** The same with the disks that these cases need. On small ones, who is 10 s behind lags. */
+  public Production withDisksFor(List<Case> cases) {
+    var needed =
+        cases.stream().map(one -> one.disks).filter(d -> d != Disks.SHARED).distinct().toList();
+    if (needed.size() > 1) {
+      throw new Trouble("disks that fill up do not hang", "play those cases one after the other");
+    }
+    Disks kind = needed.isEmpty() ? disks : needed.getFirst();
+    var next = new Production(sites, ports, service, services, servers, kind, settings);
+    return kind == Disks.SMALL ? next.with("lag-limit", "10s") : next;
   }
 
   private boolean demo() {

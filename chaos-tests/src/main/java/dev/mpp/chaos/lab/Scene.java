@@ -78,6 +78,7 @@ public record Scene(Deployment lab, Load load, Site active, Site leader, int tur
    * second later.
    */
   Scene withOtherLeader() {
+    var _ = witness(0); // a pair has no leader
     Scene next = this;
     for (int i = 0; i < 10; i++) {
       Optional<Site> other = next.otherLeader();
@@ -147,6 +148,9 @@ public record Scene(Deployment lab, Load load, Site active, Site leader, int tur
   /** One of them: in turn. */
   public Site witness(int turn) {
     List<Site> witnesses = lab.sites().stream().filter(Site::witness).toList();
+    if (witnesses.isEmpty()) {
+      throw new Trouble("this case needs a witness", "play it with --sites 3");
+    }
     return witnesses.get(turn % witnesses.size());
   }
 
@@ -182,6 +186,11 @@ public record Scene(Deployment lab, Load load, Site active, Site leader, int tur
     String all = Stream.of(parts).map(Part::toString).collect(Collectors.joining(" and "));
     Runnable kill = () -> Stream.of(parts).forEach(part -> lab.order(Order.KILL, part, site));
     return new Injury("kill " + all + " of " + site, kill);
+  }
+
+  /** Of a lab in which each site has its own. */
+  Injury hangDisk(Site site) {
+    return new Injury("disk of " + site + " hangs", own().wholeDisk(site)::hang);
   }
 
   /** SIGSTOP. */

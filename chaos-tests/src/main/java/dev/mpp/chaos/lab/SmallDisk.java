@@ -56,15 +56,6 @@ final class SmallDisk implements AutoCloseable {
     return mounted.resolve("filler");
   }
 
-  /** Ends what an earlier lab in this folder has left mounted. */
-  static void unmountBelow(Path folder) {
-    Io.read(Path.of("/proc/self/mounts"))
-        .lines()
-        .map(line -> line.split(" ")[1])
-        .filter(path -> path.startsWith(folder + "/"))
-        .forEach(path -> Tool.run("umount", "-l", path));
-  }
-
   @Override
   public void close() {
     Tool.run("umount", "-l", mounted.toString());

@@ -89,7 +89,7 @@ class CasesTest {
     assertTrue(text.contains("{name: witness3, address: 198.51.100.5, witness: true}"), text);
     assertTrue(text.contains("primary:198.51.100.2:3306"), text);
     assertTrue(text.contains("lag-limit: 30s"), text);
-    assertTrue(one.withSmallDisks().text(FIVE.get(0)).contains("lag-limit: 10s"));
+    assertTrue(one.withDisksFor(Cases.FAILURES).text(FIVE.get(0)).contains("lag-limit: 10s"));
     String many = one.withServices(3).text(FIVE.get(0));
     assertTrue(many.contains("- name: service2.example.com"), many);
     assertTrue(many.contains("primary:198.51.100.1:20002"), many);

@@ -296,11 +296,12 @@ final class SwitchoverFollower implements NodeControl.Watcher {
     }
   }
 
-  /** The newest snapshot, a tenth of a second later at the latest. */
+  /** A tenth of a second later at the latest; never an older one, though such may still wait. */
   private NodeSnapshot next(NodeSnapshot last) {
     try {
       NodeSnapshot next = snapshots.poll(100, TimeUnit.MILLISECONDS);
-      return next == null ? control.snapshot() : next;
+      next = next == null ? control.snapshot() : next;
+      return next.takenAt() - last.takenAt() < 0 ? last : next;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return last;

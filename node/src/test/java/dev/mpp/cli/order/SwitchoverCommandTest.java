@@ -2,6 +2,7 @@ package dev.mpp.cli.order;
 
 import static dev.mpp.Records.with;
 import static dev.mpp.cli.Shell.mpp;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,14 +13,19 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.lease.SwitchoverEntry;
+import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
+import dev.mpp.core.model.State;
 import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.Snapshots;
+import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.snapshot.NodeSnapshot;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -145,6 +151,32 @@ final class SwitchoverCommandTest extends AtBench {
     mpp("switchover --to site2 --ignore-silent --reason x")
         .exits(1)
         .complains("rolled back: site2 is not heard; site1 has the role, epoch 7");
+  }
+
+  /** What was seen before the order is still in the queue when the order has been carried out. */
+  @Test
+  void aMoveInsideASiteIsNotRolledBackByAnOlderView() {
+    control.snapshot = pool(-3, State.ACTIVE, State.STANDBY);
+    control.answer = new CompletableFuture<>();
+    Thread unused =
+        Thread.startVirtualThread(
+            () -> {
+              assertDoesNotThrow(
+                  () ->
+                      Eventually.within(
+                          Duration.ofSeconds(30), "the order", () -> !control.orders.isEmpty()));
+              control.publish(pool(-2, State.ACTIVE, State.STANDBY));
+              control.publish(pool(-1, State.STANDBY, State.STANDBY));
+              control.watchers.forEach(w -> w.snapshot(pool(0, State.STANDBY, State.ACTIVE)));
+              control.answer.complete(List.of(Answer.begun("moving")));
+            });
+    mpp("switchover --to 10.1.0.2:3306 --reason x").exits(0).says("done: 10.1.0.2:3306 is ACTIVE");
+  }
+
+  private static NodeSnapshot pool(long age, State first, State second) {
+    var nodes =
+        List.of(Snapshots.healthy(Snapshots.P1, first), Snapshots.healthy(Snapshots.S1, second));
+    return with(Snapshots.snapshot(nodes, true), "takenAt", Snapshots.NOW + age);
   }
 
   @Test

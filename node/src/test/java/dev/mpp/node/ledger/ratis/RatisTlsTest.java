@@ -161,6 +161,7 @@ final class RatisTlsTest {
     cluster.start(follower, false);
     cluster.sites().forEach(this::commits);
     cluster.awaitSame();
-    turned.assertNobody();
+    // The one that was stopped may just have dialled.
+    assertEquals(List.of(), turned.all().stream().filter(t -> !t.contains("hung up")).toList());
   }
 }

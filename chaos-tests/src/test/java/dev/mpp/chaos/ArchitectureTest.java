@@ -52,7 +52,7 @@ class ArchitectureTest {
           "node", 50_755,
           "deploy", 3_165,
           "chaos-tests", 18_130,
-          "lab", 790,
+          "lab", 795,
           "testkit", 555);
 
   private static final Pattern NO_CODE =

@@ -221,7 +221,12 @@ public final class LinksCommand implements Callable<Integer> {
         case LATENCY -> toxics.latency(name, direction, there ? amount / 2 : amount - amount / 2);
         case JITTER -> toxics.latency(name, direction, amount / 4).setJitter(amount / 4);
         case BANDWIDTH -> toxics.bandwidth(name, direction, amount);
-        case SLICES -> toxics.slicer(name, direction, SLICE_BYTES, amount);
+        // Toxiproxy 2.3 crashes when it has to cut slices that do not vary: so first that.
+        case SLICES ->
+            toxics
+                .slicer(name, direction, 1 << 20, amount)
+                .setSizeVariation(8)
+                .setAverageSize(SLICE_BYTES);
         case GOOD, RESETS -> {}
         case SILENCE, DEAFNESS -> {
           Site speaker = there ? way.from : way.to;

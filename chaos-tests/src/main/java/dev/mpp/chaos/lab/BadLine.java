@@ -22,7 +22,7 @@ public record BadLine(Kind kind, long amount) {
     /** Kilobytes a second, in each direction of each connection. */
     BANDWIDTH("%d KB/s", 1_000_000, 64L, 16L, 4L),
     /** Pieces of 64 bytes with pauses; the amount is the pause in microseconds. */
-    SLICES("pieces of 64 bytes, %d µs apart", 10_000, 200L),
+    SLICES("pieces of about 64 bytes, %d µs apart", 10_000, 200L),
     /** Of a hundred seconds, in how many each line resets what it carries. */
     RESETS("reset in %d %% of all seconds", 100, 1L, 5L, 10L, 20L),
     /** What the ACTIVE site sends to the standby vanishes; the connections stay. */

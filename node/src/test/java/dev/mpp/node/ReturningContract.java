@@ -119,16 +119,18 @@ abstract class ReturningContract {
     }
   }
 
+  /** Those of this moment: a replica that may connect again does so at once. */
   private static void endStreams(Statement s) throws Exception {
+    s.execute("SET @newest = (SELECT MAX(ID) FROM information_schema.PROCESSLIST)");
     Eventually.within(
         BUDGET,
-        "no replica is connected",
+        "their streams have ended",
         () -> {
           long id = 0;
           try (ResultSet r =
               s.executeQuery(
                   "SELECT ID FROM information_schema.PROCESSLIST"
-                      + " WHERE COMMAND LIKE 'Binlog Dump%' LIMIT 1")) {
+                      + " WHERE COMMAND LIKE 'Binlog Dump%' AND ID <= @newest LIMIT 1")) {
             id = r.next() ? r.getLong(1) : 0;
           }
           if (id != 0) {

@@ -283,8 +283,9 @@ class DnsProbeTest {
                   socket.send(new DatagramPacket(new byte[100], 100, in.getSocketAddress()));
                 }
               });
-      Thread flood = Thread.ofVirtual().start(flooding);
-      Verdict verdict = Asking.ask(Asking.HASTY, "dns", socket.getLocalPort());
+      Thread flood = Thread.ofPlatform().start(flooding);
+      // Time for the flood to begin, on a machine that is busy.
+      Verdict verdict = Asking.ask(Duration.ofSeconds(2), "dns", socket.getLocalPort());
       assertTrue(verdict.message().startsWith("no usable answer in time"), verdict.message());
       socket.close();
       flood.join();

@@ -331,8 +331,32 @@ BEGIN
 END;;
 GRANT EXECUTE ON PROCEDURE mpp.close_server TO '${manager.user}'@'${manager.host}';;
 
+-- The only way in which MPP ends a commit that may wait for an acknowledgement. On MariaDB the first session
+-- of a group of commits waits for the whole group: once it is killed, the others are told that they succeeded.
+-- No group gets past the one that waits. So that session goes last, after every other client, and only while
+-- another session waits for the flag, so that nobody can begin to write and join a group in between.
+/*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.end_commits(INOUT ended INT)
+SQL SECURITY DEFINER
+COMMENT 'MPP: whoever is in the way, and none of them is confirmed'
+BEGIN
+  DECLARE CONTINUE HANDLER FOR 1094 SET ended = ended - 1; -- it has ended by itself
+  IF EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
+      WHERE INFO LIKE 'SET GLOBAL read_only%' AND STATE = 'Waiting for backup lock') THEN
+    FOR client IN (
+      SELECT ID FROM information_schema.PROCESSLIST
+      WHERE ID <> CONNECTION_ID() AND USER NOT IN ('system user', 'event_scheduler')
+        AND COMMAND NOT IN ('Binlog Dump', 'Daemon', 'Killed')
+        AND (USER NOT IN ('${manager.user}', 'mppfence') OR STATE = 'Commit' OR STATE LIKE '%semi-sync ACK%')
+      ORDER BY STATE LIKE '%semi-sync ACK%', STATE = 'Commit') DO
+      KILL client.ID;
+      SET ended = ended + 1;
+    END FOR;
+  END IF;
+END */;;
+
 -- Session numbers with commas between them. Whoever ended by himself counts as not ended here;
 -- MariaDB's replication is spared: to end its applier alone would show what it had not applied.
+-- Its commits are left to mpp.end_commits while they wait for replicas and clients can write.
 -- There all who are in SLEEP() share a mutex. A KILL that finds it taken, by the one who was killed just
 -- before, may take 2 s, and so long no SLEEP() ends. A SLEEP() in between waits until it is free;
 -- 50 times at most, or thousands who sleep would hold the fence up for certain.
@@ -349,12 +373,18 @@ BEGIN
   DECLARE victim BIGINT UNSIGNED;
   DECLARE here INT DEFAULT 1;
   DECLARE next INT;
-  /*M! DECLARE spared, sleepers LONGTEXT CHARACTER SET latin1;
+  /*M! DECLARE spared, sleepers, commits LONGTEXT CHARACTER SET latin1;
+  DECLARE waits INT DEFAULT @@GLOBAL.rpl_semi_sync_master_enabled AND @@GLOBAL.read_only = 0;
   BEGIN
     DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END;
+    IF waits THEN
+      SELECT VARIABLE_VALUE = 'ON' INTO waits FROM information_schema.GLOBAL_STATUS
+      WHERE VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_STATUS';
+    END IF;
     SELECT GROUP_CONCAT(IF(USER = 'system user' OR COMMAND LIKE 'Binlog Dump%', ID, NULL)),
-      SUBSTRING_INDEX(GROUP_CONCAT(IF(STATE = 'User sleep', ID, NULL)), ',', 50) INTO spared, sleepers
-      FROM information_schema.PROCESSLIST;
+      SUBSTRING_INDEX(GROUP_CONCAT(IF(STATE = 'User sleep', ID, NULL)), ',', 50),
+      GROUP_CONCAT(IF(waits AND (STATE = 'Commit' OR STATE LIKE '%semi-sync ACK%'), ID, NULL))
+      INTO spared, sleepers, commits FROM information_schema.PROCESSLIST;
   END; */
   WHILE here > 0 AND here <= COALESCE(LENGTH(ids), 0) DO
     SET next = LOCATE(',', ids, here);
@@ -371,13 +401,14 @@ BEGIN
         SELECT COUNT(*) INTO prepares FROM information_schema.PROCESSLIST AS p, administrator
         WHERE p.ID = victim AND name = CONVERT(p.USER USING utf8mb3) COLLATE utf8mb3_bin;
       END IF; */
-      IF NOT /*M! COALESCE(FIND_IN_SET(victim, spared), 0)*//*!80000 prepares*/ THEN
+      IF NOT /*M! FIND_IN_SET(victim, CONCAT_WS(',', spared, commits))*//*!80000 prepares*/ THEN
         KILL victim;
         SET ended = ended + 1;
         /*M! DO IF(FIND_IN_SET(victim, sleepers), SLEEP(0.002), 0); */
       END IF;
     END;
   END WHILE;
+  /*M! IF commits IS NOT NULL AND NOT ids <=> '' THEN CALL mpp.end_commits(ended); END IF; */
   SELECT ended;
 END;;
 GRANT EXECUTE ON PROCEDURE mpp.end_sessions TO '${manager.user}'@'${manager.host}';;
@@ -1242,6 +1273,9 @@ DELIMITER ;
 -- before readers, and before each of the first 50 it pauses 2 ms and tries the flag.
 -- It pauses after every listener, too. Those need no limit: each process of MPP has one, and what a process leaves
 -- behind ends at the next run or within a minute. It would take 300 to use up the budget of a second.
+-- On MariaDB commits that may wait for an acknowledgement are left to the next run, which calls mpp.end_commits
+-- while this one waits for the flag. The scheduler waits behind the flag, too: that run comes after a second,
+-- when the first attempt has failed. Until then none of them is confirmed that no replica has.
 -- On MySQL a commit that waits for a semi-synchronous acknowledgement cannot be killed: it holds the flag
 -- up, and is not acknowledged. Waiting is not switched off here.
 DELIMITER ;;
@@ -1267,6 +1301,7 @@ DO BEGIN
   DECLARE keeper BIGINT UNSIGNED DEFAULT 0;
   /*!80000 DECLARE prepared INT DEFAULT 0; */
   DECLARE sleeps, pauses INT DEFAULT 0;
+  /*M! DECLARE waits INT DEFAULT @@GLOBAL.rpl_semi_sync_master_enabled; */
   DECLARE clients CURSOR FOR
     SELECT ID, STATE = 'User sleep' FROM information_schema.PROCESSLIST
     WHERE ID <> CONNECTION_ID()
@@ -1274,7 +1309,8 @@ DO BEGIN
       AND COMMAND NOT IN ('Binlog Dump', 'Binlog Dump GTID', 'Daemon', 'Killed')
       /*!80000 AND (rounds > 1 OR COMMAND <> 'Sleep') */
       AND (USER <> '${manager.user}' OR COALESCE(INFO, '') LIKE '%mpp.canary%')
-      /*M! ORDER BY IF(STATE = 'User sleep', 1 + (INFO LIKE 'SELECT%' OR INFO LIKE 'DO %'), 0)*/;
+      /*M! AND NOT (waits AND COALESCE(STATE = 'Commit' OR STATE LIKE '%semi-sync ACK%', 0))
+      ORDER BY IF(STATE = 'User sleep', 1 + (INFO LIKE 'SELECT%' OR INFO LIKE 'DO %'), 0)*/;
   DECLARE receivers CURSOR FOR
     SELECT ID FROM (
       SELECT ID, USER AS account, TRIM(LEADING '[' FROM TRIM(TRAILING ']' FROM
@@ -1338,7 +1374,10 @@ DO BEGIN
     END IF;
     IF owner IS NOT NULL AND NOT held THEN
       SET intruder = 1;
-      KILL holder;
+      IF NOT (waits AND EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
+          WHERE ID = holder AND (STATE = 'Commit' OR STATE LIKE '%semi-sync ACK%'))) THEN
+        KILL holder;
+      END IF;
     END IF;
     IF held OR excused = 1 OR @@GLOBAL.read_only = 1 THEN */
     /*!80000 -- An administrator prepares a server that applications cannot write to.
@@ -1394,6 +1433,16 @@ DO BEGIN
       SET excused = 1; -- the run before this one is asking
     END IF;
   END IF;
+  /*M! IF armed = 1 AND excused = 0 AND waits AND @@GLOBAL.read_only = 0 AND NOT owner <=> '${manager.user}' THEN
+    SELECT VARIABLE_VALUE = 'ON' INTO waits FROM information_schema.GLOBAL_STATUS
+    WHERE VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_STATUS';
+    -- For the run before this one, between two of whose attempts this one began.
+    SET looks = IF(held, 10, 1), more = 0;
+    WHILE waits AND looks > 0 AND more = 0 AND @@GLOBAL.read_only = 0 DO
+      SET looks = looks - 1 + IF(held, SLEEP(0.02), 0);
+      CALL mpp.end_commits(more);
+    END WHILE;
+  END IF; */
   IF armed = 1 AND excused = 0 /*!80000 AND prepared = 0*/ AND NOT held
       AND (@@GLOBAL.read_only = 0 /*!80000 OR @@GLOBAL.super_read_only = 0*/) THEN
     IF GET_LOCK('mpp_lease', 0) = 1 OR intruder = 1 THEN
@@ -1423,7 +1472,7 @@ DO BEGIN
 END;;
 DELIMITER ;
 
-REPLACE INTO mpp.version (id, version) VALUES (1, 8);
+REPLACE INTO mpp.version (id, version) VALUES (1, 9);
 
 /*!80000 SET GLOBAL super_read_only =
   IF(IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(), @mpp_before, @@GLOBAL.super_read_only)*/;

@@ -50,7 +50,7 @@ class ArchitectureTest {
           "checkpoints", 2_555,
           "dns-responder", 7_055,
           "node", 50_755,
-          "deploy", 3_165,
+          "deploy", 3_205,
           "chaos-tests", 18_130,
           "lab", 795,
           "testkit", 555);

@@ -17,8 +17,10 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -304,6 +306,63 @@ public abstract class FenceContract extends RealServers {
       long took = await(seconds(4), "the dead-man fences", db::isFenced);
       Figures.note("manager's sessions closed -> read-only, ms", took / 1_000_000);
       assertEquals(0, writers.missingOn(db).size());
+    }
+  }
+
+  /**
+   * On MariaDB the first session of a group of commits waits for all of them, and a KILL of it
+   * confirms the others. Here those that lead are ended long before one that follows, from
+   * whichever end of the list.
+   */
+  @ParameterizedTest
+  @ValueSource(strings = {"fence", "dead-man", "one session"})
+  void aCommitThatNoReplicaHasIsNeverConfirmed(String endedBy) throws Exception {
+    promote();
+    Renewals renewals = keep(new Renewals(server));
+    server.waitsForAcks(true);
+    List<Connection> all = new ArrayList<>();
+    for (int i = 0; i < 123; i++) {
+      all.add(client("app"));
+    }
+    List<CompletableFuture<Boolean>> confirmed = new ArrayList<>();
+    try {
+      for (int i : List.of(60, 61, 62, 0, 122)) {
+        confirmed.add(
+            CompletableFuture.supplyAsync(() -> inserts(all.get(i)), Thread::startVirtualThread));
+        String waits = "INFO LIKE 'INSERT%' AND STATE REGEXP 'ommit|ACK'";
+        await("it commits", () -> db.sessions(waits) == confirmed.size());
+      }
+      if (endedBy.equals("one session")) { // as a heartbeat is that hangs
+        String waiter = "SELECT ID FROM information_schema.PROCESSLIST WHERE STATE LIKE '%ACK%'";
+        Connection root = client("root");
+        for (int group = 0; group < 3; group++) {
+          Rows.query(root, "CALL mpp.end_sessions((" + waiter + " LIMIT 1))");
+          letPass(millis(100));
+        }
+      }
+      renewals.close();
+      if (endedBy.equals("dead-man")) {
+        server.close();
+        // MySQL's flag waits for them.
+        long took = await("the dead-man fences", () -> !mariaDb || db.isFenced());
+        Figures.note("dead-man past commits that wait, ms", took / 1_000_000);
+        assertTrue(took < DEAD_MAN_ACTS.plusSeconds(1).toNanos(), took / 1_000_000 + " ms");
+      } else {
+        server.fence(seconds(10));
+      }
+      for (CompletableFuture<Boolean> one : confirmed) {
+        assertFalse(one.get(10, TimeUnit.SECONDS), "confirmed");
+      }
+    } finally {
+      db.tell("SET GLOBAL rpl_semi_sync_master_enabled = OFF");
+    }
+  }
+
+  private static boolean inserts(Connection c) {
+    try (Statement s = c.createStatement()) {
+      return s.executeUpdate("INSERT INTO app.t (v) VALUES (1)") == 1;
+    } catch (SQLException e) {
+      return false;
     }
   }
 

@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_360,
+          "core", 19_390,
           "checkpoints", 2_555,
           "dns-responder", 7_055,
-          "node", 50_755,
+          "node", 50_765,
           "deploy", 3_205,
-          "chaos-tests", 18_130,
+          "chaos-tests", 18_135,
           "lab", 795,
           "testkit", 555);
 

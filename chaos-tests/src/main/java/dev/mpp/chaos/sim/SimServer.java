@@ -1025,7 +1025,8 @@ final class SimServer {
                     new ServerFacts.Commits(
                         ServerFacts.Commits.Outcome.STALLED,
                         (world.time.now() - diskHangsSince) / MS,
-                        "its disk does not write"))
+                        "its disk does not write",
+                        diskHangsUntil / MS % 2 == 0)) // every other one is full
                 : ServerFacts.Vitals.NONE);
   }
 }

@@ -228,6 +228,15 @@ public record Fault(
       if (n.trouble().isPresent() && silent) {
         return unpolled(n.trouble().get());
       }
+      // It answers, and says itself why it fails: no start and no order would help.
+      Optional<ServerFacts> says =
+          n.facts().filter(f -> silent && n.state() != State.FAILED_ONLINE);
+      if (says.filter(f -> f.vitals().commits().stopped()).isPresent()) {
+        return says.flatMap(this::active);
+      }
+      if (says.filter(f -> !f.vitals().unable().isEmpty()).isPresent()) {
+        return says.flatMap(this::standby);
+      }
       if (n.state().failed() && n.req() == 0) {
         return needsOrder(
             What.RETURNS, "it answers, and is watched for a while", "at once: mpp recover {}");

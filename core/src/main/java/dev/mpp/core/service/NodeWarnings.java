@@ -67,11 +67,12 @@ public record NodeWarnings(boolean stallFails, boolean rpoZero) {
 
   /** A commit may hang behind another one that waits for a replica. */
   private static Commits.Outcome outcome(ServerFacts facts) {
-    Commits.Outcome outcome = facts.vitals().commits().outcome();
+    Commits c = facts.vitals().commits();
     ServerFacts.SemiSync s = facts.semiSync();
-    return outcome == Commits.Outcome.STALLED && s.sourceEnabled() && s.waitingSessions() > 0
+    boolean unexplained = c.outcome() == Commits.Outcome.STALLED && !c.noSpace();
+    return unexplained && s.sourceEnabled() && s.waitingSessions() > 0
         ? Commits.Outcome.WAITS_FOR_REPLICA
-        : outcome;
+        : c.outcome();
   }
 
   /** Of a node that stands by and follows. */

@@ -12,6 +12,7 @@ import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
+import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.pool.PollResult;
 import dev.mpp.core.pool.PoolEvent;
@@ -44,6 +45,9 @@ final class ServerPolls {
   /** From a poll at another site until its view is here, with room to spare. */
   private static final long VIEW_TAKES = 2_000_000_000L;
 
+  /** A query whose temporary file took the last space gives it back sooner. */
+  private static final long STAYS_FULL = 3_000_000_000L;
+
   private final ServiceController state;
   private final HeartbeatLag heartbeats = new HeartbeatLag();
 
@@ -51,6 +55,9 @@ final class ServerPolls {
   private final Map<NodeAddress, Position> positions = new HashMap<>();
 
   private long silentSince = LeaseClock.NEVER;
+
+  /** Since when the ACTIVE node has no space for commits. */
+  private long fullSince = LeaseClock.NEVER;
 
   /** Since when the site with the role shows no server that takes writes. */
   private long vacantSince = LeaseClock.NEVER;
@@ -117,7 +124,7 @@ final class ServerPolls {
     PollResult result =
         lost && state.cluster()
             ? new PollResult.ReplicationFailure("found read-only though it is ACTIVE")
-            : judged(t, mayWrite, seen, turn.now());
+            : judged(t, mayWrite, seen, turn);
     errant(t, seen, turn);
     t.healthySince =
         LeaseClock.since(result instanceof PollResult.Healthy, t.healthySince, turn.now());
@@ -163,11 +170,28 @@ final class ServerPolls {
         .orElse(SiteView.Name.NONE);
   }
 
-  private PollResult judged(NodeTrack t, boolean mayWrite, Optional<Sighting> seen, long now) {
+  /**
+   * A lock is released and a large transaction ends, but nobody makes space: such a server fails
+   * whatever {@code heartbeat.on-stall} says. Not while none could follow it: it still serves
+   * reads, and may go on when there is space.
+   */
+  private boolean outOfSpace(NodeTrack t, StepContext turn) {
+    fullSince = LeaseClock.since(t.known().vitals().commits().noSpace(), fullSince, turn.now());
+    if (fullSince == LeaseClock.NEVER || turn.now() - fullSince < STAYS_FULL) {
+      return false;
+    }
+    NodeTrack next = state.candidates.next();
+    return (next != null && next != t && next.known().vitals().unable().isEmpty())
+        || state.others().flatMap(s -> state.shown(s, turn).stream()).anyMatch(PoolView::eligible);
+  }
+
+  private PollResult judged(
+      NodeTrack t, boolean mayWrite, Optional<Sighting> seen, StepContext turn) {
     ServerFacts facts = t.known();
+    long now = turn.now();
     if (mayWrite) {
-      return new NodeWarnings(state.service.stallFails(), state.service.rpoZero())
-          .active(facts, t.strangers(now));
+      boolean fails = state.service.stallFails() || outOfSpace(t, turn);
+      return new NodeWarnings(fails, state.service.rpoZero()).active(facts, t.strangers(now));
     }
     PollResult follows =
         state.cluster()

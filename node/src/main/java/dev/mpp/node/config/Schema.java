@@ -102,7 +102,7 @@ public final class Schema {
       services[].fail-at | one of OK_WARN, OK_CRITICAL, FAIL | FAIL | no | status at which a server has failed
       services[].lag-limit | 1s..24h | 30s | no | more replication lag is a failure of replication
       services[].heartbeat.interval | 0ms..1m | 2s | no | between MPP's own commits on the ACTIVE server, 500ms or more; 0ms for none (docs/guarantees.md)
-      services[].heartbeat.on-stall | one of warn, fail | warn | no | what commits that hang or are refused do to the ACTIVE server: OK_WARN, or failed polls
+      services[].heartbeat.on-stall | one of warn, fail | warn | no | what commits that hang or are refused do to the ACTIVE server: OK_WARN, or failed polls; a full disk fails it either way if another server can take over
       services[].require-reach | one of global, wan, lan, none | global | pair | what a site that is cut off from its peers must still see
       services[].checkpoint-policy | one of reach, classic | reach | pair | when the checkpoints fail the pool
       services[].semi-sync | flag | (true; false with logic: cluster) | yes | commits wait for a replica (semi-synchronous replication)

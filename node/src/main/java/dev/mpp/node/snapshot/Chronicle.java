@@ -6,7 +6,6 @@ import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.Gap;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.RelayLog;
-import dev.mpp.core.model.ServerFacts.Commits;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.NodeView;
@@ -562,11 +561,8 @@ public final class Chronicle {
 
   /** By its polls, or by MPP's own last commit there. */
   static boolean failing(NodeView n) {
-    var commit = n.facts().map(f -> f.vitals().commits().outcome());
-    return switch (commit.orElse(Commits.Outcome.UNKNOWN)) {
-      case STALLED, FAILED -> true;
-      case UNKNOWN, DONE, WAITS_FOR_REPLICA -> n.measured().atLeast(Status.OK_CRITICAL);
-    };
+    return n.measured().atLeast(Status.OK_CRITICAL)
+        || n.facts().filter(f -> f.vitals().commits().stopped()).isPresent();
   }
 
   private static OptionalLong millis(boolean known, long nanos) {

@@ -48,6 +48,11 @@ abstract class DiskContract extends RealServers {
     try (Writers writers = new Writers(db, 4)) {
       Path filler = disk.resolve("filler");
       named(db, server, filler);
+      if (server.poll() instanceof Poll.Answered a
+          && NAMED.matcher(a.facts().vitals().commits().detail()).find()) {
+        assertTrue(a.facts().vitals().commits().noSpace(), "the role moves by it");
+        assertEquals("the disk is full", a.facts().vitals().unable(), "and does not come back");
+      }
       Files.delete(filler);
       // MariaDB 11.4.5 says that it looks again in 60 s, and never does.
       db.restart();

@@ -85,6 +85,10 @@ final class Heartbeats {
   private final @Nullable Thread writer;
   private volatile Commits last = Commits.NONE;
   private volatile boolean awaits;
+
+  /** One found no space, and nothing was written since: by another one, or by a try of the disk. */
+  volatile boolean full;
+
   private long unacknowledgedSince = NEVER;
   private volatile Look seen;
   private long countedAt;
@@ -177,7 +181,7 @@ final class Heartbeats {
       }
     } catch (LinkException e) {
       if (e.kind() == LinkException.Kind.SQL) {
-        last = refused(e);
+        note(refused(e));
       } else {
         drop(); // polls and the tripwire tell what is the matter
       }
@@ -189,7 +193,7 @@ final class Heartbeats {
     return ServerError.READ_ONLY.is(e.errorCode())
         ? Commits.NONE
         : lacking.isEmpty()
-            ? new Commits(Outcome.FAILED, 0, CommitStates.refused(e))
+            ? new Commits(Outcome.FAILED, 0, CommitStates.refused(e), CommitStates.full(e))
             : new Commits(Outcome.UNKNOWN, 0, lacking);
   }
 
@@ -205,7 +209,7 @@ final class Heartbeats {
       try {
         boolean changed = commit.get(LOOK, TimeUnit.NANOSECONDS) == 1;
         long millis = (s.clock.getAsLong() - begin) / 1_000_000;
-        last = changed ? new Commits(Outcome.DONE, millis, "") : Commits.NONE;
+        note(changed ? new Commits(Outcome.DONE, millis, "") : Commits.NONE);
         return;
       } catch (ExecutionException e) {
         throw LinkException.of(e);
@@ -238,7 +242,13 @@ final class Heartbeats {
     boolean still = state.isEmpty() && before.outcome() == Outcome.STALLED;
     Outcome outcome =
         CommitStates.waitsForReplica(state) ? Outcome.WAITS_FOR_REPLICA : Outcome.STALLED;
-    last = new Commits(outcome, millis, still ? before.detail() : CommitStates.explained(state));
+    String detail = still ? before.detail() : CommitStates.explained(state);
+    note(new Commits(outcome, millis, detail, detail.contains(CommitStates.NO_SPACE)));
+  }
+
+  private void note(Commits c) {
+    full = c.noSpace() || (full && c.outcome() != Outcome.DONE);
+    last = c;
   }
 
   /**

@@ -86,7 +86,9 @@ final class LoginProof {
   }
 
   private Duration rest() {
-    return !proven ? FIRST : (works || unknown) && unable.isEmpty() ? EVERY : WHILE_REFUSED;
+    return !proven
+        ? FIRST
+        : (works || unknown) && unable.isEmpty() && !heartbeats.full ? EVERY : WHILE_REFUSED;
   }
 
   /** It is read-only, and nothing is done to change that. */
@@ -99,9 +101,12 @@ final class LoginProof {
     return last;
   }
 
-  /** Why the server could not take writes, while it stands by; otherwise empty. Never blocks. */
+  /**
+   * Why the server could not take writes, while it stands by or since its commits found no space;
+   * otherwise empty. Never blocks.
+   */
   String unable() {
-    return standsBy() ? unable : "";
+    return heartbeats.full ? CommitStates.NO_SPACE : standsBy() ? unable : "";
   }
 
   private void prove() throws InterruptedException {
@@ -131,6 +136,7 @@ final class LoginProof {
     try {
       String locks = session.call(s.options.pollTimeout().plus(MOMENT).toNanos(), this::locks);
       unable = locks.isEmpty() ? disk(session) : locks;
+      heartbeats.full = false; // this is newer
     } catch (LinkException e) {
       if (e.kind() == LinkException.Kind.SQL) {
         unable = ServerError.NO_PROCEDURE.is(e.errorCode()) ? "" : CommitStates.refused(e);

@@ -228,8 +228,8 @@ final class Tripwire {
       if (witnessed) {
         tell(
             silent
-                + "had not run for 5 s and was started anew: was the server's clock set back? Let"
-                + " chrony or ntpd slew it");
+                + "had not run for 5 s and was started anew: is the disk full, or was the server's"
+                + " clock set back? Let chrony or ntpd slew it");
       }
     } catch (LinkException e) {
       tell(silent + "has not run for 5 s, and cannot be started anew: " + e.getMessage());

@@ -16,6 +16,9 @@ public final class CommitStates {
   public static final List<String> FULL =
       List.of("Waiting for someone to free space", "Waiting for disk space");
 
+  /** In what this class says of it, whichever way the server put it. */
+  public static final String NO_SPACE = "the disk is full";
+
   private CommitStates() {}
 
   /** {@code Waiting for semi-sync ACK from slave} (MariaDB) or {@code from replica} (MySQL). */
@@ -41,7 +44,7 @@ public final class CommitStates {
               "FLUSH TABLES WITH READ LOCK is in the way";
           case "Waiting for table metadata lock", "Waiting for table level lock" ->
               "LOCK TABLES or a change of mpp.canary is in the way";
-          case String waits when FULL.contains(waits) -> "the disk is full";
+          case String waits when FULL.contains(waits) -> NO_SPACE;
           case "waiting for handler commit" ->
               "the server does not write its binary log or its data; the error log says why, a full"
                   + " disk for example";
@@ -63,13 +66,13 @@ public final class CommitStates {
 
   /** Of a commit, or of a look at it. */
   public static String refused(LinkException e) {
-    return full(e) ? "the disk is full (" + e.getMessage() + ")" : e.getMessage();
+    return full(e) ? NO_SPACE + " (" + e.getMessage() + ")" : e.getMessage();
   }
 
   /** What a server said of a write that failed. */
   public static String disk(String said) {
     return full(said)
-        ? "the disk is full (" + said + ")"
+        ? NO_SPACE + " (" + said + ")"
         : said.contains("Read-only file system")
             ? "its file system is read-only (" + said + ")"
             : said;

@@ -36,10 +36,7 @@ final class ConfigEdits {
           new Key("interval: 2s\n", "interval: 1s\n", "interval: 5s\n    concurrency: 8\n"),
           new Key("ttl: 1s", "ttl: 2s", "ttl: 3s\n  rate-limit: 500", "ttl: 0ms"),
           new Key("priority: 50", "priority: 500", "priority: 100"),
-          new Key(
-              "deployment: demo",
-              "deployment: demo\njournal: {keep: 7d, size: 64MB}",
-              "deployment: demo\ndashboard: false"),
+          new Key("\ndns:", "\njournal: {keep: 7d, size: 64MB}\ndns:", "\ndashboard: false\ndns:"),
           new Key("profile: default", "profile: wan"));
 
   private static final List<Key> MISTAKES =
@@ -50,7 +47,7 @@ final class ConfigEdits {
           new Key("site: site1, addresses", "site: site9, addresses"),
           new Key("interval: 1s,", "interval: 1s, {", "interval: 100ms,"),
           new Key("password-file:", "password: hunter2, password-file:"),
-          new Key("deployment: demo", "", "deployment: demo\n---\nsite: site1", "%\u0001"));
+          new Key("\ndeployment:", "\n#", "\nsite: site1\n---\ndeployment:", "\n%\u0001"));
 
   private static final Duration RELOADED = Duration.ofSeconds(60);
 

@@ -60,6 +60,8 @@ public final class Case implements Listed {
      * judged.
      */
     STOPPED,
+    /** No MPP can log in: a client that keeps its connection stays there until that is mended. */
+    LOCKED_OUT,
     /** First another member than the ACTIVE's is made the leader. */
     OTHER_LEADER,
     /** Another process goes on with the role, in the next epoch. */

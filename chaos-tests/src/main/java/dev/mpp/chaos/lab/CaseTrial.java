@@ -21,6 +21,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -119,10 +120,14 @@ final class CaseTrial extends Trial {
 
   /** Until a server of these takes writes, and every writer has got on since. */
   private void awaitWriters(Duration limit, Predicate<Place> at, long since) {
+    LongPredicate acked =
+        one.has(Trait.LOCKED_OUT) && !at.equals(ANYBODY)
+            ? load::othersAckedSince
+            : load::allAckedSince;
     BooleanSupplier served =
         () ->
             load.writable().filter(at).isPresent()
-                && load.allAckedSince(Math.max(since, System.nanoTime() - JUST_NOW));
+                && acked.test(Math.max(since, System.nanoTime() - JUST_NOW));
     if (!Deadline.await(limit, served)) {
       String where = at.equals(ANYBODY) ? "" : ", " + then;
       trouble("the writers did not all get on" + where + ": " + load.complaint());

@@ -193,6 +193,7 @@ public final class Cases {
           new Case("authentication", "MPP's password changed, its sessions killed")
               .by(Cases::lockedOut)
               .told("authentication failed")
+              .with(Trait.LOCKED_OUT)
               .takeover(0),
           new Case("read-only", "SET GLOBAL read_only=1 by hand")
               .by(Cases::readOnly)

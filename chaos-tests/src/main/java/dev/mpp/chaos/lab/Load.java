@@ -195,6 +195,11 @@ public final class Load implements AutoCloseable {
         : writers.stream().allMatch(writer -> writer.ackedSince(instant));
   }
 
+  /** The same without the one that keeps its connection. */
+  boolean othersAckedSince(long instant) {
+    return writers.reversed().stream().skip(1).allMatch(writer -> writer.ackedSince(instant));
+  }
+
   /** No writer that follows DNS had any trouble since then. */
   public boolean smoothSince(long instant) {
     return writers.stream().allMatch(writer -> writer.smoothSince(instant));

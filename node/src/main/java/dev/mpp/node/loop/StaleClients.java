@@ -43,10 +43,11 @@ import org.slf4j.LoggerFactory;
  * 30 s later, and again after 30 s                  programs that remember addresses, as Java does
  * </pre>
  *
- * <p>The MPP beside that server does it; where that one is silent, the MPP of the ACTIVE site. A
- * server that is down or frozen has it coming when it answers again. That a server has clients of
- * this kind is on disk, so that a restart of MPP forgets none and ends no other sessions. None of
- * this is needed for safety: that server is read-only, and one that takes writes sends nobody away.
+ * <p>The MPP beside that server does it; where that one is silent or cannot poll it, the MPP of the
+ * ACTIVE site. A server that is down or frozen has it coming when it answers again. That a server
+ * has clients of this kind is on disk, so that a restart of MPP forgets none and ends no other
+ * sessions. None of this is needed for safety: that server is read-only, and one that takes writes
+ * sends nobody away.
  *
  * <p>Clients may reach two sites that do not reach each other. The former one then goes by the
  * ledger alone; cut off from that, too, it assumes after two leases that another site has gone on.
@@ -321,7 +322,12 @@ public final class StaleClients extends Rounds {
 
     private boolean mine(Optional<Standby.Active> active, NodeSnapshot s, long now) {
       SiteId self = s.local().site();
-      boolean silent = s.peers().stream().noneMatch(p -> p.site().equals(site) && p.fresh(now));
+      boolean silent =
+          s.peers().stream()
+              .filter(p -> p.site().equals(site) && p.fresh(now))
+              .flatMap(p -> p.view().flatMap(view -> view.pool(service)).stream())
+              .flatMap(pool -> pool.nodes().stream())
+              .noneMatch(n -> n.address().equals(server) && n.trouble().isEmpty());
       boolean writes = active.filter(a -> a.site().equals(self)).isPresent();
       return !s.local().passive() && (site.equals(self) || (writes && silent));
     }

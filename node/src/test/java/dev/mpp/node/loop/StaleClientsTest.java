@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -45,6 +46,7 @@ class StaleClientsTest {
   /** Milliseconds since the last change of the role, and the server. */
   private final List<String> sent = new ArrayList<>();
 
+  private final List<NodeAddress> unpolled = new ArrayList<>();
   private long changed;
   private MySqlAnswer answer = upTo -> new PaperServer.SentAway(true, 40, 1, 0, "");
 
@@ -99,8 +101,10 @@ class StaleClientsTest {
             Runnable::run);
   }
 
-  private static SiteView view(String site, NodeAddress server, State state, long follows) {
-    var pools = List.of(Snapshots.pool(SERVICE, List.of(Snapshots.healthy(server, state))));
+  private SiteView view(String site, NodeAddress server, State state, long follows) {
+    var trouble = Optional.of(PollTrouble.CONNECT_TIMEOUT).filter(_ -> unpolled.contains(server));
+    var node = with(Snapshots.healthy(server, state), "trouble", trouble);
+    var pools = List.of(Snapshots.pool(SERVICE, List.of(node)));
     var roles = List.of(new SiteView.RoleView(SERVICE, follows));
     return with(
         Snapshots.bare(new SiteId(site), site + "-run-1", 7), "pools", pools, "roles", roles);
@@ -191,6 +195,16 @@ class StaleClientsTest {
     pass(90_000);
     sent.clear();
     agreed("site1", 4, false, 3);
+    pass(60_000);
+    assertEquals(List.of("2300 10.2.0.1 0", "32000 10.2.0.1 0"), sent);
+  }
+
+  @Test
+  void andForOneWhoseManagerCannotReachIt() {
+    agreed("site2", 1, true, 1);
+    pass(1_000);
+    unpolled.add(TWO);
+    agreed("site1", 2, true, 2);
     pass(60_000);
     assertEquals(List.of("2300 10.2.0.1 0", "32000 10.2.0.1 0"), sent);
   }

@@ -27,7 +27,7 @@ final class ConfigEdits {
               "poll: {interval: 2s, retry-interval: 500ms, timeout: 1s}"),
           new Key(
               "semi-sync: true",
-              "semi-sync: true\n    ladder: \"2,3,4,6\"\n    lag-limit: 1m",
+              "semi-sync: true\n    ladder: \"2,3,4,6\"",
               "semi-sync: true\n    fail-at: OK_CRITICAL\n    recovery: manual",
               "semi-sync: true\n    heartbeat: {interval: 1s, on-stall: warn}",
               // These wait for a restart.
@@ -35,6 +35,7 @@ final class ConfigEdits {
               "semi-sync: true\n    fence: {offline-mode: true}"),
           new Key("interval: 2s\n", "interval: 1s\n", "interval: 5s\n    concurrency: 8\n"),
           new Key("ttl: 1s", "ttl: 2s", "ttl: 3s\n  rate-limit: 500", "ttl: 0ms"),
+          new Key("lag-limit: 30s", "lag-limit: 1m"),
           new Key("priority: 50", "priority: 500", "priority: 100"),
           new Key("\ndns:", "\njournal: {keep: 7d, size: 64MB}\ndns:", "\ndashboard: false\ndns:"),
           new Key("profile: default", "profile: wan"));

@@ -74,7 +74,7 @@ public interface MySqlServer extends AutoCloseable {
       DONE,
       /** Flags read back: no client can write. */
       FENCED,
-      /** The flag is pending and every client session is killed: nothing commits. */
+      /** The flag is pending and every client session from before is killed: nothing commits. */
       QUIESCED,
       /** Nothing listens at the address; it boots read-only. */
       DOWN,

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
@@ -355,6 +356,30 @@ public abstract class FenceContract extends RealServers {
       }
     } finally {
       db.tell("SET GLOBAL rpl_semi_sync_master_enabled = OFF");
+    }
+  }
+
+  /** As on a disk that is full or hangs: what holds the flag up cannot be ended. */
+  @Test
+  void aFlagThatDoesNotComeStopsClientsThatComeBackAtOnce() throws Exception {
+    promote();
+    keep(new Renewals(server));
+    Connection spared = keep(db.as(ServerProcess.MANAGER));
+    String id = Rows.value(spared, "SELECT CONNECTION_ID()");
+    Rows.query(spared, "USE mpp");
+    try (Writers writers = new Writers(db, 30)) {
+      String sleeps = "UPDATE canary SET site = 'x' WHERE SLEEP(60)";
+      Thread.startVirtualThread(new FutureTask<>(() -> Rows.query(spared, sleeps)));
+      await("it is in the way", () -> db.sessions("STATE = 'User sleep' AND ID = " + id) == 1);
+      long quiet = Long.MAX_VALUE;
+      for (int i = 0; i < 3; i++) {
+        Done fence = server.perform(Managed.FENCE, FENCE_BUDGET);
+        assertEquals(Done.Outcome.QUIESCED, fence.outcome(), fence.detail());
+        quiet = Math.min(quiet, System.nanoTime());
+      }
+      db.run("KILL " + id);
+      server.fence(FENCE_BUDGET);
+      assertTrue(writers.lastAck() < quiet, "a write was confirmed after it");
     }
   }
 

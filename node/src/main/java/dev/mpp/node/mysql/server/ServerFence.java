@@ -157,6 +157,10 @@ final class ServerFence {
     private long killed;
     private int lostSets;
     private boolean freed;
+
+    /** Sessions with higher numbers came while the flag was pending: they have written nothing. */
+    private long before = Long.MAX_VALUE;
+
     private String problem = "";
     private String blocked = "";
 
@@ -183,10 +187,13 @@ final class ServerFence {
         if (look != null) {
           last = look;
           killed += look.killed();
+          before = kill ? Math.min(before, look.newest()) : before;
           if (look.readOnly() && !look.doubtful()) {
             return fenced(look);
           }
         }
+        boolean waits = last != null && last.pending() && !set.isDone();
+        before = waits ? before : Long.MAX_VALUE;
         if (set.state() == Future.State.FAILED) {
           Done down = failed(set);
           if (down != null) {
@@ -206,10 +213,16 @@ final class ServerFence {
           freeWaiting(false, deadline - LAST_LOOK);
         }
         if (s.clock.getAsLong() >= deadline - LAST_LOOK) {
-          return ended(look == null ? null : last);
+          // The end of the budget may have cut the last look short.
+          return ended(look != null || (waits && last != null && quiet(last)) ? last : null);
         }
         killFrom = Math.max(killFrom, roundFrom + ROUND);
       }
+    }
+
+    /** Clients that come back as fast as they are killed wait behind the flag. */
+    private boolean quiet(Look look) {
+      return look.pending() && (look.alive() == 0 || look.oldest() > before);
     }
 
     private Done ended(@Nullable Look last) {
@@ -217,7 +230,7 @@ final class ServerFence {
         freeWaiting(true, s.clock.getAsLong() + Duration.ofMillis(300).toNanos());
       }
       String inTheWay = last == null || last.names().isEmpty() ? "" : ": " + last.names();
-      if (last != null && last.pending() && last.alive() == 0) {
+      if (last != null && quiet(last)) {
         return result(Outcome.QUIESCED, flag() + " is pending, every client was killed" + inTheWay);
       }
       if (last == null || !last.pending()) {
@@ -310,7 +323,7 @@ final class ServerFence {
      * meanwhile would hide them. So they are ended only when something was written.
      */
     private boolean fallsSilent(String position) {
-      String before = position;
+      String last = position;
       long since = s.clock.getAsLong();
       boolean wrote = false;
       while (s.clock.getAsLong() < deadline - LAST_LOOK) {
@@ -321,8 +334,8 @@ final class ServerFence {
         }
         killed += look.killed();
         passing = wrote || look.names().isEmpty() ? passing : look.names();
-        wrote = !look.position().equals(before);
-        before = look.position();
+        wrote = !look.position().equals(last);
+        last = look.position();
         if (wrote) {
           since = s.clock.getAsLong();
           closedAfter = micros();

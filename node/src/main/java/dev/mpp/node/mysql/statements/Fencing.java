@@ -64,6 +64,8 @@ public record Fencing(Dialect dialect) {
    *
    * @param readOnly every flag is read back as on
    * @param alive sessions of clients that are not being killed yet
+   * @param oldest the lowest number of those; 0 for none
+   * @param newest the highest number of any session
    * @param pending the session that sets the flag is waiting in its statement
    * @param doubtful the session through which the server was being made writable is still there
    * @param killed sessions killed by this call
@@ -76,6 +78,8 @@ public record Fencing(Dialect dialect) {
   public record Look(
       boolean readOnly,
       long alive,
+      long oldest,
+      long newest,
       boolean pending,
       boolean doubtful,
       long killed,
@@ -131,6 +135,8 @@ public record Fencing(Dialect dialect) {
     return new Look(
         Rows.on(row, "read_only"),
         Rows.number(row, "alive"),
+        Rows.number(row, "oldest"),
+        Rows.number(row, "newest"),
         Rows.on(row, "pending"),
         Rows.on(row, "doubtful"),
         killed,
@@ -155,6 +161,8 @@ public record Fencing(Dialect dialect) {
     String list = " FROM information_schema.PROCESSLIST WHERE ";
     return state()
         + (", (SELECT COUNT(*)" + s.clients() + ") AS alive")
+        + (", (SELECT COALESCE(MIN(ID), 0)" + s.clients() + ") AS oldest")
+        + ", (SELECT MAX(ID) FROM information_schema.PROCESSLIST) AS newest"
         + ", (SELECT GROUP_CONCAT(who SEPARATOR ', ') FROM (SELECT CONCAT(USER, '@', HOST, '"
         + " (session ', ID, IF(COMMAND = 'Killed', ', killed', ''), ')') AS who"
         + s.others()
@@ -237,6 +245,8 @@ public record Fencing(Dialect dialect) {
     return new Look(
         Rows.on(state, "read_only"),
         others.stream().filter(p -> !p.killed()).count(),
+        others.stream().filter(p -> !p.killed()).mapToLong(Listed::id).min().orElse(0),
+        all.stream().mapToLong(Listed::id).max().orElse(0),
         all.stream().anyMatch(p -> p.id() == sessions.setter() && p.info().startsWith(set)),
         all.stream().anyMatch(p -> p.id() != 0 && p.id() == sessions.doubtful()),
         killed,

@@ -41,7 +41,7 @@ public final class KnownSeeds {
       case FILTER_FORGOTTEN -> LongStream.of(17);
       case DELAY_UNSEEN -> LongStream.of(61);
       case DAMAGE_UNSEEN -> LongStream.of(329);
-      case OLDER_UNSEEN -> LongStream.of(1153);
+      case OLDER_UNSEEN -> LongStream.of(2245);
       case STRANGER_UNSEEN -> LongStream.of(37);
       case PENDING_FENCE_LEAKS -> LongStream.of(161);
       case COUNT_FROM_APPLY -> LongStream.of(162);

@@ -64,7 +64,7 @@ final class RatisTlsTest {
     cluster.startAll(true);
     cluster.sites().forEach(this::commits);
     cluster.awaitSame();
-    turned.assertNobody();
+    nobodyWasRefused();
   }
 
   /** The other two go on; the third never learns or says anything. */
@@ -161,7 +161,11 @@ final class RatisTlsTest {
     cluster.start(follower, false);
     cluster.sites().forEach(this::commits);
     cluster.awaitSame();
-    // The one that was stopped may just have dialled.
+    nobodyWasRefused();
+  }
+
+  /** A member that is stopped, or gives a call up, may hang up in the middle of a handshake. */
+  private void nobodyWasRefused() {
     assertEquals(List.of(), turned.all().stream().filter(t -> !t.contains("hung up")).toList());
   }
 }

@@ -334,24 +334,27 @@ GRANT EXECUTE ON PROCEDURE mpp.close_server TO '${manager.user}'@'${manager.host
 -- The only way in which MPP ends a commit that may wait for an acknowledgement. On MariaDB the first session
 -- of a group of commits waits for the whole group: once it is killed, the others are told that they succeeded.
 -- No group gets past the one that waits. So that session goes last, after every other client, and only while
--- another session waits for the flag, so that nobody can begin to write and join a group in between.
+-- another session waits for the flag, so that nobody can begin to write and join a group in between. The dead-man
+-- gives up after a second, and the kills may take longer: it has to be the same statement still.
 /*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.end_commits(INOUT ended INT)
 SQL SECURITY DEFINER
 COMMENT 'MPP: whoever is in the way, and none of them is confirmed'
 BEGIN
+  DECLARE flag BIGINT DEFAULT (SELECT MIN(QUERY_ID) FROM information_schema.PROCESSLIST
+    WHERE INFO LIKE 'SET GLOBAL read_only%' AND STATE = 'Waiting for backup lock');
   DECLARE CONTINUE HANDLER FOR 1094 SET ended = ended - 1; -- it has ended by itself
-  IF EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
-      WHERE INFO LIKE 'SET GLOBAL read_only%' AND STATE = 'Waiting for backup lock') THEN
-    FOR client IN (
-      SELECT ID FROM information_schema.PROCESSLIST
-      WHERE ID <> CONNECTION_ID() AND USER NOT IN ('system user', 'event_scheduler')
-        AND COMMAND NOT IN ('Binlog Dump', 'Daemon', 'Killed')
-        AND (USER NOT IN ('${manager.user}', 'mppfence') OR STATE = 'Commit' OR STATE LIKE '%semi-sync ACK%')
-      ORDER BY STATE LIKE '%semi-sync ACK%', STATE = 'Commit') DO
+  FOR client IN (
+    SELECT ID, STATE LIKE '%semi-sync ACK%' AS waits FROM information_schema.PROCESSLIST
+    WHERE flag IS NOT NULL AND ID <> CONNECTION_ID() AND USER NOT IN ('system user', 'event_scheduler')
+      AND COMMAND NOT IN ('Binlog Dump', 'Daemon', 'Killed')
+      AND (USER NOT IN ('${manager.user}', 'mppfence') OR STATE = 'Commit' OR STATE LIKE '%semi-sync ACK%')
+    ORDER BY waits, STATE = 'Commit') DO
+    IF client.waits IS NOT TRUE OR EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
+        WHERE QUERY_ID = flag AND STATE = 'Waiting for backup lock') THEN
       KILL client.ID;
       SET ended = ended + 1;
-    END FOR;
-  END IF;
+    END IF;
+  END FOR;
 END */;;
 
 -- Session numbers with commas between them. Whoever ended by himself counts as not ended here;

@@ -177,6 +177,7 @@ class RatisAgreementTest {
     cluster = new RatisCluster(directory, 3, 2000).startAll(true);
     SiteId leader = cluster.leader();
     cluster.beat(leader);
+    cluster.awaitSame(); // the library counts no vote of a member whose log is empty
     List<SiteId> others = cluster.up().stream().filter(s -> !s.equals(leader)).toList();
     others.forEach(cluster::stop);
     RatisAgreement alone = cluster.run(leader).agreement;

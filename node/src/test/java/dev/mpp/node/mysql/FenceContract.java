@@ -44,7 +44,7 @@ public abstract class FenceContract extends RealServers {
   private static final Duration FENCE_BUDGET = millis(1500);
   private static final Duration SLACK = millis(100);
   protected ServerProcess db;
-  private Managed server;
+  Managed server;
   private long epoch;
 
   @BeforeAll
@@ -77,7 +77,7 @@ public abstract class FenceContract extends RealServers {
     return blockers;
   }
 
-  private Connection client(String user) throws SQLException {
+  Connection client(String user) throws SQLException {
     return keep(db.connect(user, user.equals("root") ? "" : user));
   }
 
@@ -328,10 +328,7 @@ public abstract class FenceContract extends RealServers {
     List<CompletableFuture<Boolean>> confirmed = new ArrayList<>();
     try {
       for (int i : List.of(60, 61, 62, 0, 122)) {
-        confirmed.add(
-            CompletableFuture.supplyAsync(() -> inserts(all.get(i)), Thread::startVirtualThread));
-        String waits = "INFO LIKE 'INSERT%' AND STATE REGEXP 'ommit|ACK'";
-        await("it commits", () -> db.sessions(waits) == confirmed.size());
+        confirmed.add(commits(all.get(i)));
       }
       if (endedBy.equals("one session")) { // as a heartbeat is that hangs
         String waiter = "SELECT ID FROM information_schema.PROCESSLIST WHERE STATE LIKE '%ACK%'";
@@ -381,6 +378,14 @@ public abstract class FenceContract extends RealServers {
       server.fence(FENCE_BUDGET);
       assertTrue(writers.lastAck() < quiet, "a write was confirmed after it");
     }
+  }
+
+  /** Returns when its commit waits; the result says whether that was confirmed. */
+  CompletableFuture<Boolean> commits(Connection c) throws Exception {
+    String waits = "ID = " + Rows.value(c, "SELECT CONNECTION_ID()") + " AND INFO LIKE 'INSERT%'";
+    var confirmed = CompletableFuture.supplyAsync(() -> inserts(c), Thread::startVirtualThread);
+    await("it commits", () -> db.sessions(waits + " AND STATE REGEXP 'ommit|ACK'") == 1);
+    return confirmed;
   }
 
   private static boolean inserts(Connection c) {

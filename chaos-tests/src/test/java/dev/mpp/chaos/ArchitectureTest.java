@@ -49,7 +49,7 @@ class ArchitectureTest {
           "core", 19_390,
           "checkpoints", 2_555,
           "dns-responder", 7_055,
-          "node", 50_780,
+          "node", 50_845,
           "deploy", 3_205,
           "chaos-tests", 18_135,
           "lab", 795,

@@ -2,6 +2,7 @@ package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
@@ -90,8 +91,16 @@ abstract class EventsContract extends RealPair {
     await("it runs", () -> first.count("app.t WHERE v = 41") > 0);
     one.facts();
     one.fence();
+    String resting = all.formatted("SLAVESIDE_DISABLED", "ENABLED", "DISABLED");
+    // On MySQL a fence has 100 ms for them, which a busy machine may miss.
+    for (int left = 10; left > 0 && !mariaDb && !events(first).equals(resting); left--) {
+      one.open(1);
+      awaitEvents(first, active);
+      one.facts();
+      one.fence();
+    }
     String fenced = first.logged();
-    awaitEvents(first, all.formatted("SLAVESIDE_DISABLED", "ENABLED", "DISABLED"));
+    awaitEvents(first, resting);
     assertEquals(fenced, first.logged(), "nothing is logged");
     two.prepare();
     two.open(2);
@@ -133,5 +142,17 @@ abstract class EventsContract extends RealPair {
     two.perform(new ServerCommand.StartReplication(), seconds(1));
     await("its source refuses it", () -> two.replication().purged());
     assertContains(two.replication().error(), "1236");
+  }
+
+  @Test
+  @Order(3)
+  void aServerWhoseSchedulerWasStoppedSinceItsLastPollIsNotOpened() throws Exception {
+    two.facts();
+    second.run("SET GLOBAL event_scheduler = OFF");
+    two.hold();
+    two.fails(opening(4), "event_scheduler is off");
+    assertTrue(second.isReadOnly());
+    two.dropDeadMan();
+    second.run("SET GLOBAL event_scheduler = ON");
   }
 }

@@ -7,6 +7,7 @@ import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.SqlText;
 import dev.mpp.node.mysql.statements.Channel;
+import dev.mpp.node.mysql.statements.Events;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -126,7 +127,7 @@ public record PasswordChange(ServerSession server, List<Account> accounts) {
   public void apply(List<Step> steps) throws IOException {
     Connection c = server.connection();
     String at = "";
-    try {
+    try (var _ = new Events(server.dialect()).hold(c)) {
       for (String sql : server.mariaDb() ? List.of(MARIADB_SESSION) : MYSQL_SESSION) {
         at = sql;
         Rows.query(c, sql);

@@ -9,6 +9,7 @@ import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.SqlText;
 import dev.mpp.node.mysql.statements.Channel;
+import dev.mpp.node.mysql.statements.Events;
 import dev.mpp.node.mysql.statements.SemiSyncNames;
 import java.io.IOException;
 import java.sql.Connection;
@@ -153,7 +154,7 @@ public record Removal(ServerSession server, List<String> statements) {
     }
     Connection c = server.connection();
     String at = "";
-    try {
+    try (var _ = new Events(server.dialect()).hold(c)) {
       Rows.query(c, "SET SESSION sql_log_bin = 0");
       Rows.query(c, "SET SESSION lock_wait_timeout = 10");
       boolean closed = !server.mariaDb() && Rows.isSet(c, "super_read_only");

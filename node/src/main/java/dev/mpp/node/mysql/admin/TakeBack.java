@@ -14,6 +14,7 @@ import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.SqlText;
 import dev.mpp.node.mysql.statements.Channel;
+import dev.mpp.node.mysql.statements.Events;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -218,7 +219,7 @@ public final class TakeBack {
       if (!Comparing.of(server, active).lacking().equals(compared.lacking())) {
         throw new IOException("it has applied more meanwhile: run this again");
       }
-      try {
+      try (var _ = new Events(server.dialect()).hold(c)) {
         apply(c, server.mariaDb());
       } catch (SQLException e) {
         throw new IOException("nothing was taken back: " + e.getMessage(), e);

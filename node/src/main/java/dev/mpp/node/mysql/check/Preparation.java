@@ -10,6 +10,7 @@ import dev.mpp.node.mysql.sql.SqlText;
 import dev.mpp.node.mysql.sql.Table;
 import dev.mpp.node.mysql.statements.Channel;
 import dev.mpp.node.mysql.statements.Dialect;
+import dev.mpp.node.mysql.statements.Events;
 import dev.mpp.node.mysql.statements.SemiSyncNames;
 import java.io.IOException;
 import java.sql.Connection;
@@ -390,17 +391,19 @@ public final class Preparation {
     List<String> all = new ArrayList<>(opening);
     all.addAll(statements);
     all.addAll(closing);
-    for (int attempt = 1; ; attempt++) {
-      try {
-        Rows.verbatim(c, List.of(String.join(";\n", all)));
-        return;
-      } catch (SQLException e) {
-        // A node of MPP that polls while the flag is down closes the server again.
-        if (!ServerError.READ_ONLY.is(e) || opening.isEmpty() || attempt >= ATTEMPTS) {
-          closeAfter(e);
-          throw e;
+    try (var _ = new Events(server.dialect()).hold(c)) {
+      for (int attempt = 1; ; attempt++) {
+        try {
+          Rows.verbatim(c, List.of(String.join(";\n", all)));
+          return;
+        } catch (SQLException e) {
+          // A node of MPP that polls while the flag is down closes the server again.
+          if (!ServerError.READ_ONLY.is(e) || opening.isEmpty() || attempt >= ATTEMPTS) {
+            closeAfter(e);
+            throw e;
+          }
+          accounts.requireLocks();
         }
-        accounts.requireLocks();
       }
     }
   }

@@ -400,7 +400,12 @@ final class ServerOpening {
     if (s.fences.get() > 0 || fence.isPending()) {
       return Map.of("verdict", "a fence of this server has not ended");
     }
-    String now = Rows.value(c, "SELECT SYSDATE(6)");
+    Map<String, String> state =
+        Rows.row(c, "SELECT SYSDATE(6) AS now, @@global.event_scheduler AS scheduler");
+    if (!Rows.on(state, "scheduler")) { // since the last poll
+      return Map.of("verdict", "event_scheduler is off: the dead-man would not run");
+    }
+    String now = Rows.text(state, "now");
     long micros = s.lock.left(deadline) / 1000;
     long latest = o.first() ? Long.MAX_VALUE : o.epoch();
     if (s.dialect().mariaDb()) {

@@ -99,6 +99,37 @@ public record Events(Dialect dialect) {
     return Rows.any(c, "SELECT 1 " + MYSQL + " LIMIT 1");
   }
 
+  /** Lets the scheduler go on. */
+  public interface Held extends AutoCloseable {
+    @Override
+    void close() throws SQLException;
+  }
+
+  /**
+   * Around whatever an administrator does to a read-only MySQL without {@code super_read_only}.
+   * That wakes the scheduler, and a former ACTIVE server has enabled events unless a fence had the
+   * time for all: what they write, no other server has. The dead-man stops with them, so this takes
+   * the locks that keep MPP from opening the server. A session that dies leaves the scheduler off.
+   */
+  public Held hold(Connection c) throws SQLException {
+    String needed =
+        """
+        SELECT 1 FROM information_schema.EVENTS WHERE STATUS = 'ENABLED' AND EVENT_SCHEMA <> 'mpp'
+          AND @@global.super_read_only AND @@global.event_scheduler = 'ON' LIMIT 1\
+        """;
+    if (dialect.mariaDb() || !Rows.any(c, needed)) {
+      return () -> {};
+    }
+    String locks = "SELECT GET_LOCK('mpp_prepare', 5) AND GET_LOCK('mpp_lease', 5)";
+    String release = "DO RELEASE_LOCK('mpp_lease'), RELEASE_LOCK('mpp_prepare')";
+    if (!Rows.value(c, locks).equals("1") || !Rows.isSet(c, "super_read_only")) {
+      return () -> Rows.query(c, release); // it is being opened, or was
+    }
+    Rows.query(c, "SET GLOBAL event_scheduler = OFF");
+    String closed = "ROLLBACK;SET GLOBAL super_read_only = 1;"; // also after what failed
+    return () -> Rows.query(c, closed + "SET GLOBAL event_scheduler = ON;" + release);
+  }
+
   /** MySQL: what the manager needs to alter events of others. */
   public static String privilege(Connection c) throws SQLException {
     return renamed(c) ? "SET_ANY_DEFINER" : OLD;

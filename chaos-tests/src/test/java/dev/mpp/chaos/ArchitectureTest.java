@@ -46,7 +46,7 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_390,
+          "core", 19_395,
           "checkpoints", 2_555,
           "dns-responder", 7_055,
           "node", 50_845,

@@ -241,10 +241,11 @@ public record Fault(
         return needsOrder(
             What.RETURNS, "it answers, and is watched for a while", "at once: mpp recover {}");
       }
-      if (n.state() == State.FAILED_OFFLINE) {
+      // One that is back keeps this state for some polls, in which its replication may fail.
+      if (n.state() == State.FAILED_OFFLINE && n.cause().equals(Cause.NONE)) {
         return found(What.DOWN, brief(n.message()), start());
       }
-      if (n.state() == State.FAILED_ONLINE) {
+      if (n.state().failed()) {
         return replication(n.cause());
       }
       if (n.state() == State.ACTIVE && silent) {

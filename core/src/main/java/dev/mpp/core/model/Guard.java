@@ -77,6 +77,8 @@ public record Guard(Kind kind, String what, String remedy) {
     MOVING,
     /** It has the lease and gives it up. */
     RELEASING,
+    /** It would give it up, but a server may take writes, and only an operator can end that. */
+    FENCE_FAILS,
     /** It has the lease and makes its server writable. */
     PROMOTING
   }

@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 
 /** What a service shows to peers and operators; put together when it is read, and kept. */
 final class ServiceStatus {
+  private static final String OFF =
+      "make sure that %1$s is off, then, at %2$s: mpp server set %1$s --state FAILED_OFFLINE --reason off";
+
   private final ServiceController state;
   private @Nullable String sentence;
   private @Nullable PoolView view;
@@ -161,17 +164,19 @@ final class ServiceStatus {
       case Role.SwitchingOver _ ->
           found.add(Guard.Kind.MOVING, does, wait + "; mpp switchover --help says how to end it");
       case Role.Promoting _, Role.Choosing _ -> found.add(Guard.Kind.PROMOTING, does, wait);
-      case Role.SteppingDown _ -> {
-        String off =
-            "make sure that it is off, then, at %s: mpp server set %s --state FAILED_OFFLINE --reason off";
-        String remedy =
-            state.tracks().stream()
-                .filter(t -> t.unsure(now))
-                .findFirst()
-                .map(t -> off.formatted(state.self(), t.address))
-                .orElse("another site takes over, or this one again when it can");
-        found.add(Guard.Kind.RELEASING, does, remedy);
-      }
+      case Role.SteppingDown _ ->
+          state.tracks().stream()
+              .filter(t -> t.staysOpen() || t.unsure(now))
+              .findFirst()
+              .ifPresentOrElse(
+                  t ->
+                      found.add(
+                          Guard.Kind.FENCE_FAILS, does, OFF.formatted(t.address, state.self())),
+                  () ->
+                      found.add(
+                          Guard.Kind.RELEASING,
+                          does,
+                          "another site takes over, or this one again when it can"));
       case Role.LettingGo _ ->
           found.add(Guard.Kind.OBSERVED, does, wait + "; mpp observe end has MPP act again then");
       case Role.Active _, Role.Claiming _, Role.Standby _ -> {}

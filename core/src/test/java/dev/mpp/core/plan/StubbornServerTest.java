@@ -96,6 +96,7 @@ final class StubbornServerTest extends HandPlay {
       assertFalse(proposes(LedgerCommand.Release.class));
     }
     assertContains(sentence(), "that fails (FAILED: access denied), and it takes writes");
+    assertContains(guard(Guard.Kind.FENCE_FAILS).remedy(), "make sure that " + SECOND + " is off");
 
     for (int i = 0; i < 30; i++) {
       poll(SECOND, replica());
@@ -128,7 +129,7 @@ final class StubbornServerTest extends HandPlay {
     pass(20, this::takesWrites);
     pass(200, () -> silent(NODE, 1));
     assertEquals(Optional.of(A), entry().holder());
-    Guard why = view().guards().getFirst();
+    Guard why = guard(Guard.Kind.FENCE_FAILS);
     assertContains(why.what(), "its dead-man was off");
     assertContains(why.remedy(), "--state FAILED_OFFLINE");
 

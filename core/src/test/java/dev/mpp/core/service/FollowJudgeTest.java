@@ -25,6 +25,7 @@ import dev.mpp.core.plan.Facts;
 import dev.mpp.core.pool.PollResult;
 import dev.mpp.core.pool.PoolState;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 /** A replica whose source says that they have diverged; its positions look well. */
@@ -104,11 +105,20 @@ final class FollowJudgeTest {
     return remedy(at(15, noReceiver(error)));
   }
 
+  @Test
+  void aServerThatIsBackAndLagsIsNotToBeStarted() {
+    PollResult lags = at(10, replica("0-1-105").lag(OptionalLong.of(4000)));
+    assertStartsWith(remedy(lags, State.FAILED_OFFLINE), "wait; if it falls further behind");
+  }
+
   private String remedy(PollResult failure) {
+    return remedy(failure, State.FAILED_ONLINE);
+  }
+
+  private String remedy(PollResult failure, State state) {
     node.cause = failure.cause();
     PoolState.Node failed =
-        PoolState.Node.at(
-            NODE, NodeType.PRIMARY, 4, Status.FAIL, Status.FAIL, State.FAILED_ONLINE, "any words");
+        PoolState.Node.at(NODE, NodeType.PRIMARY, 4, Status.FAIL, Status.FAIL, state, "any words");
     return Fault.remedy(A, node.view(failed, 0, Optional.empty()));
   }
 

@@ -239,13 +239,16 @@ record Reports(NodeControl control, NodeSnapshot snapshot, long now, long wallMi
       guards.add(new Guard(Guard.Kind.NO_POOL, site + " has no pool of " + name, remedy));
     }
     List<Standby> standbys = standbys(name).stream().filter(s -> s.site().equals(site)).toList();
+    boolean serving =
+        service.entry().serving()
+            && !(active && guards.stream().anyMatch(g -> g.kind() == Guard.Kind.FENCE_FAILS));
     WhyNotReply.Builder b =
         WhyNotReply.newBuilder()
             .setService(name.name())
             .setSite(site.name())
             .setEpoch(service.entry().epoch())
             .setActiveSite(name(service.active(now)))
-            .setServing(service.entry().serving())
+            .setServing(serving)
             .setAskedSite(here().name())
             .setInsecure(snapshot.insecure())
             .setReason(pool.map(PoolView::reason).orElse(""))
@@ -256,7 +259,7 @@ record Reports(NodeControl control, NodeSnapshot snapshot, long now, long wallMi
       b.setAgeMillis(millis(age));
     }
     // A silent site may have the role: its lease is the evidence, not what it said last.
-    if (!active || !service.entry().serving() || stale) {
+    if (!active || !serving || stale) {
       causes(guards, service, site).forEach(g -> b.addGuards(ViewCodec.encode(explained(g, name))));
     }
     return b.build();
@@ -307,7 +310,7 @@ record Reports(NodeControl control, NodeSnapshot snapshot, long now, long wallMi
   private static boolean follows(Guard g, List<Fault> failed) {
     return switch (g.kind()) {
       case NODE -> failed.stream().anyMatch(f -> g.what().contains(f.server().get().toString()));
-      case SITE_ORDER, PAUSED, OBSERVED, STOPPING, CUT_OFF, REACH, NOT_FENCED -> false;
+      case SITE_ORDER, PAUSED, OBSERVED, STOPPING, CUT_OFF, REACH, NOT_FENCED, FENCE_FAILS -> false;
       default -> true;
     };
   }

@@ -3,6 +3,7 @@ package dev.mpp.node.snapshot;
 import dev.mpp.core.explain.Fault;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.Management;
+import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.NodeView;
@@ -301,6 +302,17 @@ public record ServiceVerdict(
 
     /** The site has the role, and no server there takes writes. */
     private ServiceVerdict broken(SiteId active) {
+      Optional<Guard> fence =
+          snapshot.pool(active, service.name(), now).stream()
+              .flatMap(pool -> pool.guards().stream())
+              .filter(g -> g.kind() == Guard.Kind.FENCE_FAILS)
+              .findFirst();
+      if (fence.isPresent()) {
+        String what = "nobody takes over, as " + active + " cannot make a server read-only";
+        return down(
+            stopped() + what + " (mpp why-not %s %s)".formatted(service.name(), active),
+            fence.get().remedy());
+      }
       Optional<Fault> fault =
           writerFirst(Chronicle.faults(snapshot, service, active, now)).stream().findFirst();
       String broken = fault.map(this::text).orElse(active + " opens another of its servers");
@@ -316,9 +328,24 @@ public record ServiceVerdict(
                 + order.get().remedy());
       }
       List<String> next = ready(Optional.of(active));
-      return next.isEmpty()
-          ? waits(stopped() + broken + "; nobody can take over", faults())
+      if (next.isEmpty()) {
+        return waits(stopped() + broken + "; nobody can take over", faults());
+      }
+      return servers(active).anyMatch(Judge::keptThoughStalled)
+          ? down(
+              stopped() + broken + "; nobody takes over while it answers",
+              "end what holds commits up (a lock, its disk), or stop that server")
           : down(stopped() + broken + takesOver(next), "");
+    }
+
+    /** Its polls count as healthy, as {@code heartbeat.on-stall: warn} has it. */
+    private static boolean keptThoughStalled(NodeView n) {
+      return n.state() == State.ACTIVE
+          && n.req() <= 0
+          && n.facts()
+              .map(f -> f.vitals().commits())
+              .filter(c -> c.stopped() && !c.noSpace())
+              .isPresent();
     }
 
     // ---- writable -----------------------------------------------------------------------------

@@ -305,7 +305,7 @@ class ServiceVerdictTest {
   }
 
   private static NodeView committing(Commits.Outcome outcome, String message) {
-    Commits last = new Commits(outcome, 900, message);
+    Commits last = new Commits(outcome, 900, message, message.contains("full"));
     return with(ACTIVE, "facts", ACTIVE.facts().map(f -> f.with(f.vitals().with(last))));
   }
 
@@ -322,6 +322,28 @@ class ServiceVerdictTest {
             + " writable at site1 (10.1.0.1); site2 ready to take over -> start the standby, or the"
             + " replication there (mpp status)",
         well(committing(Commits.Outcome.WAITS_FOR_REPLICA, "it waits"), STANDBY));
+  }
+
+  @Test
+  void commitsThatHangMoveTheRoleOnlyWherePollsFailByThem() {
+    String line =
+        "DOWN mysql.eraser.com not writable: 10.1.0.1:3306 at site1 takes no commits (a lock); ";
+    NodeView hangs = committing(Commits.Outcome.STALLED, "a lock");
+    verdict(
+        line
+            + "nobody takes over while it answers -> end what holds commits up (a lock, its disk), or stop that server",
+        well(hangs, STANDBY));
+    verdict(line + "site2 takes over", well(with(hangs, "req", 1), STANDBY));
+  }
+
+  @Test
+  void nobodyTakesOverFromASiteWhoseFenceFails() {
+    NodeSnapshot s = well(failed(Snapshots.P1, "refused"), STANDBY);
+    List<Guard> guards = List.of(new Guard(Guard.Kind.FENCE_FAILS, "it fences", "switch it off"));
+    var pools = List.of(with(s.local().pools().getFirst(), "guards", guards));
+    verdict(
+        "DOWN mysql.eraser.com not writable: nobody takes over, as site1 cannot make a server read-only (mpp why-not mysql.eraser.com site1) -> switch it off",
+        with(s, "local", with(s.local(), "pools", pools)));
   }
 
   @Test

@@ -51,7 +51,7 @@ class ArchitectureTest {
           "dns-responder", 7_055,
           "node", 50_845,
           "deploy", 3_205,
-          "chaos-tests", 18_135,
+          "chaos-tests", 18_180,
           "lab", 795,
           "testkit", 555);
 

@@ -24,6 +24,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -137,9 +138,18 @@ public final class Cases {
               .by(s -> s.kill(s.leader(), NODE))
               .with(Trait.OTHER_LEADER)
               .stays(5),
-          new Case("hang-active-disk", "the ACTIVE site's disk hangs, for mysqld and mpp node")
+          new Case(
+                  "hang-active-disk",
+                  "the ACTIVE site's disk hangs, for mysqld and mpp node; needs a witness")
               .by(s -> s.hangDisk(s.active()))
               .on(Disks.OWN)
+              .with(Trait.STOPPED)
+              .takeover(0),
+          new Case(
+                  "hang-server-disk",
+                  "only mysqld's disk hangs; an operator does what the status says")
+              .by(Cases::hangUntilAnOperatorActs)
+              .on(Disks.OF_SERVERS)
               .with(Trait.STOPPED)
               .takeover(0),
           new Case("hang-standby-disk", "the standby site's disk hangs for 15 s")
@@ -546,6 +556,33 @@ public final class Cases {
    * minutes among the sessions that piled up; MariaDB may also have ended by itself, in a rollback
    * that needed space.
    */
+  /** A process that waits for its disk outlives SIGKILL, and so does its port. */
+  private static Injury hangUntilAnOperatorActs(Scene s) {
+    Lab lab = s.own();
+    SiteDisk disk = lab.wholeDisk(s.active());
+    Supplier<String> says = () -> lab.verdict(s.standby());
+    String off = " --state FAILED_OFFLINE --reason off";
+    String server = s.server().address() + ":" + lab.production().ports().mysql();
+    Runnable hang =
+        () -> {
+          disk.hang();
+          Deadline.pause(Duration.ofSeconds(15)); // until somebody looks
+          if (!says.get().endsWith("stop that server")) {
+            throw new Trouble("the status has no remedy", says.get());
+          }
+          Io.quietly(() -> lab.order(Order.KILL, MYSQL, s.active()));
+          if (says.get().endsWith(server + off)) {
+            lab.node(s.active()).order(("server set " + server + off).split(" "));
+          }
+        };
+    Runnable mend =
+        () -> {
+          disk.mend();
+          lab.node(s.active()).order("server", "unset", server);
+        };
+    return new Injury("disk of the server of " + s.active() + " hangs", hang, mend);
+  }
+
   private static Injury diskFull(Scene s) {
     SmallDisk disk = s.own().disk(s.active());
     return new Injury(

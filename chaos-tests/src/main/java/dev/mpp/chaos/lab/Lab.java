@@ -190,6 +190,10 @@ public final class Lab implements Deployment {
     }
     if (production.disks() == Production.Disks.SMALL) {
       disks.put(site, endsWithIt(new SmallDisk(server(site).data())));
+    } else if (production.disks() == Production.Disks.OF_SERVERS) {
+      Path mounted = server(site).data().resolveSibling("disk");
+      siteDisks.put(site, endsWithIt(SiteDisk.at(mounted)));
+      SmallDisk.move(server(site).data(), mounted);
     }
     start(Part.MYSQL, site);
     if (several()) {

@@ -35,10 +35,11 @@ public record Production(
   /** Seconds; the default, which all have that name no other profile. */
   public static final int LEASE = 6;
 
-  /** That of the lab; a {@link SmallDisk} for each server's data; a {@link SiteDisk} each. */
+  /** That of the lab; for each server's data a small one, or one that can hang; one a site. */
   public enum Disks {
     SHARED,
     SMALL,
+    OF_SERVERS,
     OWN
   }
 
@@ -87,7 +88,7 @@ public record Production(
     var needed =
         cases.stream().map(one -> one.disks).filter(d -> d != Disks.SHARED).distinct().toList();
     if (needed.size() > 1) {
-      throw new Trouble("disks that fill up do not hang", "play those cases one after the other");
+      throw new Trouble("they need different disks", "play those cases one after the other");
     }
     Disks kind = needed.isEmpty() ? disks : needed.getFirst();
     var next = new Production(sites, ports, service, services, servers, kind, settings);

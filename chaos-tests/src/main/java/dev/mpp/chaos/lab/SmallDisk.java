@@ -28,6 +28,11 @@ final class SmallDisk implements AutoCloseable {
     long size = Folder.bytes(data) + SPARE_BYTES;
     Io.get(() -> Files.createDirectories(mounted));
     Tool.run("mount", "-t", "tmpfs", "-o", "size=" + size, "mpp-lab", mounted.toString());
+    move(data, mounted);
+  }
+
+  /** Leaves a link in its place. */
+  static void move(Path data, Path mounted) {
     Tool.run("cp", "-a", data.toString(), mounted.toString());
     Folder.wipe(data);
     Io.get(() -> Files.createSymbolicLink(data, mounted.resolve(data.getFileName())));

@@ -30,6 +30,8 @@
   <properties>
     <!-- Of one module, for the Java that runs its tests. -->
     <test.options />
+    <!-- The same, of a machine. -->
+    <test.memory />
     <!-- Most tests run once in a process that lives for a minute: the optimising compiler costs more than it saves. -->
     <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
     <!-- Classes and methods with @Tag("nightly"); the profile "nightly" leaves out none. -->
@@ -291,7 +293,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.4</version>
           <configuration>
-            <argLine>-Xmx512m -XX:+UseSerialGC ${test.compiler} -Djdk.virtualThreadScheduler.parallelism=16 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dmpp.seeds.times=${seeds.times} ${test.options}</argLine>
+            <argLine>-Xmx512m -XX:+UseSerialGC ${test.compiler} ${test.memory} -Djdk.virtualThreadScheduler.parallelism=16 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dmpp.seeds.times=${seeds.times} ${test.options}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <excludedGroups>${left.out}</excludedGroups>
           </configuration>

@@ -6,8 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import org.xbill.DNS.DNSKEYRecord;
 import org.xbill.DNS.DNSSEC;
 import org.xbill.DNS.Message;
@@ -21,6 +24,9 @@ import org.xbill.DNS.Type;
 
 /** Verifies signatures with dnsjava, which shares no code with the signer. */
 public final class Validator {
+  /** Key, signature and signed octets that fit together: finding that out takes milliseconds. */
+  private static final Set<String> VERIFIED = ConcurrentHashMap.newKeySet();
+
   private final List<DNSKEYRecord> keys;
 
   private Validator(List<DNSKEYRecord> keys) {
@@ -79,7 +85,12 @@ public final class Validator {
                   () ->
                       new AssertionError("signed by " + sig.getFootprint() + ", not in " + tags()));
       try {
-        DNSSEC.verify(set, sig, key, now);
+        boolean current = now.isAfter(sig.getTimeSigned()) && now.isBefore(sig.getExpire());
+        String all = key + " " + sig + " " + Arrays.toString(DNSSEC.digestRRset(sig, set));
+        if (!current || !VERIFIED.contains(all)) {
+          DNSSEC.verify(set, sig, key, now);
+          VERIFIED.add(all);
+        }
       } catch (DNSSEC.DNSSECException e) {
         throw new AssertionError(set + " at " + now, e);
       }

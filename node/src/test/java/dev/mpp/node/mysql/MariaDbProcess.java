@@ -119,6 +119,7 @@ public final class MariaDbProcess extends ServerProcess {
                 "--basedir=" + server.base(),
                 "--innodb-log-file-size=8M",
                 "--innodb-undo-tablespaces=0",
+                "--innodb-autoextend-increment=4", // MB; every start copies that file
                 "--innodb-data-file-path=ibdata1:4M:autoextend",
                 "--innodb-temp-data-file-path=ibtmp1:4M:autoextend"));
     if (System.getProperty("user.name").equals("root")) {

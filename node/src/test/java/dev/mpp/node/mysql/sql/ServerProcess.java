@@ -17,6 +17,7 @@ import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.servers.InstalledServer;
 import dev.mpp.servers.InstalledServer.Maker;
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -158,7 +159,7 @@ public abstract class ServerProcess implements AutoCloseable {
   }
 
   public static String fingerprint(Path certificate) {
-    try (InputStream in = Files.newInputStream(certificate)) {
+    try (InputStream in = new BufferedInputStream(Files.newInputStream(certificate))) {
       return Fingerprint.of(
           (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in));
     } catch (IOException | CertificateException e) {

@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_395,
+          "core", 19_400,
           "checkpoints", 2_555,
           "dns-responder", 7_055,
-          "node", 50_845,
+          "node", 50_880,
           "deploy", 3_205,
           "chaos-tests", 18_180,
           "lab", 795,

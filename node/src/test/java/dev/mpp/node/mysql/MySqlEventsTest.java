@@ -23,6 +23,10 @@ class MySqlEventsTest extends EventsContract {
         "DELETE FROM mpp.version; CREATE EVENT app.of_root ON SCHEDULE EVERY 1 SECOND"
             + " STARTS NOW() + INTERVAL 2 SECOND DO INSERT INTO app.t (v) VALUES (77)");
     String before = second.logged();
+    try (Connection app = second.app()) {
+      Rows.query(app, "DO GET_LOCK('mpp_prepare', 0)");
+      mpp.prepare(second).exits(1).complains("events cannot be kept from running");
+    }
     FutureTask<Mpp.Result> prepare = new FutureTask<>(() -> mpp.prepare(second));
     try (Connection slow = second.root()) {
       Rows.query(slow, "LOCK TABLES mpp.version READ");

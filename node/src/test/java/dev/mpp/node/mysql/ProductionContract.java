@@ -93,6 +93,7 @@ abstract class ProductionContract extends RealServers {
       }
     }
     replica.restartWith("--relay-log=renamed");
+    replica.run("SET GLOBAL event_scheduler = ON"); // a line of prepare that it lacks
     Managed server = managed(replica.manage(seconds(2)));
     Managed old = managed(primary.manage(seconds(2)));
     server.startReplication();

@@ -391,7 +391,8 @@ public final class Preparation {
     List<String> all = new ArrayList<>(opening);
     all.addAll(statements);
     all.addAll(closing);
-    try (var _ = new Events(server.dialect()).hold(c)) {
+    try (Events.Held held = new Events(server.dialect()).hold(c)) {
+      all.addAll(held.end());
       for (int attempt = 1; ; attempt++) {
         try {
           Rows.verbatim(c, List.of(String.join(";\n", all)));

@@ -35,6 +35,8 @@ public record Events(Dialect dialect) {
   /** The privilege to name another definer, before 8.4. */
   public static final String OLD = "SET_USER_ID";
 
+  private static final String RELEASE = "DO RELEASE_LOCK('mpp_lease'), RELEASE_LOCK('mpp_prepare')";
+
   private static final String MARIADB =
       """
       SELECT CONCAT(db, '.', name) AS name, status%s FROM mysql.event
@@ -99,10 +101,18 @@ public record Events(Dialect dialect) {
     return Rows.any(c, "SELECT 1 " + MYSQL + " LIMIT 1");
   }
 
-  /** Lets the scheduler go on. */
-  public interface Held extends AutoCloseable {
+  /**
+   * Closing it lets the scheduler go on.
+   *
+   * @param end statements that do; they may be run before, too. None where nothing is held
+   */
+  public record Held(Connection c, List<String> end) implements AutoCloseable {
     @Override
-    void close() throws SQLException;
+    public void close() throws SQLException {
+      if (!end.isEmpty()) { // also after what failed
+        Rows.query(c, "ROLLBACK;" + String.join(";", end) + ";" + RELEASE);
+      }
+    }
   }
 
   /**
@@ -118,16 +128,17 @@ public record Events(Dialect dialect) {
           AND @@global.super_read_only AND @@global.event_scheduler = 'ON' LIMIT 1\
         """;
     if (dialect.mariaDb() || !Rows.any(c, needed)) {
-      return () -> {};
+      return new Held(c, List.of());
     }
     String locks = "SELECT GET_LOCK('mpp_prepare', 5) AND GET_LOCK('mpp_lease', 5)";
-    String release = "DO RELEASE_LOCK('mpp_lease'), RELEASE_LOCK('mpp_prepare')";
     if (!Rows.value(c, locks).equals("1") || !Rows.isSet(c, "super_read_only")) {
-      return () -> Rows.query(c, release); // it is being opened, or was
+      Rows.query(c, RELEASE);
+      throw new SQLException(
+          "its enabled events cannot be kept from running, as MPP opens it or another session holds the lock mpp_prepare or mpp_lease (IS_USED_LOCK): run this again");
     }
     Rows.query(c, "SET GLOBAL event_scheduler = OFF");
-    String closed = "ROLLBACK;SET GLOBAL super_read_only = 1;"; // also after what failed
-    return () -> Rows.query(c, closed + "SET GLOBAL event_scheduler = ON;" + release);
+    return new Held(
+        c, List.of("SET GLOBAL super_read_only = 1", "SET GLOBAL event_scheduler = ON"));
   }
 
   /** MySQL: what the manager needs to alter events of others. */

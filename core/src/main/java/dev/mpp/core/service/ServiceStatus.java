@@ -166,7 +166,10 @@ final class ServiceStatus {
       case Role.Promoting _, Role.Choosing _ -> found.add(Guard.Kind.PROMOTING, does, wait);
       case Role.SteppingDown _ ->
           state.tracks().stream()
-              .filter(t -> t.staysOpen() || t.unsure(now))
+              .filter(
+                  t ->
+                      t.staysOpen()
+                          || (t.unsure(now) && state.pending(t.address, PoolState.Pending.FENCING)))
               .findFirst()
               .ifPresentOrElse(
                   t ->

@@ -240,7 +240,7 @@ public record NodeSnapshot(
     return nobodyVotes() || (ledgerFreshAt != Long.MIN_VALUE && now - ledgerFreshAt <= within);
   }
 
-  private boolean nobodyVotes() {
+  boolean nobodyVotes() {
     return ledger.role().startsWith("pair") || ledger.role().equals("solo");
   }
 

@@ -61,6 +61,9 @@ public record ServiceVerdict(
 
   private static final long BRIEF = 60_000_000_000L;
 
+  /** What mends itself has done so by then. */
+  private static final long BY_ITSELF_MILLIS = 20_000;
+
   /** All of it, without the service's name and without a full stop. */
   public String sentence() {
     return what + (data.isEmpty() ? "" : "; " + data) + (remedy.isEmpty() ? "" : " -> " + remedy);
@@ -96,6 +99,12 @@ public record ServiceVerdict(
       if (active.isEmpty()) {
         return nobody(here);
       }
+      Optional<Guard> fence = guard(active.get(), Guard.Kind.FENCE_FAILS);
+      if (fence.isPresent()) {
+        String what =
+            "nobody takes over, as %1$s cannot make a server read-only (mpp why-not %2$s %1$s)";
+        return down(stopped() + what.formatted(active.get(), service.name()), fence.get().remedy());
+      }
       if (!service.entry().serving()) {
         String because = faults().stream().findFirst().map(f -> "; " + text(f)).orElse("");
         return down(stopped() + active.get() + " takes over" + because, "");
@@ -112,8 +121,17 @@ public record ServiceVerdict(
     }
 
     private ServiceVerdict down(String what, String data, String remedy) {
-      return new ServiceVerdict(
-          Level.DOWN, what, chronicle.down(service.name(), now), data, remedy);
+      OptionalLong lasts = chronicle.down(service.name(), now);
+      boolean overdue = remedy.isEmpty() && lasts.orElse(0) >= BY_ITSELF_MILLIS;
+      String ask = "this takes longer than it should: mpp why-not " + service.name();
+      return new ServiceVerdict(Level.DOWN, what, lasts, data, overdue ? ask : remedy);
+    }
+
+    private Optional<Guard> guard(SiteId site, Guard.Kind kind) {
+      return snapshot.pool(site, service.name(), now).stream()
+          .flatMap(pool -> pool.guards().stream())
+          .filter(g -> g.kind() == kind)
+          .findFirst();
     }
 
     // ---- where MPP does not act ---------------------------------------------------------------
@@ -199,6 +217,17 @@ public record ServiceVerdict(
     }
 
     private ServiceVerdict nobody(String here) {
+      if (guard(snapshot.local().site(), Guard.Kind.PEER_NOT_PROVEN_DOWN).isPresent()
+          && snapshot.peers().stream().noneMatch(p -> p.fresh(now))) {
+        return down(
+            "not writable as far as "
+                + here
+                + " knows: the other site is silent, and nothing proves that it is gone",
+            "ask there; how to take over if it is gone: mpp why-not "
+                + service.name()
+                + " "
+                + here);
+      }
       if (snapshot.ledgerFreshAt() == Long.MIN_VALUE
           || now - snapshot.ledgerFreshAt() > NodeSnapshot.SILENT_NANOS) {
         String mute =
@@ -278,10 +307,11 @@ public record ServiceVerdict(
       boolean renews = chronicle.renewedSince(service.name(), heardAt + 1_000_000_000L);
       List<String> next = ready(Optional.of(active));
       long left = Math.max(0, (service.leaseEnd() - now + 999_999_999L) / 1_000_000_000L);
+      String when = snapshot.nobodyVotes() ? " if it proves to be gone" : " in " + left + " s";
       String goesOn =
           renews
               ? "; other sites hear it, and it serves"
-              : next.isEmpty() ? "; nobody can take over" : takesOver(next) + " in " + left + " s";
+              : next.isEmpty() ? "; nobody can take over" : takesOver(next) + when;
       String remedy = renews || next.isEmpty() ? fault.remedy() : "";
       return new ServiceVerdict(Level.DEGRADED, text(fault) + goesOn, lasts(fault), "", remedy);
     }
@@ -302,22 +332,12 @@ public record ServiceVerdict(
 
     /** The site has the role, and no server there takes writes. */
     private ServiceVerdict broken(SiteId active) {
-      Optional<Guard> fence =
-          snapshot.pool(active, service.name(), now).stream()
-              .flatMap(pool -> pool.guards().stream())
-              .filter(g -> g.kind() == Guard.Kind.FENCE_FAILS)
-              .findFirst();
-      if (fence.isPresent()) {
-        String what = "nobody takes over, as " + active + " cannot make a server read-only";
-        return down(
-            stopped() + what + " (mpp why-not %s %s)".formatted(service.name(), active),
-            fence.get().remedy());
-      }
       Optional<Fault> fault =
           writerFirst(Chronicle.faults(snapshot, service, active, now)).stream().findFirst();
       String broken = fault.map(this::text).orElse(active + " opens another of its servers");
       Optional<NodeView> sibling = standbys(active).findFirst();
-      if (fault.isPresent() && sibling.isPresent() && !failing(active)) {
+      boolean paused = service.entry().settings().paused().isPresent();
+      if (fault.isPresent() && sibling.isPresent() && !failing(active) && !paused) {
         return down(stopped() + broken + "; " + active + " opens " + sibling.get().address(), "");
       }
       Optional<Order> order = order();
@@ -437,6 +457,17 @@ public record ServiceVerdict(
         return Optional.of(
             new Order(by + ": nobody takes over, whatever fails", "mpp resume " + service.name()));
       }
+      for (NodeView n : last().stream().flatMap(this::servers).toList()) {
+        if (n.state() == State.ACTIVE && n.override().filter(o -> o.what().pins()).isPresent()) {
+          return Optional.of(
+              new Order(
+                  n.address()
+                      + " is kept ACTIVE by "
+                      + n.override().get().by()
+                      + ": nobody takes over if it fails",
+                  "on the MPP host of " + last().get() + ": mpp server unset " + n.address()));
+        }
+      }
       if (orders.is(Management.Mode.RELEASING)) {
         return Optional.of(new Order("being released: nobody takes over", ""));
       }
@@ -450,7 +481,9 @@ public record ServiceVerdict(
     }
 
     private Stream<NodeView> standbys(SiteId site) {
-      return servers(site).filter(n -> n.state() == State.STANDBY && n.promotable());
+      return servers(site)
+          .filter(n -> n.state() == State.STANDBY && n.promotable())
+          .filter(n -> n.facts().filter(f -> !f.vitals().unable().isEmpty()).isEmpty());
     }
 
     /** The site that has the role, or served last. */

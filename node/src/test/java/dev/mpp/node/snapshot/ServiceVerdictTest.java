@@ -8,6 +8,7 @@ import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.NodeOverride;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.ServerFacts.Commits;
@@ -339,11 +340,76 @@ class ServiceVerdictTest {
   @Test
   void nobodyTakesOverFromASiteWhoseFenceFails() {
     NodeSnapshot s = well(failed(Snapshots.P1, "refused"), STANDBY);
-    List<Guard> guards = List.of(new Guard(Guard.Kind.FENCE_FAILS, "it fences", "switch it off"));
-    var pools = List.of(with(s.local().pools().getFirst(), "guards", guards));
+    s = guarded(s, new Guard(Guard.Kind.FENCE_FAILS, "it fences", "switch it off"));
+    String line =
+        "DOWN mysql.eraser.com not writable: nobody takes over, as site1 cannot make a server read-only (mpp why-not mysql.eraser.com site1) -> switch it off";
+    verdict(line, s);
+    verdict(line, ledger(s, "serving", false));
+  }
+
+  private static NodeSnapshot guarded(NodeSnapshot s, Guard guard) {
+    var pools = List.of(with(s.local().pools().getFirst(), "guards", List.of(guard)));
+    return with(s, "local", with(s.local(), "pools", pools));
+  }
+
+  @Test
+  void aPairWithoutProofSaysWhatAnOperatorCanDo() {
+    NodeSnapshot s =
+        guarded(
+            well(STANDBY),
+            new Guard(Guard.Kind.PEER_NOT_PROVEN_DOWN, "site2 is silent", "make sure"));
+    Peer silent = with(s.peers().getFirst(), "connected", false, "heardAt", Snapshots.NOW - 60 * S);
+    s = ledger(with(s, "peers", List.of(silent)), "holder", Optional.of(SITE2));
     verdict(
-        "DOWN mysql.eraser.com not writable: nobody takes over, as site1 cannot make a server read-only (mpp why-not mysql.eraser.com site1) -> switch it off",
-        with(s, "local", with(s.local(), "pools", pools)));
+        "DOWN mysql.eraser.com not writable as far as site1 knows: the other site is silent, and nothing proves that it is gone -> ask there; how to take over if it is gone: mpp why-not mysql.eraser.com site1",
+        Snapshots.lease(s, Snapshots.NOW - S));
+  }
+
+  @Test
+  void nobodyTakesOverFromAServerThatIsKeptActive() {
+    var pin = new SiteView.OverrideView(NodeOverride.parse("state", "ACTIVE"), 0, "ann", "why");
+    NodeView pinned = with(ACTIVE, "override", Optional.of(pin));
+    String kept = "; 10.1.0.1:3306 is kept ACTIVE by ann: nobody takes over if it fails -> ";
+    String unset = "on the MPP host of site1: mpp server unset 10.1.0.1:3306";
+    verdict(
+        "DEGRADED mysql.eraser.com writable at site1 (10.1.0.1)" + kept + unset,
+        well(pinned, STANDBY));
+    verdict(
+        "DOWN mysql.eraser.com not writable: 10.1.0.1:3306 at site1 does not answer"
+            + kept
+            + "restart the server at 10.1.0.1:3306, or "
+            + unset,
+        well(with(pinned, "measured", Status.OK_CRITICAL), STANDBY));
+  }
+
+  @Test
+  void underAPauseNoNeighbourIsOpened() {
+    verdict(
+        "DOWN mysql.eraser.com not writable: 10.1.0.1:3306 at site1 is down; paused by ann (firmware): nobody takes over, whatever fails -> start the database at 10.1.0.1:3306 (systemctl start mariadb), or mpp resume mysql.eraser.com",
+        Snapshots.paused(well(failed(Snapshots.P1, ""), STANDBY)));
+  }
+
+  @Test
+  void aNeighbourWithoutSpaceIsNotReady() {
+    var one = well().services().getFirst().addresses().subList(0, 1);
+    NodeView full =
+        with(STANDBY, "facts", STANDBY.facts().map(f -> f.with(f.vitals().unable("no space"))));
+    verdict(
+        "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 could not take writes (no space); writable at site1 (10.1.0.1) without a standby -> make room, or take away what keeps 10.1.0.2:3306 from writing",
+        service(well(ACTIVE, full), "addresses", one));
+  }
+
+  /** Whatever keeps it that this class does not know of. */
+  @Test
+  void aTakeoverThatDoesNotComeGetsARemedy() {
+    Chronicle chronicle = new Chronicle(entry -> {});
+    long then = Snapshots.NOW - 25 * S;
+    chronicle.look(with(well(), "takenAt", then), then, 0);
+    NodeSnapshot s = ledger(well(STANDBY), "serving", false);
+    chronicle.look(s, Snapshots.NOW, 0);
+    assertEquals(
+        "this takes longer than it should: mpp why-not mysql.eraser.com",
+        ServiceVerdict.of(s, s.services().getFirst(), chronicle, Snapshots.NOW).remedy());
   }
 
   @Test

@@ -551,11 +551,6 @@ public final class Cases {
         });
   }
 
-  /**
-   * Mended as operators do: space is made, and the server started again, which otherwise hangs for
-   * minutes among the sessions that piled up; MariaDB may also have ended by itself, in a rollback
-   * that needed space.
-   */
   /** A process that waits for its disk outlives SIGKILL, and so does its port. */
   private static Injury hangUntilAnOperatorActs(Scene s) {
     Lab lab = s.own();
@@ -583,6 +578,11 @@ public final class Cases {
     return new Injury("disk of the server of " + s.active() + " hangs", hang, mend);
   }
 
+  /**
+   * Mended as operators do: space is made, and the server started again, which otherwise hangs for
+   * minutes among the sessions that piled up; MariaDB may also have ended by itself, in a rollback
+   * that needed space.
+   */
   private static Injury diskFull(Scene s) {
     SmallDisk disk = s.own().disk(s.active());
     return new Injury(

@@ -129,7 +129,8 @@ final class StubbornServerTest extends HandPlay {
     pass(20, this::takesWrites);
     pass(200, () -> silent(NODE, 1));
     assertEquals(Optional.of(A), entry().holder());
-    Guard why = guard(Guard.Kind.FENCE_FAILS);
+    Guard why = view().guards().getFirst();
+    assertEquals(Guard.Kind.FENCE_FAILS, why.kind());
     assertContains(why.what(), "its dead-man was off");
     assertContains(why.remedy(), "--state FAILED_OFFLINE");
 

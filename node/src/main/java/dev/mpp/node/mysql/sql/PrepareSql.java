@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -31,7 +30,6 @@ public final class PrepareSql {
    */
   public static final String SPARED = "DO GET_LOCK('mpp_prepare', 1)";
 
-  private static final Map<String, String> READ = new ConcurrentHashMap<>();
   private static final String FILE = "prepare.sql";
   private static final Pattern MADE =
       Pattern.compile(
@@ -146,10 +144,6 @@ public final class PrepareSql {
 
   /** Without the comments that are for the other family, and with what stands in the own ones. */
   private static String resource(String name, boolean mariaDb) {
-    return READ.computeIfAbsent(name + mariaDb, _ -> read(name, mariaDb));
-  }
-
-  private static String read(String name, boolean mariaDb) {
     String path = "/mysql/" + name;
     try (InputStream in = PrepareSql.class.getResourceAsStream(path)) {
       if (in == null) {

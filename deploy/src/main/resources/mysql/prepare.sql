@@ -18,7 +18,11 @@
 -- lock, so that MPP does not open the server meanwhile, and mpp_prepare, by which an armed dead-man
 -- knows that this is no intruder. Without both it stays closed, and the first CREATE ends with
 -- error 1290; so it does when a node of MPP that polls in this moment closes the server again: run it
--- again. Should it end early, MPP or SET GLOBAL super_read_only=1 closes the server again.
+-- again. The flag also keeps the scheduler asleep, and a former ACTIVE server may have enabled events:
+-- what they write, no other server has. So the scheduler is stopped meanwhile where there are some, or
+-- this account cannot see whether there are. Should it end early, MPP or SET GLOBAL super_read_only=1
+-- closes the server again; look whether event_scheduler is ON then.
+-- Every command of mpp that changes a read-only MySQL begins and ends as this file does.
 
 SET SESSION sql_log_bin = 0;
 -- What a session brings along stays with the events and procedures that it makes: an event goes by the
@@ -28,10 +32,16 @@ SET SESSION time_zone = '+00:00', autocommit = 1;
 SET NAMES utf8mb4 COLLATE utf8mb4_general_ci;
 -- The general and the slow log of MariaDB would have the passwords as they are.
 /*M! SET SESSION sql_log_off = 1, long_query_time = 31536000*/;
-/*!80000 SET @mpp_before = @@GLOBAL.super_read_only*/;
-/*!80000 DO IF(@mpp_before, GET_LOCK('mpp_prepare', 5), 0)*/;
-/*!80000 DO IF(IS_USED_LOCK('mpp_prepare') <=> CONNECTION_ID(), GET_LOCK('mpp_lease', 5), 0)*/;
-/*!80000 SET GLOBAL super_read_only = IF(IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(), 0, @@GLOBAL.super_read_only)*/;
+/*!80000 DO GET_LOCK('mpp_prepare', IF(@@GLOBAL.read_only, 5, 0))*/;
+/*!80000 DO IF(@@GLOBAL.super_read_only AND IS_USED_LOCK('mpp_prepare') <=> CONNECTION_ID(), GET_LOCK('mpp_lease', 5), 0)*/;
+/*!80000 SET @mpp_closed = @@GLOBAL.super_read_only, @mpp_events = @@GLOBAL.event_scheduler = 'ON' AND (
+  EXISTS (SELECT 1 FROM information_schema.EVENTS WHERE STATUS = 'ENABLED' AND EVENT_SCHEMA <> 'mpp')
+  OR NOT EXISTS (SELECT 1 FROM information_schema.USER_PRIVILEGES
+    WHERE PRIVILEGE_TYPE = 'EVENT' AND REPLACE(GRANTEE, '''', '') = CURRENT_USER()))*/;
+/*!80000 SET @mpp_now = IF(@mpp_closed AND IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(),
+  CONCAT('SET ', IF(@mpp_events, 'GLOBAL event_scheduler = OFF, ', ''), 'GLOBAL super_read_only = 0'), 'DO 0')*/;
+/*!80000 PREPARE mpp_now FROM @mpp_now*/;
+/*!80000 EXECUTE mpp_now*/;
 
 CREATE DATABASE IF NOT EXISTS mpp CHARACTER SET utf8mb4;
 
@@ -918,7 +928,8 @@ END;;
 GRANT EXECUTE ON PROCEDURE mpp.adopt TO '${manager.user}'@'${manager.host}';;
 
 -- Lets go of this server: the dead-man does nothing any more. Who can write stays as it is; on MySQL
--- super_read_only, under which nothing can be noted, goes for the moment, and read_only stays.
+-- super_read_only, under which nothing can be noted, goes for the moment, while no event runs;
+-- read_only stays.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.disarm*/;;
 CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.disarm()
 MODIFIES SQL DATA
@@ -927,26 +938,24 @@ COMMENT 'MPP: this server needs no manager any more'
 BEGIN
   DECLARE logged INT DEFAULT @@SESSION.sql_log_bin;
   DECLARE was VARCHAR(255) DEFAULT NULL;
-  /*!80000 DECLARE closed INT DEFAULT @@GLOBAL.super_read_only; */
+  /*!80000 DECLARE closed INT DEFAULT @@GLOBAL.super_read_only;
+  DECLARE asleep INT DEFAULT closed AND @@GLOBAL.event_scheduler = 'ON'; */
   DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN
     SET SESSION sql_log_bin = logged;
-    /*!80000 IF closed = 1 AND @@GLOBAL.read_only = 1 THEN
-      SET GLOBAL super_read_only = 1;
-    END IF; */
+    /*!80000 IF closed AND @@GLOBAL.read_only THEN SET GLOBAL super_read_only = 1; END IF;
+    IF asleep THEN SET GLOBAL event_scheduler = ON; END IF; */
     RESIGNAL;
   END;
   SET was = (SELECT MAX(semi_sync) FROM mpp.armed);
   IF was IS NOT NULL THEN
-    /*!80000 IF closed = 1 THEN
-      SET GLOBAL super_read_only = 0;
-    END IF; */
+    /*!80000 IF asleep THEN SET GLOBAL event_scheduler = OFF; END IF;
+    IF closed THEN SET GLOBAL super_read_only = 0; END IF; */
     SET SESSION sql_log_bin = 0;
     DELETE FROM mpp.armed;
     DELETE FROM mpp.left_open;
     SET SESSION sql_log_bin = logged;
-    /*!80000 IF closed = 1 AND @@GLOBAL.read_only = 1 THEN
-      SET GLOBAL super_read_only = 1;
-    END IF; */
+    /*!80000 IF closed AND @@GLOBAL.read_only THEN SET GLOBAL super_read_only = 1; END IF;
+    IF asleep THEN SET GLOBAL event_scheduler = ON; END IF; */
   END IF;
   SELECT was IS NOT NULL AS was_armed, COALESCE(was, '') AS semi_sync;
 END;;
@@ -1475,9 +1484,10 @@ DO BEGIN
 END;;
 DELIMITER ;
 
-REPLACE INTO mpp.version (id, version) VALUES (1, 9);
+REPLACE INTO mpp.version (id, version) VALUES (1, 10);
 
-/*!80000 SET GLOBAL super_read_only =
-  IF(IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(), @mpp_before, @@GLOBAL.super_read_only)*/;
-/*!80000 DO RELEASE_LOCK('mpp_lease')*/;
-/*!80000 DO RELEASE_LOCK('mpp_prepare')*/;
+/*!80000 SET @mpp_now = IF(@mpp_closed AND IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(),
+  CONCAT('SET GLOBAL super_read_only = 1', IF(@mpp_events, ', GLOBAL event_scheduler = ON', '')), 'DO 0')*/;
+/*!80000 PREPARE mpp_now FROM @mpp_now*/;
+/*!80000 EXECUTE mpp_now*/;
+/*!80000 DO RELEASE_LOCK('mpp_lease'), RELEASE_LOCK('mpp_prepare')*/;

@@ -1,11 +1,18 @@
 package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -22,22 +29,49 @@ class MySqlEventsTest extends EventsContract {
     second.locally(
         "DELETE FROM mpp.version; CREATE EVENT app.of_root ON SCHEDULE EVERY 1 SECOND"
             + " STARTS NOW() + INTERVAL 2 SECOND DO INSERT INTO app.t (v) VALUES (77)");
+    assertEventsRest("mpp.version", () -> mpp.prepare(second).exits(0));
+  }
+
+  @Test
+  @Order(5)
+  void norWhileItsDeadManIsDisarmed() throws Exception {
+    second.locally("REPLACE INTO mpp.armed (id) VALUES (1)");
+    assertEventsRest("mpp.armed", () -> second.ask("CALL mpp.disarm()"));
+  }
+
+  @Test
+  @Order(6)
+  void norForAnAdministratorWhoCannotSeeItAndWhoseCommandDies() throws Exception {
+    second.locally(
+        "CREATE USER blind; GRANT SUPER ON *.* TO blind; GRANT UPDATE ON mpp.* TO blind");
+    var blind = new Credentials("blind", () -> "");
+    assertEventsRest(
+        "mpp.version",
+        () -> {
+          try (var session = ServerSession.open(second.address(), blind, BUDGET)) {
+            session.connection().setNetworkTimeout(Runnable::run, 1_000);
+            var change = List.of("UPDATE mpp.version SET id = 1");
+            return assertThrows(SQLException.class, () -> session.maintain(change));
+          }
+        });
+  }
+
+  /** The deed waits for that table, for longer than the event's period. */
+  private void assertEventsRest(String table, Callable<?> deed) throws Exception {
     String before = second.logged();
-    try (Connection app = second.app()) {
-      Rows.query(app, "DO GET_LOCK('mpp_prepare', 0)");
-      mpp.prepare(second).exits(1).complains("events cannot be kept from running");
-    }
-    FutureTask<Mpp.Result> prepare = new FutureTask<>(() -> mpp.prepare(second));
+    FutureTask<?> done = new FutureTask<>(deed);
     try (Connection slow = second.root()) {
-      Rows.query(slow, "LOCK TABLES mpp.version READ");
-      Thread.startVirtualThread(prepare);
-      await("it is at its last step", () -> second.sessions("INFO LIKE 'REPLACE%version%'") > 0);
+      Rows.query(slow, "LOCK TABLES " + table + " READ");
+      Thread.startVirtualThread(done);
+      await("it waits", () -> second.sessions("STATE LIKE '%table metadata lock'") > 0);
+      assertFalse(second.isFenced());
       letPass(seconds(3));
     }
-    prepare.get().exits(0);
+    done.get();
+    await("it has ended", () -> second.shows("IS_FREE_LOCK('mpp_prepare')"));
     assertEquals(0, second.count("app.t WHERE v = 77"));
     assertEquals(before, second.logged());
-    assertTrue(second.isReadOnly());
+    assertTrue(second.isFenced());
     assertEquals("ON", second.ask("SELECT @@event_scheduler"));
   }
 }

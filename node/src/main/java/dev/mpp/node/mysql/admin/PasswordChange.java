@@ -2,12 +2,9 @@ package dev.mpp.node.mysql.admin;
 
 import dev.mpp.node.mysql.check.Preparation.Step;
 import dev.mpp.node.mysql.check.ServerSession;
-import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Rows;
-import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.SqlText;
 import dev.mpp.node.mysql.statements.Channel;
-import dev.mpp.node.mysql.statements.Events;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -30,38 +27,12 @@ import java.util.stream.Stream;
  * in the binary log, and no log has a password. Not thread-safe.
  */
 public record PasswordChange(ServerSession server, List<Account> accounts) {
-  /**
-   * Against a server that MPP or its own event closes in the very moment in which it is open for an
-   * administrator.
-   */
-  private static final int ATTEMPTS = 10;
-
   /** For a replica to apply what it has received. */
   private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-  private static final String MARIADB_SESSION =
-      "SET SESSION sql_log_bin = 0, sql_log_off = 1, long_query_time = 31536000, sql_mode = ''";
-  private static final List<String> MYSQL_SESSION =
-      List.of(
-          "SET SESSION sql_log_bin = 0, sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'",
-          "SET @mpp_before = @@GLOBAL.super_read_only");
-
-  /**
-   * Before each step on MySQL, which is read-only for administrators, too. As the prepare SQL does
-   * it: {@code read_only} stays on, so that applications cannot write, and the dead-man's lock
-   * keeps MPP from opening the server meanwhile.
-   */
-  private static final List<String> OPENING =
-      List.of(
-          PrepareSql.SPARED,
-          "DO IF(@mpp_before, GET_LOCK('mpp_lease', 5), 0)",
-          "SET GLOBAL super_read_only = IF(IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(), 0, @@GLOBAL.super_read_only)");
-
-  /** After each step, whatever became of it. */
-  private static final List<String> CLOSING =
-      List.of(
-          "SET GLOBAL super_read_only = IF(IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(), 1, @@GLOBAL.super_read_only)",
-          "DO RELEASE_LOCK('mpp_lease'), RELEASE_LOCK('mpp_prepare')");
+  /** MariaDB's general and slow log would have what follows; and backslashes have to escape. */
+  private static final String SESSION =
+      "SET SESSION sql_mode = '' /*M! , sql_log_off = 1, long_query_time = 31536000 */";
 
   /** What the server takes for one {@code 'user'@'host'}, as it was read. */
   sealed interface Account {
@@ -125,38 +96,12 @@ public record PasswordChange(ServerSession server, List<Account> accounts) {
    * @throws IOException at the first one that fails
    */
   public void apply(List<Step> steps) throws IOException {
-    Connection c = server.connection();
-    String at = "";
-    try (var _ = new Events(server.dialect()).hold(c)) {
-      for (String sql : server.mariaDb() ? List.of(MARIADB_SESSION) : MYSQL_SESSION) {
-        at = sql;
-        Rows.query(c, sql);
-      }
-      for (Step step : steps) {
-        at = step.shown();
-        apply(c, step);
-      }
-    } catch (SQLException e) {
-      throw server.failed(e, " (at: " + at + ")");
-    }
-  }
-
-  private void apply(Connection c, Step step) throws SQLException {
-    if (server.mariaDb()) { // Administrators write on a read-only server.
-      Rows.verbatim(c, List.of(step.sql()));
-      return;
-    }
-    for (int attempt = 1; ; attempt++) {
+    server.tell(c -> Rows.query(c, SESSION));
+    for (Step step : steps) {
       try {
-        Rows.verbatim(c, OPENING);
-        Rows.verbatim(c, List.of(step.sql()));
-        return;
+        server.maintain(List.of(step.sql()));
       } catch (SQLException e) {
-        if (!ServerError.READ_ONLY.is(e) || attempt >= ATTEMPTS) {
-          throw e;
-        }
-      } finally {
-        Rows.verbatim(c, CLOSING);
+        throw server.failed(e, " (at: " + step.shown() + ")");
       }
     }
   }

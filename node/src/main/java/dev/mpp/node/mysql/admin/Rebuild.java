@@ -7,7 +7,6 @@ import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.connection.ShownCertificate;
 import dev.mpp.node.mysql.sql.LinkException;
-import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
@@ -217,14 +216,13 @@ public record Rebuild(
         ServerSession administrator = open(server)) {
       String grantee = Privileges.account(known.connection());
       Connection c = administrator.connection();
-      Rows.query(c, "SET SESSION sql_log_bin = 0");
       Rows.query(c, "STOP REPLICA");
       Rows.query(c, "SET GLOBAL clone_valid_donor_list = ?", donor.toString());
-      Rows.query(c, PrepareSql.SPARED);
-      Rows.query(c, "SET GLOBAL super_read_only = 0;GRANT " + RIGHTS + " ON *.* TO " + grantee);
+      administrator.maintain(List.of("GRANT " + RIGHTS + " ON *.* TO " + grantee));
     }
   }
 
+  /** Events may run meanwhile: what they write goes with all other data. */
   private String cloneOnce(Duration limit) throws SQLException, IOException {
     try (ServerSession copying = ServerSession.open(server, manager, timeout)) {
       Connection c = copying.connection();
@@ -249,11 +247,8 @@ public record Rebuild(
   private void revoke(SQLException failed) {
     try (ServerSession known = ServerSession.open(server, manager, timeout);
         ServerSession administrator = open(server)) {
-      Connection c = administrator.connection();
-      Rows.query(c, "SET SESSION sql_log_bin = 0");
       String revoke = "REVOKE " + RIGHTS + " ON *.* FROM " + Privileges.account(known.connection());
-      Rows.query(c, PrepareSql.SPARED);
-      Rows.query(c, "SET GLOBAL super_read_only = 0;" + revoke + ";SET GLOBAL super_read_only = 1");
+      administrator.maintain(List.of(revoke));
       close(known);
     } catch (SQLException | IOException e) {
       failed.addSuppressed(e); // MPP and the dead-man close it.

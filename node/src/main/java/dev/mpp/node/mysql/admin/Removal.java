@@ -4,12 +4,10 @@ import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.check.Preparation;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Deeds;
-import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.SqlText;
 import dev.mpp.node.mysql.statements.Channel;
-import dev.mpp.node.mysql.statements.Events;
 import dev.mpp.node.mysql.statements.SemiSyncNames;
 import java.io.IOException;
 import java.sql.Connection;
@@ -146,34 +144,12 @@ public record Removal(ServerSession server, List<String> statements) {
   /**
    * Runs it.
    *
-   * @throws IOException at the first statement that fails, with its text; run it again
+   * @throws IOException at the first statement that fails; run it again
    */
   public void apply() throws IOException {
-    if (statements.isEmpty()) {
-      return;
-    }
-    Connection c = server.connection();
-    String at = "";
-    try (var _ = new Events(server.dialect()).hold(c)) {
-      Rows.query(c, "SET SESSION sql_log_bin = 0");
-      Rows.query(c, "SET SESSION lock_wait_timeout = 10");
-      boolean closed = !server.mariaDb() && Rows.isSet(c, "super_read_only");
-      try {
-        if (closed) {
-          // read_only stays on: applications cannot write meanwhile.
-          Rows.query(c, PrepareSql.SPARED + ";SET GLOBAL super_read_only = 0");
-        }
-        for (String sql : statements) {
-          at = sql;
-          Rows.query(c, sql);
-        }
-      } finally {
-        if (closed) {
-          Rows.query(c, "SET GLOBAL super_read_only = 1;DO RELEASE_LOCK('mpp_prepare')");
-        }
-      }
-    } catch (SQLException e) {
-      throw server.failed(e, " (at: " + at + ")");
+    if (!statements.isEmpty()) {
+      String all = "SET SESSION lock_wait_timeout = 10;" + String.join(";", statements);
+      server.tell(_ -> server.maintain(List.of(all)));
     }
   }
 

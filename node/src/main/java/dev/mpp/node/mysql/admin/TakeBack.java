@@ -14,7 +14,6 @@ import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.SqlText;
 import dev.mpp.node.mysql.statements.Channel;
-import dev.mpp.node.mysql.statements.Events;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -219,8 +218,8 @@ public final class TakeBack {
       if (!Comparing.of(server, active).lacking().equals(compared.lacking())) {
         throw new IOException("it has applied more meanwhile: run this again");
       }
-      try (var _ = new Events(server.dialect()).hold(c)) {
-        apply(c, server.mariaDb());
+      try {
+        server.maintain(undoing(server.mariaDb()));
       } catch (SQLException e) {
         throw new IOException("nothing was taken back: " + e.getMessage(), e);
       }
@@ -290,14 +289,9 @@ public final class TakeBack {
     return one.without(one.without(other));
   }
 
-  /** Dies the session within, the server rolls it back, and MPP closes a server that it opened. */
-  private void apply(Connection c, boolean mariaDb) throws SQLException {
+  /** One transaction: if the session dies within it, the server rolls it back. */
+  private List<String> undoing(boolean mariaDb) {
     List<String> all = new ArrayList<>();
-    if (!mariaDb) {
-      all.add("DO GET_LOCK('mpp_prepare', 1), GET_LOCK('mpp_lease', 1)"); // the dead-man waits
-      all.add("SET GLOBAL super_read_only = 0"); // applications still cannot write
-    }
-    all.add("SET SESSION sql_log_bin = 0");
     all.add(
         "CREATE TABLE IF NOT EXISTS mpp.taken_back (gtid VARCHAR(200) PRIMARY KEY,"
             + " at TIMESTAMP NOT NULL DEFAULT CURRENT_TIMESTAMP) ENGINE = InnoDB");
@@ -314,12 +308,7 @@ public final class TakeBack {
     gtids.forEach(gtid -> all.add(note + SqlText.literal(gtid) + ")"));
     changes.reversed().forEach(change -> all.add("BINLOG '" + change.undo() + "'"));
     all.add("COMMIT");
-    if (!mariaDb) {
-      all.add("SET GLOBAL super_read_only = 1");
-    }
-    for (String statement : all) {
-      Rows.query(c, statement);
-    }
+    return all;
   }
 
   /** Nobody may ever get from here what the ACTIVE has as empty transactions. */

@@ -238,20 +238,6 @@ final class Accounts {
     }
   }
 
-  /** Refuses to prepare a read-only MySQL server while a stranger has a lock that this takes. */
-  void requireLocks() throws SQLException {
-    String stranger = HOLDER + " AND ID <> CONNECTION_ID() AND USER NOT IN (?, 'mppfence')";
-    for (String lock : List.of("mpp_prepare", "mpp_lease")) {
-      Map<String, String> row = Rows.row(c, stranger, lock, manager);
-      if (!row.isEmpty()) {
-        throw new SQLException(
-            "session %s of %s@%s holds the lock %s, which is MPP's: unless that is another command of mpp, KILL %1$s; then run this again"
-                .formatted(
-                    Rows.text(row, "id"), Rows.text(row, "user"), Rows.text(row, "host"), lock));
-      }
-    }
-  }
-
   /** What the manager has on everything, and neither an administrator nor the server wants. */
   private Set<String> tooMuch(Privileges has) throws SQLException {
     Set<String> more = new TreeSet<>(has.everywhere());

@@ -3,6 +3,7 @@ package dev.mpp.node.mysql.check;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerCheck.ReplicationLogin;
 import dev.mpp.node.mysql.sql.Finding;
+import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
@@ -10,7 +11,6 @@ import dev.mpp.node.mysql.sql.SqlText;
 import dev.mpp.node.mysql.sql.Table;
 import dev.mpp.node.mysql.statements.Channel;
 import dev.mpp.node.mysql.statements.Dialect;
-import dev.mpp.node.mysql.statements.Events;
 import dev.mpp.node.mysql.statements.SemiSyncNames;
 import java.io.IOException;
 import java.sql.Connection;
@@ -32,13 +32,8 @@ import java.util.stream.Stream;
  */
 public final class Preparation {
 
-  private static final int ATTEMPTS = 10;
-
   /** For {@code mpp rejoin}; a server that refuses it is fit all the same. */
   private static final String CLONE = "INSTALL PLUGIN clone SONAME 'mysql_clone.so'";
-
-  private static final String LEFT_OPEN =
-      "administrators may be able to write there until MPP polls it next: SET GLOBAL super_read_only = 1, then run it again";
 
   private static final Pattern ACCOUNT =
       Pattern.compile(
@@ -49,9 +44,7 @@ public final class Preparation {
   private final Checking checking;
   private final Accounts accounts;
   private final List<String> session = new ArrayList<>();
-  private final List<String> opening = new ArrayList<>();
   private final List<Step> made = new ArrayList<>();
-  private final List<String> closing = new ArrayList<>();
   private final List<Step> set = new ArrayList<>();
   private final List<Line> lines = new ArrayList<>();
   private String undecided = "";
@@ -160,18 +153,11 @@ public final class Preparation {
       undecided = table.needsOperator() ? table.problem() + ": " + table.remedy() : undecided;
     }
     boolean whole = !objects.current();
-    boolean begun = false;
-    for (int i = 0; i < real.size(); i++) {
-      String sql = real.get(i);
-      if (sql.startsWith("SET SESSION ") || sql.startsWith("SET NAMES ")) {
-        session.add(sql);
-      } else if (sql.startsWith("SET ") || sql.startsWith("DO ")) {
-        (begun ? closing : opening).add(sql);
-      } else {
-        begun = true;
-        if (needed(shown.get(i), whole, works)) {
-          made.add(new Step(shown.get(i), sql));
-        }
+    real.stream().takeWhile(PrepareSql::ofSession).forEach(session::add);
+    int end = real.size() - PrepareSql.closing(mariaDb).size();
+    for (int i = session.size() + PrepareSql.opening(mariaDb).size(); i < end; i++) {
+      if (needed(shown.get(i), whole, works)) {
+        made.add(new Step(shown.get(i), real.get(i)));
       }
     }
     boolean follower = wanted.use() == ServerCheck.Use.FOLLOWER;
@@ -246,9 +232,9 @@ public final class Preparation {
   public List<String> script() {
     List<String> script = new ArrayList<>(session);
     if (!made.isEmpty()) {
-      script.addAll(opening);
+      script.addAll(PrepareSql.opening(server.mariaDb()));
       made.forEach(s -> script.add(s.shown()));
-      script.addAll(closing);
+      script.addAll(PrepareSql.closing(server.mariaDb()));
     }
     set.forEach(s -> script.add(s.shown()));
     return List.copyOf(script);
@@ -364,7 +350,7 @@ public final class Preparation {
       boolean clone = made.removeIf(step -> step.sql().equals(CLONE));
       at = "MPP's accounts and schema";
       if (!made.isEmpty()) {
-        makeAll(made.stream().map(Step::sql).toList());
+        server.maintain(List.of(String.join(";\n", made.stream().map(Step::sql).toList())));
       }
       if (clone) {
         loadClone();
@@ -382,53 +368,15 @@ public final class Preparation {
     }
   }
 
-  /**
-   * All steps with what opens the server for them and closes it again, in one text: the server goes
-   * on to its end when this process dies. Whatever happens, it is as closed afterwards as before.
-   * Which statement failed the driver does not say.
-   */
-  private void makeAll(List<String> statements) throws SQLException {
-    List<String> all = new ArrayList<>(opening);
-    all.addAll(statements);
-    all.addAll(closing);
-    try (Events.Held held = new Events(server.dialect()).hold(c)) {
-      all.addAll(held.end());
-      for (int attempt = 1; ; attempt++) {
-        try {
-          Rows.verbatim(c, List.of(String.join(";\n", all)));
-          return;
-        } catch (SQLException e) {
-          // A node of MPP that polls while the flag is down closes the server again.
-          if (!ServerError.READ_ONLY.is(e) || opening.isEmpty() || attempt >= ATTEMPTS) {
-            closeAfter(e);
-            throw e;
-          }
-          accounts.requireLocks();
-        }
-      }
-    }
-  }
-
   private void loadClone() throws SQLException {
     try {
-      makeAll(List.of(CLONE));
+      server.maintain(List.of(CLONE));
       make(CLONE);
     } catch (SQLException e) {
       if (e.getSuppressed().length > 0) {
         throw e; // it may be left open
       }
       advice += (advice.isEmpty() ? "" : "; ") + "mpp rejoin cannot copy data: " + e.getMessage();
-    }
-  }
-
-  private void closeAfter(SQLException e) throws SQLException {
-    try {
-      Rows.verbatim(c, closing);
-    } catch (SQLException unclosed) {
-      SQLException left =
-          new SQLException(e.getMessage() + "; " + LEFT_OPEN, e.getSQLState(), e.getErrorCode(), e);
-      left.addSuppressed(unclosed);
-      throw left;
     }
   }
 

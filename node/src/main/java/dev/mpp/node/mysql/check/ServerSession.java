@@ -8,7 +8,9 @@ import dev.mpp.node.mysql.connection.Connector;
 import dev.mpp.node.mysql.connection.Link;
 import dev.mpp.node.mysql.connection.Session;
 import dev.mpp.node.mysql.sql.LinkException;
+import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.statements.Channel;
 import dev.mpp.node.mysql.statements.Dialect;
 import dev.mpp.node.mysql.statements.Family;
@@ -16,9 +18,12 @@ import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * A session for one command of the command line. Not for the daemon, whose sessions have deadlines
@@ -33,6 +38,20 @@ public record ServerSession(NodeAddress address, Session session, Dialect dialec
 
   private static final Set<PollTrouble> ENDED = Set.of(PollTrouble.RESET, PollTrouble.KILLED);
   private static final String CIPHER = "SHOW SESSION STATUS LIKE 'Ssl_cipher'";
+
+  private static final int ATTEMPTS = 10;
+  private static final String UNLOGGED = "SET SESSION sql_log_bin = 0";
+  private static final String LEFT_OPEN =
+      "; administrators may be able to write there until MPP polls it next: SET GLOBAL super_read_only = 1, look whether event_scheduler is ON, then run it again";
+
+  /** Who kept the opening from its locks for all the time that it waited. */
+  private static final String HOLDER =
+      """
+      SELECT CONCAT('session ', ID, ' of ', USER, '@', HOST, ' holds the lock ', name,
+        ', which is MPP''s: unless that is MPP or another command of mpp, KILL ', ID, '; then run this again') AS said
+      FROM information_schema.PROCESSLIST, (SELECT 'mpp_prepare' AS name UNION SELECT 'mpp_lease') AS locks
+      WHERE @mpp_closed AND ID = IS_USED_LOCK(name) AND ID <> CONNECTION_ID() AND USER <> 'mppfence'\
+      """;
 
   /** Of the heap, for pages of a binary log. */
   private static final int SHARE = 4;
@@ -149,6 +168,50 @@ public record ServerSession(NodeAddress address, Session session, Dialect dialec
     } catch (SQLException e) {
       throw failed(e);
     }
+  }
+
+  /**
+   * The one way in which an administrator changes a server that may be read-only: without the
+   * binary log, and on MySQL between {@link PrepareSql#opening} and {@link PrepareSql#closing}.
+   * Applications cannot write meanwhile, their events do not run, and MPP does not open it. A node
+   * that polls in this moment closes it; then all is sent again, so it must bear that.
+   *
+   * @param texts one at least. A single one the server takes to its end though this process dies;
+   *     of several, MPP closes the server again, and the scheduler may stay off
+   * @throws SQLException when what was not committed is rolled back, and the server as closed as
+   *     before; if that failed, too, it says so and has a suppressed one
+   */
+  public void maintain(List<String> texts) throws SQLException {
+    String closing = text(PrepareSql.closing(mariaDb()));
+    List<String> all = new ArrayList<>(texts);
+    all.set(0, UNLOGGED + text(PrepareSql.opening(mariaDb())) + ";\n" + all.getFirst());
+    all.set(all.size() - 1, all.getLast() + closing);
+    for (int left = ATTEMPTS - 1; ; left--) {
+      try {
+        Rows.verbatim(connection(), all);
+        return;
+      } catch (SQLException e) {
+        boolean closed = !mariaDb() && ServerError.READ_ONLY.is(e);
+        Map<String, String> holder;
+        try {
+          holder = Rows.row(connection(), "ROLLBACK;" + (closed ? HOLDER : "DO 0") + closing);
+        } catch (SQLException unclosed) {
+          var open = new SQLException(e.getMessage() + LEFT_OPEN, e.getSQLState(), e);
+          open.addSuppressed(unclosed);
+          throw mariaDb() ? e : open;
+        }
+        if (!holder.isEmpty()) {
+          throw new SQLException(Rows.text(holder, "said"));
+        }
+        if (!closed || left == 0) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private static String text(List<String> statements) {
+    return statements.stream().map(sql -> ";\n" + sql).collect(Collectors.joining());
   }
 
   /** What {@link #ask} takes. */

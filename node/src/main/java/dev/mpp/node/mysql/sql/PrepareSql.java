@@ -24,12 +24,6 @@ import java.util.stream.Stream;
  * administrators while it runs.
  */
 public final class PrepareSql {
-  /**
-   * Before an administrator's session changes accounts on a read-only MySQL: a fence spares who has
-   * this lock, as a KILL that meets a GRANT deadlocks the server.
-   */
-  public static final String SPARED = "DO GET_LOCK('mpp_prepare', 1)";
-
   private static final String FILE = "prepare.sql";
   private static final Pattern MADE =
       Pattern.compile(
@@ -69,6 +63,27 @@ public final class PrepareSql {
         mariaDb, filled("manager", resource(FILE, mariaDb), manager), manager, hosts);
   }
 
+  /** What it begins with on MySQL, so that an administrator can write on a read-only server. */
+  public static List<String> opening(boolean mariaDb) {
+    return parsed(resource(FILE, mariaDb)).stream()
+        .dropWhile(PrepareSql::ofSession)
+        .takeWhile(sql -> !sql.startsWith("CREATE "))
+        .toList();
+  }
+
+  /** What undoes that, however far it came. */
+  public static List<String> closing(boolean mariaDb) {
+    return parsed(resource(FILE, mariaDb)).stream()
+        .dropWhile(sql -> !sql.startsWith("REPLACE INTO mpp.version"))
+        .skip(1)
+        .toList();
+  }
+
+  /** Whether it is one of the first statements, which change nothing but the session. */
+  public static boolean ofSession(String sql) {
+    return sql.startsWith("SET SESSION ") || sql.startsWith("SET NAMES ");
+  }
+
   /** Why a server has to be prepared, or once more, with the remedy; empty when it has not. */
   public static String outdated(Connection c) throws SQLException {
     String sql = "SELECT version FROM mpp.version WHERE id = 1";
@@ -90,7 +105,7 @@ public final class PrepareSql {
    */
   public PrepareSql forFollower() {
     return withText(
-        parsed().stream()
+        parsed(text).stream()
             .filter(sql -> !OF_POOLS.matcher(sql.lines().findFirst().orElse("")).find())
             .collect(Collectors.joining(";;\n", "DELIMITER ;;\n", ";;\n")));
   }
@@ -160,7 +175,7 @@ public final class PrepareSql {
   /** The bodies of the event and the procedures that it makes, by name, as the server has them. */
   public Map<String, String> bodies() {
     Map<String, String> bodies = new TreeMap<>();
-    for (String statement : parsed()) {
+    for (String statement : parsed(text)) {
       Matcher made = MADE.matcher(statement);
       if (made.lookingAt()) {
         int begin = statement.indexOf("\nDO BEGIN\n") + 4;
@@ -173,7 +188,7 @@ public final class PrepareSql {
 
   /** The statements that make its tables, by name. */
   public Map<String, String> tables() {
-    return parsed().stream()
+    return parsed(text).stream()
         .filter(sql -> sql.startsWith("CREATE TABLE IF NOT EXISTS "))
         .collect(Collectors.toMap(sql -> sql.split(" ", -1)[5], sql -> sql));
   }
@@ -197,7 +212,7 @@ public final class PrepareSql {
    * once for each of its hosts; {@code DELIMITER} is understood.
    */
   public List<String> statements() {
-    return parsed().stream()
+    return parsed(text).stream()
         .flatMap(
             sql ->
                 sql.contains(HOST)
@@ -206,7 +221,7 @@ public final class PrepareSql {
         .toList();
   }
 
-  private List<String> parsed() {
+  private static List<String> parsed(String text) {
     List<String> statements = new ArrayList<>();
     StringBuilder current = new StringBuilder();
     String delimiter = ";";

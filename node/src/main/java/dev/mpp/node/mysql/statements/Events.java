@@ -35,8 +35,6 @@ public record Events(Dialect dialect) {
   /** The privilege to name another definer, before 8.4. */
   public static final String OLD = "SET_USER_ID";
 
-  private static final String RELEASE = "DO RELEASE_LOCK('mpp_lease'), RELEASE_LOCK('mpp_prepare')";
-
   private static final String MARIADB =
       """
       SELECT CONCAT(db, '.', name) AS name, status%s FROM mysql.event
@@ -99,46 +97,6 @@ public record Events(Dialect dialect) {
   /** MySQL: whether the application has events that are to come. */
   public static boolean any(Connection c) throws SQLException {
     return Rows.any(c, "SELECT 1 " + MYSQL + " LIMIT 1");
-  }
-
-  /**
-   * Closing it lets the scheduler go on.
-   *
-   * @param end statements that do; they may be run before, too. None where nothing is held
-   */
-  public record Held(Connection c, List<String> end) implements AutoCloseable {
-    @Override
-    public void close() throws SQLException {
-      if (!end.isEmpty()) { // also after what failed
-        Rows.query(c, "ROLLBACK;" + String.join(";", end) + ";" + RELEASE);
-      }
-    }
-  }
-
-  /**
-   * Around whatever an administrator does to a read-only MySQL without {@code super_read_only}.
-   * That wakes the scheduler, and a former ACTIVE server has enabled events unless a fence had the
-   * time for all: what they write, no other server has. The dead-man stops with them, so this takes
-   * the locks that keep MPP from opening the server. A session that dies leaves the scheduler off.
-   */
-  public Held hold(Connection c) throws SQLException {
-    String needed =
-        """
-        SELECT 1 FROM information_schema.EVENTS WHERE STATUS = 'ENABLED' AND EVENT_SCHEMA <> 'mpp'
-          AND @@global.super_read_only AND @@global.event_scheduler = 'ON' LIMIT 1\
-        """;
-    if (dialect.mariaDb() || !Rows.any(c, needed)) {
-      return new Held(c, List.of());
-    }
-    String locks = "SELECT GET_LOCK('mpp_prepare', 5) AND GET_LOCK('mpp_lease', 5)";
-    if (!Rows.value(c, locks).equals("1") || !Rows.isSet(c, "super_read_only")) {
-      Rows.query(c, RELEASE);
-      throw new SQLException(
-          "its enabled events cannot be kept from running, as MPP opens it or another session holds the lock mpp_prepare or mpp_lease (IS_USED_LOCK): run this again");
-    }
-    Rows.query(c, "SET GLOBAL event_scheduler = OFF");
-    return new Held(
-        c, List.of("SET GLOBAL super_read_only = 1", "SET GLOBAL event_scheduler = ON"));
   }
 
   /** MySQL: what the manager needs to alter events of others. */

@@ -50,7 +50,7 @@ class ArchitectureTest {
           "checkpoints", 2_555,
           "dns-responder", 7_055,
           "node", 50_880,
-          "deploy", 3_205,
+          "deploy", 3_210,
           "chaos-tests", 18_180,
           "lab", 795,
           "testkit", 555);

@@ -125,6 +125,19 @@ public final class OperatorQuestionsTest extends AtBench {
   }
 
   @Test
+  void aSiteWhoseCommitsHangIsNotSaidToServe() {
+    var n = control.snapshot.local().pools().getFirst().nodes().getFirst();
+    var hang = new ServerFacts.Commits(ServerFacts.Commits.Outcome.STALLED, 900, "a lock", false);
+    n = with(n, "facts", n.facts().map(f -> f.with(f.vitals().with(hang))));
+    control.snapshot = Snapshots.snapshot(List.of(n), true);
+    mpp("why-not")
+        .exits(1)
+        .flat()
+        .says("in epoch 7, not serving", "takes no commits (a lock)", "the locks of 10.1.0.1:3306");
+    mpp("status --all").says("ACTIVE at site1, not serving");
+  }
+
+  @Test
   void aSilentSiteAWitnessAndAnUnknownOneAreSaidSo() {
     Result witness = mpp("why-not %s site3", SERVICE).exits(1);
     witness.flat().says("SILENT site1 has never heard site3");

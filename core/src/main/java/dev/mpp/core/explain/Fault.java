@@ -343,7 +343,7 @@ public record Fault(
       Commits c = f.vitals().commits();
       return switch (c.outcome()) {
         case STALLED, FAILED ->
-            found(What.TAKES_NO_COMMITS, brief(c.detail()), "look at the disk of {}");
+            found(What.TAKES_NO_COMMITS, brief(c.detail()), "look at the disk and the locks of {}");
         case WAITS_FOR_REPLICA ->
             found(What.WAITS, "", "start the standby, or the replication there (mpp status)");
         case UNKNOWN, DONE ->

@@ -89,7 +89,7 @@ public final class ReadinessCommands {
     private static String verdict(WhyNotReply r) {
       if (r.getActive()) {
         return "it is ACTIVE in epoch %d, %s"
-            .formatted(r.getEpoch(), r.getServing() ? "serving" : "not serving yet");
+            .formatted(r.getEpoch(), r.getServing() ? "serving" : "not serving");
       }
       String other = "%s is, in epoch %d".formatted(r.getActiveSite(), r.getEpoch());
       return (r.getGuardsCount() == 0 ? "nothing keeps it from being ACTIVE; " : "not ACTIVE; ")

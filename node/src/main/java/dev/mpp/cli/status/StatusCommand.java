@@ -19,6 +19,7 @@ import dev.mpp.proto.v1.SiteView;
 import dev.mpp.proto.v1.State;
 import dev.mpp.proto.v1.StatusReply;
 import dev.mpp.proto.v1.TwinStatus;
+import dev.mpp.proto.v1.Verdict;
 import java.util.List;
 import java.util.StringJoiner;
 import picocli.CommandLine.Command;
@@ -191,9 +192,10 @@ public final class StatusCommand extends Subcommand.Showing {
         String last = s.getHolder().isEmpty() ? s.getServedBy() : s.getHolder();
         return page.paint.bad("NOBODY ACTIVE" + (last.isEmpty() ? "" : " (last: " + last + ")"));
       }
-      return s.getServing()
-          ? page.paint.good("ACTIVE at " + s.getHolder() + ", serving")
-          : page.paint.warning("ACTIVE at " + s.getHolder() + ", not serving yet");
+      String at = "ACTIVE at " + s.getHolder();
+      return s.getServing() && s.getVerdict().getLevel() != Verdict.Level.DOWN
+          ? page.paint.good(at + ", serving")
+          : page.paint.warning(at + (s.getServing() ? ", not serving" : ", not serving yet"));
     }
 
     /**

@@ -239,9 +239,9 @@ record Reports(NodeControl control, NodeSnapshot snapshot, long now, long wallMi
       guards.add(new Guard(Guard.Kind.NO_POOL, site + " has no pool of " + name, remedy));
     }
     List<Standby> standbys = standbys(name).stream().filter(s -> s.site().equals(site)).toList();
-    boolean serving =
-        service.entry().serving()
-            && !(active && guards.stream().anyMatch(g -> g.kind() == Guard.Kind.FENCE_FAILS));
+    var level = ServiceVerdict.of(snapshot, service, control.chronicle(), now).level();
+    boolean down = active && !stale && level == ServiceVerdict.Level.DOWN;
+    boolean serving = service.entry().serving() && !down;
     WhyNotReply.Builder b =
         WhyNotReply.newBuilder()
             .setService(name.name())
@@ -260,7 +260,8 @@ record Reports(NodeControl control, NodeSnapshot snapshot, long now, long wallMi
     }
     // A silent site may have the role: its lease is the evidence, not what it said last.
     if (!active || !serving || stale) {
-      causes(guards, service, site).forEach(g -> b.addGuards(ViewCodec.encode(explained(g, name))));
+      causes(guards, service, site, down)
+          .forEach(g -> b.addGuards(ViewCodec.encode(explained(g, name))));
     }
     return b.build();
   }
@@ -284,14 +285,16 @@ record Reports(NodeControl control, NodeSnapshot snapshot, long now, long wallMi
   /**
    * Without what only follows from a server that has failed, or from the silence of the site: it
    * ends with them, and what helps against it would be refused until then.
+   *
+   * @param down the site has the role and takes no writes: then its failed servers are causes, too
    */
-  private List<Guard> causes(List<Guard> all, Service service, SiteId site) {
+  private List<Guard> causes(List<Guard> all, Service service, SiteId site, boolean down) {
     if (!all.isEmpty() && all.getFirst().kind() == Guard.Kind.SILENT) {
       return all.stream()
           .filter(g -> g.kind() == Guard.Kind.SILENT || g.kind() == Guard.Kind.NO_POOL)
           .toList();
     }
-    if (all.stream().noneMatch(g -> g.kind() == Guard.Kind.NO_CANDIDATE)) {
+    if (!down && all.stream().noneMatch(g -> g.kind() == Guard.Kind.NO_CANDIDATE)) {
       return all;
     }
     List<Fault> failed =
@@ -310,7 +313,8 @@ record Reports(NodeControl control, NodeSnapshot snapshot, long now, long wallMi
   private static boolean follows(Guard g, List<Fault> failed) {
     return switch (g.kind()) {
       case NODE -> failed.stream().anyMatch(f -> g.what().contains(f.server().get().toString()));
-      case SITE_ORDER, PAUSED, OBSERVED, STOPPING, CUT_OFF, REACH, NOT_FENCED, FENCE_FAILS -> false;
+      case SITE_ORDER, PAUSED, OBSERVED, STOPPING, CUT_OFF, REACH -> false;
+      case NOT_FENCED, FENCE_FAILS, RELEASING, PROMOTING, MOVING -> false;
       default -> true;
     };
   }

@@ -30,10 +30,14 @@ import java.util.stream.Stream;
  *   MPP only observes it, may look, and finds no primary         DOWN
  *   it only observes, and a server or a site has failed          DEGRADED
  *   it only observes                                             OK
+ *   a server takes writes, and MPP has not adopted it yet        DEGRADED
  *   nobody is ACTIVE, or its server is not writable yet          DOWN
+ *   its site cannot make a server read-only                      DOWN
+ *   its site is not heard                                        DEGRADED
  *   its site opens another server                                DOWN
  *   the ACTIVE server fails its polls, or takes no commits       DOWN
- *   nobody would take over, or a switchover is under way         DEGRADED
+ *   an order holds the role (pause, pin) or moves it             DEGRADED
+ *   nobody would take over                                       DEGRADED
  *   another site is silent or unable, or a server has failed     DEGRADED
  *   none of these                                                OK
  * </pre>

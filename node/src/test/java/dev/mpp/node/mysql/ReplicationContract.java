@@ -18,11 +18,18 @@ import dev.mpp.core.service.NodeWarnings;
 import dev.mpp.node.mysql.MySqlServer.Done;
 import dev.mpp.node.mysql.admin.Removal;
 import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
+import dev.mpp.node.mysql.statements.Family;
+import dev.mpp.node.mysql.statements.SemiSyncNames;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
@@ -206,6 +213,45 @@ abstract class ReplicationContract extends RealPair {
   }
 
   /** The ACTIVE confirms as soon as anybody acknowledges: with several replicas one may. */
+  /** Taken for the answer, the next poll would find it connecting, and end the call. */
+  @Test
+  void aCallThatBeginsDuringAPollDoesNotLookObeyed() throws Exception {
+    two.does(new ServerCommand.StartReplication(NEVER));
+    Connection real = keep(second.as(ServerProcess.MANAGER));
+    Connection caller = keep(second.root());
+    Callable<?> call =
+        () -> {
+          Deeds.replicate(caller, "stop receiver");
+          SemiSyncNames.acknowledge(caller, true);
+          Deeds.replicate(caller, "start");
+          await("it has connected", () -> SemiSyncNames.read(caller).acknowledging(caller));
+          return null;
+        };
+    Connection polling = before("SHOW GLOBAL STATUS LIKE 'rpl_semi", call, Connection.class, real);
+    Family family = new Family();
+    family.seen(second.ask("SELECT @@version"));
+    var polled = family.polls().read(polling, 0, true).semiSync();
+    assertTrue(polled.acknowledging());
+    assertTrue(polled.replicaEnabled());
+  }
+
+  /** The same object, and something happens just before it sends a statement that begins so. */
+  private static <T> T before(String sql, Callable<?> happens, Class<T> type, T real) {
+    InvocationHandler handler =
+        (_, method, args) -> {
+          if (method.getName().equals("execute")
+              && args != null
+              && ((String) args[0]).startsWith(sql)) {
+            happens.call();
+          }
+          Object result = method.invoke(real, args);
+          return method.getName().equals("createStatement")
+              ? before(sql, happens, Statement.class, (Statement) result)
+              : result;
+        };
+    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+  }
+
   @Test
   void acknowledgesAsItIsTold() throws Exception {
     for (Acknowledge how : List.of(ALWAYS, NEVER, ONCE, NEVER, ALWAYS, ONCE)) {

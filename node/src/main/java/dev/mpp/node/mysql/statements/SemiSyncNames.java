@@ -72,7 +72,11 @@ public record SemiSyncNames(String source, String replica) {
             : ", @@global.%1$s_enabled AS source_enabled, @@global.%1$s_timeout AS semi_timeout, @@global.%1$s_wait_point AS semi_point, @@global.%2$s AS semi_alone"
                 .formatted(source, alone()))
         + (source.isEmpty() || !count ? "" : ", @@global." + count() + " AS semi_count")
-        + (replica.isEmpty() ? "" : ", @@global." + replica + "_enabled AS replica_enabled");
+        + (replica.isEmpty() ? "" : ", " + enabled());
+  }
+
+  String enabled() {
+    return "@@global." + replica + "_enabled AS replica_enabled";
   }
 
   /** Adds up the counters of every session of the server: dear where there are thousands. */

@@ -173,7 +173,11 @@ public final class ServerPoll {
     } else if (row.containsKey("replica_enabled")
         && source.filter(Channel::receives).isPresent()
         && (mayAcknowledge.getAndSet(false) || seldom)) {
-      List<Map<String, String>> status = Rows.list(c, names.status());
+      // The variable once more, and last: a call may have begun since it was read, and is not
+      // obeyed before that is off again.
+      var again = Rows.query(c, names.status() + ";SELECT " + names.enabled());
+      List<Map<String, String>> status = again.getFirst();
+      row.putAll(Rows.top(again.getLast()));
       if (status.stream().anyMatch(s -> Rows.on(s, "Value"))) {
         called();
       }

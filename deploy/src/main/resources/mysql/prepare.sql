@@ -34,14 +34,13 @@ SET NAMES utf8mb4 COLLATE utf8mb4_general_ci;
 /*M! SET SESSION sql_log_off = 1, long_query_time = 31536000*/;
 /*!80000 DO GET_LOCK('mpp_prepare', IF(@@GLOBAL.read_only, 5, 0))*/;
 /*!80000 DO IF(@@GLOBAL.super_read_only AND IS_USED_LOCK('mpp_prepare') <=> CONNECTION_ID(), GET_LOCK('mpp_lease', 5), 0)*/;
-/*!80000 SET @mpp_closed = @@GLOBAL.super_read_only, @mpp_events = @@GLOBAL.event_scheduler = 'ON' AND (
-  EXISTS (SELECT 1 FROM information_schema.EVENTS WHERE STATUS = 'ENABLED' AND EVENT_SCHEMA <> 'mpp')
-  OR NOT EXISTS (SELECT 1 FROM information_schema.USER_PRIVILEGES
-    WHERE PRIVILEGE_TYPE = 'EVENT' AND REPLACE(GRANTEE, '''', '') = CURRENT_USER()))*/;
-/*!80000 SET @mpp_now = IF(@mpp_closed AND IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(),
-  CONCAT('SET ', IF(@mpp_events, 'GLOBAL event_scheduler = OFF, ', ''), 'GLOBAL super_read_only = 0'), 'DO 0')*/;
-/*!80000 PREPARE mpp_now FROM @mpp_now*/;
-/*!80000 EXECUTE mpp_now*/;
+/*!80000 SET @mpp_closed = @@GLOBAL.super_read_only, @mpp_locked = IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(),
+  @mpp_events = @@GLOBAL.super_read_only AND @@GLOBAL.event_scheduler = 'ON' AND (
+    EXISTS (SELECT 1 FROM information_schema.EVENTS WHERE STATUS = 'ENABLED' AND EVENT_SCHEMA <> 'mpp')
+    OR NOT EXISTS (SELECT 1 FROM information_schema.USER_PRIVILEGES
+      WHERE PRIVILEGE_TYPE = 'EVENT' AND REPLACE(GRANTEE, '''', '') = CURRENT_USER()))*/;
+/*!80000 SET GLOBAL event_scheduler = IF(@mpp_locked AND @mpp_events, 'OFF', @@GLOBAL.event_scheduler)*/;
+/*!80000 SET GLOBAL super_read_only = IF(@mpp_locked, 0, @@GLOBAL.super_read_only)*/;
 
 CREATE DATABASE IF NOT EXISTS mpp CHARACTER SET utf8mb4;
 
@@ -1486,8 +1485,7 @@ DELIMITER ;
 
 REPLACE INTO mpp.version (id, version) VALUES (1, 10);
 
-/*!80000 SET @mpp_now = IF(@mpp_closed AND IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(),
-  CONCAT('SET GLOBAL super_read_only = 1', IF(@mpp_events, ', GLOBAL event_scheduler = ON', '')), 'DO 0')*/;
-/*!80000 PREPARE mpp_now FROM @mpp_now*/;
-/*!80000 EXECUTE mpp_now*/;
+/*!80000 SET GLOBAL super_read_only = IF(@mpp_locked AND @mpp_closed, 1, @@GLOBAL.super_read_only)*/;
+/*!80000 SET GLOBAL event_scheduler = IF(@mpp_locked AND @mpp_events, 'ON', @@GLOBAL.event_scheduler)*/;
+/*!80000 SET @mpp_locked = 0*/;
 /*!80000 DO RELEASE_LOCK('mpp_lease'), RELEASE_LOCK('mpp_prepare')*/;

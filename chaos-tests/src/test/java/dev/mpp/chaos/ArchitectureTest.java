@@ -49,7 +49,7 @@ class ArchitectureTest {
           "core", 19_400,
           "checkpoints", 2_555,
           "dns-responder", 7_055,
-          "node", 50_880,
+          "node", 50_805,
           "deploy", 3_210,
           "chaos-tests", 18_180,
           "lab", 795,

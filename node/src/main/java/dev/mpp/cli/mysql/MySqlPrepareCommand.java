@@ -224,8 +224,7 @@ public final class MySqlPrepareCommand extends ServersCommand {
     }
   }
 
-  private void print(Preparation plan) {
-
+  private void print(Preparation plan) throws IOException {
     if (plan.steps().isEmpty()) {
       say("  nothing to do");
       return;

@@ -193,7 +193,7 @@ abstract class AdoptionContract extends RealServers {
   private void prepareInPieces() throws Exception {
     List<String> session = new ArrayList<>();
     for (String sql : db.prepareSql().statements()) {
-      if (sql.matches("(?s)(SET|DO|PREPARE|EXECUTE) .*")) {
+      if (sql.startsWith("SET ") || sql.startsWith("DO ")) {
         session.add(sql);
         continue;
       }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerFacts;
+import dev.mpp.node.mysql.sql.Rows;
 import org.junit.jupiter.api.Test;
 
 /** With MySQL, which merges silently whatever it is told to replicate. */
@@ -36,6 +37,17 @@ class MySqlDivergenceTest extends DivergenceContract {
     assertEquals(lost, errant());
     assertTrue(first.isReadOnly(), "it boots fenced");
     nothingCameToTheActive();
+  }
+
+  /** Any account can take it: that is not to be tried for minutes, as if a session had broken. */
+  @Test
+  void whoHoldsTheLockOfAdministratorsIsNamedAtOnce() throws Exception {
+    diverge();
+    Rows.query(keep(first.app()), "DO GET_LOCK('mpp_prepare', 0)");
+    mpp.asRoot(Mpp.with(discard(), "--yes"))
+        .exits(1)
+        .complains("nothing was taken back", " of app@", "holds the lock mpp_prepare");
+    assertEquals(lost, errant(), "nothing was done");
   }
 
   @Test

@@ -56,6 +56,18 @@ class MySqlEventsTest extends EventsContract {
         });
   }
 
+  @Test
+  @Order(7)
+  void aServerWithoutSchedulerAndPreparedStatementsIsChangedAllTheSame() throws Exception {
+    second.restartWith("--event-scheduler=DISABLED");
+    second.run("SET GLOBAL max_prepared_stmt_count = 0");
+    try (var session = second.administrator()) {
+      session.maintain(List.of("DELETE FROM mpp.version"));
+    }
+    assertEquals(0, second.count("mpp.version"));
+    assertTrue(second.isReadOnly());
+  }
+
   /** The deed waits for that table, for longer than the event's period. */
   private void assertEventsRest(String table, Callable<?> deed) throws Exception {
     String before = second.logged();

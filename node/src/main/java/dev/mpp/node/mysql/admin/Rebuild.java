@@ -197,6 +197,9 @@ public record Rebuild(
         return cloneOnce(limit);
       } catch (SQLException e) {
         last = e;
+        if (!granted && ServerError.LOCKED.is(e)) {
+          throw new IOException(server + ": nothing was copied: " + e.getMessage(), e);
+        }
         if (!ServerError.READ_ONLY.is(e) && LinkException.of(e).kind() == LinkException.Kind.SQL) {
           break;
         }

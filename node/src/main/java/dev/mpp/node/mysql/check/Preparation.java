@@ -229,12 +229,13 @@ public final class Preparation {
   }
 
   /** All that {@link #apply} runs, in order, as it may be seen. */
-  public List<String> script() {
+  public List<String> script() throws IOException {
+    ServerSession.Bracket around = server.ask(_ -> server.bracket());
     List<String> script = new ArrayList<>(session);
     if (!made.isEmpty()) {
-      script.addAll(PrepareSql.opening(server.mariaDb()));
+      script.addAll(around.opening());
       made.forEach(s -> script.add(s.shown()));
-      script.addAll(PrepareSql.closing(server.mariaDb()));
+      script.addAll(around.closing());
     }
     set.forEach(s -> script.add(s.shown()));
     return List.copyOf(script);

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -47,11 +48,15 @@ public record ServerSession(NodeAddress address, Session session, Dialect dialec
   /** Who kept the opening from its locks for all the time that it waited. */
   private static final String HOLDER =
       """
-      SELECT CONCAT('session ', ID, ' of ', USER, '@', HOST, ' holds the lock ', name,
-        ', which is MPP''s: unless that is MPP or another command of mpp, KILL ', ID, '; then run this again') AS said
-      FROM information_schema.PROCESSLIST, (SELECT 'mpp_prepare' AS name UNION SELECT 'mpp_lease') AS locks
-      WHERE @mpp_closed AND ID = IS_USED_LOCK(name) AND ID <> CONNECTION_ID() AND USER <> 'mppfence'\
+      SELECT CONCAT('session ', holder, COALESCE(CONCAT(' of ', USER, '@', HOST), ''), ' holds the lock ', name,
+        ', which is MPP''s: unless that is MPP or another command of mpp, KILL ', holder, '; then run this again') AS said
+      FROM (SELECT 'mpp_prepare' AS name, IS_USED_LOCK('mpp_prepare') AS holder UNION SELECT 'mpp_lease', IS_USED_LOCK('mpp_lease')) AS locks
+      LEFT JOIN information_schema.PROCESSLIST ON ID = holder
+      WHERE @mpp_closed AND NOT @mpp_locked AND holder <> CONNECTION_ID()\
       """;
+
+  /** ER_LOCK_WAIT_TIMEOUT: without a number an error counts as that of a broken connection. */
+  private static final int LOCKED = 1205;
 
   /** Of the heap, for pages of a binary log. */
   private static final int SHARE = 4;
@@ -176,38 +181,56 @@ public record ServerSession(NodeAddress address, Session session, Dialect dialec
    * Applications cannot write meanwhile, their events do not run, and MPP does not open it. A node
    * that polls in this moment closes it; then all is sent again, so it must bear that.
    *
-   * @param texts one at least. A single one the server takes to its end though this process dies;
-   *     of several, MPP closes the server again, and the scheduler may stay off
+   * @param texts one at least. If this process dies the server goes on with the one that it has,
+   *     until a statement fails. Short of the end, MPP closes it, and the scheduler may stay off
    * @throws SQLException when what was not committed is rolled back, and the server as closed as
    *     before; if that failed, too, it says so and has a suppressed one
    */
   public void maintain(List<String> texts) throws SQLException {
-    String closing = text(PrepareSql.closing(mariaDb()));
-    List<String> all = new ArrayList<>(texts);
-    all.set(0, UNLOGGED + text(PrepareSql.opening(mariaDb())) + ";\n" + all.getFirst());
-    all.set(all.size() - 1, all.getLast() + closing);
     for (int left = ATTEMPTS - 1; ; left--) {
+      Bracket around = bracket();
+      List<String> all = new ArrayList<>(texts);
+      all.set(0, UNLOGGED + text(around.opening()) + ";\n" + all.getFirst());
+      all.set(all.size() - 1, all.getLast() + text(around.closing()));
       try {
         Rows.verbatim(connection(), all);
         return;
       } catch (SQLException e) {
         boolean closed = !mariaDb() && ServerError.READ_ONLY.is(e);
-        Map<String, String> holder;
+        String holder;
         try {
-          holder = Rows.row(connection(), "ROLLBACK;" + (closed ? HOLDER : "DO 0") + closing);
+          String undo = "ROLLBACK;" + (closed ? HOLDER : "DO 0") + text(around.closing());
+          holder = Rows.value(connection(), undo);
         } catch (SQLException unclosed) {
-          var open = new SQLException(e.getMessage() + LEFT_OPEN, e.getSQLState(), e);
+          var open =
+              new SQLException(e.getMessage() + LEFT_OPEN, e.getSQLState(), e.getErrorCode(), e);
           open.addSuppressed(unclosed);
-          throw mariaDb() ? e : open;
+          throw around.closing().isEmpty() ? e : open;
         }
         if (!holder.isEmpty()) {
-          throw new SQLException(Rows.text(holder, "said"));
+          throw new SQLException(holder, "HY000", LOCKED);
         }
         if (!closed || left == 0) {
           throw e;
         }
       }
     }
+  }
+
+  record Bracket(List<String> opening, List<String> closing) {}
+
+  /** What this server needs now: nothing where applications can write. */
+  Bracket bracket() throws SQLException {
+    String sql = "SELECT @@global.event_scheduler FROM DUAL WHERE @@global.read_only";
+    String scheduler = mariaDb() ? "" : Rows.value(connection(), sql);
+    // One that is DISABLED cannot even be set to that.
+    Predicate<String> needed =
+        s ->
+            !scheduler.isEmpty()
+                && !(scheduler.equals("DISABLED") && s.startsWith("SET GLOBAL event_"));
+    return new Bracket(
+        PrepareSql.opening(mariaDb()).stream().filter(needed).toList(),
+        PrepareSql.closing(mariaDb()).stream().filter(needed).toList());
   }
 
   private static String text(List<String> statements) {

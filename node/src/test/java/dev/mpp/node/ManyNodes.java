@@ -43,6 +43,11 @@ public final class ManyNodes {
   }
 
   public SiteController controller(long now, SiteId... witnesses) {
+    return new SiteController(
+        settings(witnesses), new CheckpointBoard(List.of(), true), Map.of(), Map.of(), now);
+  }
+
+  public SiteSettings settings(SiteId... witnesses) {
     Map<SiteId, SiteSettings.Member> members = new HashMap<>();
     members.put(SELF, new SiteSettings.Member(false, 1));
     List.of(witnesses).forEach(w -> members.put(w, new SiteSettings.Member(true, 0)));
@@ -51,18 +56,13 @@ public final class ManyNodes {
       services.add(config(pool));
     }
     long ms = 1_000_000;
-    return new SiteController(
-        SiteSettings.of(
-            SELF,
-            "1",
-            "test",
-            new LeaseTiming(6_000 * ms, 500 * ms, 1_500 * ms, 0.001, 100 * ms, 4_000 * ms),
-            members,
-            services),
-        new CheckpointBoard(List.of(), true),
-        Map.of(),
-        Map.of(),
-        now);
+    return SiteSettings.of(
+        SELF,
+        "1",
+        "test",
+        new LeaseTiming(6_000 * ms, 500 * ms, 1_500 * ms, 0.001, 100 * ms, 4_000 * ms),
+        members,
+        services);
   }
 
   private SiteSettings.Service config(int pool) {

@@ -136,6 +136,7 @@ final class Fences {
     t.fence.done();
     t.closedAt = turn.now();
     state.journal(turn, "fence", t.address, "FENCED", why + " — " + detail);
+    turn.add(new SiteCommand.Show()); // another site's poll counts from the next view that it hears
     state.pollWithin(t.address, 0, turn);
     state.openings.end(t, turn);
     if (state.pending(t.address, PoolState.Pending.FENCING)) {

@@ -308,7 +308,7 @@ public final class NodeLoop implements AutoCloseable {
       switch (command) {
         case SiteCommand.Journal j -> lastEventSequence = shell.journal(j);
         case SiteCommand.Answered a -> said = a.answers();
-        case SiteCommand.Show s -> pace.urgent();
+        case SiteCommand.Show _ -> published = null; // it is not routine: the snapshot follows
         default -> shell.perform(command);
       }
     }

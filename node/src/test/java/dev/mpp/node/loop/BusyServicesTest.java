@@ -1,5 +1,6 @@
 package dev.mpp.node.loop;
 
+import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.core.event.InstanceState;
@@ -11,6 +12,7 @@ import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.pool.PoolState;
+import dev.mpp.core.site.CheckpointBoard;
 import dev.mpp.core.site.SiteController;
 import dev.mpp.node.ManyNodes;
 import dev.mpp.node.api.Snapshots;
@@ -21,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -56,6 +59,34 @@ class BusyServicesTest {
     assertEquals(due, three.dueAt());
     var _ = three.on(new SiteEvent.PeerLink(peer, false, -1), CUT_OFF + 10 * MS);
     assertEquals(due + 10 * MS, three.dueAt(), "its end is news");
+  }
+
+  /** Here after a reload; a failover waits for such views, and they may look like the last. */
+  @Test
+  void whatTheControllerWantsShownGoesToThePeersAtOnce() throws Exception {
+    var sent = new AtomicBoolean();
+    var shell =
+        new Idle() {
+          @Override
+          public void snapshot(NodeSnapshot snapshot, boolean viewChanged) {
+            sent.set(viewChanged);
+          }
+        };
+    var none = with(nodes.settings(), "services", List.of());
+    var again = new SiteEvent.SettingsChanged(none, List.of(), false);
+    SystemTime time = new SystemTime();
+    var site =
+        new SiteController(
+            none, new CheckpointBoard(List.of(), true), Map.of(), Map.of(), time.nanos());
+    try (var loop = new NodeLoop(site, shell, time, Map::of, List.of(), true, _ -> {})) {
+      // Each is answered on the loop's thread, right after its snapshot.
+      var all = loop.ask(again).thenApply(_ -> sent.get());
+      for (int i = 0; i < 5; i++) {
+        all = all.thenCompose(so -> loop.ask(again).thenApply(_ -> so && sent.get()));
+      }
+      loop.start();
+      assertEquals(true, all.get(60, TimeUnit.SECONDS));
+    }
   }
 
   @Test

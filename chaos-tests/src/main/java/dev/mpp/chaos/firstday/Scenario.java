@@ -204,8 +204,7 @@ record Scenario(String label, String text, String expects, Consumer<Day> script)
                 day.production(LOGS);
                 day.replica().run("INSERT INTO demo.ledger (run, writer, seq) VALUES (99, 1, 1)");
                 day.startedInVain();
-                day.explained(SITE1, day.named(SITE2), "lacks");
-                day.replica().run("SET GLOBAL read_only = 1");
+                closeReplicaAsTold(day, "lacks");
                 takeover(day);
                 day.becomesActive(SITE1, SOON);
                 day.noWriteFailed();
@@ -233,8 +232,7 @@ record Scenario(String label, String text, String expects, Consumer<Day> script)
                 day.production(LOGS);
                 day.follow(day.primary(), day.replica().address());
                 day.startedInVain();
-                day.explained(SITE1, day.named(SITE2), "SET GLOBAL read_only=1");
-                day.replica().run("SET GLOBAL read_only = 1");
+                closeReplicaAsTold(day, "follow one another");
                 day.adopted();
               }),
           new Scenario(
@@ -410,6 +408,12 @@ record Scenario(String label, String text, String expects, Consumer<Day> script)
       }
     }
     throw new Trouble("the queue of " + listener + " does not get full");
+  }
+
+  private static void closeReplicaAsTold(Day day, String why) {
+    String sql = "SET GLOBAL " + day.replica().family().pick("", "super_") + "read_only=1";
+    day.explained(SITE1, day.named(SITE2), why, sql);
+    day.replica().run(sql);
   }
 
   /** Somebody decides what MPP leaves to people, and types the service's name. */

@@ -281,7 +281,7 @@ public record Fault(
     }
 
     private String start() {
-      boolean mariaDb = n.facts().filter(f -> f.version().contains("MariaDB")).isPresent();
+      boolean mariaDb = n.facts().filter(ServerFacts::mariaDb).isPresent();
       return "start the database at %s (systemctl start %s)"
           .formatted(n.address(), mariaDb ? "mariadb" : "mysql");
     }

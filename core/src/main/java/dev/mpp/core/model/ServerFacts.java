@@ -142,6 +142,11 @@ public record ServerFacts(
     return replication.filter(r -> r.receiverRunning() && r.applierRunning()).isPresent();
   }
 
+  /** Otherwise it is MySQL. */
+  public boolean mariaDb() {
+    return version.contains("MariaDB");
+  }
+
   /** Whether that is its source, reached or not. */
   public boolean hasSource(NodeAddress node) {
     return replication.isPresent() && node.is(replication.get().source());

@@ -38,6 +38,9 @@ import java.util.stream.Collectors;
  * only others have. Not thread-safe.
  */
 public final class FirstEpoch {
+  private static final String CHOOSE =
+      "make those read-only to which your application does not write: ";
+
   /**
    * @param adopt servers that take writes and go on with it; more than one only of a cluster
    * @param close replicas that take writes: made read-only before anything else happens
@@ -229,8 +232,7 @@ public final class FirstEpoch {
         ? Verdict.adopt(writers)
         : Verdict.wait(
             "servers of %s take writes: %s".formatted(sites, names(writers)),
-            "make those read-only to which your application does not write: SET GLOBAL"
-                + " read_only=1");
+            CHOOSE + closing(writers.getFirst()));
   }
 
   /**
@@ -247,15 +249,15 @@ public final class FirstEpoch {
                   writers.size(),
                   sources.isEmpty() ? " and follow one another" : "",
                   names(writers)),
-          "make those read-only to which your application does not write: SET GLOBAL read_only=1");
+          CHOOSE + closing(writers.getFirst()));
     }
     Sighting writer = sources.isEmpty() ? writers.getFirst() : sources.getFirst();
     if (sources.isEmpty() && known.stream().noneMatch(s -> circular(writer, s))) {
       return Verdict.wait(
           "%s takes writes, but follows %s: a replica that is not read-only?"
               .formatted(writer, writer.known().replication().map(Replication::source).orElse("")),
-          "if your application writes there, stop its replication (STOP SLAVE or STOP REPLICA);"
-              + " otherwise SET GLOBAL read_only=1");
+          "if your application writes there, stop its replication (STOP SLAVE or STOP REPLICA); otherwise "
+              + closing(writer));
     }
     List<Guard> problems = new ArrayList<>();
     for (Sighting other : known) {
@@ -271,7 +273,7 @@ public final class FirstEpoch {
       // Its own site does not know of the operator's word, and leaves it as it is.
       return Verdict.wait(
           "not read-only though it is a replica: " + names(replicas),
-          "SET GLOBAL read_only=1 there, then order it again");
+          closing(replicas.getFirst()) + " there, then order it again");
     }
     return replicas.isEmpty()
         ? Verdict.adopt(List.of(writer))
@@ -308,7 +310,7 @@ public final class FirstEpoch {
                   "the transactions of %s and %s are being compared".formatted(other, writer),
                   "wait"));
       case Gap.Exactly lacking -> {
-        String first = other.takesWrites() ? ": SET GLOBAL read_only=1 on the other one, then" : "";
+        String first = other.takesWrites() ? ": " + closing(other) + " on the other one, then" : "";
         problems.add(
             problem(
                 "%s takes writes and lacks transactions that %s has: %s"
@@ -317,6 +319,11 @@ public final class FirstEpoch {
                     .formatted(other.node(), writer.node(), first, chosen())));
       }
     }
+  }
+
+  /** On MySQL {@code read_only} alone lets administrators write, and does not count. */
+  private static String closing(Sighting server) {
+    return "SET GLOBAL " + (server.known().mariaDb() ? "" : "super_") + "read_only=1";
   }
 
   private static String names(List<Sighting> servers) {

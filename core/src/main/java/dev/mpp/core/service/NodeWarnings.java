@@ -1,7 +1,6 @@
 package dev.mpp.core.service;
 
 import dev.mpp.core.model.Doubt;
-import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.Commits;
 import dev.mpp.core.pool.PollResult;
@@ -51,7 +50,7 @@ public record NodeWarnings(boolean stallFails, boolean rpoZero) {
       problem = semiSync(facts);
     }
     if (problem.isEmpty() && strangers > 0) {
-      problem = strangers(strangers, facts.executed() instanceof MariaDbGtidSet);
+      problem = strangers(strangers, facts.mariaDb());
     }
     return healthy(problem.isEmpty() ? copying(facts.copying()) : problem, facts);
   }
@@ -112,7 +111,7 @@ public record NodeWarnings(boolean stallFails, boolean rpoZero) {
     return s.sourceEnabled() && s.clients() > 0 && !s.operational()
         ? "semi-sync is degraded: the server has stopped waiting for acknowledgements;"
             + " look at rpl_semi_sync_"
-            + (facts.executed() instanceof MariaDbGtidSet ? "master" : "source")
+            + (facts.mariaDb() ? "master" : "source")
             + "_timeout (it stopped "
             + s.givenUp()
             + " times since it started)"

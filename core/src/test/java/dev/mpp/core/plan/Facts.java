@@ -30,6 +30,7 @@ public final class Facts {
   private String error = "";
   private OptionalLong lag = OptionalLong.of(0);
   private boolean deadMan = true;
+  private String version = "11.4-MariaDB";
   private SemiSync semiSync = SemiSync.OFF;
   private RelayLog relayLog = RelayLog.UNKNOWN;
   private String leavesOut = "";
@@ -116,6 +117,11 @@ public final class Facts {
     return this;
   }
 
+  public Facts version(String said) {
+    version = said;
+    return this;
+  }
+
   public Facts noDeadMan() {
     deadMan = false;
     return this;
@@ -160,7 +166,7 @@ public final class Facts {
         new ServerFacts.Replication(source, started, connected, applies, error, lag, received);
     var replication = Optional.of(channel).filter(r -> !r.source().isEmpty());
     var copying = new ServerFacts.Copying(relayLog, leavesOut, delay, "", "");
-    var facts = new ServerFacts("11.4", readOnly, executed, replication, semiSync, deadMan);
+    var facts = new ServerFacts(version, readOnly, executed, replication, semiSync, deadMan);
     GtidSet known = executed instanceof MariaDbGtidSet set ? set.withGaps(gaps) : executed;
     return facts.withExecuted(known).with(vitals).with(copying);
   }

@@ -210,6 +210,8 @@ final class FirstEpochTest {
     Verdict open = vouched(primary, two(writable("0-1-521,0-2-17")));
     assertTrue(open.adopt().isEmpty() && open.close().isEmpty());
     assertContains(remedy(open), "SET GLOBAL read_only=1");
+    Verdict mySql = vouched(primary, two(writable("0-1-521").version("8.4.3")));
+    assertContains(remedy(mySql), "SET GLOBAL super_read_only=1");
     assertEquals(ONE, only(vouched(primary, two(stopped("0-1-521,0-2-17"))).adopt()).node());
   }
 

@@ -18,7 +18,8 @@ final class NodeWarningsTest {
   private final NodeWarnings fails = new NodeWarnings(true);
 
   private static ServerFacts facts(SemiSync semiSync, int connections, Commits commits) {
-    return new ServerFacts("11.4", false, GtidSet.parse("0-1-1"), Optional.empty(), semiSync, true)
+    return new ServerFacts(
+            "11.4-MariaDB", false, GtidSet.parse("0-1-1"), Optional.empty(), semiSync, true)
         .with(new Vitals(connections, 151, 1, commits));
   }
 

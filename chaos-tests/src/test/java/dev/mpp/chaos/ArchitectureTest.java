@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_405,
+          "core", 19_415,
           "checkpoints", 2_555,
           "dns-responder", 7_055,
-          "node", 50_805,
+          "node", 50_810,
           "deploy", 3_210,
-          "chaos-tests", 18_185,
+          "chaos-tests", 18_180,
           "lab", 795,
           "testkit", 555);
 

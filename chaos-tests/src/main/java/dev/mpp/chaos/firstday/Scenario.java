@@ -391,7 +391,7 @@ record Scenario(String label, String text, String expects, Consumer<Day> script)
     fillers.forEach(filler -> Io.quietly(filler::close));
     var primary = Optional.of(new InetSocketAddress(day.primary().address(), Day.PORTS.mysql()));
     day.lab.endsWithIt(new Forwarder(firewall, () -> primary, Duration.ZERO));
-    day.prepareNamed(named);
+    day.prepareNamed(named, "--accept-new");
     day.adopted();
   }
 

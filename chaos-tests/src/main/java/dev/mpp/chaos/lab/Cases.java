@@ -524,8 +524,7 @@ public final class Cases {
 
   private static Injury readOnly(Scene s) {
     DatabaseServer server = s.server();
-    String flag = server.family().pick("read_only", "super_read_only");
-    return new Injury(flag + " at " + s.active(), () -> server.run("SET GLOBAL " + flag + " = 1;"));
+    return new Injury("read_only at " + s.active(), () -> server.run("SET GLOBAL read_only = 1;"));
   }
 
   /** A change of a row that only the ACTIVE server has; the standby gets new data afterwards. */

@@ -11,8 +11,7 @@ import java.util.stream.Collectors;
  * What one poll read from a server.
  *
  * @param version as the server says it, for example {@code 11.4.5-MariaDB-log}
- * @param readOnly whether every flag that keeps clients from writing is on (MySQL: {@code
- *     read_only} and {@code super_read_only}; MariaDB: {@code read_only})
+ * @param access whom its flags let write
  * @param executed everything in the server's own binary log
  * @param replication the receiver and applier, empty when no source is configured
  * @param deadMan whether the dead-man event is installed, enabled and its scheduler runs
@@ -23,7 +22,7 @@ import java.util.stream.Collectors;
  */
 public record ServerFacts(
     String version,
-    boolean readOnly,
+    Access access,
     GtidSet executed,
     Optional<Replication> replication,
     SemiSync semiSync,
@@ -31,6 +30,13 @@ public record ServerFacts(
     String loginsClosed,
     Vitals vitals,
     Copying copying) {
+
+  public enum Access {
+    ALL,
+    /** MySQL with {@code read_only} and without {@code super_read_only}, as most replicas are. */
+    ADMINISTRATORS,
+    NOBODY
+  }
 
   /** The rest as it is without a word about it; {@code with…} says more. */
   public ServerFacts(
@@ -40,41 +46,54 @@ public record ServerFacts(
       Optional<Replication> replication,
       SemiSync semiSync,
       boolean deadMan) {
-    this(version, readOnly, executed, replication, semiSync, deadMan, "", Vitals.NONE, Copying.ALL);
+    Access who = readOnly ? Access.NOBODY : Access.ALL;
+    this(version, who, executed, replication, semiSync, deadMan, "", Vitals.NONE, Copying.ALL);
+  }
+
+  /** Whether every flag that keeps clients from writing is on. */
+  public boolean readOnly() {
+    return access == Access.NOBODY;
+  }
+
+  /** The same, known to refuse applications or not. */
+  public ServerFacts refusing(boolean applications) {
+    Access who = applications && !readOnly() ? Access.ADMINISTRATORS : access;
+    return new ServerFacts(
+        version, who, executed, replication, semiSync, deadMan, loginsClosed, vitals, copying);
   }
 
   public ServerFacts with(Vitals other) {
     return new ServerFacts(
-        version, readOnly, executed, replication, semiSync, deadMan, loginsClosed, other, copying);
+        version, access, executed, replication, semiSync, deadMan, loginsClosed, other, copying);
   }
 
   public ServerFacts with(Copying other) {
     return new ServerFacts(
-        version, readOnly, executed, replication, semiSync, deadMan, loginsClosed, vitals, other);
+        version, access, executed, replication, semiSync, deadMan, loginsClosed, vitals, other);
   }
 
   /** The same, with more known of what it executed. */
   public ServerFacts withExecuted(GtidSet known) {
     return new ServerFacts(
-        version, readOnly, known, replication, semiSync, deadMan, loginsClosed, vitals, copying);
+        version, access, known, replication, semiSync, deadMan, loginsClosed, vitals, copying);
   }
 
   public ServerFacts withDeadMan(boolean runs) {
     return new ServerFacts(
-        version, readOnly, executed, replication, semiSync, runs, loginsClosed, vitals, copying);
+        version, access, executed, replication, semiSync, runs, loginsClosed, vitals, copying);
   }
 
   /** The same, with what keeps applications from logging in. */
   public ServerFacts withLoginsClosed(String by) {
     return new ServerFacts(
-        version, readOnly, executed, replication, semiSync, deadMan, by, vitals, copying);
+        version, access, executed, replication, semiSync, deadMan, by, vitals, copying);
   }
 
   /** The same with another lag; as it is without replication. */
   public ServerFacts withLag(OptionalLong seconds) {
     Optional<Replication> late = replication.map(r -> r.withLag(seconds));
     return new ServerFacts(
-        version, readOnly, executed, late, semiSync, deadMan, loginsClosed, vitals, copying);
+        version, access, executed, late, semiSync, deadMan, loginsClosed, vitals, copying);
   }
 
   /**

@@ -290,7 +290,7 @@ public final class Candidates {
     return FirstEpoch.doubts(seen, node);
   }
 
-  /** Replicas here that take writes before anybody is ACTIVE. */
+  /** Servers here that have to be closed before anybody is ACTIVE. */
   public List<NodeTrack> writableReplicas() {
 
     return first.stream()

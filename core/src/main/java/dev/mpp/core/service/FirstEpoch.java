@@ -31,6 +31,7 @@ import java.util.stream.Collectors;
  *   one takes writes, and has everything that the others have    it is adopted, whatever its priority
  *   one takes writes and follows another one, or lacks data      wait: is it the primary?
  *   several take writes, and all but one are replicas            those are made read-only first
+ *   only administrators can write at one (MySQL)                 it takes none; and is closed first
  *   several take writes otherwise                                wait: an operator has to choose
  * </pre>
  *
@@ -43,7 +44,7 @@ public final class FirstEpoch {
 
   /**
    * @param adopt servers that take writes and go on with it; more than one only of a cluster
-   * @param close replicas that take writes: made read-only before anything else happens
+   * @param close others that are not read-only: made read-only before anything else happens
    * @param openable servers that may be made writable: nobody takes writes, and each has all data
    * @param problems why nothing is done, the weightiest first; empty otherwise
    */
@@ -106,12 +107,25 @@ public final class FirstEpoch {
     if (!problems.isEmpty()) {
       return Verdict.wait(problems);
     }
-    List<Sighting> writers = seen.stream().filter(Sighting::takesWrites).toList();
+    List<Sighting> open = seen.stream().filter(s -> !s.known().readOnly()).toList();
+    List<Sighting> writers = open.stream().filter(s -> cluster || s.takesWrites()).toList();
     List<Sighting> known = servers.stream().filter(s -> s.facts().isPresent()).toList();
-    if (writers.isEmpty()) {
-      return open(known, seen, vouched);
-    }
-    return cluster ? together(writers) : adopt(writers, known, vouched, now);
+    Verdict then =
+        writers.isEmpty()
+            ? open(known, seen, vouched)
+            : cluster ? together(writers) : adopt(writers, known, vouched, now);
+    List<Sighting> rest = open.stream().filter(s -> !then.adopt().contains(s)).toList();
+    return rest.isEmpty() || !then.problems().isEmpty() ? then : close(rest, vouched);
+  }
+
+  private static Verdict close(List<Sighting> open, boolean vouched) {
+    String why =
+        open.stream().allMatch(Sighting::replica) ? "though it is a replica" : "for administrators";
+    String what = "not read-only " + why + ": " + names(open);
+    // Its own site does not know of the operator's word, and leaves it as it is.
+    return vouched
+        ? Verdict.wait(what, closing(open.getFirst()) + " there, then order it again")
+        : new Verdict(List.of(), open, List.of(), List.of(problem(what, "wait: MPP makes it so")));
   }
 
   // ---- nobody takes writes ------------------------------------------------------------------
@@ -265,26 +279,7 @@ public final class FirstEpoch {
         compare(other, writer, now, problems);
       }
     }
-    if (!problems.isEmpty()) {
-      return Verdict.wait(problems);
-    }
-    List<Sighting> replicas = writers.stream().filter(s -> s != writer).toList();
-    if (vouched && !replicas.isEmpty()) {
-      // Its own site does not know of the operator's word, and leaves it as it is.
-      return Verdict.wait(
-          "not read-only though it is a replica: " + names(replicas),
-          closing(replicas.getFirst()) + " there, then order it again");
-    }
-    return replicas.isEmpty()
-        ? Verdict.adopt(List.of(writer))
-        : new Verdict(
-            List.of(),
-            replicas,
-            List.of(),
-            List.of(
-                problem(
-                    "not read-only though it is a replica: " + names(replicas),
-                    "wait: MPP makes it so")));
+    return problems.isEmpty() ? Verdict.adopt(List.of(writer)) : Verdict.wait(problems);
   }
 
   /** Two that follow each other, of which one is read-only. */
@@ -310,7 +305,10 @@ public final class FirstEpoch {
                   "the transactions of %s and %s are being compared".formatted(other, writer),
                   "wait"));
       case Gap.Exactly lacking -> {
-        String first = other.takesWrites() ? ": " + closing(other) + " on the other one, then" : "";
+        String first =
+            other.answers() && !other.known().readOnly()
+                ? ": " + closing(other) + " on the other one, then"
+                : "";
         problems.add(
             problem(
                 "%s takes writes and lacks transactions that %s has: %s"

@@ -226,13 +226,14 @@ final class ServerPolls {
   }
 
   /**
-   * The server's own dead-man, or somebody, made the ACTIVE node read-only.
+   * The server's own dead-man, or somebody, made the ACTIVE node read-only, if only for
+   * applications.
    *
    * @return whether it is
    */
   private boolean watchActiveReadOnly(NodeTrack t, ServerFacts facts, StepContext turn) {
     // The first poll after a promotion may have been read before it.
-    if (!facts.readOnly() || t.pollsSincePromoted < 2) {
+    if (facts.access() == ServerFacts.Access.ALL || t.pollsSincePromoted < 2) {
       return false;
     }
     if (!state.cluster()) {

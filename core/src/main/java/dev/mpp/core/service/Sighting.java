@@ -140,8 +140,9 @@ public record Sighting(
     return facts.isPresent() && type != NodeType.READ_ONLY && !state.failed();
   }
 
+  /** Of applications. */
   public boolean takesWrites() {
-    return answers() && !known().readOnly();
+    return answers() && known().access() == ServerFacts.Access.ALL;
   }
 
   /** It has a source, whether it follows it now or not. */

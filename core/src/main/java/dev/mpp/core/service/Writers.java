@@ -17,7 +17,7 @@ import java.util.Optional;
  * other replicas only, or none                         nobody
  * </pre>
  *
- * @param all that are not read-only
+ * @param all where applications can write
  */
 public record Writers(List<Sighting> all, Optional<Sighting> primary) {
   public Writers {

@@ -30,6 +30,7 @@ public final class Facts {
   private String error = "";
   private OptionalLong lag = OptionalLong.of(0);
   private boolean deadMan = true;
+  private boolean refusing;
   private String version = "11.4-MariaDB";
   private SemiSync semiSync = SemiSync.OFF;
   private RelayLog relayLog = RelayLog.UNKNOWN;
@@ -122,6 +123,12 @@ public final class Facts {
     return this;
   }
 
+  /** MySQL with {@code read_only} alone, as most replicas are. */
+  public Facts forAdministrators() {
+    refusing = true;
+    return this;
+  }
+
   public Facts noDeadMan() {
     deadMan = false;
     return this;
@@ -168,6 +175,6 @@ public final class Facts {
     var copying = new ServerFacts.Copying(relayLog, leavesOut, delay, "", "");
     var facts = new ServerFacts(version, readOnly, executed, replication, semiSync, deadMan);
     GtidSet known = executed instanceof MariaDbGtidSet set ? set.withGaps(gaps) : executed;
-    return facts.withExecuted(known).with(vitals).with(copying);
+    return facts.refusing(refusing).withExecuted(known).with(vitals).with(copying);
   }
 }

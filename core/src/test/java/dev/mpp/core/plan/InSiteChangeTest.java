@@ -19,6 +19,14 @@ final class InSiteChangeTest extends HandPlay {
     renewed(3_000);
   }
 
+  @Test
+  void anActiveServerThatRefusesApplicationsIsFenced() {
+    repeat(2, () -> poll(writable()));
+    poll(writable().forAdministrators());
+    assertEquals(
+        "the ACTIVE server was found read-only", last(SiteCommand.FenceNode.class).reason());
+  }
+
   /** The ACTIVE node is found read-only and silent, while the second is told to follow it. */
   private StartReplication lostWhileTheSecondIsBusy() {
     poll(writable());

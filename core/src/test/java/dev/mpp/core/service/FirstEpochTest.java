@@ -205,6 +205,21 @@ final class FirstEpochTest {
   }
 
   @Test
+  void whereOnlyAdministratorsCanWriteIsNoPrimary() {
+    Sighting behind = two(writable("0-1-21").forAdministrators());
+    Verdict restarted = judge(one(stopped("0-1-521")), behind);
+    assertEquals(TWO, only(restarted.close()).node());
+    assertEquals("wait: MPP makes it so", remedy(restarted));
+    assertEquals(List.of(behind), judge(one(stopped("0-1-21")), behind).close());
+
+    Sighting other = server(TWO, writable("0-2-5").forAdministrators().noSource());
+    Verdict apart = judge(one(stopped("0-1-521")), other);
+    assertStartsWith(refused(apart), "no server has every transaction");
+    assertEquals(List.of(), apart.close(), "an operator has to choose");
+    assertEquals(List.of(), judge(one(writable("0-1-521")), other).close());
+  }
+
+  @Test
   void anOperatorsWordPassesOverNoServerThatTakesWrites() {
     Sighting primary = one(writable("0-1-521"));
     Verdict open = vouched(primary, two(writable("0-1-521,0-2-17")));

@@ -56,7 +56,7 @@ final class ViewChange {
 
   private static boolean sameFacts(ServerFacts a, ServerFacts b) {
     return a == b
-        || a.readOnly() == b.readOnly()
+        || a.access() == b.access()
             && a.deadMan() == b.deadMan()
             && a.loginsClosed().equals(b.loginsClosed())
             && a.vitals().commits().outcome() == b.vitals().commits().outcome()

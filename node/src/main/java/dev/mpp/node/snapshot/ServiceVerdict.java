@@ -5,6 +5,7 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.Management;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.ServerFacts.Access;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.State;
@@ -178,7 +179,7 @@ public record ServiceVerdict(
           service.addresses().stream()
               .flatMap(at -> servers(at.site()))
               .filter(n -> !n.state().failed())
-              .filter(n -> n.facts().filter(f -> !f.readOnly()).isPresent())
+              .filter(n -> n.facts().filter(f -> f.access() == Access.ALL).isPresent())
               .toList();
       // MPP makes replicas read-only first.
       List<NodeView> meant =

@@ -15,6 +15,7 @@ import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.ServerFacts.Access;
 import dev.mpp.core.model.ServerFacts.Commits;
 import dev.mpp.core.model.ServerFacts.Copying;
 import dev.mpp.core.model.ServerFacts.Replication;
@@ -295,6 +296,7 @@ public final class ViewCodec {
             .setVersion(f.version())
             .setReadOnly(f.readOnly())
             .setExecuted(f.executed().toString())
+            .setAdministratorsOnly(f.access() == Access.ADMINISTRATORS)
             .setDeadMan(f.deadMan())
             .setLoginsClosed(f.loginsClosed());
 
@@ -348,7 +350,9 @@ public final class ViewCodec {
     }
     return new ServerFacts(
         f.getVersion(),
-        f.getReadOnly(),
+        f.getReadOnly()
+            ? Access.NOBODY
+            : f.getAdministratorsOnly() ? Access.ADMINISTRATORS : Access.ALL,
         executed,
         f.hasReplication() ? Optional.of(decode(f.getReplication())) : Optional.empty(),
         decode(f.getSemiSync()),

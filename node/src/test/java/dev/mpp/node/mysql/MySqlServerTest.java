@@ -5,11 +5,21 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mpp.core.model.ServerFacts.Access;
 import org.junit.jupiter.api.Test;
 
 /** With MySQL. */
 @WithMySql
 class MySqlServerTest extends ServerContract {
+
+  @Test
+  void readOnlyAloneLeavesItToAdministrators() throws Exception {
+    assertEquals(Access.NOBODY, facts().access());
+    db.run("SET GLOBAL super_read_only = 0");
+    assertEquals(Access.ADMINISTRATORS, facts().access());
+    db.run("SET GLOBAL read_only = 0");
+    assertEquals(Access.ALL, facts().access());
+  }
 
   /** Two replicas acknowledged here before MPP, which counts on one. */
   @Test

@@ -135,7 +135,7 @@ final class RandomViews {
     boolean enabled = random.nextBoolean(); // such a replica counts as one that acknowledges
     return new ServerFacts(
         text(),
-        random.nextBoolean(),
+        ServerFacts.Access.values()[random.nextInt(3)],
         executed(),
         perhaps(
             () ->

@@ -87,7 +87,8 @@ public final class ServerPoll {
                 dialect.closed(),
                 dialect.executed(),
                 CopyingWatch.variables(dialect),
-                dialect.either(StrayWatch.OWN, "@@server_uuid AS server_uuid"));
+                dialect.either(
+                    StrayWatch.OWN, "@@server_uuid AS server_uuid, @@global.read_only AS refuses"));
   }
 
   /** Its present connection may acknowledge: the next poll looks. Thread-safe. */
@@ -193,7 +194,7 @@ public final class ServerPoll {
       closed = "";
       harmless = "";
     }
-    ServerFacts all = facts(row, source, counters);
+    ServerFacts all = facts(row, source, counters).refusing(Rows.on(row, "refuses"));
     Map<String, String> status = source.map(s -> received(s.row(), channels)).orElse(Map.of());
     all = all.with(copying.read(c, row, status, source.filter(Channel::connected).isPresent()));
     return mariaDb ? gaps.add(c, fresh, all) : all.harmless(harmless);

@@ -46,7 +46,7 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_415,
+          "core", 19_420,
           "checkpoints", 2_555,
           "dns-responder", 7_055,
           "node", 50_810,

@@ -523,7 +523,8 @@ public final class ObservedService {
       // One with such a trouble turned MPP away, not its clients.
       if (n.address().equals(last.node()) && n.trouble().filter(PollTrouble::alive).isEmpty()) {
         boolean closed =
-            n.trouble().isEmpty() && n.facts().filter(ServerFacts::readOnly).isPresent();
+            n.trouble().isEmpty()
+                && n.facts().filter(f -> f.access() != ServerFacts.Access.ALL).isPresent();
         return n.state().failed()
             ? Optional.of(n.message())
             : closed ? Optional.of("it was found read-only") : Optional.empty();

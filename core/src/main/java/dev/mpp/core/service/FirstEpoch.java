@@ -108,7 +108,7 @@ public final class FirstEpoch {
       return Verdict.wait(problems);
     }
     List<Sighting> open = seen.stream().filter(s -> !s.known().readOnly()).toList();
-    List<Sighting> writers = open.stream().filter(s -> cluster || s.takesWrites()).toList();
+    List<Sighting> writers = open.stream().filter(Sighting::takesWrites).toList();
     List<Sighting> known = servers.stream().filter(s -> s.facts().isPresent()).toList();
     Verdict then =
         writers.isEmpty()

@@ -279,9 +279,9 @@ public final class NodeTrack {
     return facts != null && facts.readOnly() && facts.copying().leftRowsOut();
   }
 
-  /** By its last poll, which it answered. */
+  /** Of applications, by its last poll, which it answered. */
   boolean takesWrites() {
-    return trouble == null && facts != null && !facts.readOnly();
+    return trouble == null && facts != null && facts.access() == ServerFacts.Access.ALL;
   }
 
   /** By its last poll: its receiver has a connection. */

@@ -472,7 +472,9 @@ public final class Openings {
   /** Before anybody is ACTIVE: replicas that take writes do so no longer; their readers stay. */
   private void closeReplicas(StepContext turn) {
     for (NodeTrack t : state.candidates.writableReplicas()) {
-      if (!t.changing() && turn.now() >= t.followCommandAt + CLOSE_RETRY) {
+      // An opening of MySQL takes its two flags down one after the other.
+      boolean opened = promoting(t.address) || t.writableInFlight || state.isActive(t.address);
+      if (!opened && !t.changing() && turn.now() >= t.followCommandAt + CLOSE_RETRY) {
         long id = state.replication.told(t, turn);
         turn.add(new SiteCommand.SetReadOnly(state.name(), t.address, id));
         String why = "a replica that takes writes: read-only";

@@ -79,7 +79,8 @@ public final class UnmanageKeeper {
   private @Nullable NodeTrack writer() {
     return state.tracks().stream()
         .filter(t -> state.openings.current() == null)
-        .filter(t -> t.takesWrites() && !t.fence.isPending() && !t.writableInFlight)
+        .filter(t -> t.trouble == null && t.facts().filter(f -> !f.readOnly()).isPresent())
+        .filter(t -> !t.fence.isPending() && !t.writableInFlight)
         .findFirst()
         .orElse(null);
   }

@@ -93,6 +93,22 @@ final class ColdStartTest extends HandPlay {
     assertTrue(other - best >= 3000 * MS && other - best < 4000 * MS, best + ", " + other);
   }
 
+  /** MySQL's two flags go one after the other. */
+  @Test
+  void aPollInTheMiddleOfTheFirstOpeningClosesNothing() {
+    firstClaim(A);
+    commit();
+    pollAfter(1, stopped());
+    var open = opening();
+    poll(writable().forAdministrators());
+    done(open);
+    tick();
+    commit();
+    assertNo(SiteCommand.SetReadOnly.class);
+    assertEquals(State.ACTIVE, state());
+    assertTrue(entry().serving());
+  }
+
   /** When A asks for the first epoch of all; B is heard and not ready. */
   private long firstClaim(SiteId preferred) {
     start(NODE);

@@ -98,7 +98,7 @@ public final class ObservedServer implements MySqlServer {
             "@@global.gtid_binlog_state AS executed,"
                 + " @@global.rpl_semi_sync_master_enabled AS source,"
                 + " @@global.rpl_semi_sync_slave_enabled AS replica",
-            "@@global.gtid_executed AS executed, 0 AS source, 0 AS replica");
+            "@@global.gtid_executed AS executed, 0 AS source, 0 AS replica, @@global.read_only AS refuses");
     Map<String, String> row =
         Rows.row(c, "SELECT @@version AS version, " + d.closed() + " AS read_only, " + columns);
     String executed = Rows.text(row, "executed");
@@ -127,6 +127,7 @@ public final class ObservedServer implements MySqlServer {
                 source.map(s -> s.facts(executed)),
                 new SemiSync(waits, 0, 0, waits, Rows.on(row, "replica")),
                 false)
+            .refusing(Rows.on(row, "refuses"))
             .with(new Copying(RelayLog.UNKNOWN, filters, Rows.number(status, "SQL_Delay"), "", ""));
     return unseen == null ? facts : facts.with(unseen);
   }

@@ -319,7 +319,7 @@ public final class FirstEpoch {
     }
   }
 
-  /** On MySQL {@code read_only} alone lets administrators write, and does not count. */
+  /** On MySQL {@code read_only} alone lets administrators write: that is not closed. */
   private static String closing(Sighting server) {
     return "SET GLOBAL " + (server.known().mariaDb() ? "" : "super_") + "read_only=1";
   }

@@ -52,7 +52,7 @@ public final class ReadinessCommands {
             mpp why-not db.example.com site2
             mpp why-not db.example.com site2 --json | jq -r '.guards[].kind'
 
-          Exit status: 0 it is ACTIVE, or nothing keeps it from being so; 1 there are guards, or \
+          Exit status: 0 it serves, or nothing keeps it from being ACTIVE; 1 there are guards, or \
           refused; 2 wrong usage; 3 no node can be reached.""")
   public static final class WhyNot extends Subcommand.Showing {
 

@@ -51,7 +51,7 @@ class ArchitectureTest {
           "dns-responder", 7_055,
           "node", 50_810,
           "deploy", 3_210,
-          "chaos-tests", 18_180,
+          "chaos-tests", 18_225,
           "lab", 795,
           "testkit", 555);
 

@@ -99,6 +99,7 @@ public final class LeaseSimulation {
         new SimWorld(shape, chance, plan.broken(), telling ? story : null, skipping, decided);
     world.tell("seed " + seed + ": " + shape);
     world.relaxes = seed % 16 == 6 && siblings && shape.rpoZero() && !shape.pair() && bug == null;
+    world.typists = seed % 16 == 0 && bug == null;
     SimFirstDay.begin(world, seed);
     long begin = world.time.now();
     pass(world, START);
@@ -174,6 +175,9 @@ public final class LeaseSimulation {
         if (injuries != null && chance.oneIn(3)) {
           injuries.strike();
         }
+        if (world.typists) {
+          world.time.after(chance.ms(0, 9_000), faults::type);
+        }
         last = world.time.now();
         pass(world, chance.oneIn(4) ? chance.ms(0, 500) : chance.ms(0, 9_000));
       }
@@ -205,6 +209,11 @@ public final class LeaseSimulation {
     long patience = world.time.now() + SETTLE / 2;
     while (world.time.now() < end && safe(world) && !unhealed(world).isEmpty()) {
       if (world.time.now() >= patience) {
+        if (world.typists
+            && world.time.now() < patience + 5_000 * MS
+            && unserved(world).stream().anyMatch(s -> world.ledger.entry(s.name).serving())) {
+          break; // closed by hand: that takes no operator
+        }
         if (injuries != null) {
           world.services.forEach(injuries::decide);
         }

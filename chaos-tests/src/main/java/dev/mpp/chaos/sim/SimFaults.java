@@ -5,10 +5,22 @@ import dev.mpp.chaos.sim.base.Chance;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /** What goes wrong, at random: storms of faults that overlap, each of which ends by itself. */
 final class SimFaults {
   private static final long MS = SimWorld.MS;
+
+  private record Typed(String statement, Consumer<SimServer> effect) {}
+
+  private static final List<Typed> TYPED =
+      List.of(
+          new Typed("SET GLOBAL super_read_only=1", SimServer::fence),
+          new Typed("SET GLOBAL read_only=1, super_read_only=0", SimServer::leaveAjar),
+          new Typed("STOP REPLICA", SimServer::stopReplication),
+          new Typed("STOP REPLICA IO_THREAD", SimServer::stopReceiver),
+          new Typed("STOP REPLICA SQL_THREAD", s -> s.applierRunning = false),
+          new Typed("KILL of MPP's sessions", SimServer::killLock));
 
   private final SimWorld world;
   private final Chance chance;
@@ -54,6 +66,17 @@ final class SimFaults {
 
   void strike() {
     chance.of(kinds).run();
+  }
+
+  /** What people type in good faith and leave so, at a server that MPP has. It loses no row. */
+  void type() {
+    SimServer s = server();
+    if (s.answers() && !s.diskHangs() && (s.readOnly || s.locked())) {
+      s.service.settle();
+      Typed typed = chance.of(TYPED);
+      told("somebody types " + typed.statement() + " at", s.address);
+      typed.effect().accept(s);
+    }
   }
 
   private long duration() {
@@ -324,7 +347,7 @@ final class SimFaults {
         });
   }
 
-  private void everyServer(java.util.function.Consumer<SimServer> action) {
+  private void everyServer(Consumer<SimServer> action) {
     world.services.forEach(s -> s.servers.forEach(action));
   }
 

@@ -129,7 +129,7 @@ final class SimPoller {
   private static boolean same(ServerFacts a, ServerFacts b) {
     ServerFacts.Replication x = a.replication().orElseThrow();
     ServerFacts.Replication y = b.replication().orElseThrow();
-    return a.readOnly() == b.readOnly()
+    return a.access() == b.access()
         && a.semiSync().sourceEnabled() == b.semiSync().sourceEnabled()
         && a.semiSync().clients() == b.semiSync().clients()
         && x.receiverStarted() == y.receiverStarted()

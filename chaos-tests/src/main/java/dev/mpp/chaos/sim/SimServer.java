@@ -57,6 +57,10 @@ final class SimServer {
   boolean thawed;
 
   boolean readOnly = true;
+
+  /** MySQL's {@code read_only} without {@code super_read_only}: administrators can write. */
+  private boolean ajar;
+
   boolean receiverStarted;
   boolean receiverConnected;
 
@@ -242,6 +246,7 @@ final class SimServer {
     acknowledges = acknowledgesByFile;
     boolean writable = world.broken.is(Break.BOOTS_WRITABLE) && !readOnly && armed;
     readOnly = true;
+    ajar = false;
     log.truncate(acked);
     applied = log.total();
     if (writable) {
@@ -567,11 +572,22 @@ final class SimServer {
     } else if (answers()) {
       service.settle();
       readOnly = true;
+      ajar = false;
       thawed = false;
       fencePending = false;
       acked = log.total();
       service.looked(this);
     }
+  }
+
+  void leaveAjar() {
+    fence();
+    ajar = true;
+  }
+
+  void killLock() {
+    lock(lockSession, world.time.now());
+    world.sites[site].hands().lock(address).serverLost();
   }
 
   /** Clients write from here on. */
@@ -584,6 +600,7 @@ final class SimServer {
     toleratedUntil = Long.MIN_VALUE;
     followers = null;
     readOnly = false;
+    ajar = false;
     numbersTwice = false; // from here on the others have to have what it has
     receiverStarted = false;
     receiverConnected = false;
@@ -986,7 +1003,7 @@ final class SimServer {
     long waiting = writable() && semiSync ? log.total() - acked : 0;
     return new ServerFacts(
             "sim",
-            readOnly,
+            readOnly && !ajar,
             executed(),
             Optional.of(
                 new ServerFacts.Replication(
@@ -1007,6 +1024,7 @@ final class SimServer {
                 "",
                 (acknowledges && !hides()) || session != null),
             true)
+        .refusing(readOnly)
         .with(
             new Copying(
                     relayLog(),

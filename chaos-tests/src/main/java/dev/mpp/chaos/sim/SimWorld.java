@@ -69,6 +69,9 @@ final class SimWorld {
   /** Operators have sites go by {@code rpo: availability} for a while. */
   boolean relaxes;
 
+  /** People type statements at the servers. */
+  boolean typists;
+
   private long sessions;
 
   /**

@@ -90,6 +90,12 @@ final class LeaseSimulationTest {
     areSafe(new LeaseSimulation.Plan(sites, 1, Broken.NOTHING, true), seed, 1);
   }
 
+  /** Here it is left with MySQL's {@code read_only} alone. */
+  @Test
+  void anActiveServerThatSomebodyClosedIsOpenedWithoutAnOperator() throws InterruptedException {
+    areSafe(new LeaseSimulation.Plan(3, 1, Broken.NOTHING), 160, 1);
+  }
+
   private static void areSafe(int sites, long from, int count) throws InterruptedException {
     areSafe(new LeaseSimulation.Plan(sites, 2, Broken.NOTHING), from, count);
   }

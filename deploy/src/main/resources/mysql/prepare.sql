@@ -120,7 +120,9 @@ GRANT SELECT ON mpp.sources TO '${manager.user}'@'${manager.host}';
 -- The account the event and the procedures run as. Nobody can log in with it. BINLOG REPLAY: choose
 -- the number of a transaction; BINLOG ADMIN: sql_log_bin; RELOAD: RESET SLAVE;
 -- REPLICATION MASTER ADMIN: gtid_binlog_state, and waiting for acknowledgements; SUPER: see mpp.arm.
-CREATE USER IF NOT EXISTS 'mppfence'@'localhost' ACCOUNT LOCK;
+-- It has a password because a server that validates passwords takes no account without one.
+CREATE USER IF NOT EXISTS 'mppfence'@'localhost'
+  IDENTIFIED/*!80000 WITH caching_sha2_password*/ BY '${manager.password}' ACCOUNT LOCK;
 /*M! GRANT READ ONLY ADMIN, CONNECTION ADMIN, PROCESS, BINLOG REPLAY, BINLOG ADMIN, BINLOG MONITOR,
   RELOAD, REPLICATION MASTER ADMIN, REPLICATION SLAVE ADMIN, SLAVE MONITOR
   ON *.* TO 'mppfence'@'localhost'*/;
@@ -1278,7 +1280,8 @@ DELIMITER ;
 -- MariaDB's first attempt does not wait (an idle server is read-only within a millisecond); when a
 -- session is in the way every client is killed and the next attempt waits 1 s, during which no new
 -- write can start. MySQL cannot try without waiting that second, which is the whole budget: there the
--- clients that run a statement are killed first, and the idle ones, who may be thousands, only then.
+-- clients that run a statement are killed first, and the idle ones, who may be thousands, only then;
+-- also when the flag is on, which keeps nobody from preparing and committing an XA transaction that he began.
 -- Spared: replication, system threads, and the manager unless it is writing.
 -- On MariaDB ending a session in SLEEP() may take 2 s (see mpp.end_sessions). So those come last, writers
 -- before readers, and before each of the first 50 it pauses 2 ms and tries the flag.
@@ -1310,7 +1313,7 @@ DO BEGIN
   DECLARE answered INT DEFAULT 0;
   DECLARE newest BIGINT UNSIGNED DEFAULT 0;
   DECLARE keeper BIGINT UNSIGNED DEFAULT 0;
-  /*!80000 DECLARE prepared INT DEFAULT 0; */
+  /*!80000 DECLARE prepared, swept INT DEFAULT 0; */
   DECLARE sleeps, pauses INT DEFAULT 0;
   /*M! DECLARE waits INT DEFAULT @@GLOBAL.rpl_semi_sync_master_enabled; */
   DECLARE clients CURSOR FOR
@@ -1336,8 +1339,19 @@ DO BEGIN
   -- 24000: the cursor could not be opened.
   DECLARE CONTINUE HANDLER FOR NOT FOUND, SQLSTATE '24000' SET more = 0;
   DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END;
-  -- MPP measures by its own clock how long ago this ran. The pause: see mpp.end_sessions.
-  SET more = 1;
+  -- Its session begins with what was set for every client. Within a transaction no flag can be set.
+  SET SESSION autocommit = 1, sql_select_limit = 18446744073709551615, sql_big_selects = 1,
+    sql_safe_updates = 0 /*M! , tmp_disk_table_size = 18446744073709551615*/;
+  SET SESSION TRANSACTION READ WRITE;
+  SET SESSION lock_wait_timeout = 1;
+  -- By itself: a table of another shape costs the grace, not the fence.
+  SELECT COUNT(*), 1 INTO armed, more FROM mpp.armed;
+  BEGIN
+    -- No flag takes NULL, and the right to set it is looked at before the value.
+    DECLARE CONTINUE HANDLER FOR 1227 SET more = 0;
+    SET GLOBAL /*M! read_only*//*!80000 super_read_only*/ = NULL;
+  END;
+  -- MPP measures by its own clock how long ago this ran, and could have fenced. The pause: see mpp.end_sessions.
   OPEN listeners;
   FETCH listeners INTO victim;
   WHILE more = 1 DO
@@ -1346,9 +1360,6 @@ DO BEGIN
     FETCH listeners INTO victim;
   END WHILE;
   CLOSE listeners;
-  SET SESSION lock_wait_timeout = 1;
-  -- By itself: a table of another shape costs the grace, not the fence.
-  SELECT COUNT(*) INTO armed FROM mpp.armed;
   IF armed = 1 THEN
     SELECT COUNT(*), COALESCE(MAX(grace_of), 0), COALESCE(MAX(
         grace_from <= UTC_TIMESTAMP(6) AND UTC_TIMESTAMP(6) < grace_until
@@ -1458,8 +1469,9 @@ DO BEGIN
       AND (@@GLOBAL.read_only = 0 /*!80000 OR @@GLOBAL.super_read_only = 0*/) THEN
     IF GET_LOCK('mpp_lease', 0) = 1 OR intruder = 1 THEN
       /*M! SET SESSION lock_wait_timeout = 0; SET GLOBAL read_only = 1; */
-      /*!80000 IF @@GLOBAL.read_only = 1 THEN SET GLOBAL super_read_only = 1; END IF; */
-      WHILE (@@GLOBAL.read_only = 0 /*!80000 OR @@GLOBAL.super_read_only = 0*/) AND rounds < 30 DO
+      /*!80000 IF @@GLOBAL.read_only = 1 THEN SET GLOBAL super_read_only = 1; SET swept = 1; END IF; */
+      WHILE (@@GLOBAL.read_only = 0 /*!80000 OR NOT (@@GLOBAL.super_read_only AND swept)*/) AND rounds < 30 DO
+        /*!80000 SET swept = @@GLOBAL.super_read_only; */
         SET rounds = rounds + 1;
         SET more = 1;
         OPEN clients;
@@ -1483,7 +1495,7 @@ DO BEGIN
 END;;
 DELIMITER ;
 
-REPLACE INTO mpp.version (id, version) VALUES (1, 10);
+REPLACE INTO mpp.version (id, version) VALUES (1, 11);
 
 /*!80000 SET GLOBAL super_read_only = IF(@mpp_locked AND @mpp_closed, 1, @@GLOBAL.super_read_only)*/;
 /*!80000 SET GLOBAL event_scheduler = IF(@mpp_locked AND @mpp_events, 'ON', @@GLOBAL.event_scheduler)*/;

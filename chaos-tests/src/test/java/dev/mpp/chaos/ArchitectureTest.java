@@ -46,11 +46,11 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_420,
+          "core", 19_435,
           "checkpoints", 2_555,
           "dns-responder", 7_055,
-          "node", 50_810,
-          "deploy", 3_210,
+          "node", 50_980,
+          "deploy", 3_220,
           "chaos-tests", 18_225,
           "lab", 795,
           "testkit", 555);

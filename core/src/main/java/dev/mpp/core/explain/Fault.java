@@ -229,6 +229,9 @@ public record Fault(
         return unpolled(n.trouble().get());
       }
       // It answers, and says itself why it fails: no start and no order would help.
+      if (n.facts().filter(f -> f.vitals().offline()).isPresent()) {
+        return unpolled(PollTrouble.OFFLINE_MODE);
+      }
       Optional<ServerFacts> says =
           n.facts().filter(f -> silent && n.state() != State.FAILED_ONLINE);
       if (says.filter(f -> f.vitals().commits().stopped()).isPresent()) {

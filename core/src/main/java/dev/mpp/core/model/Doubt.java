@@ -16,7 +16,8 @@ import java.util.stream.Collectors;
  *                     skipped transaction
  *                                                                         rows were left out
  * LEFT_ROWS_OUT       an earlier poll, or one of the replica it follows   mpp recover, or ACTIVE
- * NUMBERS_USED_TWICE  the ACTIVE has far fewer transactions than before   mpp recover, or ACTIVE
+ * NUMBERS_USED_TWICE  the ACTIVE has far fewer transactions than before,  mpp recover, or ACTIVE
+ *                     or commits without its binary log
  * LATE_ON_PURPOSE     its poll: a delay is configured                     a poll without it
  * DAMAGED             its poll: InnoDB's recovery was forced              mpp recover, or ACTIVE
  * OLDER_COPY          it lacks what it had itself as ACTIVE               it has that again, or

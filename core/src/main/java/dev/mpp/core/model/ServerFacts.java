@@ -210,6 +210,9 @@ public record ServerFacts(
       String harmless) {
     public static final Copying ALL = new Copying(RelayLog.UNKNOWN, Map.of(), "", "", "");
 
+    /** What {@link #unlogged} says of a server that has given up its binary log. */
+    public static final String LOG_OFF = "it is off since an error: restart that server";
+
     public Copying {
       doubts = Collections.unmodifiableMap(new TreeMap<>(doubts));
     }
@@ -253,6 +256,10 @@ public record ServerFacts(
 
     public Copying with(Map<Doubt, String> others, String wroteHarmless) {
       return new Copying(relayLog, others, unlogged, volatileBy, wroteHarmless);
+    }
+
+    public Copying logOff() {
+      return new Copying(relayLog, doubts, LOG_OFF, volatileBy, harmless);
     }
 
     /** The same, with whose relay log it is. */
@@ -361,6 +368,16 @@ public record ServerFacts(
 
     public Vitals unable(String why) {
       return new Vitals(connections, connectionLimit, beat, commits, login, why);
+    }
+
+    /** Under {@code offline_mode}: of a server that is open, no application's commit succeeds. */
+    public Vitals offline(boolean open) {
+      String why = PollTrouble.OFFLINE_MODE.wording();
+      return unable(why).with(open ? new Commits(Commits.Outcome.FAILED, 0, why) : commits);
+    }
+
+    public boolean offline() {
+      return unable.equals(PollTrouble.OFFLINE_MODE.wording());
     }
 
     /** Clients are turned away; accounts with a right to the extra slot may still get in. */

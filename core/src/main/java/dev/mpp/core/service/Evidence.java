@@ -247,20 +247,25 @@ public final class Evidence {
   /**
    * After a reset of its binary log (RESET MASTER) the ACTIVE gives numbers to its transactions
    * that others have already. Then nothing but a comparison of the data, or a new copy, tells
-   * whether a standby has what it has: positions say yes as soon as the numbers have grown.
+   * whether a standby has what it has: positions say yes as soon as the numbers have grown. So they
+   * do after it has committed without its binary log, and was restarted.
    */
   private void watchNumbers(Sighting active, StepContext turn) {
     ActivePosition last = seen.isEmpty() ? kept(active) : seen.getLast();
+    String log = "the binary log of ACTIVE " + active.node();
     if (last != null
         && last.node().equals(active.node())
         && wasReset(last.executed(), active.known().executed())) {
-      for (Sighting here : state.servers(state.self(), turn)) {
-        if (!here.node().equals(active.node())) {
-          memory.doubt(
-              here.node(),
-              Doubt.NUMBERS_USED_TWICE,
-              "the binary log of ACTIVE " + active.node() + " was reset: numbers are used twice");
-        }
+      doubtOthers(active, log + " was reset: numbers are used twice", turn);
+    } else if (active.known().copying().unlogged().equals(ServerFacts.Copying.LOG_OFF)) {
+      doubtOthers(active, log + " was off after an error", turn);
+    }
+  }
+
+  private void doubtOthers(Sighting active, String by, StepContext turn) {
+    for (Sighting here : state.servers(state.self(), turn)) {
+      if (!here.node().equals(active.node())) {
+        memory.doubt(here.node(), Doubt.NUMBERS_USED_TWICE, by);
       }
     }
   }

@@ -502,6 +502,20 @@ final class AcknowledgedButLostTest extends HandPlay {
     assertFalse(take(Remember.class).isEmpty(), "over a restart of MPP, too");
   }
 
+  /** After its restart the positions are equal again, and the rows are not. */
+  @Test
+  void neitherIsThatOfAnActiveWhichCommittedWithoutItsBinaryLog() {
+    standby(listed());
+    serves(b());
+    Facts well = writable("0-1-10");
+    for (Facts facts : List.of(well, writable("0-1-10").logOff(), well, well)) {
+      now += 1000 * MS;
+      viewOfB(true, State.ACTIVE, facts);
+      poll(listed());
+    }
+    assertContains(shown(), "was off after an error");
+  }
+
   /** Its logs had filled the disk, as the standby was down. */
   @Test
   void aResetWhileTheStandbyIsDownIsNoticed() {

@@ -31,6 +31,7 @@ public final class Facts {
   private OptionalLong lag = OptionalLong.of(0);
   private boolean deadMan = true;
   private boolean refusing;
+  private String unlogged = "";
   private String version = "11.4-MariaDB";
   private SemiSync semiSync = SemiSync.OFF;
   private RelayLog relayLog = RelayLog.UNKNOWN;
@@ -168,11 +169,16 @@ public final class Facts {
     return this;
   }
 
+  public Facts logOff() {
+    unlogged = ServerFacts.Copying.LOG_OFF;
+    return this;
+  }
+
   public ServerFacts build() {
     var channel =
         new ServerFacts.Replication(source, started, connected, applies, error, lag, received);
     var replication = Optional.of(channel).filter(r -> !r.source().isEmpty());
-    var copying = new ServerFacts.Copying(relayLog, leavesOut, delay, "", "");
+    var copying = new ServerFacts.Copying(relayLog, leavesOut, delay, unlogged, "");
     var facts = new ServerFacts(version, readOnly, executed, replication, semiSync, deadMan);
     GtidSet known = executed instanceof MariaDbGtidSet set ? set.withGaps(gaps) : executed;
     return facts.refusing(refusing).withExecuted(known).with(vitals).with(copying);

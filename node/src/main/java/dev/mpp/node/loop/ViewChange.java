@@ -58,6 +58,7 @@ final class ViewChange {
     return a == b
         || a.access() == b.access()
             && a.deadMan() == b.deadMan()
+            && a.copying().unlogged().equals(b.copying().unlogged())
             && a.loginsClosed().equals(b.loginsClosed())
             && a.vitals().commits().outcome() == b.vitals().commits().outcome()
             && a.vitals().login().equals(b.vitals().login())

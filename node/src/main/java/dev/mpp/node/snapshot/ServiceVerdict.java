@@ -359,7 +359,7 @@ public record ServiceVerdict(
       return servers(active).anyMatch(Judge::keptThoughStalled)
           ? down(
               stopped() + broken + "; nobody takes over while it answers",
-              "end what holds commits up (a lock, its disk), or stop that server")
+              fault.map(f -> remedy(f) + ", or ").orElse("") + "stop that server")
           : down(stopped() + broken + takesOver(next), "");
     }
 

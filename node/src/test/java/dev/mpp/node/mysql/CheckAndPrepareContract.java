@@ -88,7 +88,8 @@ abstract class CheckAndPrepareContract extends RealServers {
     ServerProcess db = start(24);
     Mpp own = new Mpp(dir, db, bare);
     String before = db.logged();
-    db.locally("ALTER USER mppfence@localhost ACCOUNT UNLOCK; CREATE USER batch@'%'");
+    db.locally(
+        "ALTER USER mppfence@localhost ACCOUNT UNLOCK; CREATE USER batch@'%'; CREATE ROLE dba; GRANT dba TO batch@'%'");
     spoil(db);
     db.run("SET GLOBAL event_scheduler = OFF, GLOBAL sync_binlog = 0");
     try (Connection intruder = db.app()) {
@@ -100,7 +101,7 @@ abstract class CheckAndPrepareContract extends RealServers {
       namesWhatWasSpoilt(broken);
     }
     db.tell("RESET SLAVE ALL");
-    db.locally("DROP USER batch@'%'; ALTER USER mppfence@localhost ACCOUNT LOCK");
+    db.locally("DROP USER batch@'%'; DROP ROLE dba; ALTER USER mppfence@localhost ACCOUNT LOCK");
 
     own.prepare(db).exits(0).says("before and after");
     own.prepare(db).says("nothing to do");

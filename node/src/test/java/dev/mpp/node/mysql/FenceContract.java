@@ -396,6 +396,37 @@ public abstract class FenceContract extends RealServers {
     }
   }
 
+  /** Its session is idle, so it is in nobody's way; MySQL would let it prepare and commit. */
+  @Test
+  void theDeadManEndsAnXaTransactionThatWasBegun() throws Exception {
+    promote();
+    try (Connection app = db.app()) {
+      Rows.query(app, "XA START 'late'");
+      Rows.query(app, "INSERT INTO app.t (v) VALUES (4711)");
+      server.close();
+      await(
+          "the dead-man has fenced", () -> db.isFenced() && db.shows("IS_FREE_LOCK('mpp_lease')"));
+      assertThrows(
+          SQLException.class,
+          () -> Rows.query(app, "XA END 'late'; XA PREPARE 'late'; XA COMMIT 'late'"));
+    }
+    assertEquals(0, db.count("app.t WHERE v = 4711"));
+  }
+
+  /** It runs, and swallows its errors. */
+  @Test
+  void aDeadManWithoutTheRightToTheFlagIsNone() throws Exception {
+    promote();
+    String right = either("READ_ONLY ADMIN", "SYSTEM_VARIABLES_ADMIN") + " ON *.* ";
+    db.run("SET sql_log_bin = 0; REVOKE " + right + "FROM mppfence@localhost");
+    try {
+      server.awaitFacts("it does not count", f -> !f.deadMan());
+    } finally {
+      db.run("SET sql_log_bin = 0; GRANT " + right + "TO mppfence@localhost");
+    }
+    server.awaitDeadMan();
+  }
+
   @Test
   void theDeadManFencesThoughItsTableLostAColumn() throws Exception {
     promote();

@@ -39,7 +39,8 @@ class MariaDbCheckAndPrepareTest extends CheckAndPrepareContract {
         REVOKE PROCESS ON *.* FROM mpp@'%';
         ALTER DEFINER = mppfence@localhost EVENT mpp.dead_man DISABLE ON SLAVE;
         UPDATE mpp.version SET version = 0;
-        GRANT READ ONLY ADMIN ON *.* TO batch@'%';
+        GRANT READ ONLY ADMIN ON *.* TO dba;
+        CREATE DEFINER = batch@'%' PROCEDURE app.passes() DELETE FROM app.t;
         CHANGE MASTER TO MASTER_HOST='192.0.2.7', MASTER_USE_GTID=no;
         SET GLOBAL sql_slave_skip_counter = 1\
         """);
@@ -48,8 +49,8 @@ class MariaDbCheckAndPrepareTest extends CheckAndPrepareContract {
   @Override
   void namesWhatWasSpoilt(Mpp.Result checked) {
     finds(checked, "ERROR", "GTID_STRICT_MODE", "PREPARED");
-    finds(checked, "WARNING", "SKIPPED");
-    checked.says("lacks PROCESS ON *.*", "SLAVESIDE_DISABLED");
+    finds(checked, "WARNING", "SKIPPED", "DEFINERS");
+    checked.says("may: app.passes", "lacks PROCESS ON *.*", "SLAVESIDE_DISABLED");
     checked.neverSays("'mppfence'@'localhost', "); // it is ours
   }
 }

@@ -41,7 +41,7 @@ class MySqlCheckAndPrepareTest extends CheckAndPrepareContract {
         CREATE DEFINER = mppfence@localhost EVENT mpp.dead_man ON SCHEDULE EVERY 1 SECOND DO SET @mpp = 1;
         DROP PROCEDURE mpp.open_server;
         REVOKE CONNECTION_ADMIN ON *.* FROM mpp@'%';
-        GRANT SYSTEM_VARIABLES_ADMIN ON *.* TO batch@'%';
+        GRANT SYSTEM_VARIABLES_ADMIN ON *.* TO dba;
         SET GLOBAL rpl_semi_sync_replica_enabled = OFF;
         CHANGE REPLICATION SOURCE TO SOURCE_HOST='192.0.2.7', SOURCE_AUTO_POSITION=0,
           SOURCE_CONNECT_RETRY=60, SOURCE_RETRY_COUNT=10\
@@ -71,6 +71,22 @@ class MySqlCheckAndPrepareTest extends CheckAndPrepareContract {
     }
     Files.delete(plugins.resolve("mysql_clone.so"));
     isPreparedWithoutClone(bare(28, "--plugin-dir=" + plugins));
+  }
+
+  /** As those do that were installed from Oracle's RPMs. */
+  @Test
+  void aServerThatValidatesPasswordsIsPrepared() throws Exception {
+    ServerProcess db =
+        bare(
+            30,
+            "--plugin-load-add=validate_password.so",
+            "--validate-password-policy=LOW",
+            "--validate-password-check-user-name=OFF",
+            "--validate-password-number-count=0",
+            "--validate-password-mixed-case-count=0",
+            "--validate-password-special-char-count=0",
+            "--validate-password-length=1");
+    new Mpp(dir, db, bare).prepare(db).exits(0).says("is ready for MPP");
   }
 
   private void isPreparedWithoutClone(ServerProcess db) throws Exception {

@@ -1,7 +1,9 @@
 package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.node.mysql.MySqlServer.Done;
 import dev.mpp.node.mysql.MySqlServer.Poll;
@@ -33,10 +35,28 @@ class MySqlLoginBlockTest extends LoginBlockContract {
     SQLException e = assertThrows(SQLException.class, () -> db.app().close());
     assertEquals(OFF, e.getErrorCode(), e.getMessage());
     closed("offline_mode=1");
+    assertFalse(server.vitals().offline(), "that of a fence bars nobody");
     promote();
     closed("");
     assertEquals("0", offline());
     db.app().close();
+  }
+
+  /** MPP itself gets in, and its heartbeats commit. */
+  @Test
+  void offlineModeThatSomebodySetIsAnOutage() throws Exception {
+    manage(FenceOptions.NONE);
+    promote();
+    db.run("SET GLOBAL offline_mode = ON");
+    try {
+      assertTrue(server.vitals().commits().stopped());
+      fence();
+      assertEquals("the server is in offline mode", server.vitals().unable());
+      assertFalse(server.vitals().commits().stopped());
+    } finally {
+      db.run("SET GLOBAL offline_mode = OFF");
+    }
+    assertEquals("", server.vitals().unable());
   }
 
   @Test

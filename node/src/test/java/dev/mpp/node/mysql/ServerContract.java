@@ -241,17 +241,22 @@ abstract class ServerContract extends RealServers {
                 + " FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'mpp'"));
   }
 
-  /** Whatever an administrator has set for every client: MPP's sessions set what they rely on. */
+  /**
+   * Whatever an administrator has set for every client: MPP's sessions and the dead-man set what
+   * they rely on.
+   */
   @Test
   void aServerWithStrangeSettingsIsOpenedAndFenced() throws Exception {
     List<String> strange =
         new ArrayList<>(
             List.of(
                 "autocommit = 0",
-                "completion_type = 2",
+                "completion_type = 1",
                 "group_concat_max_len = 4",
                 "max_join_size = 1",
                 "sql_mode = 'ANSI_QUOTES,NO_BACKSLASH_ESCAPES,PAD_CHAR_TO_FULL_LENGTH'",
+                "sql_safe_updates = 1",
+                "sql_select_limit = 0",
                 "wait_timeout = 1"));
     strange.addAll(
         either(
@@ -259,11 +264,13 @@ abstract class ServerContract extends RealServers {
                 "binlog_format = 'STATEMENT'",
                 "innodb_force_primary_key = 1",
                 "max_statement_time = 0.5",
+                "tx_read_only = 1",
                 "tx_isolation = 'READ-COMMITTED'"),
             List.of(
                 "default_collation_for_utf8mb4 = utf8mb4_general_ci",
                 "max_execution_time = 500",
                 "max_user_connections = 3",
+                "transaction_read_only = 1",
                 "transaction_isolation = 'READ-UNCOMMITTED'")));
     for (String s : strange) {
       db.run("SET GLOBAL " + s);
@@ -274,6 +281,7 @@ abstract class ServerContract extends RealServers {
       try (var session = ServerSession.open(db.address(), MANAGER, POLL)) {
         String limit = either("max_statement_time", "max_execution_time");
         assertEquals("1", Rows.value(session.connection(), "SELECT @@session." + limit + " = 0"));
+        Rows.query(session.connection(), "CALL mpp.try_disk()");
       }
       anew.facts();
       anew.does(new ServerCommand.Open("orders", 1, "site1", true), seconds(10));
@@ -281,6 +289,10 @@ abstract class ServerContract extends RealServers {
       anew.waitsForAcks(false);
       anew.awaitCommits(ServerFacts.Commits.Outcome.DONE);
       anew.fence(seconds(5));
+      anew.does(new ServerCommand.Open("orders", 2, "site1", true), seconds(10));
+      renewals.close();
+      anew.dropDeadMan();
+      anew.awaitFacts("the dead-man closes it", ServerFacts::readOnly);
     } finally {
       for (String s : strange) {
         db.run("SET GLOBAL " + s.replaceAll(" = .*", " = DEFAULT"));

@@ -332,9 +332,12 @@ class ServiceVerdictTest {
     NodeView hangs = committing(Commits.Outcome.STALLED, "a lock");
     verdict(
         line
-            + "nobody takes over while it answers -> end what holds commits up (a lock, its disk), or stop that server",
+            + "nobody takes over while it answers -> look at the disk and the locks of 10.1.0.1:3306, or stop that server",
         well(hangs, STANDBY));
     verdict(line + "site2 takes over", well(with(hangs, "req", 1), STANDBY));
+    verdict(
+        "DOWN mysql.eraser.com not writable: site1's database has failed (the server is in offline mode); nobody takes over while it answers -> SET GLOBAL offline_mode = OFF at 10.1.0.1:3306, or stop that server",
+        well(with(ACTIVE, "facts", ACTIVE.facts().map(f -> f.with(f.vitals().offline(true))))));
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.mpp.node.mysql.check;
 import static dev.mpp.node.mysql.check.Checking.PREPARE;
 
 import dev.mpp.core.model.HostText;
+import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
@@ -46,6 +47,31 @@ final class Accounts {
       Pattern.compile(
           "SUPER|SELECT|REPLICATION SLAVE|FILE|CREATE USER|CLONE ADMIN|EVENT"
               + "|SYSTEM VARIABLES ADMIN|REPLICATION SLAVE ADMIN");
+
+  /** Accounts and roles with READ ONLY ADMIN (bit 33 since 10.5), also by a role. */
+  private static final String MARIADB_PASS =
+      """
+      WITH RECURSIVE holder (User, Host) AS (
+        SELECT User, Host FROM mysql.global_priv WHERE JSON_VALUE(Priv, '$.access') & (1 << 33)
+          OR (JSON_VALUE(Priv, '$.version_id') IS NULL AND JSON_VALUE(Priv, '$.access') & (1 << 15))
+        UNION SELECT r.User, r.Host FROM mysql.roles_mapping r JOIN holder h ON r.Role = h.User AND h.Host = '')
+      """;
+
+  private static final String MYSQL_PASS =
+      """
+      WITH RECURSIVE holder (User, Host) AS (
+        SELECT User, Host FROM mysql.user WHERE Super_priv = 'Y'
+        UNION SELECT USER, HOST FROM mysql.global_grants WHERE PRIV = 'SYSTEM_VARIABLES_ADMIN'
+        UNION SELECT TO_USER, TO_HOST FROM mysql.role_edges JOIN holder ON FROM_USER = User AND FROM_HOST = Host)
+      """;
+
+  /** Functions, triggers and views are refused with the statement that uses them. */
+  private static final String DEFINED =
+      """
+      SELECT CONCAT(db, '.', name) FROM mysql.proc JOIN holder ON definer = CONCAT(User, '@', Host)
+      WHERE type IN ('PROCEDURE', 'PACKAGE BODY') AND security_type = 'DEFINER'
+        AND db NOT IN ('mpp', 'sys', 'mysql') ORDER BY 1\
+      """;
 
   private final Checking server;
   private final Connection c;
@@ -202,16 +228,15 @@ final class Accounts {
    */
   private void others(List<String> bypass, String does) throws SQLException {
     Set<String> others = new TreeSet<>();
+    String holders = server.mariaDb() ? MARIADB_PASS : MYSQL_PASS;
     String query =
         """
-        SELECT DISTINCT p.GRANTEE AS account, g.User AS user
-        FROM information_schema.USER_PRIVILEGES p LEFT JOIN %s g
-          ON p.GRANTEE = CONCAT('''', g.User, '''@''', g.Host, '''')
-        WHERE REPLACE(p.PRIVILEGE_TYPE, '_', ' ') IN ('%s') AND NOT (%s)
-          AND g.User NOT IN (?, 'mppfence') ORDER BY p.GRANTEE\
+        SELECT CONCAT('''', User, '''@''', Host, '''') AS account, User AS user
+        FROM %s JOIN holder USING (User, Host)
+        WHERE NOT (%s) AND User NOT IN (?, 'mppfence') AND (Host <> '' OR User = 'PUBLIC')\
         """
-            .formatted(table, String.join("', '", bypass), locked);
-    for (Map<String, String> row : Rows.list(c, query, manager)) {
+            .formatted(table, locked);
+    for (Map<String, String> row : Rows.list(c, holders + query, manager)) {
       // These two have them on every MySQL server.
       if (server.mariaDb() || !List.of("root", "mysql.session").contains(Rows.text(row, "user"))) {
         others.add(Rows.text(row, "account"));
@@ -223,6 +248,12 @@ final class Accounts {
       server.say(
           "WARNING BYPASS | these accounts %s: %s | keep it to administrators: REVOKE %s ON *.* FROM …; it counts for new sessions",
           does, String.join(", ", others), String.join(", ", bypass));
+    }
+    List<String> procedures = server.mariaDb() ? Rows.column(c, holders + DEFINED) : List.of();
+    if (!procedures.isEmpty()) {
+      server.say(
+          "WARNING DEFINERS | whoever calls these procedures writes on a fenced server, as their definers may: %s | ALTER PROCEDURE … SQL SECURITY INVOKER, or a definer without READ ONLY ADMIN; or name the accounts that call them in fence.block-accounts",
+          PlainText.line(String.join(", ", procedures), 400));
     }
   }
 

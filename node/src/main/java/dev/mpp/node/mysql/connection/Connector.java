@@ -235,18 +235,7 @@ public final class Connector {
   private Session setUp(Connection connection, Attempt attempt) throws LinkException {
     try (Statement s = connection.createStatement()) {
       Dialect dialect = family.seen(connection.getMetaData().getDatabaseProductVersion());
-      s.execute(
-          // Whatever somebody set for every client of the server.
-          "SET SESSION wait_timeout = 31536000, lock_wait_timeout = 31536000,"
-              + " time_zone = '+00:00', autocommit = 1,"
-              + " sql_select_limit = 18446744073709551615, sql_big_selects = 1,"
-              + " sql_safe_updates = 0, group_concat_max_len = 1048576"
-              + dialect.either(
-                  ", max_statement_time = 0, tx_read_only = 0, tx_isolation = 'REPEATABLE-READ'",
-                  ", max_execution_time = 0, transaction_read_only = 0, transaction_isolation ="
-                      + " 'REPEATABLE-READ'")
-              + ", sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'"
-              + attempt.setup().apply(dialect));
+      s.execute(dialect.session() + attempt.setup().apply(dialect));
       long id;
       String version;
       try (ResultSet r = s.executeQuery("SELECT CONNECTION_ID(), @@version")) {

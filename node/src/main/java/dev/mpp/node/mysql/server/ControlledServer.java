@@ -125,6 +125,7 @@ final class ControlledServer implements MySqlServer {
                 return tripwire.judged(c, s.family.polls().read(c, now, anew), now, anew);
               });
       facts = facts.withDeadMan(facts.deadMan() && !armedMissing);
+      facts = facts.with(heartbeats.of(facts.copying()));
       s.semiSync = facts.semiSync();
       s.readOnly = facts.readOnly();
       fence.met(false);
@@ -137,8 +138,7 @@ final class ControlledServer implements MySqlServer {
         s.family.polls().stray().ifPresent(strays::look);
       }
       Vitals vitals = heartbeats.vitals().with(login(login.last())).unable(login.unable());
-      return new Poll.Answered(
-          facts.withLoginsClosed(logins.closed()).with(vitals), strays.note() + tripwire.note());
+      return new Poll.Answered(logins.shown(facts, vitals), strays.note() + tripwire.note());
     } catch (LinkException e) {
       s.up = false;
       fence.met(e.kind() == LinkException.Kind.REFUSED);

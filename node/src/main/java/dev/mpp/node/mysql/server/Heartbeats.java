@@ -2,6 +2,7 @@ package dev.mpp.node.mysql.server;
 
 import dev.mpp.core.model.ServerFacts.Commits;
 import dev.mpp.core.model.ServerFacts.Commits.Outcome;
+import dev.mpp.core.model.ServerFacts.Copying;
 import dev.mpp.core.model.ServerFacts.SemiSync;
 import dev.mpp.core.model.ServerFacts.Vitals;
 import dev.mpp.node.mysql.connection.LoginProgress;
@@ -89,6 +90,13 @@ final class Heartbeats {
   /** One found no space, and nothing was written since: by another one, or by a try of the disk. */
   volatile boolean full;
 
+  /**
+   * The last one got no GTID. MariaDB goes on without its binary log when it cannot begin a new
+   * file, and waits for no replica then; {@code log_bin} stays ON.
+   */
+  private volatile boolean unlogged;
+
+  private volatile String gtid = "";
   private long unacknowledgedSince = NEVER;
   private volatile Look seen;
   private long countedAt;
@@ -109,6 +117,11 @@ final class Heartbeats {
   /** What became of the last one; {@link Commits#NONE} when this process holds no lock. */
   Commits last() {
     return last;
+  }
+
+  /** What a poll found, and whether the server commits without its binary log. */
+  Copying of(Copying polled) {
+    return unlogged && last.outcome() == Outcome.DONE ? polled.logOff() : polled;
   }
 
   private void write() {
@@ -228,7 +241,14 @@ final class Heartbeats {
     try (PreparedStatement beat = c.prepareStatement(BEAT.formatted(s.dialect().readOnly()))) {
       beat.setString(1, s.options.service());
       beat.setLong(2, holder);
-      return beat.executeUpdate();
+      int changed = beat.executeUpdate();
+      if (changed == 1 && s.dialect().mariaDb()) {
+        String before = gtid;
+        Map<String, String> row = Rows.row(c, "SELECT @@last_gtid AS gtid, @@log_bin AS logs");
+        gtid = Rows.text(row, "gtid");
+        unlogged = Rows.on(row, "logs") && (gtid.isEmpty() || gtid.equals(before));
+      }
+      return changed;
     }
   }
 

@@ -1,5 +1,7 @@
 package dev.mpp.node.mysql.server;
 
+import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.ServerFacts.Vitals;
 import dev.mpp.node.mysql.account.FenceOptions;
 import dev.mpp.node.mysql.account.FenceOptions.Account;
 import dev.mpp.node.mysql.sql.Deeds;
@@ -74,17 +76,20 @@ final class LoginBlock {
     return Stream.of(what).filter(w -> !w.isEmpty()).collect(Collectors.joining("; "));
   }
 
-  /** As the server said last, for the operator; empty when applications may log in. */
-  String closed() {
-    return closed;
+  /**
+   * What a poll found, with the accounts that are locked. MPP gets in under {@code offline_mode},
+   * and its heartbeats commit: they say nothing of applications then.
+   */
+  ServerFacts shown(ServerFacts polled, Vitals vitals) {
+    boolean offline = !polled.loginsClosed().isEmpty() && !(offlineMode() && polled.readOnly());
+    return polled
+        .withLoginsClosed(joined(closed, polled.loginsClosed()))
+        .with(offline ? vitals.offline(!polled.readOnly()) : vitals);
   }
 
-  /**
-   * Asks the server what keeps applications out, where the configuration asks for anything of it.
-   * Takes at most 300 ms.
-   */
+  /** Asks the server which accounts are locked, where some are to be. Takes at most 300 ms. */
   void look() {
-    if (options.equals(FenceOptions.NONE) || s.prover.busy()) {
+    if (options.blockAccounts().isEmpty() || s.prover.busy()) {
       return;
     }
     // Without an answer it stays as it was said last; the poll says that there is none.
@@ -92,11 +97,8 @@ final class LoginBlock {
   }
 
   private String look(Connection c) throws SQLException {
-    boolean prepared = !options.blockAccounts().isEmpty() && prepared(c);
-    String accounts = prepared ? Rows.value(c, NOTED) : "";
-    return joined(
-        accounts.isEmpty() ? "" : "accounts locked: " + accounts,
-        offlineMode() && Rows.isSet(c, "offline_mode") ? "offline_mode=1" : "");
+    String accounts = prepared(c) ? Rows.value(c, NOTED) : "";
+    return accounts.isEmpty() ? "" : "accounts locked: " + accounts;
   }
 
   /** It is wanted, and the server has it. */

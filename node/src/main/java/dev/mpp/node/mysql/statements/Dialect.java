@@ -70,6 +70,22 @@ public record Dialect(String name, boolean mariaDb) {
     return mariaDb ? forMariaDb : forMySql;
   }
 
+  /**
+   * Statement: what MPP's sessions rely on, whatever somebody set for every client of the server.
+   * The dead-man begins with its own, in prepare.sql.
+   */
+  public String session() {
+    return "SET SESSION wait_timeout = 31536000, lock_wait_timeout = 31536000,"
+        + " time_zone = '+00:00', autocommit = 1, completion_type = 0,"
+        + " sql_select_limit = 18446744073709551615, sql_big_selects = 1,"
+        + " sql_safe_updates = 0, group_concat_max_len = 1048576"
+        + either(
+            ", max_statement_time = 0, tx_read_only = 0, tx_isolation = 'REPEATABLE-READ'",
+            ", max_execution_time = 0, transaction_read_only = 0, transaction_isolation ="
+                + " 'REPEATABLE-READ'")
+        + ", sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'";
+  }
+
   /** The variable that keeps clients from writing; of MySQL it takes {@code read_only} with it. */
   public String readOnly() {
     return either("read_only", "super_read_only");

@@ -88,7 +88,8 @@ public final class ServerPoll {
                 dialect.executed(),
                 CopyingWatch.variables(dialect),
                 dialect.either(
-                    StrayWatch.OWN, "@@server_uuid AS server_uuid, @@global.read_only AS refuses"));
+                    StrayWatch.OWN,
+                    "@@server_uuid AS server_uuid, @@global.read_only AS refuses, @@global.offline_mode AS offline"));
   }
 
   /** Its present connection may acknowledge: the next poll looks. Thread-safe. */
@@ -195,6 +196,7 @@ public final class ServerPoll {
       harmless = "";
     }
     ServerFacts all = facts(row, source, counters).refusing(Rows.on(row, "refuses"));
+    all = Rows.on(row, "offline") ? all.withLoginsClosed("offline_mode=1") : all;
     Map<String, String> status = source.map(s -> received(s.row(), channels)).orElse(Map.of());
     all = all.with(copying.read(c, row, status, source.filter(Channel::connected).isPresent()));
     return mariaDb ? gaps.add(c, fresh, all) : all.harmless(harmless);

@@ -216,7 +216,9 @@ record Divergence(
     /** The rows before and after. */
     void add(BinlogRows rows, RowText text) throws IOException, SQLException {
       if (rows.obstacle().isPresent()) {
-        to.write("\n-- They cannot be taken back: " + rows.obstacle().get() + "\n");
+        to.write(
+            "\n-- They cannot be taken back, and rows may be missing below: %s.\n-- A copy of the data deletes the binary log: keep its files that are named above.\n"
+                .formatted(rows.obstacle().get()));
       }
       String gtid = "";
       for (BinlogRows.Change change : rows.changes()) {

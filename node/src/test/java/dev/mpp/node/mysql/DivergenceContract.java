@@ -14,6 +14,7 @@ import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.OperatorServer;
 import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.mysql.MySqlServer.Poll;
+import dev.mpp.node.mysql.admin.HarmlessErrants;
 import dev.mpp.node.mysql.admin.TakeBack;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
@@ -52,6 +53,15 @@ abstract class DivergenceContract extends RealPair {
           + " '2026-10-25 00:30:00.123456', '2026-02-28', '-12:34:56.78', 2026, 'y', 'p,r', 517,"
           + " x'00ff27', 1e-300, 18446744073709551615, 'it''s \\\\ 😀', REPEAT('long', 200),"
           + " '{\"k\": [1, null]}', 1.5, 'pad')";
+
+  /** A name like an option, a number of more than six digits, a history, an event that writes. */
+  private static final String HARD_TO_DUMP =
+      "CREATE DATABASE `-d`; CREATE TABLE `-d`.places (north FLOAT) ENGINE = MyISAM;"
+          + " INSERT INTO `-d`.places VALUES (19.99), (52.520008);"
+          + " CREATE TABLE `-d`.prices (v INT) WITH SYSTEM VERSIONING;"
+          + " INSERT INTO `-d`.prices VALUES (1); UPDATE `-d`.prices SET v = 2;"
+          + " CREATE TABLE `-d`.ticks (v INT);"
+          + " CREATE EVENT `-d`.tick ON SCHEDULE EVERY 1 SECOND DO INSERT INTO `-d`.ticks VALUES (1)";
 
   @TempDir private Path dir;
   Mpp mpp;
@@ -144,6 +154,7 @@ abstract class DivergenceContract extends RealPair {
     two.open(2);
     String node = first.name();
     mpp.asRoot("rejoin", node, "--wait", "1").says("FLUSH TABLES", "no copy of the data");
+    assertFalse(HarmlessErrants.harmless("/* web */ INSERT INTO t VALUES ('/* do */ flush it')"));
     mpp.asRoot("errant", node).exits(0);
   }
 
@@ -191,7 +202,11 @@ abstract class DivergenceContract extends RealPair {
 
     Mpp.Result done = whileMppRuns(asRootWithoutQuestions(discard())).exits(0).says("taken back");
     assertTrue(done.out().matches("(?s).*compared with .*: \\d\\d of the rows, all the same.*"));
-    assertTrue(Files.readString(mpp.file("discarded.sql")).contains("VALUES (100);"));
+    assertContains(
+        Files.readString(mpp.file("discarded.sql")),
+        "VALUES (100);",
+        "d='2026-03-29 02:30:00.1230', e='2026-10-25 00:30:00.123456', f='2026-02-28', g='-12:34:56.78', h=2026",
+        "k=517");
     followsWithTheSameRows("t", "locks", "kinds", "nokey");
     assertTrue(first.isReadOnly());
     nothingCameToTheActive();
@@ -293,6 +308,7 @@ abstract class DivergenceContract extends RealPair {
     secondCatchesUp();
     diverge(
         "ALTER TABLE app.t ADD COLUMN w INT",
+        "CREATE TABLE app.packed (v TEXT /*M! COMPRESSED*/); INSERT INTO app.packed VALUES ('x')",
         "CREATE DATABASE elsewhere",
         "INSERT INTO shop_schema.t VALUES (2)");
     FakeControl control = new FakeControl();
@@ -305,9 +321,28 @@ abstract class DivergenceContract extends RealPair {
     var site = keep(new OperatorServer(door, control, () -> Snapshots.NOW, () -> Snapshots.WALL));
     site.start();
     String[] node = {"--node", "127.0.0.1:" + site.port()};
-    whileMppRuns(Mpp.with(node, asRootWithoutQuestions(discard())))
-        .exits(0)
-        .says("is no change of rows: ALTER TABLE app.t");
+    // MariaDB's tools have sessions of their own, and smaller packets than a server may have.
+    first.run("SET GLOBAL max_allowed_packet = 67108864");
+    second.run("SET GLOBAL max_allowed_packet = 67108864");
+    second.run("CREATE TABLE app.big (v LONGBLOB)");
+    second.run("INSERT INTO app.big VALUES (REPEAT('x', 26000000))");
+    String[] rejoin = Mpp.with(node, asRootWithoutQuestions(discard()));
+    if (mariaDb) {
+      second.run(HARD_TO_DUMP);
+      Files.createDirectories(Path.of(second.ask("SELECT @@datadir"), "lost+found"));
+      mpp.run(rejoin).exits(1).complains("would change values of `-d`.`places`.`north`");
+      second.run("DELETE FROM `-d`.places WHERE north > 50; SET GLOBAL sql_select_limit = 1000");
+      mpp.run(rejoin).exits(1).complains("SET GLOBAL sql_select_limit = DEFAULT there");
+      second.run("SET GLOBAL sql_select_limit = DEFAULT");
+      assertEquals(lost, errant(), "nothing was done");
+      control.orders.clear();
+    }
+    whileMppRuns(rejoin).exits(0).says("is no change of rows: ALTER TABLE app.t");
+    assertEquals(1, first.count("app.big"));
+    if (mariaDb) {
+      assertEquals(2, first.count("`-d`.prices FOR SYSTEM_TIME ALL"));
+      assertEquals(1, first.count("mysql.event WHERE db = '-d' AND status = 'SLAVESIDE_DISABLED'"));
+    }
     assertInstanceOf(SiteEvent.DryRun.class, control.orders.getFirst());
     var override = assertInstanceOf(SiteEvent.OperatorOverride.class, control.orders.get(1));
     assertContains(override.reason(), "discards " + lost);

@@ -3,6 +3,7 @@ package dev.mpp.node.mysql;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerFacts;
@@ -37,6 +38,14 @@ class MySqlDivergenceTest extends DivergenceContract {
     assertEquals(lost, errant());
     assertTrue(first.isReadOnly(), "it boots fenced");
     nothingCameToTheActive();
+  }
+
+  @Test
+  void aTransactionWithATagIsListed() throws Exception {
+    assumeFalse(one.facts().version().startsWith("8.0."), "tags came with 8.3");
+    diverge("SET gtid_next = 'AUTOMATIC:fix'; INSERT INTO app.t (v) VALUES (102)");
+    mpp.asRoot("errant", first.name(), "--out", mpp.file("errant.sql").toString())
+        .says(":fix:1", "3 written to");
   }
 
   /** Any account can take it: that is not to be tried for minutes, as if a session had broken. */

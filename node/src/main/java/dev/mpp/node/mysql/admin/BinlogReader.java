@@ -167,7 +167,7 @@ public final class BinlogReader {
   private void event(Map<String, String> event) {
     String type = Rows.text(event, "Event_type");
     String info = Rows.text(event, "Info");
-    if (type.equals("Gtid") || type.equals("Gtid_tagged")) {
+    if (type.equals("Gtid") || type.startsWith("Gtid_tagged")) {
       finish();
       Matcher m = GTID.matcher(info);
       gtid = m.find() && wanted.has(m.group(1)) ? m.group(1) : "";

@@ -18,11 +18,14 @@ import dev.mpp.node.mysql.sql.Rows;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.Serializable;
+import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
@@ -115,7 +118,11 @@ public final class BinlogRows {
           rows.barred("more than " + (MOST >> 20) + " MB of the binary log");
           break;
         }
-        rows.event(Arrays.copyOfRange(p.getByteBuffer(), 1, p.getPayloadLength()));
+        try {
+          rows.event(Arrays.copyOfRange(p.getByteBuffer(), 1, p.getPayloadLength()));
+        } catch (IOException | RuntimeException e) {
+          rows.barred(rows.gtid + " has a kind of column that MPP cannot read");
+        }
       }
       return rows;
     } catch (SQLException | CJException e) {
@@ -287,6 +294,68 @@ public final class BinlogRows {
     protected Serializable deserializeVarString(int meta, ByteArrayInputStream in)
         throws IOException {
       return in.read(in.readInteger(meta < 256 ? 1 : 2));
+    }
+
+    // The library's own forms of these are rounded, or in another calendar.
+
+    @Override
+    protected Serializable deserializeBit(int meta, ByteArrayInputStream in) throws IOException {
+      return new BigInteger(1, in.read((meta >> 8) + ((meta & 0xff) + 7) / 8));
+    }
+
+    @Override
+    protected Serializable deserializeYear(ByteArrayInputStream in) throws IOException {
+      int year = in.readInteger(1);
+      return year == 0 ? 0 : 1900 + year;
+    }
+
+    @Override
+    protected Serializable deserializeDate(ByteArrayInputStream in) throws IOException {
+      int day = in.readInteger(3);
+      return text("'%04d-%02d-%02d'", day >> 9, day >> 5 & 15, day & 31);
+    }
+
+    @Override
+    protected Serializable deserializeTimeV2(int digits, ByteArrayInputStream in)
+        throws IOException {
+      int octets = (digits + 1) / 2;
+      long signed = number(in, 3 + octets) - (0x800000L << 8 * octets);
+      long time = Math.abs(signed) >> 8 * octets;
+      String part = fraction(Math.abs(signed) - (time << 8 * octets), digits);
+      String sign = signed < 0 ? "-" : "";
+      return text("'%s%02d:%02d:%02d%s'", sign, time >> 12, time >> 6 & 63, time & 63, part);
+    }
+
+    @Override
+    protected Serializable deserializeDatetimeV2(int digits, ByteArrayInputStream in)
+        throws IOException {
+      long at = number(in, 5) - (1L << 39);
+      String day = text("%04d-%02d-%02d", (at >> 22) / 13, (at >> 22) % 13, at >> 17 & 31);
+      String part = fraction(number(in, (digits + 1) / 2), digits);
+      return text("'%s %02d:%02d:%02d%s'", day, at >> 12 & 31, at >> 6 & 63, at & 63, part);
+    }
+
+    /** In UTC, as MPP's sessions are. */
+    @Override
+    protected Serializable deserializeTimestampV2(int digits, ByteArrayInputStream in)
+        throws IOException {
+      long seconds = number(in, 4);
+      var at = LocalDateTime.ofEpochSecond(seconds, 0, ZoneOffset.UTC);
+      String part = fraction(number(in, (digits + 1) / 2), digits);
+      return seconds == 0 ? "'0000-00-00 00:00:00'" : text("'%tF %1$tT%s'", at, part);
+    }
+
+    private static long number(ByteArrayInputStream in, int octets) throws IOException {
+      return octets == 0 ? 0 : new BigInteger(1, in.read(octets)).longValue();
+    }
+
+    /** Each octet stands for two digits. */
+    private static String fraction(long value, int digits) {
+      return digits == 0 ? "" : text(".%0" + (digits + digits % 2) + "d", value);
+    }
+
+    private static String text(String form, Object... values) {
+      return String.format(Locale.ROOT, form, values);
     }
 
     @Override

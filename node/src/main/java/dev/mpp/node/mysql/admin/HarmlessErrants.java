@@ -27,7 +27,7 @@ public final class HarmlessErrants {
   /** {@code ANALYZE UPDATE …} would run the update; REPAIR may take rows away. */
   private static final Pattern STATEMENT =
       Pattern.compile(
-          "(?is)(use `[^`]*`; *)?(/\\*.*?\\*/ *)*(FLUSH\\s|(ANALYZE|OPTIMIZE)\\s+TABLE\\s).*");
+          "(?is)(use `[^`]*`; *)?(?>/\\*(?!M?!).*?\\*/ *)*(FLUSH\\s|(ANALYZE|OPTIMIZE)\\s+TABLE\\s).*");
 
   private HarmlessErrants() {}
 

@@ -34,6 +34,10 @@ public record PasswordChange(ServerSession server, List<Account> accounts) {
   private static final String SESSION =
       "SET SESSION sql_mode = '' /*M! , sql_log_off = 1, long_query_time = 31536000 */";
 
+  private static final String NO_HASHES =
+      "SELECT 1 FROM information_schema.PLUGINS WHERE PLUGIN_TYPE = 'PASSWORD VALIDATION'"
+          + " AND PLUGIN_STATUS = 'ACTIVE' AND @@global.strict_password_validation";
+
   /** What the server takes for one {@code 'user'@'host'}, as it was read. */
   sealed interface Account {
     /** Whether it takes an old password, too. */
@@ -61,6 +65,11 @@ public record PasswordChange(ServerSession server, List<Account> accounts) {
     if (accounts.isEmpty()) {
       throw new IOException(
           administrator.address() + " has no account " + user + ": run mpp mysql prepare first");
+    }
+    if (administrator.mariaDb() && administrator.ask(c -> Rows.any(c, NO_HASHES))) {
+      throw new IOException(
+          administrator.address()
+              + " validates passwords, and so refuses the hashes that MPP sends in their place: SET GLOBAL strict_password_validation = OFF there until this is done");
     }
     return new PasswordChange(administrator, accounts);
   }

@@ -25,6 +25,8 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
@@ -76,9 +78,29 @@ public record Rebuild(
   private static final int LONGEST_ERROR = 400;
   private static final Duration GREETING = Duration.ofSeconds(5);
   private static final String DATA =
-      "--flush-privileges --single-transaction --master-data=1 --gtid --triggers --ignore-table=mysql.proc --ignore-table=mysql.event";
+      "--flush-privileges --single-transaction --master-data=1 --gtid --dump-history --triggers --ignore-table=mysql.proc --ignore-table=mysql.event";
   private static final String PROGRAMS =
       "--no-data --no-create-db --no-create-info --skip-triggers --routines --events";
+
+  /** What cuts a dump short, the first without an error; the tool cannot be told to set them. */
+  private static final String LIMIT =
+      "SELECT LOWER(VARIABLE_NAME) FROM information_schema.SYSTEM_VARIABLES WHERE VARIABLE_NAME IN"
+          + " ('SQL_SELECT_LIMIT', 'MAX_JOIN_SIZE') AND GLOBAL_VALUE <> DEFAULT_VALUE";
+
+  private static final String OF_USERS =
+      " AND TABLE_SCHEMA NOT IN ('information_schema', 'performance_schema', 'sys', 'mysql')";
+  private static final String INEXACT =
+      "SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME AS name, DATA_TYPE = 'float' AS rounds"
+          + " FROM information_schema.COLUMNS JOIN information_schema.TABLES USING (TABLE_SCHEMA, TABLE_NAME)"
+          + " WHERE TABLE_TYPE <> 'VIEW' AND (DATA_TYPE = 'float' AND IS_GENERATED = 'NEVER'"
+          + " OR DATA_TYPE = 'bigint' AND GENERATION_EXPRESSION = 'ROW START')"
+          + OF_USERS;
+  private static final String WITHOUT_SNAPSHOT =
+      "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE <> 'SEQUENCE'"
+          + " AND ENGINE IN ('MyISAM', 'Aria', 'MEMORY', 'CSV', 'ARCHIVE')"
+          + OF_USERS;
+  private static final String BY_BACKUP = ": copy the data with mariadb-backup (docs/repair.md)";
+
   private static final String REVOKES = "SET GLOBAL automatic_sp_privileges = ";
 
   /** The administrator's session at one of the two. */
@@ -272,7 +294,44 @@ public record Rebuild(
     try (ServerSession here = open(server);
         ServerSession there = open(donor)) {
       var unused = identity(here.address()) + identity(there.address());
+      String limit = there.ask(c -> Rows.value(c, LIMIT));
+      if (!limit.isEmpty()) {
+        throw new IOException(
+            "%s would give mariadb-dump only part of its rows: SET GLOBAL %s = DEFAULT there"
+                .formatted(donor, limit));
+      }
+      there.tell(this::dumpsExactly);
     }
+  }
+
+  /** The server writes six digits of a FLOAT, and the tool no history by transaction. */
+  private void dumpsExactly(Connection c) throws SQLException {
+    for (Map<String, String> column : Rows.list(c, INEXACT)) {
+      String name = SqlText.identifier(Rows.text(column, "name"));
+      String rounded = "SELECT 1 FROM %s WHERE %s <> CAST(CONCAT(%2$s) AS FLOAT) LIMIT 1";
+      if (!Rows.on(column, "rounds") || Rows.any(c, rounded.formatted(table(column), name))) {
+        throw new SQLException(
+            "mariadb-dump would change values of " + table(column) + "." + name + BY_BACKUP);
+      }
+    }
+  }
+
+  /** Of the tables that the dump's snapshot does not hold still. */
+  private Map<String, String> sums() throws IOException {
+    Map<String, String> sums = new TreeMap<>();
+    try (ServerSession there = open(donor)) {
+      for (Map<String, String> one : there.ask(c -> Rows.list(c, WITHOUT_SNAPSHOT))) {
+        String sum = "CHECKSUM TABLE " + table(one);
+        sums.put(table(one), Rows.text(there.ask(c -> Rows.row(c, sum)), "Checksum"));
+      }
+    }
+    return sums;
+  }
+
+  private static String table(Map<String, String> row) {
+    return SqlText.identifier(Rows.text(row, "TABLE_SCHEMA"))
+        + "."
+        + SqlText.identifier(Rows.text(row, "TABLE_NAME"));
   }
 
   /** How the tools know the server, as lines of an option file. */
@@ -317,16 +376,27 @@ public record Rebuild(
         // Views may call functions.
         copy(own, "--no-data --no-create-info --skip-triggers --routines", dir, limit);
       }
+      Map<String, String> before = sums();
       copy(schemas, DATA, dir, limit);
+      Map<String, String> written = sums();
+      written.entrySet().removeAll(before.entrySet());
+      if (!written.isEmpty()) {
+        throw new IOException(
+            "%s has no whole copy, as tables without transactions were written meanwhile (%s). Run this again when they are not, or make them InnoDB; otherwise%s"
+                .formatted(server, String.join(", ", written.keySet()), BY_BACKUP));
+      }
       try (ServerSession here = open(server);
           ServerSession there = open(donor)) {
         var unused = ReplicaSetup.completeState(here, there, ReplicaSetup.BY_ADMINISTRATOR);
       }
       copy(schemas, PROGRAMS, dir, limit);
+      // The events of the application came as the donor has them: enabled.
+      String last =
+          REVOKES + revokes + ";CALL mpp.switch_events(0);SET GLOBAL event_scheduler = ON";
       try (ServerSession session = open(server)) {
-        Rows.query(session.connection(), REVOKES + revokes);
+        Rows.query(session.connection(), last);
       } catch (SQLException e) {
-        throw new IOException(server + ": " + e.getMessage() + "; run " + REVOKES + revokes, e);
+        throw new IOException(server + ": " + e.getMessage() + "; run " + last, e);
       }
       return "has the data of " + donor;
     } finally {
@@ -339,7 +409,7 @@ public record Rebuild(
 
   private String options(NodeAddress to) throws IOException {
     String user = quoted(account.user());
-    return "[client]\nhost=%s\nport=%s\nprotocol=tcp\nuser=\"%s\"\npassword=\"%s\"\n%s"
+    return "[client]\nhost=%s\nport=%s\nprotocol=tcp\nmax-allowed-packet=1G\nuser=\"%s\"\npassword=\"%s\"\n%s"
         .formatted(to.host(), to.port(), user, quoted(account.password().get()), identity(to));
   }
 
@@ -351,6 +421,7 @@ public record Rebuild(
   private static List<String> schemas(ServerSession at) throws IOException {
     return at.ask(c -> Rows.column(c, "SHOW DATABASES")).stream()
         .filter(name -> !List.of("information_schema", "performance_schema", "sys").contains(name))
+        .filter(name -> !name.startsWith("#mysql50#")) // a folder that is no schema: lost+found
         .toList();
   }
 
@@ -366,7 +437,7 @@ public record Rebuild(
       if (session.writable()) {
         throw new IOException(server + " takes writes: nothing was done");
       }
-      Rows.query(c, "SET SESSION sql_log_bin = 0, foreign_key_checks = 0");
+      Rows.query(c, "SET sql_log_bin = 0, foreign_key_checks = 0, GLOBAL event_scheduler = OFF");
       Rows.query(c, "DROP DATABASE IF EXISTS mpp;STOP SLAVE");
       for (String name : schemas(session)) {
         if (!name.equals("mysql")) {
@@ -385,10 +456,10 @@ public record Rebuild(
   private void copy(List<String> schemas, String options, Path dir, Duration limit)
       throws IOException {
     var dump = new ProcessBuilder("mariadb-dump", "--defaults-file=" + dir.resolve("from"));
-    dump.command().addAll(List.of((options + " --databases").split(" ", -1)));
+    dump.command().addAll(List.of((options + " --databases --").split(" ", -1)));
     dump.command().addAll(schemas);
     dump.redirectError(dir.resolve("err0").toFile());
-    String unlogged = "--init-command=SET SESSION sql_log_bin = 0";
+    String unlogged = "--init-command=" + Dialect.of(true).session() + ", sql_log_bin = 0";
     var load = new ProcessBuilder("mariadb", "--defaults-file=" + dir.resolve("to"), unlogged);
     load.redirectError(dir.resolve("err1").toFile()).redirectOutput(dir.resolve("out").toFile());
     List<ProcessBuilder> tools = List.of(dump, load);

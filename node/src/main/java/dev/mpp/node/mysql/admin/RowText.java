@@ -11,11 +11,8 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
-import java.util.Date;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -29,11 +26,12 @@ import org.jspecify.annotations.Nullable;
 public final class RowText {
   private static final String COLUMNS =
       "SELECT COLUMN_NAME AS name, DATA_TYPE AS type, COLUMN_TYPE AS whole,"
-          + " CHARACTER_SET_NAME AS charset, COLUMN_KEY AS part FROM information_schema.COLUMNS"
+          + " CHARACTER_SET_NAME AS charset, COLUMN_KEY AS part,"
+          + " CHARACTER_OCTET_LENGTH AS octets FROM information_schema.COLUMNS"
           + " WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ? ORDER BY ORDINAL_POSITION";
 
-  private static final DateTimeFormatter TIME =
-      DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSS").withZone(ZoneOffset.UTC);
+  /** Octets of what the binary log has without the zeros at its end. */
+  private static final Map<String, Integer> FIXED = Map.of("uuid", 16, "inet6", 16, "inet4", 4);
 
   private final Connection server;
   private final Map<String, List<Map<String, String>>> columns = new HashMap<>();
@@ -116,12 +114,10 @@ public final class RowText {
               });
       case Long l when unsigned -> Long.toUnsignedString(l);
       case byte[] b when type.equals("json") && b.length > 0 -> json(b);
+      case byte[] b when FIXED.containsKey(type) -> octets(Arrays.copyOf(b, FIXED.get(type)), "");
+      case byte[] b when type.equals("binary") ->
+          octets(Arrays.copyOf(b, (int) Math.max(b.length, Rows.number(column, "octets"))), "");
       case byte[] b -> octets(b, Rows.text(column, "charset"));
-      case Date d -> {
-        String at = TIME.format(Instant.ofEpochMilli(d.getTime()));
-        String time = type.equals("time") ? at.substring(11) : at;
-        yield "'" + (type.equals("date") ? at.substring(0, 10) : time) + "'";
-      }
       default -> value.toString();
     };
   }

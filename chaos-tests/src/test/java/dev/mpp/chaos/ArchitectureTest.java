@@ -49,7 +49,7 @@ class ArchitectureTest {
           "core", 19_435,
           "checkpoints", 2_555,
           "dns-responder", 7_055,
-          "node", 50_980,
+          "node", 50_925,
           "deploy", 3_220,
           "chaos-tests", 18_225,
           "lab", 795,
@@ -61,6 +61,8 @@ class ArchitectureTest {
   /** What an adapter shows to the loop and to its neighbours. */
   private static final Set<String> CONTRACTS =
       Set.of(
+          "dev.mpp.node.config.OpenIdConfig",
+          "dev.mpp.node.config.Secret",
           "dev.mpp.node.http.Samples",
           "dev.mpp.node.ledger.Agreement",
           "dev.mpp.node.mysql.MySqlServer");

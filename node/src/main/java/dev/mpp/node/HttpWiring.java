@@ -1,6 +1,5 @@
 package dev.mpp.node;
 
-import dev.mpp.access.Role;
 import dev.mpp.access.TokenFile;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.api.OperatorService;
@@ -19,7 +18,6 @@ import dev.mpp.node.http.Samples;
 import dev.mpp.node.http.Surroundings;
 import dev.mpp.node.http.connection.TlsListener;
 import dev.mpp.node.http.login.Logins;
-import dev.mpp.node.http.login.OpenIdClient;
 import dev.mpp.node.http.login.OpenIdProvider;
 import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.poll.SystemTime;
@@ -97,13 +95,13 @@ final class HttpWiring implements AutoCloseable {
     Supplier<NodeSnapshot> snapshots = node::shown;
     Duration lease = config.lease().duration();
     List<Object> sources = new ArrayList<>();
-    sources.add(new CheckAnswers(new LoadBalancerCheck(true, lease), snapshots, time::nanos));
+    sources.add(new CheckAnswers(new LoadBalancerCheck(lease), snapshots, time::nanos));
     sources.add(new HealthSource(snapshots, time::nanos, lease));
     sources.add(new NodeMetrics(snapshots, time::nanos, measured));
     if (config.dashboard() || config.https().isPresent()) {
       sources.add(new Operators(() -> questions));
       Optional<OpenIdConfig> openid = config.https().flatMap(HttpsConfig::openid);
-      var provider = openid.map(c -> new OpenIdProvider(client(c), time::nanos));
+      var provider = openid.map(c -> new OpenIdProvider(c, time::nanos));
       provider.ifPresent(sources::add);
       Logins logins = new Logins(new TokenFile(config.tokens()), provider, time::nanos, time);
       sources.add(new Admission(config.dashboard(), logins));
@@ -116,17 +114,6 @@ final class HttpWiring implements AutoCloseable {
     }
     return HttpEdge.start(
         config.self().socket(config.self().ports().http()), https, sources.toArray());
-  }
-
-  private static OpenIdClient client(OpenIdConfig c) {
-    return new OpenIdClient(
-        c.issuer(),
-        c.clientId(),
-        c.clientSecret().map(secret -> secret::reveal),
-        c.authority(),
-        c.nameClaim(),
-        c.roleClaim(),
-        Map.of(Role.ADMIN, c.admin(), Role.OPERATOR, c.operator(), Role.VIEWER, c.viewer()));
   }
 
   /** Where the page goes on when this node is gone. */

@@ -1,5 +1,6 @@
 package dev.mpp.node.config;
 
+import dev.mpp.access.Token;
 import dev.mpp.core.model.Status;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.RoleRule;
@@ -7,13 +8,9 @@ import dev.mpp.node.config.MySqlConfig.KeyFile;
 import dev.mpp.node.config.yaml.Durations;
 import dev.mpp.tls.TlsFiles;
 import java.lang.reflect.RecordComponent;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -171,14 +168,7 @@ public final class ConfigKeys {
   static String hash(MppConfig config) {
     Stream<RecordComponent> shared =
         components(MppConfig.class).stream().filter(c -> !LOCAL.contains(c.getName()));
-    String text = exact(shared.map(c -> value(config, c)).toList());
-    try {
-      byte[] digest =
-          MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
-      return HexFormat.of().formatHex(digest, 0, 8);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
-    }
+    return Token.hash(exact(shared.map(c -> value(config, c)).toList())).substring(0, 16);
   }
 
   private static Map<String, Value> of(MppConfig config, Set<String> without) {

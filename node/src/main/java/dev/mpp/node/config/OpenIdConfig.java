@@ -1,5 +1,6 @@
 package dev.mpp.node.config;
 
+import dev.mpp.access.Role;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
@@ -27,4 +28,10 @@ public record OpenIdConfig(
     String roleClaim,
     List<String> admin,
     List<String> operator,
-    List<String> viewer) {}
+    List<String> viewer) {
+
+  /** The values that give that role. */
+  public List<String> having(Role role) {
+    return role == Role.ADMIN ? admin : role == Role.OPERATOR ? operator : viewer;
+  }
+}

@@ -20,7 +20,7 @@ import java.util.Optional;
  *
  * <pre>
  * check  UP iff, never polled excepted          and
- * rw     ACTIVE  × OK OK_INFO OK_WARN (OK_CRITICAL)   the site is the one that the name server hands
+ * rw     ACTIVE  × all but FAIL                       the site is the one that the name server hands
  *                                                     out ({@link NodeSnapshot#serving}), pool OK
  * ro     STANDBY × OK                                 pool OK
  *        ACTIVE  as rw                                no STANDBY of the pool is OK
@@ -32,10 +32,9 @@ import java.util.Optional;
  * present. For {@code rw} the ledger is enough where the site is silent and has one server only;
  * its newest word may contradict it, if it was said since the ledger confirmed the role.
  *
- * @param criticalIsUp whether an ACTIVE node at OK_CRITICAL still takes writes
  * @param lease a snapshot older than that says nothing, and neither does a ledger
  */
-public record LoadBalancerCheck(boolean criticalIsUp, Duration lease) {
+public record LoadBalancerCheck(Duration lease) {
 
   /** What a check asks. */
   public enum Kind {
@@ -225,9 +224,8 @@ public record LoadBalancerCheck(boolean criticalIsUp, Duration lease) {
         : up(p.what() + ", no STANDBY is OK");
   }
 
-  private boolean activeAndFit(NodeView node) {
-    Status unfit = criticalIsUp ? Status.FAIL : Status.OK_CRITICAL;
-    return node.state() == State.ACTIVE && !node.status().atLeast(unfit);
+  private static boolean activeAndFit(NodeView node) {
+    return node.state() == State.ACTIVE && !node.status().atLeast(Status.FAIL);
   }
 
   private static boolean standbyAndOk(NodeView node) {

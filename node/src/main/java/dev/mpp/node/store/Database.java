@@ -133,13 +133,6 @@ final class Database implements AutoCloseable {
           "%s has schema version %s and this version of MPP knows %s; run that version, or move the file away to begin with an empty journal"
               .formatted(file, version, VERSION));
     }
-    // The last two columns came without a new version.
-    List<String> columns = rows("PRAGMA table_info(journal)", row -> row.getString("name"));
-    if (!columns.isEmpty() && !columns.contains("lost")) {
-      throw new StoreException(
-          "%s has the layout of an earlier build of MPP; run that build, or move the file away with its -wal and -shm files to begin with an empty journal"
-              .formatted(file));
-    }
   }
 
   /**

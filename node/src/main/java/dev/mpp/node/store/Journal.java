@@ -3,16 +3,14 @@ package dev.mpp.node.store;
 import static dev.mpp.node.store.Database.text;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.mpp.access.Token;
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalQuery;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -190,17 +188,8 @@ record Journal(Database database) {
     if (e.sinceMillis() != 0 || !e.lost().isEmpty()) {
       Collections.addAll(parts, e.sinceMillis(), e.lost());
     }
-    try {
-      MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
-      for (Object part : parts) {
-        byte[] bytes = part.toString().getBytes(UTF_8);
-        sha256.update((bytes.length + ":").getBytes(UTF_8));
-        sha256.update(bytes);
-        sha256.update((byte) ',');
-      }
-      return HexFormat.of().formatHex(sha256.digest());
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException("every Java has SHA-256", impossible);
-    }
+    StringBuilder all = new StringBuilder();
+    parts.forEach(p -> all.append(p.toString().getBytes(UTF_8).length + ":" + p + ","));
+    return Token.hash(all.toString());
   }
 }

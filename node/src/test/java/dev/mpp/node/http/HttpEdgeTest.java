@@ -56,7 +56,7 @@ final class HttpEdgeTest {
         HttpEdge.start(
             Http.anyPort(),
             Optional.empty(),
-            new CheckAnswers(new LoadBalancerCheck(true, LEASE), CONTROL::snapshot, NOW::get),
+            new CheckAnswers(new LoadBalancerCheck(LEASE), CONTROL::snapshot, NOW::get),
             new HealthSource(CONTROL::snapshot, NOW::get, LEASE),
             new NodeMetrics(CONTROL::snapshot, NOW::get, List.of(HttpEdgeTest::queries)));
   }

@@ -33,7 +33,7 @@ final class LoadBalancerCheckTest {
   private static final int NOT_POLLED = 4;
 
   private static final Duration LEASE = Duration.ofSeconds(6);
-  private static final LoadBalancerCheck CHECK = new LoadBalancerCheck(true, LEASE);
+  private static final LoadBalancerCheck CHECK = new LoadBalancerCheck(LEASE);
 
   /** Rows: state; columns: OK OK_INFO OK_WARN OK_CRITICAL FAIL; U up, - down. */
   private static final String RW =
@@ -121,21 +121,13 @@ final class LoadBalancerCheckTest {
   }
 
   @Test
-  void criticalIsAMatterOfConfiguration() {
-    var strict = new LoadBalancerCheck(false, LEASE);
-    assertEquals(
-        RW.replace("ACTIVE          U U U U -", "ACTIVE          U U U - -"),
-        table(strict, Kind.RW, LoadBalancerCheckTest::alone));
-  }
-
-  @Test
   void withoutTheLeaseNothingIsWritable() {
     World noLease = n -> Snapshots.snapshot(List.of(n), false);
     assertEquals(NOTHING, table(CHECK, Kind.RW, noLease));
     NodeSnapshot holding = alone(p1(State.ACTIVE, Status.OK));
     long end = holding.services().getFirst().validUntil();
     // The loop is alive but the lease ended before its next snapshot.
-    var patient = new LoadBalancerCheck(true, Duration.ofSeconds(60));
+    var patient = new LoadBalancerCheck(Duration.ofSeconds(60));
     assertEquals(
         Answer.UP,
         patient.judge(Kind.RW, Snapshots.P1, Optional.empty(), holding, end - 1).answer());

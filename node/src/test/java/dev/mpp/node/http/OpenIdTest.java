@@ -14,7 +14,8 @@ import dev.mpp.access.Role;
 import dev.mpp.access.Token;
 import dev.mpp.access.TokenFile;
 import dev.mpp.node.api.FakeControl;
-import dev.mpp.node.http.login.OpenIdClient;
+import dev.mpp.node.config.OpenIdConfig;
+import dev.mpp.node.config.Secret;
 import dev.mpp.node.http.login.OpenIdProvider;
 import java.io.IOException;
 import java.net.HttpURLConnection;
@@ -49,15 +50,17 @@ final class OpenIdTest {
   @BeforeEach
   void start() throws Exception {
     server = new OpenIdServer();
-    OpenIdClient client =
-        new OpenIdClient(
+    OpenIdConfig client =
+        new OpenIdConfig(
             URI.create(server.issuer()),
             OpenIdServer.CLIENT,
-            Optional.of(() -> OpenIdServer.SECRET),
+            Optional.of(new Secret("the test", () -> OpenIdServer.SECRET)),
             Optional.empty(),
             "preferred_username",
             "groups",
-            Map.of(Role.OPERATOR, List.of("dba"), Role.VIEWER, List.of("staff")));
+            List.of(),
+            List.of("dba"),
+            List.of("staff"));
     OpenIdProvider provider = new OpenIdProvider(client, System::nanoTime);
     TokenFile tokens = new TokenFile(dir.resolve("tokens"));
     tokens.change(

@@ -1,15 +1,12 @@
 package dev.mpp.node.store;
 
-import static dev.mpp.Texts.assertContains;
 import static dev.mpp.Texts.assertFails;
-import static dev.mpp.Texts.assertStartsWith;
 import static dev.mpp.node.store.StoreFixtures.sql;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.model.NodeAddress;
@@ -210,28 +207,6 @@ class StoreTest {
     Path other = Files.createDirectories(dir.resolve("other"));
     sql(other.resolve(NodeStore.FILE), "PRAGMA application_id = 42");
     assertFails(StoreException.class, () -> NodeStore.open(other, heard), "is not a store of MPP");
-  }
-
-  @Test
-  void aFileOfAnOlderLayoutIsRefusedWithTheRemedyAndKept() throws Exception {
-    open().close();
-    Path file = dir.resolve(NodeStore.FILE);
-    sql(
-        file,
-        "ALTER TABLE journal DROP COLUMN lost",
-        "ALTER TABLE journal DROP COLUMN since_millis");
-    byte[] before = Files.readAllBytes(file);
-
-    String said = assertThrows(StoreException.class, this::open).getMessage();
-
-    assertStartsWith(said, file + " has the layout of an earlier build");
-    assertContains(said, "move the file away");
-    assertEquals(
-        said,
-        assertThrows(StoreException.class, () -> NodeStore.verify(file, List.of())).getMessage());
-    assertArrayEquals(before, Files.readAllBytes(file));
-    Files.delete(file);
-    open().close();
   }
 
   @Test

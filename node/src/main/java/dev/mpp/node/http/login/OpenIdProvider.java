@@ -18,6 +18,7 @@ import com.nimbusds.jwt.proc.DefaultJWTProcessor;
 import dev.mpp.access.Role;
 import dev.mpp.access.Token;
 import dev.mpp.core.text.PlainText;
+import dev.mpp.node.config.OpenIdConfig;
 import dev.mpp.tls.Trust;
 import io.micronaut.http.HttpStatus;
 import java.io.IOException;
@@ -76,7 +77,7 @@ public final class OpenIdProvider {
   /** What the provider says of itself. Its keys are kept when it does not answer any more. */
   private record Metadata(URI authorize, URI token, JWKSource<SecurityContext> keys) {}
 
-  private final OpenIdClient client;
+  private final OpenIdConfig client;
   private final LongSupplier nanos;
 
   // Guarded by this.
@@ -87,7 +88,7 @@ public final class OpenIdProvider {
   /**
    * @param nanos monotonic
    */
-  public OpenIdProvider(OpenIdClient client, LongSupplier nanos) {
+  public OpenIdProvider(OpenIdConfig client, LongSupplier nanos) {
     this.client = client;
     this.nanos = nanos;
   }
@@ -102,7 +103,7 @@ public final class OpenIdProvider {
   public URI begin(String secret, URI back) {
     Map<String, String> asked = new LinkedHashMap<>();
     asked.put("response_type", "code");
-    asked.put("client_id", client.id());
+    asked.put("client_id", client.clientId());
     asked.put("redirect_uri", back.toString());
     asked.put("scope", "openid profile email");
     asked.put("state", derived("state", secret));
@@ -177,7 +178,7 @@ public final class OpenIdProvider {
     }
     var rules =
         new DefaultJWTClaimsVerifier<SecurityContext>(
-            client.id(), exact.build(), Set.of("sub", "exp"));
+            client.clientId(), exact.build(), Set.of("sub", "exp"));
     rules.setMaxClockSkew(CLOCK_SECONDS);
     DefaultJWTProcessor<SecurityContext> judge = new DefaultJWTProcessor<>();
     judge.setJWSKeySelector(new JWSVerificationKeySelector<>(SIGNATURES, metadata().keys()));
@@ -199,7 +200,7 @@ public final class OpenIdProvider {
     Collection<?> has = values(claims.getClaims(), client.roleClaim());
     String name = name(claims);
     for (Role role : List.of(Role.ADMIN, Role.OPERATOR, Role.VIEWER)) {
-      if (client.roles().getOrDefault(role, List.of()).stream().anyMatch(has::contains)) {
+      if (client.having(role).stream().anyMatch(has::contains)) {
         return new Person(name, role);
       }
     }
@@ -318,13 +319,13 @@ public final class OpenIdProvider {
       connection.setInstanceFollowRedirects(false);
       connection.setDoOutput(true);
       connection.setRequestProperty("Accept", "application/json");
-      if (client.secret().isPresent()) {
-        String secret = client.secret().get().reveal();
-        byte[] login = (encoded(client.id()) + ":" + encoded(secret)).getBytes(UTF_8);
+      if (client.clientSecret().isPresent()) {
+        String secret = client.clientSecret().get().reveal();
+        byte[] login = (encoded(client.clientId()) + ":" + encoded(secret)).getBytes(UTF_8);
         connection.setRequestProperty(
             "Authorization", "Basic " + Base64.getEncoder().encodeToString(login));
       } else {
-        asked.put("client_id", client.id());
+        asked.put("client_id", client.clientId());
       }
       try (var out = connection.getOutputStream()) {
         out.write(form(asked).getBytes(UTF_8));

@@ -33,7 +33,7 @@ SET NAMES utf8mb4 COLLATE utf8mb4_general_ci;
 -- The general and the slow log of MariaDB would have the passwords as they are.
 /*M! SET SESSION sql_log_off = 1, long_query_time = 31536000*/;
 /*!80000 DO GET_LOCK('mpp_prepare', IF(@@GLOBAL.read_only, 5, 0))*/;
-/*!80000 DO IF(@@GLOBAL.super_read_only AND IS_USED_LOCK('mpp_prepare') <=> CONNECTION_ID(), GET_LOCK('mpp_lease', 5), 0)*/;
+/*!80000 DO IF(@@GLOBAL.read_only AND @@GLOBAL.super_read_only AND IS_USED_LOCK('mpp_prepare') <=> CONNECTION_ID(), GET_LOCK('mpp_lease', 5), 0)*/;
 /*!80000 SET @mpp_closed = @@GLOBAL.super_read_only, @mpp_locked = IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID(),
   @mpp_events = @@GLOBAL.super_read_only AND @@GLOBAL.event_scheduler = 'ON' AND (
     EXISTS (SELECT 1 FROM information_schema.EVENTS WHERE STATUS = 'ENABLED' AND EVENT_SCHEMA <> 'mpp')
@@ -337,6 +337,8 @@ SQL SECURITY DEFINER
 COMMENT 'MPP: read-only, after those who write'
 BEGIN
   IF really THEN
+    /*!80000 -- So it boots after SET PERSIST read_only = 0: all can write, and a flag that is on is not set again.
+    IF @@GLOBAL.super_read_only AND NOT @@GLOBAL.read_only THEN SET GLOBAL super_read_only = 0; END IF; */
     /*M! SET GLOBAL read_only = 1; *//*!80000 SET GLOBAL super_read_only = 1; */
   END IF;
 END;;
@@ -1469,7 +1471,8 @@ DO BEGIN
       AND (@@GLOBAL.read_only = 0 /*!80000 OR @@GLOBAL.super_read_only = 0*/) THEN
     IF GET_LOCK('mpp_lease', 0) = 1 OR intruder = 1 THEN
       /*M! SET SESSION lock_wait_timeout = 0; SET GLOBAL read_only = 1; */
-      /*!80000 IF @@GLOBAL.read_only = 1 THEN SET GLOBAL super_read_only = 1; SET swept = 1; END IF; */
+      /*!80000 IF @@GLOBAL.read_only = 1 THEN SET GLOBAL super_read_only = 1; SET swept = 1;
+      ELSEIF @@GLOBAL.super_read_only THEN SET GLOBAL super_read_only = 0; END IF; */
       WHILE (@@GLOBAL.read_only = 0 /*!80000 OR NOT (@@GLOBAL.super_read_only AND swept)*/) AND rounds < 30 DO
         /*!80000 SET swept = @@GLOBAL.super_read_only; */
         SET rounds = rounds + 1;

@@ -49,7 +49,7 @@ class ArchitectureTest {
           "core", 19_435,
           "checkpoints", 2_555,
           "dns-responder", 7_055,
-          "node", 50_925,
+          "node", 50_995,
           "deploy", 3_220,
           "chaos-tests", 18_225,
           "lab", 795,

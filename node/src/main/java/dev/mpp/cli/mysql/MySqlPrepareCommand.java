@@ -167,6 +167,13 @@ public final class MySqlPrepareCommand extends ServersCommand {
 
   private Preparation plan(Server server, ServerSession session) throws IOException {
     var wanted = server.wanted(replicas.isEmpty() ? server.replicas() : replicas);
+    int longest = MySqlRotatePasswordCommand.LONGEST_OF_REPLICATION;
+    Optional<String> password = wanted.replication().map(r -> r.account().password().get());
+    if (!session.mariaDb() && password.orElse("").length() > longest) {
+      throw new IOException(
+          "MySQL cannot follow with a password of more than %d characters: give replication-account a shorter one"
+              .formatted(longest));
+    }
     var events = Optional.of(switchEvents).filter(given -> given || leaveEvents);
     var choices =
         new Preparation.Choices(hosts, server.hosts(), startEvents, events, repairLogs, narrow);

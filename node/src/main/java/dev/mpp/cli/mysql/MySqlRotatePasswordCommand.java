@@ -58,7 +58,7 @@ import picocli.CommandLine.Option;
 public final class MySqlRotatePasswordCommand extends ServersCommand {
   private static final String LETTERS = "ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz23456789";
 
-  private static final int LONGEST_OF_REPLICATION = 32;
+  static final int LONGEST_OF_REPLICATION = 32;
 
   @Option(
       names = "--finish",

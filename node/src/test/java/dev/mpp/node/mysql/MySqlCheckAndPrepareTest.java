@@ -43,6 +43,8 @@ class MySqlCheckAndPrepareTest extends CheckAndPrepareContract {
         REVOKE CONNECTION_ADMIN ON *.* FROM mpp@'%';
         GRANT SYSTEM_VARIABLES_ADMIN ON *.* TO dba;
         SET GLOBAL rpl_semi_sync_replica_enabled = OFF;
+        CREATE USER applies@localhost;
+        CHANGE REPLICATION SOURCE TO PRIVILEGE_CHECKS_USER = applies@localhost;
         CHANGE REPLICATION SOURCE TO SOURCE_HOST='192.0.2.7', SOURCE_AUTO_POSITION=0,
           SOURCE_CONNECT_RETRY=60, SOURCE_RETRY_COUNT=10\
         """);
@@ -51,7 +53,7 @@ class MySqlCheckAndPrepareTest extends CheckAndPrepareContract {
   @Override
   void namesWhatWasSpoilt(Mpp.Result checked) {
     finds(checked, "ERROR", "RPL_SEMI_SYNC_REPLICA_ENABLED", "PROCEDURES");
-    finds(checked, "WARNING", "CONNECT_RETRY", "RETRY_COUNT");
+    finds(checked, "WARNING", "CONNECT_RETRY", "RETRY_COUNT", "APPLIER_ACCOUNT");
     checked.says("lacks CONNECTION ADMIN ON *.*", "not the one of this version");
     checked.neverSays("'root'@"); // it is on every server
   }

@@ -6,7 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mpp.core.model.ServerFacts.Access;
+import dev.mpp.node.mysql.sql.ServerProcess;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** With MySQL. */
 @WithMySql
@@ -19,6 +22,27 @@ class MySqlServerTest extends ServerContract {
     assertEquals(Access.ADMINISTRATORS, facts().access());
     db.run("SET GLOBAL read_only = 0");
     assertEquals(Access.ALL, facts().access());
+  }
+
+  /** It then boots with super_read_only alone, under which everybody writes. */
+  @Test
+  void whoBootsAfterSetPersistIsNamedAndClosed(@TempDir Path dir) throws Exception {
+    ServerProcess own = start(12);
+    try (Managed first = manage(own)) {
+      first.open(1);
+      own.run("SET PERSIST read_only = 0");
+    }
+    try {
+      new Mpp(dir, own, db).check(own).exits(1).says("RESET PERSIST read_only");
+      own.restartPersisting();
+      await("the dead-man closes it", own::isFenced);
+      own.restartWith("--event-scheduler=OFF");
+      assertEquals("0 1", own.ask("SELECT CONCAT(@@read_only, ' ', @@super_read_only)"));
+      manage(own).answering().fence();
+      assertTrue(own.isFenced());
+    } finally {
+      own.run("RESET PERSIST");
+    }
   }
 
   /** Two replicas acknowledged here before MPP, which counts on one. */

@@ -75,10 +75,13 @@ public record Rebuild(
    */
   private static final String RIGHTS = "CLONE_ADMIN, SYSTEM_VARIABLES_ADMIN";
 
+  /** For a statement that reads a whole table. */
+  private static final int SCAN_MILLIS = 6 * 3_600_000;
+
   private static final int LONGEST_ERROR = 400;
   private static final Duration GREETING = Duration.ofSeconds(5);
   private static final String DATA =
-      "--flush-privileges --single-transaction --master-data=1 --gtid --dump-history --triggers --ignore-table=mysql.proc --ignore-table=mysql.event";
+      "--flush-privileges --single-transaction --master-data=1 --gtid --triggers --ignore-table=mysql.proc --ignore-table=mysql.event";
   private static final String PROGRAMS =
       "--no-data --no-create-db --no-create-info --skip-triggers --routines --events";
 
@@ -301,11 +304,27 @@ public record Rebuild(
                 .formatted(donor, limit));
       }
       there.tell(this::dumpsExactly);
+      // From 11.5 on a row that still holds ends in 2106: one that ends in 2038 would be history.
+      String late = "SELECT FROM_UNIXTIME(1 << 31) IS NULL";
+      String takes = "SELECT @@secure_timestamp <> 'YES' AND (" + late + ") = ?";
+      String its = there.ask(c -> Rows.value(c, late));
+      if (history(there) && !here.ask(c -> Rows.value(c, takes, its)).equals("1")) {
+        throw new IOException(
+            server
+                + " cannot load the history of system-versioned tables: it has secure_timestamp=YES, or only one of the two is older than 11.5"
+                + BY_BACKUP);
+      }
     }
+  }
+
+  private static boolean history(ServerSession at) throws IOException {
+    String sql = "SELECT 1 FROM information_schema.TABLES WHERE TABLE_TYPE = 'SYSTEM VERSIONED'";
+    return at.ask(c -> Rows.any(c, sql));
   }
 
   /** The server writes six digits of a FLOAT, and the tool no history by transaction. */
   private void dumpsExactly(Connection c) throws SQLException {
+    c.setNetworkTimeout(Runnable::run, SCAN_MILLIS);
     for (Map<String, String> column : Rows.list(c, INEXACT)) {
       String name = SqlText.identifier(Rows.text(column, "name"));
       String rounded = "SELECT 1 FROM %s WHERE %s <> CAST(CONCAT(%2$s) AS FLOAT) LIMIT 1";
@@ -320,6 +339,7 @@ public record Rebuild(
   private Map<String, String> sums() throws IOException {
     Map<String, String> sums = new TreeMap<>();
     try (ServerSession there = open(donor)) {
+      there.tell(c -> c.setNetworkTimeout(Runnable::run, SCAN_MILLIS));
       for (Map<String, String> one : there.ask(c -> Rows.list(c, WITHOUT_SNAPSHOT))) {
         String sum = "CHECKSUM TABLE " + table(one);
         sums.put(table(one), Rows.text(there.ask(c -> Rows.row(c, sum)), "Checksum"));
@@ -365,19 +385,21 @@ public record Rebuild(
       Files.writeString(dir.resolve("from"), options(donor));
       Files.writeString(dir.resolve("to"), options(server));
       List<String> schemas;
+      String data;
       try (ServerSession session = open(donor)) {
         schemas = schemas(session);
+        data = history(session) ? DATA + " --dump-history" : DATA;
       }
       List<String> own =
           schemas.stream().filter(name -> !List.of("mysql", "mpp").contains(name)).toList();
+      Map<String, String> before = sums();
       String revokes = empty();
       // MPP's procedures last: with them it starts replication, which needs the position first.
       if (!own.isEmpty()) {
         // Views may call functions.
         copy(own, "--no-data --no-create-info --skip-triggers --routines", dir, limit);
       }
-      Map<String, String> before = sums();
-      copy(schemas, DATA, dir, limit);
+      copy(schemas, data, dir, limit);
       Map<String, String> written = sums();
       written.entrySet().removeAll(before.entrySet());
       if (!written.isEmpty()) {
@@ -477,7 +499,7 @@ public record Rebuild(
                   ? said.substring(0, Math.min(said.length(), LONGEST_ERROR))
                   : "did not end within " + limit.toMinutes() + " min";
           throw new IOException(
-              "%s: the copy from %s failed: %s %s; it has only part of the data now: run this again with --copy"
+              "%s: the copy from %s failed: %s %s; it has only part of the data now, and event_scheduler=OFF: run this again with --copy"
                   .formatted(server, donor, tools.get(i).command().getFirst(), why));
         }
       }

@@ -11,8 +11,12 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Date;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -32,6 +36,9 @@ public final class RowText {
 
   /** Octets of what the binary log has without the zeros at its end. */
   private static final Map<String, Integer> FIXED = Map.of("uuid", 16, "inet6", 16, "inet4", 4);
+
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss").withZone(ZoneOffset.UTC);
 
   private final Connection server;
   private final Map<String, List<Map<String, String>>> columns = new HashMap<>();
@@ -118,6 +125,12 @@ public final class RowText {
       case byte[] b when type.equals("binary") ->
           octets(Arrays.copyOf(b, (int) Math.max(b.length, Rows.number(column, "octets"))), "");
       case byte[] b -> octets(b, Rows.text(column, "charset"));
+      // Only of columns in the format before MySQL 5.6, which have whole seconds.
+      case Date d ->
+          "'"
+              + TIME.format(Instant.ofEpochMilli(d.getTime()))
+                  .substring(type.equals("time") ? 11 : 0)
+              + "'";
       default -> value.toString();
     };
   }

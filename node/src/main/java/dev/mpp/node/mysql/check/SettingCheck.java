@@ -4,6 +4,7 @@ import dev.mpp.core.model.GtidSet;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.Finding.Level;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.statements.Channel;
 import dev.mpp.node.mysql.statements.CopyingWatch;
 import dev.mpp.node.mysql.statements.Dialect;
@@ -93,12 +94,17 @@ final class SettingCheck {
       LEFT JOIN performance_schema.variables_info i ON i.VARIABLE_NAME = v.VARIABLE_NAME\
       """;
 
+  private static final String PERSISTED =
+      "SELECT VARIABLE_NAME FROM performance_schema.persisted_variables WHERE VARIABLE_NAME IN"
+          + " ('read_only', 'super_read_only') AND VARIABLE_VALUE IN ('OFF', '0')";
+
   private static final String FLUSH = "innodb_flush_log_at_trx_commit=3";
 
   private final Checking server;
   private final Connection c;
   private final Dialect dialect;
   private final boolean managed;
+  private final boolean semiSync;
   private final Map<String, Map<String, String>> variables = new TreeMap<>();
   private final List<Setting> settings = new ArrayList<>();
 
@@ -136,6 +142,7 @@ final class SettingCheck {
     this.c = server.c();
     this.dialect = server.dialect();
     this.managed = Deeds.managed(c);
+    this.semiSync = wanted.semiSync();
     for (var row : Rows.list(c, dialect.either(MARIADB_VARIABLES, MYSQL_VARIABLES))) {
       variables.put(Rows.text(row, "name").toLowerCase(Locale.ROOT), row);
     }
@@ -249,6 +256,13 @@ final class SettingCheck {
   void look() throws SQLException {
     settings.forEach(this::setting);
     server.say(bootsReadOnly(), dialect.readOnly());
+    if (semiSync
+        && value("thread_handling").equals("pool-of-threads")
+        && !value("thread_pool_stall_limit").equals("10")) {
+      server.say(
+          "WARNING THREAD_POOL | commits that wait for a lost standby keep the pool's threads, and MPP's sessions wait behind them for many seconds | thread_pool_stall_limit=10, or thread_handling=one-thread-per-connection");
+    }
+    server.part("APPLIER_ACCOUNT", this::applierAccount);
     server.part("BINLOG_FILTER", this::binlogFilters);
     server.part("REPLICATION_FILTER", this::replicationFilters);
   }
@@ -282,11 +296,16 @@ final class SettingCheck {
    *
    * @return the text of a finding, with a place for the variable's name
    */
-  private String bootsReadOnly() {
+  private String bootsReadOnly() throws SQLException {
     String origin = origin(dialect.readOnly());
-    if (origin.equals("SQL")) {
+    String persisted = dialect.mariaDb() ? "" : Rows.value(c, PERSISTED);
+    if (!persisted.isEmpty()) {
+      return (managed ? "ERROR" : "WARNING")
+          + " READ_ONLY_AT_BOOT | SET PERSIST has switched a flag off, which overrides %s in the configuration: after a crash two sites could be writable | RESET PERSIST "
+          + persisted;
+    } else if (origin.equals("SQL")) {
       return "UNSEEN READ_ONLY_AT_BOOT | %s was set while the server ran, as MPP does; whether it boots read-only cannot be seen | make sure that the configuration has %1$s=1";
-    } else if (value(dialect.readOnly()).equals("ON")) {
+    } else if (value(dialect.readOnly()).equals("ON") && value("read_only").equals("ON")) {
       return "OK READ_ONLY_AT_BOOT | %s is ON since the server booted";
     } else if (origin("read_only").equals("SQL") && !origin.equals("COMPILED")) {
       return "OK READ_ONLY_AT_BOOT | %s is in its configuration; the server was opened since, as MPP does";
@@ -294,6 +313,19 @@ final class SettingCheck {
     return managed
         ? "ERROR READ_ONLY_AT_BOOT | the server booted writable: after a crash two sites could be | %s=1 in the configuration"
         : "WARNING READ_ONLY_AT_BOOT | the server boots writable, as it has to until MPP manages it; after a crash two sites could be, then | %s=1 in the configuration, once MPP has adopted the primary (not while it only observes)";
+  }
+
+  /** MySQL shows it to administrators only. */
+  private void applierAccount() throws SQLException {
+    String sql =
+        "SELECT PRIVILEGE_CHECKS_USER FROM performance_schema.replication_applier_configuration WHERE CHANNEL_NAME = '' AND PRIVILEGE_CHECKS_USER IS NOT NULL";
+    String account =
+        dialect.mariaDb() ? "" : ServerError.DENIED.means("", () -> Rows.value(c, sql));
+    if (!account.isEmpty()) {
+      server.say(
+          "WARNING APPLIER_ACCOUNT | it applies as %s, and stops at MPP's first write unless that may change the schema mpp | GRANT ALL ON mpp.* TO %1$s",
+          account);
+    }
   }
 
   private void binlogFilters() throws SQLException {

@@ -121,7 +121,8 @@ final class Heartbeats {
 
   /** What a poll found, and whether the server commits without its binary log. */
   Copying of(Copying polled) {
-    return unlogged && last.outcome() == Outcome.DONE ? polled.logOff() : polled;
+    boolean filtered = !polled.unlogged().isEmpty(); // so may be the heartbeat
+    return unlogged && !filtered && last.outcome() == Outcome.DONE ? polled.logOff() : polled;
   }
 
   private void write() {

@@ -81,10 +81,11 @@ final class LoginBlock {
    * and its heartbeats commit: they say nothing of applications then.
    */
   ServerFacts shown(ServerFacts polled, Vitals vitals) {
-    boolean offline = !polled.loginsClosed().isEmpty() && !(offlineMode() && polled.readOnly());
+    boolean open = polled.access() == ServerFacts.Access.ALL;
+    boolean offline = !polled.loginsClosed().isEmpty() && (open || !offlineMode());
     return polled
         .withLoginsClosed(joined(closed, polled.loginsClosed()))
-        .with(offline ? vitals.offline(!polled.readOnly()) : vitals);
+        .with(offline ? vitals.offline(open) : vitals);
   }
 
   /** Asks the server which accounts are locked, where some are to be. Takes at most 300 ms. */

@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
  * silently.
  *
  * <p>Whether the dead-man runs: each run of the event ends the query ({@code KILL QUERY}), and this
- * process's monotonic clock says how long ago that was. Nothing is written for it and no table is
- * read, so that neither a slow disk nor a lock nor the server's clock has a say. An event that
+ * process's monotonic clock says how long ago that was. A run that could not fence, for lack of a
+ * right or as {@code mpp.armed} is locked, does not. The server's clock has no say. An event that
  * sleeps because that clock was set back, which the scheduler goes by, is woken.
  */
 final class Tripwire {

@@ -504,6 +504,12 @@ public abstract class ServerProcess implements AutoCloseable {
     restart();
   }
 
+  /** The same; from now on MySQL reads what SET PERSIST wrote, as it does with any option file. */
+  public void restartPersisting() throws Exception {
+    command.replaceAll(o -> o.equals("--no-defaults") ? "--defaults-file=/dev/null" : o);
+    restart();
+  }
+
   /** The same, and nobody told it to wait with replication: its receiver starts with it. */
   public void restartReplicating() throws Exception {
     kill();

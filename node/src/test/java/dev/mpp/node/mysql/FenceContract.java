@@ -401,16 +401,16 @@ public abstract class FenceContract extends RealServers {
   void theDeadManEndsAnXaTransactionThatWasBegun() throws Exception {
     promote();
     try (Connection app = db.app()) {
+      // MariaDB would let it prepare, and keep its locks for the tests after this one.
+      String end = either("XA COMMIT 'late' ONE PHASE", "XA PREPARE 'late'; XA COMMIT 'late'");
       Rows.query(app, "XA START 'late'");
-      Rows.query(app, "INSERT INTO app.t (v) VALUES (4711)");
+      Rows.query(app, "INSERT INTO app.t (v) VALUES (-4711)");
       server.close();
       await(
           "the dead-man has fenced", () -> db.isFenced() && db.shows("IS_FREE_LOCK('mpp_lease')"));
-      assertThrows(
-          SQLException.class,
-          () -> Rows.query(app, "XA END 'late'; XA PREPARE 'late'; XA COMMIT 'late'"));
+      assertThrows(SQLException.class, () -> Rows.query(app, "XA END 'late';" + end));
     }
-    assertEquals(0, db.count("app.t WHERE v = 4711"));
+    assertEquals(0, db.count("app.t WHERE v = -4711"));
   }
 
   /** It runs, and swallows its errors. */

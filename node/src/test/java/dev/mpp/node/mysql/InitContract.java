@@ -223,8 +223,11 @@ abstract class InitContract extends RealServers {
     for (var row : sent) {
       String sql = Rows.text(row, "sql_text").replaceFirst("^/\\*.*?\\*/\\s*", "");
       assertTrue(
-          sql.matches("(?is)(SELECT|SHOW)\\b.*|SET (SESSION |STATEMENT |[a-z_]+ ?=).*"), sql);
-      assertFalse(sql.matches("(?is).*(GLOBAL [a-z_]+ *=|PERSIST|GET_LOCK|INTO |SLEEP).*"), sql);
+          sql.matches(
+              "(?is)(SELECT|SHOW|WITH RECURSIVE holder)\\b.*|SET (SESSION |STATEMENT |[a-z_]+ ?=).*"),
+          sql);
+      assertFalse(
+          sql.matches("(?is).*(GLOBAL [a-z_]+ *=|PERSIST(_ONLY)?\\b|GET_LOCK|INTO |SLEEP).*"), sql);
     }
   }
 

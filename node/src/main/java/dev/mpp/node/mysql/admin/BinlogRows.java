@@ -121,7 +121,7 @@ public final class BinlogRows {
         try {
           rows.event(Arrays.copyOfRange(p.getByteBuffer(), 1, p.getPayloadLength()));
         } catch (IOException | RuntimeException e) {
-          rows.barred(rows.gtid + " has a kind of column that MPP cannot read");
+          rows.barred(rows.gtid + " has an event that MPP cannot read");
         }
       }
       return rows;

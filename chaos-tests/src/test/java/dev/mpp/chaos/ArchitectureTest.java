@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_435,
+          "core", 19_520,
           "checkpoints", 2_555,
-          "dns-responder", 7_055,
-          "node", 50_995,
-          "deploy", 3_220,
-          "chaos-tests", 18_225,
+          "dns-responder", 7_065,
+          "node", 51_010,
+          "deploy", 3_240,
+          "chaos-tests", 18_240,
           "lab", 795,
           "testkit", 555);
 

@@ -80,7 +80,7 @@ final class SimInjuries {
     }
   }
 
-  /** Assumption A13: every site sees it. */
+  /** Or it is off for a while. Assumption A13: its site sees it, and reaches the ledger. */
   private void reset(SimServer any) {
     pass(1_000); // the fault before it shows
     active(any.service)
@@ -95,11 +95,23 @@ final class SimInjuries {
                                 || (site.alive() && world.net.both(site.index, active.site))))
         .ifPresent(
             active -> {
-              told("RESET MASTER at", active);
-              active.resetLog();
+              boolean off = chance.oneIn(2);
+              SimSite away = world.sites[chance.of(any.service.servers).site];
+              if (away.index != active.site && world.calm) {
+                away.kill(false);
+                pass(10_000);
+                world.time.after(20_000 * MS, () -> world.faults.restart(away));
+              }
+              told(off ? "the binary log is off at" : "RESET MASTER at", active);
+              active.resetLog(off);
               resets.put(any.service, active);
               world.sites[active.site].pollers.forEach(poller -> poller.within(0));
               pass(2_000);
+              if (off) {
+                world.faults.crash(active);
+                world.faults.boot(active);
+              }
+              pass(away.running ? 0 : 20_000);
             });
   }
 

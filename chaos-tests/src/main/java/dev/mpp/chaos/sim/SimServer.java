@@ -141,6 +141,8 @@ final class SimServer {
   /** The log of its source was reset: what has their numbers now need not be what it has. */
   private boolean numbersTwice;
 
+  private boolean logOff;
+
   /** What was passed over by hand once shows for good, what a filter leaves out while it is set. */
   private boolean skipped;
 
@@ -224,6 +226,7 @@ final class SimServer {
     frozen = false;
     thawed = false;
     boots++;
+    logOff = false;
     session = null;
     goesOn = false;
     receiverStarted = false;
@@ -391,8 +394,12 @@ final class SimServer {
     return openedAt;
   }
 
-  /** {@code RESET MASTER} where clients write: its numbers begin anew. */
-  void resetLog() {
+  /**
+   * {@code RESET MASTER} where clients write: its numbers begin anew.
+   *
+   * @param off instead it commits without its binary log, until it is restarted
+   */
+  void resetLog(boolean off) {
     service.settle();
     Stint before = stint;
     if (!writable() || before == null) {
@@ -400,7 +407,9 @@ final class SimServer {
     }
     long last = log.lastSequence();
     acknowledge(semiSync ? acked : log.total());
-    if (world.broken.is(Break.RESET_UNSEEN)) { // it shows the same as before when somebody looks
+    logOff = off && !world.broken.is(Break.RESET_UNSEEN);
+    if (off
+        || world.broken.is(Break.RESET_UNSEEN)) { // it shows the same as before when somebody looks
       Stint anew = new Stint(world.nextStint(), id, last + 1);
       stint = anew;
       // What has numbers that they know they do not ask for.
@@ -1030,7 +1039,7 @@ final class SimServer {
                     relayLog(),
                     leavesOut(),
                     delayed && !world.broken.is(Break.DELAY_UNSEEN) ? 3_600 : 0,
-                    "",
+                    logOff ? "it is off" : "",
                     "")
                 .and(
                     Doubt.DAMAGED,

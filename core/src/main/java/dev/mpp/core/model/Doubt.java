@@ -17,7 +17,8 @@ import java.util.stream.Collectors;
  *                                                                         rows were left out
  * LEFT_ROWS_OUT       an earlier poll, or one of the replica it follows   mpp recover, or ACTIVE
  * NUMBERS_USED_TWICE  the ACTIVE has far fewer transactions than before,  mpp recover, or ACTIVE
- *                     or commits without its binary log
+ *                     or commits what its binary log does not get; its
+ *                     site says so until every other one has heard
  * LATE_ON_PURPOSE     its poll: a delay is configured                     a poll without it
  * DAMAGED             its poll: InnoDB's recovery was forced              mpp recover, or ACTIVE
  * OLDER_COPY          it lacks what it had itself as ACTIVE               it has that again, or

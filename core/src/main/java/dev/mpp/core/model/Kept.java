@@ -15,6 +15,7 @@ import java.util.TreeMap;
  * @param doubts and what each arose from
  * @param harmless transactions that it wrote itself while it was closed, and that change no row, as
  *     a set; empty when none
+ * @param untold see {@link ServerFacts.Copying}
  * @param active what it had executed as ACTIVE, while nobody was ACTIVE after it
  * @param onDisk whether that was on its disk for certain: no crash takes any of it
  * @param wallMillis when it had that, by the clock of its site; for display
@@ -22,21 +23,27 @@ import java.util.TreeMap;
 public record Kept(
     Map<Doubt, String> doubts,
     String harmless,
+    List<NodeAddress> untold,
     Optional<GtidSet> active,
     boolean onDisk,
     long wallMillis) {
-  public static final Kept NOTHING = new Kept(Map.of(), "", Optional.empty(), false, 0);
+  public static final Kept NOTHING = new Kept(Map.of(), "", List.of(), Optional.empty(), false, 0);
 
   public Kept {
     doubts = Collections.unmodifiableMap(new TreeMap<>(doubts));
+    untold = List.copyOf(untold);
   }
 
   public Kept with(Map<Doubt, String> others, String harmlessNow) {
-    return new Kept(others, harmlessNow, active, onDisk, wallMillis);
+    return new Kept(others, harmlessNow, untold, active, onDisk, wallMillis);
+  }
+
+  public Kept untold(List<NodeAddress> servers) {
+    return new Kept(doubts, harmless, servers, active, onDisk, wallMillis);
   }
 
   public Kept active(Optional<GtidSet> executed, boolean certain, long at) {
-    return new Kept(doubts, harmless, executed, certain, at);
+    return new Kept(doubts, harmless, untold, executed, certain, at);
   }
 
   /** A line for each thing; empty for nothing. */
@@ -46,6 +53,7 @@ public record Kept(
     if (!harmless.isEmpty()) {
       lines.add("harmless " + harmless);
     }
+    untold.forEach(server -> lines.add("untold " + server));
     active.ifPresent(a -> lines.add((onDisk ? "stored " : "active ") + wallMillis + " " + a));
     if (active.orElse(null) instanceof MariaDbGtidSet m) {
       m.gaps().forEach(g -> lines.add("gap " + g));
@@ -61,6 +69,7 @@ public record Kept(
   public static Kept parse(String text) {
     Map<Doubt, String> doubts = new TreeMap<>();
     List<GtidGap> gaps = new ArrayList<>();
+    List<NodeAddress> untold = new ArrayList<>();
     String harmless = "";
     GtidSet active = null;
     boolean certain = false;
@@ -70,6 +79,7 @@ public record Kept(
       String rest = line.substring(part[0].length()).strip();
       switch (part[0]) {
         case "harmless" -> harmless = rest;
+        case "untold" -> untold.add(NodeAddress.parse(rest));
         case "active", "stored" -> {
           certain = part[0].equals("stored");
           at = Long.parseLong(part[1]);
@@ -80,6 +90,6 @@ public record Kept(
       }
     }
     GtidSet had = active instanceof MariaDbGtidSet m ? m.withGaps(gaps) : active;
-    return new Kept(doubts, harmless, Optional.ofNullable(had), certain, at);
+    return new Kept(doubts, harmless, untold, Optional.ofNullable(had), certain, at);
   }
 }

@@ -1,6 +1,7 @@
 package dev.mpp.core.model;
 
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -144,7 +145,7 @@ public record ServerFacts(
    * @param gtids transactions that it wrote itself while it was closed, and that change no row
    */
   public ServerFacts harmless(String gtids) {
-    return gtids.isEmpty() ? this : with(copying.with(copying.doubts(), gtids));
+    return gtids.isEmpty() ? this : with(copying.with(copying.doubts(), gtids, copying.untold()));
   }
 
   /** Its receiver was started: it is connected, or tries to be. */
@@ -201,20 +202,21 @@ public record ServerFacts(
    *     none
    * @param harmless transactions that it wrote itself while it was closed, as a set; empty when
    *     none
+   * @param untold servers of other sites that were not sent all that it wrote as ACTIVE, and whose
+   *     sites have not been seen to know that
    */
   public record Copying(
       RelayLog relayLog,
       Map<Doubt, String> doubts,
       String unlogged,
       String volatileBy,
-      String harmless) {
-    public static final Copying ALL = new Copying(RelayLog.UNKNOWN, Map.of(), "", "", "");
-
-    /** What {@link #unlogged} says of a server that has given up its binary log. */
-    public static final String LOG_OFF = "it is off since an error: restart that server";
+      String harmless,
+      List<NodeAddress> untold) {
+    public static final Copying ALL = new Copying(RelayLog.UNKNOWN, "", 0, "", "");
 
     public Copying {
       doubts = Collections.unmodifiableMap(new TreeMap<>(doubts));
+      untold = List.copyOf(untold);
     }
 
     /**
@@ -226,7 +228,7 @@ public record ServerFacts(
      */
     public Copying(
         RelayLog relayLog, String leavesOut, long delay, String unlogged, String volatileBy) {
-      this(relayLog, seen(leavesOut, delay), unlogged, volatileBy, "");
+      this(relayLog, seen(leavesOut, delay), unlogged, volatileBy, "", List.of());
     }
 
     private static Map<Doubt, String> seen(String leavesOut, long delay) {
@@ -251,27 +253,31 @@ public record ServerFacts(
       }
       Map<Doubt, String> more = new TreeMap<>(doubts);
       more.put(doubt, by);
-      return with(more, harmless);
+      return with(more, harmless, untold);
     }
 
-    public Copying with(Map<Doubt, String> others, String wroteHarmless) {
-      return new Copying(relayLog, others, unlogged, volatileBy, wroteHarmless);
+    public Copying with(Map<Doubt, String> others, String wrote, List<NodeAddress> unaware) {
+      return new Copying(relayLog, others, unlogged, volatileBy, wrote, unaware);
     }
 
+    /** Of a server that has given up its binary log. */
     public Copying logOff() {
-      return new Copying(relayLog, doubts, LOG_OFF, volatileBy, harmless);
+      String off = "it is off since an error: restart that server";
+      return new Copying(relayLog, doubts, off, volatileBy, harmless, untold);
     }
 
     /** The same, with whose relay log it is. */
     public Copying of(NodeAddress node) {
       return relayLog.known()
-          ? new Copying(relayLog.of(node), doubts, unlogged, volatileBy, harmless)
+          ? new Copying(relayLog.of(node), doubts, unlogged, volatileBy, harmless, untold)
           : this;
     }
 
     /** Of a replica: what it passes on is not all that it received. */
     public boolean leftRowsOut() {
-      return doubts.containsKey(Doubt.LEAVES_ROWS_OUT) || doubts.containsKey(Doubt.LEFT_ROWS_OUT);
+      return !unlogged.isEmpty()
+          || doubts.containsKey(Doubt.LEAVES_ROWS_OUT)
+          || doubts.containsKey(Doubt.LEFT_ROWS_OUT);
     }
 
     /** What the doubt arose from; empty when there is no such doubt. */

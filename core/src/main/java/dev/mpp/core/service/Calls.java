@@ -231,7 +231,7 @@ final class Calls {
   List<Sighting> possible(NodeAddress active, StepContext turn) {
     return state.everywhere(turn).stream()
         .filter(s -> due(s, turn.now()) && !s.node().equals(active))
-        .filter(s -> s.known().readOnly() && s.known().copying().doubts().isEmpty())
+        .filter(s -> s.known().readOnly() && state.evidence.doubts(s).isEmpty())
         .filter(s -> !state.paused() || Wanted.resumes(s.known(), active))
         .sorted(
             Comparator.comparing((Sighting s) -> use(s, turn))

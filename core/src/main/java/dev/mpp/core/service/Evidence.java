@@ -23,12 +23,14 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -82,6 +84,9 @@ public final class Evidence {
 
   private static final int FEW = 10;
 
+  private static final String UNTOLD =
+      "the binary log of an ACTIVE was reset or left writes out while its site did not hear";
+
   /**
    * From when a promotion here is due, to hear what is missing and to fetch it. After that the role
    * goes to another site.
@@ -106,6 +111,9 @@ public final class Evidence {
 
   /** Why there is none. */
   private Supplier<String> unknown = () -> "which server here took the last writes is not known";
+
+  /** Servers that lack writes, of which their own sites may not know yet. */
+  private final Set<NodeAddress> untold = new LinkedHashSet<>();
 
   /** One for every set that was seen. */
   private final Deque<ActivePosition> seen = new ArrayDeque<>();
@@ -158,6 +166,11 @@ public final class Evidence {
     if (state.cluster()) {
       return; // its nodes keep themselves in step
     }
+    positions(turn);
+    hear(turn);
+  }
+
+  private void positions(StepContext turn) {
     confirmed(turn);
     LeaseEntry g = lease.entry();
     if (!lease.holds(turn.now())) {
@@ -248,17 +261,18 @@ public final class Evidence {
    * After a reset of its binary log (RESET MASTER) the ACTIVE gives numbers to its transactions
    * that others have already. Then nothing but a comparison of the data, or a new copy, tells
    * whether a standby has what it has: positions say yes as soon as the numbers have grown. So they
-   * do after it has committed without its binary log, and was restarted.
+   * do after it has committed what its binary log did not get, and was restarted.
    */
   private void watchNumbers(Sighting active, StepContext turn) {
     ActivePosition last = seen.isEmpty() ? kept(active) : seen.getLast();
     String log = "the binary log of ACTIVE " + active.node();
+    String unlogged = active.known().copying().unlogged();
     if (last != null
         && last.node().equals(active.node())
         && wasReset(last.executed(), active.known().executed())) {
       doubtOthers(active, log + " was reset: numbers are used twice", turn);
-    } else if (active.known().copying().unlogged().equals(ServerFacts.Copying.LOG_OFF)) {
-      doubtOthers(active, log + " was off after an error", turn);
+    } else if (!unlogged.isEmpty()) {
+      doubtOthers(active, log + " left writes out (" + unlogged.split(": ", -1)[0] + ")", turn);
     }
   }
 
@@ -268,6 +282,61 @@ public final class Evidence {
         memory.doubt(here.node(), Doubt.NUMBERS_USED_TWICE, by);
       }
     }
+    if (active.site().equals(state.self())) {
+      state.sync.untrue(by);
+      tell(state.track(active.node()), _ -> true, turn);
+    }
+  }
+
+  /**
+   * No poll shows it afterwards, and a site may be away meanwhile: the ACTIVE's site keeps whom it
+   * concerns, and shows that, until each of them is seen with the doubt or as the ACTIVE.
+   */
+  private void tell(NodeTrack writer, Predicate<NodeAddress> concerned, StepContext turn) {
+    List<NodeAddress> left =
+        state.everywhere(turn).stream()
+            .filter(s -> !s.site().equals(state.self()) && concerned.test(s.node()))
+            .filter(s -> s.facts().isEmpty() || !knows(s))
+            .map(Sighting::node)
+            .toList();
+    if (!left.equals(memory.of(writer.address).untold())) {
+      memory.untold(writer, left, turn);
+      state.polled();
+    }
+  }
+
+  private static boolean knows(Sighting s) {
+    return s.known().copying().doubts().containsKey(Doubt.NUMBERS_USED_TWICE)
+        || (s.state() == State.ACTIVE && !s.known().readOnly());
+  }
+
+  /** What this site has yet to tell, and what the others tell it. */
+  private void hear(StepContext turn) {
+    untold.clear();
+    for (SiteId site : state.service.pools().keySet()) {
+      boolean own = site.equals(state.self());
+      for (Sighting s : state.servers(site, turn)) {
+        if (own && !memory.of(s.node()).untold().isEmpty()) {
+          tell(state.track(s.node()), memory.of(s.node()).untold()::contains, turn);
+          untold.addAll(memory.of(s.node()).untold());
+        } else if (!own && s.facts().isPresent()) {
+          untold.addAll(s.known().copying().untold());
+        }
+      }
+    }
+    for (NodeAddress node : untold) {
+      if (state.trackOrNull(node) != null && !state.isActive(node)) {
+        memory.doubt(node, Doubt.NUMBERS_USED_TWICE, UNTOLD);
+      }
+    }
+  }
+
+  /** Of a server of any site, with facts: what its site says, and what that has not heard yet. */
+  Map<Doubt, String> doubts(Sighting s) {
+    return s.known()
+        .copying()
+        .and(Doubt.NUMBERS_USED_TWICE, untold.contains(s.node()) && !knows(s) ? UNTOLD : "")
+        .doubts();
   }
 
   /** A crash takes the last ones, too: those are few. */

@@ -65,7 +65,8 @@ public final class Memory {
     if (now.doubts().isEmpty()
         && now.harmless().isEmpty()
         && before.doubts().isEmpty()
-        && before.harmless().isEmpty()) {
+        && before.harmless().isEmpty()
+        && before.untold().equals(now.untold())) {
       return poll; // nearly always
     }
     Map<Doubt, String> lasting = replica ? lasting(before.doubts(), poll) : before.doubts();
@@ -78,7 +79,7 @@ public final class Memory {
         doubts.remove(Doubt.LEFT_ROWS_OUT); // it goes on
       }
     }
-    return poll.with(now.with(doubts, harmless));
+    return poll.with(now.with(doubts, harmless, before.untold()));
   }
 
   /** What is left out is missing when the setting is gone, too. */
@@ -120,6 +121,13 @@ public final class Memory {
 
   void doubt(NodeAddress node, Doubt doubt, String by) {
     change(node, doubts -> doubts.putIfAbsent(doubt, by));
+  }
+
+  /** Whose sites have yet to learn that this one did not send them everything. */
+  void untold(NodeTrack t, List<NodeAddress> servers, StepContext turn) {
+    all.put(t.address, of(t.address).untold(servers));
+    boolean unused = write(t.address, turn);
+    t.facts().ifPresent(f -> t.completed(complete(t.address, f, f.readOnly()))); // it may be down
   }
 
   /**
@@ -182,7 +190,8 @@ public final class Memory {
   /** As the site's other instance shows it, which decides for it now. */
   public void shown(NodeAddress node, ServerFacts facts, boolean replica) {
     Map<Doubt, String> doubts = replica ? lasting(Map.of(), facts) : Map.of();
-    all.put(node, of(node).with(doubts, facts.copying().harmless()));
+    Copying shown = facts.copying();
+    all.put(node, of(node).with(doubts, shown.harmless()).untold(shown.untold()));
   }
 
   // ---- what it had as ACTIVE ------------------------------------------------------------------

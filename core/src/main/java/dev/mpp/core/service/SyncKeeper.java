@@ -124,6 +124,8 @@ public final class SyncKeeper {
    */
   private long untrueIn = -1;
 
+  private String untrueFor = "";
+
   /** How often the server had given up waiting by the last poll that showed it waiting; or -1. */
   private int givenUp = -1;
 
@@ -196,7 +198,10 @@ public final class SyncKeeper {
   void pursue(StepContext turn) {
     NodeTrack active = state.active();
     boolean acts = state.lease.mayAct(turn.now());
-    untrueIn = listIsUntrue() ? untrueIn : -1;
+    if (!listIsUntrue()) {
+      untrueIn = -1;
+      untrueFor = "";
+    }
     if (acts && active != null && !active.fence.isPending()) {
       if (active.pollsSincePromoted >= 1 && active.facts().isPresent()) {
         polls = active.pollsSincePromoted;
@@ -216,8 +221,14 @@ public final class SyncKeeper {
     }
     // An opening states the list itself, with its server, and takes any later answer for its own.
     if (acts && listIsUntrue() && state.openings.opening() == null) {
-      delist(said, turn);
+      delist(untrueFor.isEmpty() ? said : untrueFor, turn);
     }
+  }
+
+  /** Whoever is listed lacks confirmed writes, whether its site is heard or not. */
+  void untrue(String why) {
+    untrueIn = entry().epoch();
+    untrueFor = why;
   }
 
   /** So long the role is not given up: the listed site would take it without those commits. */
@@ -541,8 +552,8 @@ public final class SyncKeeper {
     ServerFacts.SemiSync s = facts.semiSync();
     Sighting replica = seen.orElse(null);
     ServerFacts its = replica == null ? null : replica.known();
-    if (replica != null && !replica.known().copying().doubts().isEmpty()) {
-      return replica.node() + " " + Doubt.text(replica.known().copying().doubts());
+    if (replica != null && !state.evidence.doubts(replica).isEmpty()) {
+      return replica.node() + " " + Doubt.text(state.evidence.doubts(replica));
     }
     if (s.clients() == 0) {
       // A replica says that it is connected while its source still ends the session before.
@@ -573,7 +584,7 @@ public final class SyncKeeper {
   private String ofCalled(
       ServerFacts facts, Optional<Sighting> called, Optional<Sighting> replica) {
     Map<Doubt, String> doubts =
-        called.flatMap(Sighting::facts).map(f -> f.copying().doubts()).orElse(Map.of());
+        called.filter(s -> s.facts().isPresent()).map(state.evidence::doubts).orElse(Map.of());
     if (!doubts.isEmpty()) {
       return called.orElseThrow().node() + " " + Doubt.text(doubts);
     }
@@ -700,7 +711,7 @@ public final class SyncKeeper {
         && its.replicates()
         && close(replica, active)
         && active.copying().unlogged().isEmpty()
-        && its.copying().doubts().isEmpty();
+        && state.evidence.doubts(replica).isEmpty();
   }
 
   /** Whether commits would not have to wait long for it. */

@@ -26,6 +26,7 @@ final class KeptTest {
                     Doubt.NUMBERS_USED_TWICE,
                     "the binary log of ACTIVE 10.0.0.1:3306 was reset"),
                 "3e11fa47-71ca-11e1-9e33-c80aa9429562:1-5",
+                List.of(NodeAddress.parse("db2:3306"), NodeAddress.parse("[::1]:3307")),
                 Optional.of(GtidSet.parse("3e11fa47-71ca-11e1-9e33-c80aa9429562:1-900")),
                 true,
                 7))) {

@@ -513,7 +513,32 @@ final class AcknowledgedButLostTest extends HandPlay {
       viewOfB(true, State.ACTIVE, facts);
       poll(listed());
     }
-    assertContains(shown(), "was off after an error");
+    assertContains(shown(), "left writes out (it is off since an error)");
+  }
+
+  /** Its MPP was away until the ACTIVE server had been restarted, and has the same numbers. */
+  @Test
+  void theActiveSiteKeepsWhatTheStandbysSiteHasNotHeard() {
+    inSync();
+    now += 300 * MS;
+    poll(writing("0-1-10").logOff());
+    commit();
+    assertInSync(A);
+    assertEquals(List.of(OTHER), take(Remember.class).getLast().what().untold());
+    assertStays(Set.of(A), 40, listed());
+
+    Facts doubted = listed().doubted(Doubt.NUMBERS_USED_TWICE);
+    rounds(1, "0-1-10", doubted);
+    assertEquals(List.of(), take(Remember.class).getLast().what().untold());
+    rounds(40, "0-1-10", listed()); // it has a new copy
+    assertInSync(A, B);
+  }
+
+  @Test
+  void whatItHadNotToldIsKeptOverARestartOfMpp() {
+    event(new Remembered(S, NODE, Kept.NOTHING.untold(List.of(OTHER))));
+    becomeActive();
+    assertStays(Set.of(A), 40, listed());
   }
 
   /** Its logs had filled the disk, as the standby was down. */

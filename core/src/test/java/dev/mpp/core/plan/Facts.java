@@ -1,5 +1,6 @@
 package dev.mpp.core.plan;
 
+import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.GtidGap;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet;
@@ -32,6 +33,7 @@ public final class Facts {
   private boolean deadMan = true;
   private boolean refusing;
   private String unlogged = "";
+  private Doubt doubt = Doubt.OTHER;
   private String version = "11.4-MariaDB";
   private SemiSync semiSync = SemiSync.OFF;
   private RelayLog relayLog = RelayLog.UNKNOWN;
@@ -169,8 +171,13 @@ public final class Facts {
     return this;
   }
 
+  public Facts doubted(Doubt why) {
+    doubt = why;
+    return this;
+  }
+
   public Facts logOff() {
-    unlogged = ServerFacts.Copying.LOG_OFF;
+    unlogged = ServerFacts.Copying.ALL.logOff().unlogged();
     return this;
   }
 
@@ -181,6 +188,10 @@ public final class Facts {
     var copying = new ServerFacts.Copying(relayLog, leavesOut, delay, unlogged, "");
     var facts = new ServerFacts(version, readOnly, executed, replication, semiSync, deadMan);
     GtidSet known = executed instanceof MariaDbGtidSet set ? set.withGaps(gaps) : executed;
-    return facts.refusing(refusing).withExecuted(known).with(vitals).with(copying);
+    return facts
+        .refusing(refusing)
+        .withExecuted(known)
+        .with(vitals)
+        .with(copying.and(doubt, doubt == Doubt.OTHER ? "" : "it was told"));
   }
 }

@@ -323,6 +323,7 @@ public final class ViewCodec {
     if (!c.equals(Copying.ALL)) {
       var copying = b.getCopyingBuilder().setRelayLog(c.relayLog().toString());
       copying.setUnlogged(c.unlogged()).setVolatileBy(c.volatileBy()).setHarmless(c.harmless());
+      c.untold().forEach(server -> copying.addUntold(server.toString()));
       c.doubts().forEach((doubt, by) -> copying.addDoubtsBuilder().setKind(doubt.name()).setBy(by));
     }
     Replication r = f.replication().orElse(null);
@@ -366,7 +367,8 @@ public final class ViewCodec {
     Map<Doubt, String> doubts = new TreeMap<>();
     c.getDoubtsList().forEach(d -> doubts.put(Doubt.of(d.getKind()), d.getBy()));
     RelayLog log = RelayLog.parse(c.getRelayLog());
-    return new Copying(log, doubts, c.getUnlogged(), c.getVolatileBy(), c.getHarmless());
+    var untold = c.getUntoldList().stream().map(NodeAddress::parse).toList();
+    return new Copying(log, doubts, c.getUnlogged(), c.getVolatileBy(), c.getHarmless(), untold);
   }
 
   private static Vitals decode(dev.mpp.proto.v1.Vitals v) {

@@ -3,6 +3,7 @@ package dev.mpp.node.wire;
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.CheckpointClass;
+import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.GtidGap;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Guard;
@@ -19,6 +20,7 @@ import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -164,11 +166,13 @@ final class RandomViews {
         random.nextBoolean()
             ? ServerFacts.Copying.ALL
             : new ServerFacts.Copying(
-                random.nextBoolean() ? RelayLog.UNKNOWN : RelayLog.parse("17/5/6"),
-                text(),
-                random.nextLong(),
-                text(),
-                text()));
+                    random.nextBoolean() ? RelayLog.UNKNOWN : RelayLog.parse("17/5/6"),
+                    text(),
+                    random.nextLong(),
+                    text(),
+                    text())
+                .with(
+                    Map.of(Doubt.DAMAGED, text()), text(), List.of(NodeAddress.parse("db7:3306"))));
   }
 
   private ServerFacts.Vitals vitals() {

@@ -4,6 +4,7 @@ import dev.mpp.dns.record.DnsName;
 import dev.mpp.dns.record.Rdata;
 import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zone.AnswerTtl;
+import dev.mpp.dns.zone.StalePolicy;
 import dev.mpp.dns.zone.Zone;
 import dev.mpp.dns.zone.ZoneBuilder;
 import java.util.Arrays;
@@ -43,7 +44,7 @@ public final class Example {
             5,
             lease,
             Rdata.srv(0, 10, 3306, DnsName.of("db.vip.example.")))
-        .unknown("fresh.vip.example.")
+        .unknown("fresh.vip.example.", StalePolicy.SERVFAIL)
         .live("empty.vip.example.", 5, lease, List.of())
         .records("alias.vip.example.", 120, cname("db.vip.example."))
         .records("dangling.vip.example.", 120, cname("nowhere.vip.example."))

@@ -494,7 +494,7 @@ public final class AnswerEngine {
       out.close(Rcode.REFUSED, false);
     } else if (!isStatic && owner.unknown(now)) {
       out.clearRecords();
-      out.close(Rcode.SERVFAIL, false);
+      out.close(owner.refuses() ? Rcode.REFUSED : Rcode.SERVFAIL, false);
     } else if (set == null) {
       long ttl = owner.negativeTtl(zone.negativeTtl(), now);
       negative(Rcode.NOERROR, zone, ttl, name, nameAt, apexAt, out);

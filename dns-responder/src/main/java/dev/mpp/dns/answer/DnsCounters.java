@@ -36,9 +36,7 @@ public final class DnsCounters {
     SEND_ERROR,
     /** A TCP connection taken. */
     TCP_ACCEPTED,
-    /** A TCP connection closed at once: the cap was reached and no connection was idle. */
-    TCP_REFUSED,
-    /** The longest idle TCP connection closed to make room for another. */
+    /** A TCP connection closed to make room for another. */
     TCP_EVICTED,
     /** A TCP connection closed because it was idle, or too slow with a message. */
     TCP_TIMED_OUT,

@@ -35,6 +35,9 @@ final class Linux {
   /** Wait for the first datagram only. */
   static final int MSG_WAITFORONE = 0x10000;
 
+  /** Answers to forged addresses of the own network fill the buffer while they wait for ARP. */
+  static final int MSG_DONTWAIT = 0x40;
+
   static final int EINTR = 4;
   static final MemoryLayout STATE = Linker.Option.captureStateLayout();
 
@@ -110,7 +113,7 @@ final class Linux {
 
   static int send(int fd, MemorySegment messages, int count, MemorySegment state) {
     try {
-      return outcome((int) SENDMMSG.invokeExact(state, fd, messages, count, 0), state);
+      return outcome((int) SENDMMSG.invokeExact(state, fd, messages, count, MSG_DONTWAIT), state);
     } catch (Throwable e) {
       throw unexpected(e);
     }

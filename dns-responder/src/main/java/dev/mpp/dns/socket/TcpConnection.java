@@ -14,6 +14,10 @@ import java.util.List;
  * One client's connection (RFC 7766): queries are answered in the order they came, those that came
  * together are answered together. Runs on a virtual thread of its own; {@link TcpConnections}
  * closes it when its deadline passes.
+ *
+ * <p>Connections take turns at working out answers, and never wait for a client in their turn. One
+ * that always has input would otherwise never leave its carrier thread, and a few of them would
+ * keep every other virtual thread of the process from running.
  */
 final class TcpConnection implements Runnable {
   private static final int PREFIX = 2;
@@ -32,9 +36,10 @@ final class TcpConnection implements Runnable {
   private final long idleNanos;
   private final long exchangeNanos;
   private final ByteBuffer in = ByteBuffer.allocate(PREFIX + MAX_QUERY);
+  private final long since = System.nanoTime();
   private ByteBuffer out = ByteBuffer.allocate(OUT_USUAL);
   private volatile long deadlineNanos;
-  private volatile boolean idle;
+  private boolean idle;
 
   TcpConnection(
       SocketChannel channel,
@@ -58,7 +63,7 @@ final class TcpConnection implements Runnable {
     try {
       boolean more = true;
       while (more) {
-        more = fill() && answerAll();
+        more = fill() && inTurn();
         flush();
       }
     } catch (ClosedChannelException e) {
@@ -84,6 +89,15 @@ final class TcpConnection implements Runnable {
       arm(false);
     }
     return more;
+  }
+
+  private boolean inTurn() throws IOException {
+    connections.turn.lock();
+    try {
+      return channel.isOpen() && answerAll();
+    } finally {
+      connections.turn.unlock();
+    }
   }
 
   /** Answers all complete queries; false if the connection must end. */
@@ -126,7 +140,12 @@ final class TcpConnection implements Runnable {
     // One write for prefix and message, RFC 7766 section 8.
     out.putShort((short) response.length()).put(response.bytes(), 0, response.length());
     if (out.position() >= FLUSH_AT) {
-      flush();
+      connections.turn.unlock();
+      try {
+        flush();
+      } finally {
+        connections.turn.lock();
+      }
     }
   }
 
@@ -165,9 +184,9 @@ final class TcpConnection implements Runnable {
     return deadlineNanos;
   }
 
-  /** Whether it waits between queries. */
-  boolean idle() {
-    return idle;
+  /** On {@link System#nanoTime}: when it was accepted. */
+  long since() {
+    return since;
   }
 
   void close() {

@@ -3,10 +3,15 @@ package dev.mpp.dns.socket;
 import dev.mpp.dns.answer.DnsCounters;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.Optional;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The open TCP connections: caps their number and closes those past their deadline.
@@ -20,8 +25,8 @@ public final class TcpConnections implements Runnable, AutoCloseable {
   private static final Duration LONGEST_TICK = Duration.ofMillis(250);
   private static final int TICKS_PER_TIMEOUT = 8;
 
-  /** A connection that has not even sent a query for so long gives way to a new one. */
-  private static final int PATIENCE_DIVISOR = 4;
+  /** At working out answers; in the order in which they ask for it. */
+  final Lock turn = new ReentrantLock(true);
 
   private final TcpLimits limits;
   private final Duration tick;
@@ -39,19 +44,21 @@ public final class TcpConnections implements Runnable, AutoCloseable {
   }
 
   /**
-   * Takes a connection in; false means that there is no room and it must be closed. Who has as many
-   * as one network may have makes room among his own.
+   * Takes a connection in, unless all are closed. Who has as many as one network may have makes
+   * room among his own; when there are as many as all may have, the network that has most does.
    */
   synchronized boolean admit(TcpConnection connection) {
-    long prefix = connection.prefix();
-    Predicate<TcpConnection> same = c -> c.prefix() == prefix;
-    boolean room =
-        !closed
-            && (open.stream().filter(same).count() < limits.perPrefix() || evict(same))
-            && (open.size() < limits.connections() || evict(c -> true));
-    if (!room) {
-      counters.event(DnsCounters.Event.TCP_REFUSED);
+    if (closed) {
       return false;
+    }
+    Map<Long, List<TcpConnection>> networks =
+        open.stream().collect(Collectors.groupingBy(TcpConnection::prefix));
+    List<TcpConnection> own = networks.getOrDefault(connection.prefix(), List.of());
+    if (own.size() >= limits.perPrefix()) {
+      evict(own.stream());
+    } else if (open.size() >= limits.connections()) {
+      int most = networks.values().stream().mapToInt(List::size).max().orElse(0);
+      evict(networks.values().stream().filter(n -> n.size() == most).flatMap(List::stream));
     }
     open.add(connection);
     notifyAll(); // the watch for deadlines sleeps while none is open
@@ -60,26 +67,13 @@ public final class TcpConnections implements Runnable, AutoCloseable {
   }
 
   /**
-   * RFC 7766 section 6.2.3 lets a server close idle connections at any time: the one idle for
-   * longest, or else the one that has been in the middle of a message for longest, if that is long.
+   * The oldest, whatever it does: a client can keep from ever being idle, and from its deadline
+   * (RFC 7766 section 10). Most connections of resolvers last for one query.
    */
-  private boolean evict(Predicate<TcpConnection> among) {
-    long now = System.nanoTime();
-    long slow = limits.exchange().toNanos() - limits.exchange().toNanos() / PATIENCE_DIVISOR;
-    Comparator<TcpConnection> longest = Comparator.comparingLong(c -> c.deadlineNanos() - now);
-    Optional<TcpConnection> victim =
-        open.stream()
-            .filter(among)
-            .filter(TcpConnection::idle)
-            .min(longest)
-            .or(
-                () ->
-                    open.stream()
-                        .filter(among)
-                        .filter(c -> c.deadlineNanos() - now < slow)
-                        .min(longest));
-    victim.ifPresent(c -> close(c, DnsCounters.Event.TCP_EVICTED));
-    return victim.isPresent();
+  private void evict(Stream<TcpConnection> among) {
+    among
+        .min(Comparator.comparingLong(TcpConnection::since))
+        .ifPresent(c -> close(c, DnsCounters.Event.TCP_EVICTED));
   }
 
   private void close(TcpConnection connection, DnsCounters.Event why) {

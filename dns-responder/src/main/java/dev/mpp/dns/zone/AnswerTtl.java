@@ -42,10 +42,8 @@ public sealed interface AnswerTtl {
     return new Lease(leaseEndNanos, staleAfterNanos, StalePolicy.SERVFAIL);
   }
 
-  /** Never known: SERVFAIL until a new table says otherwise, as after a restart. */
-  static AnswerTtl unknown() {
-    return Unknown.INSTANCE;
-  }
+  /** What is answered in {@link Phase#UNKNOWN}: SERVFAIL, unless it says REFUSED. */
+  StalePolicy whenStale();
 
   /**
    * Deadlines on a monotonic clock.
@@ -81,10 +79,8 @@ public sealed interface AnswerTtl {
     }
   }
 
-  /** Nothing has been learnt about the name yet. */
-  enum Unknown implements AnswerTtl {
-    INSTANCE;
-
+  /** Nothing has been learnt about the name yet, as after a restart. */
+  record Unknown(StalePolicy whenStale) implements AnswerTtl {
     @Override
     public Phase phase(long nowNanos) {
       return Phase.UNKNOWN;

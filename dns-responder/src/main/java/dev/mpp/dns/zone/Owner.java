@@ -54,6 +54,11 @@ public final class Owner {
     return liveness != null && liveness.phase(now) == AnswerTtl.Phase.UNKNOWN;
   }
 
+  /** Whether that is answered with REFUSED, and not with SERVFAIL. */
+  public boolean refuses() {
+    return liveness != null && liveness.whenStale() == StalePolicy.REFUSED;
+  }
+
   /** Seconds to answer with for a set of this name. */
   public long ttl(RecordSet set, long now) {
     return set.live() && liveness != null ? liveness.ttlSeconds(set.ttl(), now) : set.ttl();

@@ -120,9 +120,9 @@ public final class ZoneBuilder {
     return this;
   }
 
-  /** Makes {@code owner} a live name of which nothing is known: SERVFAIL. */
-  public ZoneBuilder unknown(String owner) {
-    return live(owner, 0, AnswerTtl.unknown(), List.of());
+  /** Makes {@code owner} a live name of which nothing is known. */
+  public ZoneBuilder unknown(String owner, StalePolicy answer) {
+    return live(owner, 0, new AnswerTtl.Unknown(answer), List.of());
   }
 
   /**

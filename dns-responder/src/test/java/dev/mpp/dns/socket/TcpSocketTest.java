@@ -7,9 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.DnsResponderConfig;
+import dev.mpp.dns.Example;
 import dev.mpp.dns.Loopback;
 import dev.mpp.dns.answer.DnsCounters.Event;
 import dev.mpp.dns.answer.Transport;
+import dev.mpp.dns.zone.AnswerTable;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -17,7 +19,11 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.xbill.DNS.Message;
@@ -129,7 +135,7 @@ class TcpSocketTest {
   }
 
   @Test
-  void theCapEvictsTheLongestIdleOne() throws Exception {
+  void theCapEvictsTheOldest() throws Exception {
     try (Loopback loopback = new Loopback(Loopback.config(2, LONG, LONG));
         Socket first = asked(loopback, "127.0.0.1");
         Socket _ = asked(loopback, "127.0.0.1");
@@ -141,27 +147,49 @@ class TcpSocketTest {
     }
   }
 
+  /** They are never idle, and each answer renews their time. */
   @Test
-  void theCapRefusesWhenNoneIsIdle() throws Exception {
-    try (Loopback loopback = new Loopback(Loopback.config(1, LONG, LONG));
-        Socket busy = loopback.connect()) {
+  void theNetworkWithMostGivesWayWhateverItsConnectionsDo() throws Exception {
+    try (Loopback loopback = new Loopback(Loopback.config(3, LONG, LONG));
+        Socket resolver = asked(loopback, "127.0.2.1");
+        Socket first = asked(loopback, "127.0.1.1");
+        Socket second = asked(loopback, "127.0.1.2")) {
       byte[] query = framedQuery(1);
-      busy.getOutputStream().write(query);
-      Loopback.readFramed(busy);
-      // A whole query and the beginning of another: once the whole one has been answered the rest
-      // of the other is being waited for, so the connection is not idle.
-      ByteArrayOutputStream more = new ByteArrayOutputStream();
-      more.writeBytes(query);
-      more.write(query, 0, 5);
-      busy.getOutputStream().write(more.toByteArray());
-      Loopback.readFramed(busy);
-
-      try (Socket refused = loopback.connect()) {
-        assertEquals(END, refused.getInputStream().read());
+      for (Socket busy : List.of(first, second)) {
+        busy.getOutputStream().write(Arrays.copyOf(query, query.length + 1));
+        Loopback.readFramed(busy);
       }
-      assertEquals(1, loopback.events(Event.TCP_REFUSED));
-      busy.getOutputStream().write(query, 5, query.length - 5);
-      assertEquals(1, Loopback.readFramed(busy).getHeader().getID());
+      assertTrue(served(loopback));
+      assertEquals(END, first.getInputStream().read());
+      assertTrue(answers(resolver, 9));
+    }
+  }
+
+  /** Each would keep a carrier thread: with all of them no server is polled or fenced. */
+  @Test
+  void connectionsThatAlwaysHaveInputTakeTurns() throws Exception {
+    AtomicInteger answering = new AtomicInteger();
+    AtomicInteger most = new AtomicInteger();
+    AnswerTable table = Example.table();
+    Supplier<AnswerTable> slow =
+        () -> {
+          if (Thread.currentThread().isVirtual()) { // not the one that signs
+            most.accumulateAndGet(answering.incrementAndGet(), Math::max);
+            LockSupport.parkNanos(1_000_000);
+            answering.decrementAndGet();
+          }
+          return table;
+        };
+    try (Loopback loopback = new Loopback(slow);
+        Socket one = loopback.connect();
+        Socket other = loopback.connect()) {
+      for (int i = 0; i < 200; i++) {
+        (i % 2 == 0 ? one : other).getOutputStream().write(framedQuery(i));
+      }
+      for (int i = 0; i < 200; i++) {
+        assertEquals(i, Loopback.readFramed(i % 2 == 0 ? one : other).getHeader().getID());
+      }
+      assertEquals(1, most.get());
     }
   }
 
@@ -174,29 +202,10 @@ class TcpSocketTest {
         Socket other = asked(loopback, "127.0.1.1");
         Socket first = asked(loopback, "127.0.0.1");
         Socket second = asked(loopback, "127.0.0.1")) {
-      // A connection counts as idle a moment after its client has the answer.
-      eventually("a third one of that network is served", () -> served(loopback));
+      assertTrue(served(loopback));
       assertTrue(answers(first, 3) != answers(second, 3), "one of its own is closed");
       assertEquals(1, loopback.events(Event.TCP_EVICTED));
       assertTrue(answers(other, 9));
-    }
-  }
-
-  /** Slow-loris: connections in the middle of a message give way once they have had their time. */
-  @Test
-  void whoIsInTheMiddleOfAMessageForLongGivesWay() throws Exception {
-    Duration exchange = Duration.ofSeconds(8);
-    try (Loopback loopback = new Loopback(Loopback.config(2, LONG, exchange));
-        Socket first = loopback.connect();
-        Socket second = loopback.connect()) {
-      byte[] query = framedQuery(1);
-      for (Socket slow : List.of(first, second)) {
-        slow.getOutputStream().write(query, 0, 5);
-      }
-      long start = System.nanoTime();
-      eventually("a new client is served", () -> served(loopback));
-      assertTrue(System.nanoTime() - start < exchange.toNanos(), "only by the deadline");
-      assertTrue(loopback.events(Event.TCP_EVICTED) > 0);
     }
   }
 

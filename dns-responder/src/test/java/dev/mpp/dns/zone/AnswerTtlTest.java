@@ -56,8 +56,8 @@ class AnswerTtlTest {
 
   @Test
   void unknownIsUnknownAtAnyTime() {
-    assertEquals(Phase.UNKNOWN, AnswerTtl.unknown().phase(0));
-    assertEquals(0, AnswerTtl.unknown().ttlSeconds(5, 0));
+    assertEquals(Phase.UNKNOWN, new AnswerTtl.Unknown(StalePolicy.LAST_KNOWN).phase(0));
+    assertEquals(0, new AnswerTtl.Unknown(StalePolicy.LAST_KNOWN).ttlSeconds(5, 0));
   }
 
   @Test

@@ -163,7 +163,7 @@ public final class Schema {
       dns.name-servers | list | required | no | the NS records of the zone
       dns.name-servers[].name | domain | once | no | name of the server, without final dot
       dns.name-servers[].address | IP | required | no | its address
-      dns.stale | one of servfail, last-known | servfail | no | what is answered when the ledger is older than the lease (docs/applications.md)
+      dns.stale | one of servfail, refused, last-known | servfail | no | what is answered when the ledger is older than the lease; dnsmasq needs `refused` (docs/applications.md)
       dns.contact | domain | (hostmaster.ZONE) | no | mailbox in the SOA: `dba.example.com` is dba@example.com
       dns.read-only.label | name | ro | no | the name for reads is this, a dot, and the service's name
       dns.read-only.max-lag | 1s..24h | 10s | no | a site whose servers are all further behind is left out of it

@@ -379,10 +379,10 @@ public final class DnsTables {
         snapshot
             .serving(s, settings.leaseNanos())
             // It renews its lease, so it lives: its own name servers know which server it is.
-            .filter(v -> !v.unheard() || settings.stale() != StalePolicy.SERVFAIL);
+            .filter(v -> !v.unheard() || settings.stale() == StalePolicy.LAST_KNOWN);
     if (serving.isEmpty()) {
-      zone.unknown(owner);
-      zone.unknown(SRV + owner);
+      zone.unknown(owner, settings.stale());
+      zone.unknown(SRV + owner, settings.stale());
       return;
     }
     NodeSnapshot.Serving v = serving.get();
@@ -455,8 +455,8 @@ public final class DnsTables {
     }
     List<Rdata> all = sites.values().stream().flatMap(List::stream).distinct().toList();
     if (all.isEmpty() || snapshot.ledgerFreshAt() == Long.MIN_VALUE) {
-      zone.unknown(owner);
-      zone.unknown(SRV + owner);
+      zone.unknown(owner, settings.stale());
+      zone.unknown(SRV + owner, settings.stale());
       return;
     }
     long staleAfter = snapshot.ledgerFreshAt() + settings.leaseNanos();

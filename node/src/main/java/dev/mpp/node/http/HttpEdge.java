@@ -67,6 +67,8 @@ public final class HttpEdge implements AutoCloseable {
     properties.put("micronaut.server.host", host);
     properties.put("micronaut.server.port", port);
     properties.put("micronaut.server.max-request-size", "64KB");
+    // The limit counts what is sent: a body that inflates would keep both event loops busy.
+    properties.put("micronaut.server.netty.request-decompression-enabled", false);
     properties.put("micronaut.server.date-header", false);
     properties.put("micronaut.server.idle-timeout", "30s");
     properties.put("micronaut.netty.event-loops.default.num-threads", 2);

@@ -22,10 +22,11 @@ import java.util.Optional;
  * check  UP iff, never polled excepted          and
  * rw     ACTIVE  × all but FAIL                       the site is the one that the name server hands
  *                                                     out ({@link NodeSnapshot#serving}), pool OK
- * ro     STANDBY × OK                                 pool OK
+ * ro     STANDBY × OK                                 pool OK, site not drained or in maintenance
  *        ACTIVE  as rw                                no STANDBY of the pool is OK
  * local  UNKNOWN STANDBY ACTIVE × all but FAIL        pool OK
- * all                                                 snapshot younger than the lease
+ * all                                                 snapshot younger than the lease; for rw and
+ *                                                     ro the ledger, too
  * </pre>
  *
  * What another site says of its server counts for {@code ro} and {@code local} while it is the
@@ -115,8 +116,16 @@ public record LoadBalancerCheck(Duration lease) {
       return unknown(
           node + ": nothing was decided here for " + age / 1_000_000 + " ms, the loop is stuck");
     }
+    if (kind != Kind.LOCAL && s.ledgerFreshAt() == Long.MIN_VALUE) {
+      return unknown(node + ": this node was just started and does not know yet who writes");
+    }
+    if (kind != Kind.LOCAL && now - s.ledgerFreshAt() > lease.toNanos()) {
+      return unknown(node + ": this node does not reach the others and cannot know who writes");
+    }
     List<Verdict> all =
-        places.stream().map(p -> kind == Kind.RW ? readWrite(p, s, now) : reads(kind, p)).toList();
+        places.stream()
+            .map(p -> kind == Kind.RW ? readWrite(p, s, now) : reads(kind, p, s))
+            .toList();
     return all.stream().filter(v -> v.answer() != Answer.UP).findFirst().orElse(all.getLast());
   }
 
@@ -135,13 +144,6 @@ public record LoadBalancerCheck(Duration lease) {
   private Verdict readWrite(Place p, NodeSnapshot s, long now) {
     NodeSnapshot.Service v = p.service();
     boolean own = p.at().site().equals(s.local().site());
-    if (s.ledgerFreshAt() == Long.MIN_VALUE) {
-      return unknown(p.server() + ": this node was just started and does not know yet who writes");
-    }
-    if (now - s.ledgerFreshAt() > lease.toNanos()) {
-      return unknown(
-          p.server() + ": this node does not reach the others and cannot know who writes");
-    }
     boolean told = own || p.at().told();
     Optional<Verdict> contradicts = told ? contradicts(p) : Optional.empty();
     if (contradicts.isPresent()) {
@@ -195,7 +197,7 @@ public record LoadBalancerCheck(Duration lease) {
     return one || own || (said && !serving.unheard() && p.silent().isEmpty());
   }
 
-  private Verdict reads(Kind kind, Place p) {
+  private Verdict reads(Kind kind, Place p, NodeSnapshot s) {
     if (p.silent().isPresent()) {
       return down(p.server() + ", " + p.at().site() + " is " + p.silent().get());
     }
@@ -212,6 +214,9 @@ public record LoadBalancerCheck(Duration lease) {
     }
     if (kind == Kind.LOCAL) {
       return node.state().failed() || node.status() == Status.FAIL ? down(p.what()) : up(p.what());
+    }
+    if (s.siteOrders().containsKey(p.at().site())) {
+      return down(p.what() + ", but " + p.at().site() + " was ordered out of service");
     }
     if (standbyAndOk(node)) {
       return up(p.what());

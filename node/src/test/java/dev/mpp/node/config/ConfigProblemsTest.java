@@ -182,7 +182,7 @@ class ConfigProblemsTest {
           dns: {zone: example.com, ttl: 7s, name-servers: [{name: ns.example.com, address: 127.0.1.1}]}|dns.ttl <= lease.duration does not hold: 7s > 6s
           dns: {zone: example.com, ttl: 500ms, name-servers: [{name: ns.example.com, address: 127.0.1.1}]}|dns.ttl is 500ms, and only whole seconds count; write 1s
           dns: {zone: example.com}|"dns.name-servers" is missing
-          dns: {zone: example.com, name-servers: [{name: ns.example.com, address: 127.0.1.1}], stale: own-site}|dns.stale is "own-site"; choose one of servfail, last-known
+          dns: {zone: example.com, name-servers: [{name: ns.example.com, address: 127.0.1.1}], stale: own-site}|dns.stale is "own-site"; choose one of servfail, refused, last-known
           dns: {zone: example.com, name-servers: [{name: ns.example.com, address: 127.0.1.1}], state-readers: [10.0.0.1/8]}|address bits set beyond its prefix length
           dns: {zone: example.com, name-servers: [{name: ns.example.com, address: 127.0.1.1}], read-only: {near: [{site: zz, networks: [10.0.0.0/8]}]}}|which is not one of the sites
           dns: {zone: example.com, name-servers: [{name: ns.example.com, address: 127.0.1.1}], read-only: {max-lag: 10ms}}|max-lag is 10ms

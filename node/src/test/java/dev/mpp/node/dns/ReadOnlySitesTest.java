@@ -1,5 +1,6 @@
 package dev.mpp.node.dns;
 
+import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.core.lease.LeaseEntry;
@@ -279,6 +280,10 @@ final class ReadOnlySitesTest {
     for (String name :
         List.of("mysql.eraser.test.", "ro.mysql.eraser.test.", "_mysql._tcp.mysql.eraser.test.")) {
       assertEquals("SERVFAIL", ask(TABLES, p, stale, client, name, Type.A), name);
+      var refusing = new DnsTables(settings(StalePolicy.REFUSED, List.of(), ExtraRecords.NONE));
+      assertEquals("REFUSED", ask(refusing, p, stale, client, name, Type.A), name);
+      NodeSnapshot started = with(p, "ledgerFreshAt", Long.MIN_VALUE);
+      assertEquals("REFUSED", ask(refusing, started, NOW, client, name, Type.A), name);
     }
     DnsTables kept = new DnsTables(settings(StalePolicy.LAST_KNOWN, List.of(), ExtraRecords.NONE));
     assertEquals(

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.lease.Restart;
+import dev.mpp.core.lease.SiteOrder;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.ServiceName;
@@ -22,6 +23,7 @@ import dev.mpp.node.snapshot.NodeSnapshot;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -351,6 +353,20 @@ final class LoadBalancerCheckTest {
     line("UP", Elsewhere.SERVES.check(Kind.RO));
     line("DOWN", Elsewhere.SERVES.servers(2).check(Kind.RO));
     line("UP", Elsewhere.SERVES.servers(2).check(Kind.RO, S2));
+  }
+
+  /** As with the name for reads. Another site may write meanwhile, or this one be switched off. */
+  @Test
+  void readsDoNotGoToASiteThatIsCutOffOrDrained() {
+    NodeSnapshot well = alone(p1(State.STANDBY, Status.OK));
+    NodeSnapshot cutOff = with(well, "ledgerFreshAt", Snapshots.NOW - 7000 * MS);
+    var drain = new SiteOrder(SiteOrder.Mode.DRAIN, "ann", "racks");
+    NodeSnapshot drained = with(well, "siteOrders", Map.of(SITE1, drain));
+    assertEquals(Answer.UP, judge(CHECK, Kind.RO, well));
+    assertEquals(Answer.UNKNOWN, judge(CHECK, Kind.RO, cutOff));
+    assertEquals(Answer.DOWN, judge(CHECK, Kind.RO, drained));
+    assertEquals(Answer.UP, judge(CHECK, Kind.LOCAL, cutOff));
+    assertEquals(Answer.UP, judge(CHECK, Kind.LOCAL, drained));
   }
 
   /** The role is kept for it, and it has not got it yet. */

@@ -2,6 +2,7 @@ package dev.mpp.node.http;
 
 import static dev.mpp.Texts.assertContains;
 import static dev.mpp.Texts.assertLacks;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -17,6 +18,7 @@ import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.http.Http.Answer;
 import dev.mpp.proto.v1.MeasuredTime;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -32,6 +34,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -372,6 +375,22 @@ final class OrderControllerTest {
           "cross-origin-embedder-policy: require-corp",
           "permissions-policy: camera=()",
           "referrer-policy: no-referrer");
+    }
+  }
+
+  /** A megabyte may become a gigabyte, on the threads that answer the load balancers. */
+  @Test
+  void noBodyIsInflated() throws IOException {
+    var packed = new ByteArrayOutputStream();
+    try (var gzip = new GZIPOutputStream(packed)) {
+      gzip.write(("{\"token\":\"" + SECRETS.get(Role.ADMIN) + "\"}").getBytes(UTF_8));
+    }
+    try (Socket s = Http.connect(edge.port())) {
+      String head = "POST /api/v1/session HTTP/1.1\r\nHost: localhost:1\r\nConnection: close\r\n";
+      Http.send(s, head + JSON_BODY + "Content-Encoding: gzip\r\n");
+      Http.send(s, "Content-Length: " + packed.size() + "\r\n\r\n");
+      packed.writeTo(s.getOutputStream());
+      assertEquals("HTTP/1.1 400", Http.rest(s).substring(0, 12));
     }
   }
 }

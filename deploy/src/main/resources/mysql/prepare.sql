@@ -182,6 +182,8 @@ END;;
 -- a replica already had; their numbers are never given again. A transaction of this kind that was
 -- itself truncated is not repeated either: the next opening has another epoch, or the same row.
 -- No gtid_strict_mode replica connects over such a gap with a number from inside it.
+-- So it does in every other domain in which this server wrote last, or the one that wrote last in
+-- MPP's: a feed from outside would stop. Domains are applied in any order, so that changes nothing.
 /*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.jump(
   IN of_service VARCHAR(64), IN of_epoch BIGINT UNSIGNED, IN of_site VARCHAR(64))
 MODIFIES SQL DATA
@@ -190,7 +192,18 @@ COMMENT 'MPP: a transaction with a number that was never used'
 BEGIN
   DECLARE goal BIGINT UNSIGNED;
   DECLARE opened BIGINT UNSIGNED;
-  DECLARE gap TEXT;
+  DECLARE gap, others TEXT;
+  DECLARE own BIGINT UNSIGNED DEFAULT @@SESSION.gtid_domain_id;
+  DECLARE heads_of_log TEXT DEFAULT CONCAT(',', @@GLOBAL.gtid_binlog_pos);
+  DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN
+    SET SESSION gtid_domain_id = own;
+    RESIGNAL;
+  END;
+  SELECT GROUP_CONCAT(SUBSTRING_INDEX(gtid, '-', 1)) INTO others
+  FROM JSON_TABLE(CONCAT('["', REPLACE(heads_of_log, ',', '","'), '"]'),
+    '$[*]' COLUMNS (gtid VARCHAR(80) PATH '$')) AS seen
+  WHERE gtid <> '' AND gtid NOT LIKE CONCAT(own, '-%') AND (gtid LIKE CONCAT('%-', @@GLOBAL.server_id, '-%')
+    OR heads_of_log LIKE CONCAT('%,', own, '-', SUBSTRING_INDEX(SUBSTRING_INDEX(gtid, '-', 2), '-', -1), '-%'));
   SELECT MAX(CAST(SUBSTRING_INDEX(gtid, '-', -1) AS UNSIGNED)) + 1000000 + of_epoch INTO goal
   FROM JSON_TABLE(
     CONCAT('["', REPLACE(CONCAT_WS(',', '0-0-0', NULLIF(@@GLOBAL.gtid_binlog_state, ''),
@@ -206,17 +219,20 @@ BEGIN
   IF NOT (IS_USED_LOCK('mpp_lease') <=> CONNECTION_ID()) THEN
     SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'the dead-man lock is not held by this session';
   END IF;
-  SELECT CONCAT(@@SESSION.gtid_domain_id, '-', goal, '>',
-    COALESCE(GROUP_CONCAT(CONCAT(server, '-', last) ORDER BY server), '')) INTO gap
+  SELECT GROUP_CONCAT(noted ORDER BY domain = own, domain SEPARATOR ';') INTO gap
   FROM (
-    SELECT CAST(SUBSTRING_INDEX(SUBSTRING_INDEX(gtid, '-', 2), '-', -1) AS UNSIGNED) AS server,
-      MAX(CAST(SUBSTRING_INDEX(gtid, '-', -1) AS UNSIGNED)) AS last
-    FROM JSON_TABLE(
-      CONCAT('["', REPLACE(CONCAT_WS(',', '0-0-0', NULLIF(@@GLOBAL.gtid_binlog_state, ''),
-        NULLIF(@@GLOBAL.gtid_slave_pos, '')), ',', '","'), '"]'),
-      '$[*]' COLUMNS (gtid VARCHAR(80) PATH '$')) AS seen
-    WHERE SUBSTRING_INDEX(gtid, '-', 1) = @@SESSION.gtid_domain_id
-    GROUP BY server HAVING last > 0) AS heads;
+    SELECT domain, CONCAT(domain, '-', goal, '>',
+      COALESCE(GROUP_CONCAT(IF(last > 0, CONCAT(server, '-', last), NULL) ORDER BY server), '')) AS noted
+    FROM (
+      SELECT CAST(SUBSTRING_INDEX(gtid, '-', 1) AS UNSIGNED) AS domain,
+        CAST(SUBSTRING_INDEX(SUBSTRING_INDEX(gtid, '-', 2), '-', -1) AS UNSIGNED) AS server,
+        MAX(CAST(SUBSTRING_INDEX(gtid, '-', -1) AS UNSIGNED)) AS last
+      FROM JSON_TABLE(
+        CONCAT('["', REPLACE(CONCAT_WS(',', CONCAT(own, '-0-0'), NULLIF(@@GLOBAL.gtid_binlog_state, ''),
+          NULLIF(@@GLOBAL.gtid_slave_pos, '')), ',', '","'), '"]'),
+        '$[*]' COLUMNS (gtid VARCHAR(80) PATH '$')) AS seen
+      GROUP BY domain, server) AS heads
+    WHERE domain = own OR FIND_IN_SET(domain, others) GROUP BY domain) AS domains;
   CALL mpp.arm('');
   SET SESSION gtid_seq_no = goal;
   INSERT INTO mpp.canary (service, epoch, site, gaps) VALUES (of_service, of_epoch, of_site, gap)
@@ -226,6 +242,13 @@ BEGIN
     SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT =
       'the transaction is not in the binary log: look at log_bin and the binlog_ filters';
   END IF;
+  WHILE others <> '' DO
+    SET SESSION gtid_domain_id = CAST(SUBSTRING_INDEX(others, ',', 1) AS UNSIGNED);
+    SET SESSION gtid_seq_no = goal;
+    CREATE DATABASE IF NOT EXISTS mpp;
+    SET SESSION gtid_domain_id = own;
+    SET others = SUBSTRING(others, LENGTH(SUBSTRING_INDEX(others, ',', 1)) + 2);
+  END WHILE;
 END */;;
 
 -- Makes the server writable, in the session that holds the dead-man lock, unless this data has seen
@@ -1498,7 +1521,7 @@ DO BEGIN
 END;;
 DELIMITER ;
 
-REPLACE INTO mpp.version (id, version) VALUES (1, 11);
+REPLACE INTO mpp.version (id, version) VALUES (1, 12);
 
 /*!80000 SET GLOBAL super_read_only = IF(@mpp_locked AND @mpp_closed, 1, @@GLOBAL.super_read_only)*/;
 /*!80000 SET GLOBAL event_scheduler = IF(@mpp_locked AND @mpp_events, 'ON', @@GLOBAL.event_scheduler)*/;

@@ -239,4 +239,17 @@ abstract class CopyingContract extends RealServers {
     replica.restartWith("--binlog-ignore-db=scratch");
     await("it is told", () -> server.copying().unlogged().equals("binlog_ignore_db=scratch"));
   }
+
+  @Test
+  void soIsOneThatHasStatementsInPlaceOfRows() throws Exception {
+    replica.tell("STOP SLAVE");
+    replica.run("SET GLOBAL binlog_format = STATEMENT");
+    try {
+      assertEquals("", server.copying().unlogged(), "nobody writes there");
+      server.open(1);
+      assertTrue(server.copying().unlogged().startsWith("binlog_format=STATEMENT"));
+    } finally {
+      replica.run("SET GLOBAL binlog_format = ROW");
+    }
+  }
 }

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.node.mysql.MySqlServer.Poll;
+import dev.mpp.node.mysql.sql.Rows;
+import java.sql.Connection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -70,6 +72,25 @@ class MariaDbCopyingTest extends CopyingContract {
     await("the applier stops", () -> server.replication().error().contains("out-of-order"));
     assertEquals("", note(), "a row of its own is nobody's to forget");
     assertTrue(replica.ask("SELECT @@gtid_binlog_state").contains("-2-"));
+  }
+
+  @Test
+  void aDomainThatIsOvertakenWasNotSkipped() throws Exception {
+    replica.run("STOP SLAVE; SET GLOBAL slave_parallel_threads = 4; START SLAVE");
+    try (Connection reader = replica.root()) {
+      firstRowArrives();
+      source.run("CREATE TABLE a.u (i INT PRIMARY KEY)");
+      await("it is there", () -> replica.logged().equals(source.logged()));
+      assertEquals(Map.of(), server.copying().doubts());
+      Rows.query(reader, "LOCK TABLES a.u READ");
+      source.run(
+          "SET gtid_domain_id = 1; ALTER TABLE a.u ADD v INT; INSERT INTO a.u (i) VALUES (1)");
+      source.run("INSERT INTO a.t VALUES (2)");
+      await("it has overtaken", () -> has(2));
+      assertEquals(Map.of(), server.copying().doubts());
+    } finally {
+      replica.run("STOP SLAVE; SET GLOBAL slave_parallel_threads = 0");
+    }
   }
 
   private String note() {

@@ -17,6 +17,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -175,7 +176,53 @@ class MariaDbJumpTest extends RealPair {
     assertEquals("0-1-" + (kept + 1) + ".." + tail, two.executed().missingFrom(one.executed()));
   }
 
-  /** What the test above is for: the same without the jump. */
+  /** As MariaDB advises for long statements. Domain 5 is that of a feed from outside. */
+  @Test
+  void neitherAreNumbersGivenAgainInADomainThatSessionsChoose() throws Exception {
+    String batch = "SET gtid_domain_id = 1; INSERT INTO app.t (v) VALUES ";
+    second.run("SET GLOBAL rpl_semi_sync_slave_enabled = OFF");
+    two.startReplication();
+    one.open(1);
+    first.run(
+        batch + "(1); SET server_id = 99, gtid_domain_id = 5; INSERT INTO app.t (v) VALUES (5)");
+    one.waitsForAcks(true);
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+        Connection late = first.root()) {
+      Future<?> client = threads.submit(() -> Rows.query(late, batch + "(2)"));
+      await("the replica has it", () -> second.logged().contains("1-1-2"));
+      first.kill();
+      assertThrows(Exception.class, client::get, "acknowledged");
+    }
+    first.restart();
+    one.facts();
+    assertContains(first.logged(), "1-1-1,");
+    one.hold();
+    await("it is opened again", () -> one.perform(opening(2), seconds(10)).ok());
+    first.run(batch + "(3)");
+    assertEquals("1-1-2..2", two.executed().missingFrom(one.executed()));
+    assertContains(first.logged(), "5-99-1");
+    assertFalse(first.logged().matches("(.*,)?5-1-.*"), first.logged());
+    two.perform(new ServerCommand.StartReplication(), seconds(2));
+    await("it is refused", () -> two.replication().diverged());
+  }
+
+  /** The former ACTIVE wrote last there, and follows over both gaps. */
+  @Test
+  void theNextActiveMovesOnInThoseDomainsToo() throws Exception {
+    two.startReplication();
+    one.open(1);
+    first.run("SET gtid_domain_id = 1; INSERT INTO app.t (v) VALUES (1)");
+    two.awaitAllOf(one);
+    fence(one);
+    two.prepare();
+    two.open(2);
+    assertTrue(second.logged().matches(".*,1-2-[0-9]{7}"), second.logged());
+    one.does(new ServerCommand.StartReplication(Acknowledge.ALWAYS, Optional.of(two.executed())));
+    one.awaitAllOf(two);
+    assertEquals(Map.of(), one.copying().doubts());
+  }
+
+  /** What the tests above are for: the same without the jump. */
   @Test
   void openedByPlainSqlTheServerGivesTheNumbersAgainAndNothingShowsIt() throws Exception {
     long tail = losesATail();

@@ -52,8 +52,8 @@ class MySqlCheckAndPrepareTest extends CheckAndPrepareContract {
 
   @Override
   void namesWhatWasSpoilt(Mpp.Result checked) {
-    finds(checked, "ERROR", "RPL_SEMI_SYNC_REPLICA_ENABLED", "PROCEDURES");
-    finds(checked, "WARNING", "CONNECT_RETRY", "RETRY_COUNT", "APPLIER_ACCOUNT");
+    finds(checked, "ERROR", "RPL_SEMI_SYNC_REPLICA_ENABLED", "PROCEDURES", "APPLIER_ACCOUNT");
+    finds(checked, "WARNING", "CONNECT_RETRY", "RETRY_COUNT");
     checked.says("lacks CONNECTION ADMIN ON *.*", "not the one of this version");
     checked.neverSays("'root'@"); // it is on every server
   }

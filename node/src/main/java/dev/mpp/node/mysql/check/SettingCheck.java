@@ -323,7 +323,7 @@ final class SettingCheck {
         dialect.mariaDb() ? "" : ServerError.DENIED.means("", () -> Rows.value(c, sql));
     if (!account.isEmpty()) {
       server.say(
-          "WARNING APPLIER_ACCOUNT | it applies as %s, and stops at MPP's first write unless that may change the schema mpp | GRANT ALL ON mpp.* TO %1$s",
+          "ERROR APPLIER_ACCOUNT | it applies as %s: MPP takes its applier for a client, and a fence ends it, so that a takeover may fail | STOP REPLICA; CHANGE REPLICATION SOURCE TO PRIVILEGE_CHECKS_USER = NULL; START REPLICA",
           account);
     }
   }

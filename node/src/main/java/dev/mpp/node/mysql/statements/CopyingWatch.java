@@ -25,6 +25,9 @@ import java.util.stream.Stream;
  * is not asked: it may have thousands of sessions to go through.
  */
 public final class CopyingWatch {
+  private static final String STATEMENTS =
+      "binlog_format=STATEMENT: the values of UUID() and the like";
+
   /** What a replica that copies everything has, of the variables of both families. */
   private static final Map<String, String> WHOLE =
       Map.of(
@@ -104,7 +107,7 @@ public final class CopyingWatch {
         d.either(
             "slave_exec_mode,slave_skip_errors,replicate_events_marked_for_skip",
             "replica_exec_mode,replica_skip_errors");
-    return Stream.of((names + ",sync_binlog," + FLUSH + "," + FORCED).split(",", -1))
+    return Stream.of((names + ",binlog_format,sync_binlog," + FLUSH + "," + FORCED).split(",", -1))
         .map(name -> "@@global." + name + " AS " + name)
         .collect(Collectors.joining(", "));
   }
@@ -164,12 +167,15 @@ public final class CopyingWatch {
                   + (late ? Rows.value(c, "SELECT " + threads) : Rows.text(variables, "threads")));
     }
     connected = receives;
+    boolean statements =
+        !Rows.on(variables, "read_only")
+            && Rows.text(variables, "binlog_format").equals("STATEMENT");
     boolean forced = Rows.number(variables, FORCED) > 0;
     return new Copying(
             relayLog,
             lacks(variables, status),
             Rows.number(status, "SQL_Delay"),
-            unlogged,
+            unlogged.isEmpty() && statements ? STATEMENTS : unlogged,
             volatileBy(variables))
         .and(Doubt.DAMAGED, forced ? setting(FORCED, Rows.text(variables, FORCED)) : "");
   }

@@ -71,7 +71,7 @@ public interface SkipWatch {
 
     @Override
     public String skipped(Map<String, String> variables, Map<String, String> status) {
-      String skipped = passedOver(status);
+      String skipped = passedOver(variables, status);
       told |= !skipped.isEmpty();
       if (SkipCounter.isRead(variables)) {
         String used = counter.used(variables, status);
@@ -81,7 +81,7 @@ public interface SkipWatch {
       return skipped;
     }
 
-    private String passedOver(Map<String, String> status) {
+    private String passedOver(Map<String, String> variables, Map<String, String> status) {
       long now =
           Rows.number(status, "Slave_DDL_Groups")
               + Rows.number(status, "Slave_Non_Transactional_Groups")
@@ -93,6 +93,10 @@ public interface SkipWatch {
       String position = Rows.text(status, "Gtid_IO_Pos");
       if (position.isEmpty() || !Rows.on(status, "Slave_IO_Running") || !settled(status)) {
         return "";
+      }
+      if (position.contains(",")
+          && !GtidSet.parse(Rows.text(variables, "executed")).contains(GtidSet.parse(position))) {
+        return ""; // a parallel applier lets one domain overtake another
       }
       long before = ahead;
       ahead = GtidSet.parse(position).advance() - now;

@@ -57,7 +57,8 @@ import picocli.CommandLine.Parameters;
           + " accounts. MySQL: by CLONE, which needs its plugin on both servers, and the account"
           + " CLONE_ADMIN and REPLICATION SLAVE here and BACKUP_ADMIN there; the server restarts by"
           + " itself under systemd, otherwise you are told to start it. MariaDB: by mariadb-dump and"
-          + " mariadb, which have to be installed here.",
+          + " mariadb, which have to be installed here; it refuses what a dump would change (FLOAT values"
+          + " with many digits) and fails when MyISAM tables are written meanwhile: use mariadb-backup.",
       "",
       "Examples:",
       "  mpp rejoin 10.1.0.1:3306",

@@ -303,7 +303,7 @@ final class ServerFence {
         }
       }
       passed |= !last.position().equals(first.position());
-      if (passed && (quiet == 0 || (watch && !fallsSilent(last.position())))) {
+      if (passed && (watch ? !fallsSilent(last.position()) : quiet == 0)) {
         return result(
             Outcome.FAILED,
             "%s=1 does not stop %s: take READ ONLY ADMIN from the account"

@@ -182,8 +182,9 @@ END;;
 -- a replica already had; their numbers are never given again. A transaction of this kind that was
 -- itself truncated is not repeated either: the next opening has another epoch, or the same row.
 -- No gtid_strict_mode replica connects over such a gap with a number from inside it.
--- So it does in every other domain in which this server wrote last, or the one that wrote last in
--- MPP's: a feed from outside would stop. Domains are applied in any order, so that changes nothing.
+-- A server that wrote last itself may have truncated in other domains, too: it jumps in up to 16 whose
+-- last writer was ACTIVE under MPP (a feed from outside would stop), by a statement that changes nothing,
+-- as domains are applied in any order.
 /*M! CREATE OR REPLACE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.jump(
   IN of_service VARCHAR(64), IN of_epoch BIGINT UNSIGNED, IN of_site VARCHAR(64))
 MODIFIES SQL DATA
@@ -194,16 +195,20 @@ BEGIN
   DECLARE opened BIGINT UNSIGNED;
   DECLARE gap, others TEXT;
   DECLARE own BIGINT UNSIGNED DEFAULT @@SESSION.gtid_domain_id;
-  DECLARE heads_of_log TEXT DEFAULT CONCAT(',', @@GLOBAL.gtid_binlog_pos);
+  DECLARE since BIGINT UNSIGNED;
   DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN
     SET SESSION gtid_domain_id = own;
     RESIGNAL;
   END;
-  SELECT GROUP_CONCAT(SUBSTRING_INDEX(gtid, '-', 1)) INTO others
-  FROM JSON_TABLE(CONCAT('["', REPLACE(heads_of_log, ',', '","'), '"]'),
-    '$[*]' COLUMNS (gtid VARCHAR(80) PATH '$')) AS seen
-  WHERE gtid <> '' AND gtid NOT LIKE CONCAT(own, '-%') AND (gtid LIKE CONCAT('%-', @@GLOBAL.server_id, '-%')
-    OR heads_of_log LIKE CONCAT('%,', own, '-', SUBSTRING_INDEX(SUBSTRING_INDEX(gtid, '-', 2), '-', -1), '-%'));
+  IF CONCAT(',', @@GLOBAL.gtid_binlog_pos) REGEXP CONCAT(',', own, '-', @@GLOBAL.server_id, '-') THEN
+    SELECT MIN(CAST(NULLIF(REGEXP_SUBSTR(CONCAT(';', gaps), CONCAT('(?<=;', own, '-)[0-9]+')), '') AS UNSIGNED))
+    INTO since FROM mpp.canary;
+    SELECT GROUP_CONCAT(domain ORDER BY domain LIMIT 16) INTO others
+    FROM JSON_TABLE(CONCAT('[[', REPLACE(REPLACE(@@GLOBAL.gtid_binlog_pos, ',', '],['), '-', ','), ']]'),
+      '$[*]' COLUMNS (domain BIGINT PATH '$[0]', server BIGINT PATH '$[1]')) AS heads
+    WHERE domain <> own AND CAST(NULLIF(REGEXP_SUBSTR(CONCAT(',', @@GLOBAL.gtid_binlog_state),
+      CONCAT('(?<=,', own, '-', server, '-)[0-9]+')), '') AS UNSIGNED) >= since;
+  END IF;
   SELECT MAX(CAST(SUBSTRING_INDEX(gtid, '-', -1) AS UNSIGNED)) + 1000000 + of_epoch INTO goal
   FROM JSON_TABLE(
     CONCAT('["', REPLACE(CONCAT_WS(',', '0-0-0', NULLIF(@@GLOBAL.gtid_binlog_state, ''),

@@ -46,11 +46,11 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_520,
-          "checkpoints", 2_555,
+          "core", 19_540,
+          "checkpoints", 2_580,
           "dns-responder", 7_065,
-          "node", 51_010,
-          "deploy", 3_240,
+          "node", 51_020,
+          "deploy", 3_250,
           "chaos-tests", 18_240,
           "lab", 795,
           "testkit", 555);

@@ -206,17 +206,23 @@ class MariaDbJumpTest extends RealPair {
     await("it is refused", () -> two.replication().diverged());
   }
 
-  /** The former ACTIVE wrote last there, and follows over both gaps. */
+  /** Its first writes there might have been truncated. Server 99 wrote before MPP came. */
   @Test
-  void theNextActiveMovesOnInThoseDomainsToo() throws Exception {
+  void soInThoseOfAFormerActiveButNotAtAChangeOfRoles() throws Exception {
+    String insert = "; INSERT INTO app.t (v) VALUES (1)";
+    first.run("SET server_id = 99" + insert + "; SET gtid_domain_id = 5" + insert);
+    first.run("SET GLOBAL gtid_slave_pos = '0-99-1,5-99-1'"); // as it is after a real feed
     two.startReplication();
     one.open(1);
-    first.run("SET gtid_domain_id = 1; INSERT INTO app.t (v) VALUES (1)");
+    first.run("SET gtid_domain_id = 1" + insert);
     two.awaitAllOf(one);
     fence(one);
     two.prepare();
     two.open(2);
-    assertTrue(second.logged().matches(".*,1-2-[0-9]{7}"), second.logged());
+    assertTrue(second.logged().endsWith(",1-1-1,5-99-1"), second.logged());
+    fence(two);
+    two.open(3);
+    assertTrue(second.logged().matches(".*,1-2-[0-9]{7},5-99-1"), second.logged());
     one.does(new ServerCommand.StartReplication(Acknowledge.ALWAYS, Optional.of(two.executed())));
     one.awaitAllOf(two);
     assertEquals(Map.of(), one.copying().doubts());

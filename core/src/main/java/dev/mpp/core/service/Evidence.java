@@ -22,6 +22,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -85,7 +86,7 @@ public final class Evidence {
   private static final int FEW = 10;
 
   private static final String UNTOLD =
-      "the binary log of an ACTIVE was reset or left writes out while its site did not hear";
+      "the ACTIVE's site says so; its own had not heard of it, or has lost its notes";
 
   /**
    * From when a promotion here is due, to hear what is missing and to fetch it. After that the role
@@ -114,6 +115,9 @@ public final class Evidence {
 
   /** Servers that lack writes, of which their own sites may not know yet. */
   private final Set<NodeAddress> untold = new LinkedHashSet<>();
+
+  /** Servers of other sites that were seen to lack rows, and the incarnation that said so. */
+  private final Map<NodeAddress, String> doubtedBy = new HashMap<>();
 
   /** One for every set that was seen. */
   private final Deque<ActivePosition> seen = new ArrayDeque<>();
@@ -306,7 +310,7 @@ public final class Evidence {
   }
 
   private static boolean knows(Sighting s) {
-    return s.known().copying().doubts().containsKey(Doubt.NUMBERS_USED_TWICE)
+    return !s.known().copying().lacksRows().isEmpty()
         || (s.state() == State.ACTIVE && !s.known().readOnly());
   }
 
@@ -321,12 +325,32 @@ public final class Evidence {
           untold.addAll(memory.of(s.node()).untold());
         } else if (!own && s.facts().isPresent()) {
           untold.addAll(s.known().copying().untold());
+          remind(s, turn);
         }
       }
     }
     for (NodeAddress node : untold) {
-      if (state.trackOrNull(node) != null && !state.isActive(node)) {
+      if (state.trackOrNull(node) != null && !state.isActive(node) && !memory.doubted(node)) {
         memory.doubt(node, Doubt.NUMBERS_USED_TWICE, UNTOLD);
+      }
+    }
+  }
+
+  /** A doubt that went with a restart of its site's MPP was not repaired: its disk was lost. */
+  private void remind(Sighting s, StepContext turn) {
+    boolean doubted = !s.known().copying().lacksRows().isEmpty();
+    if (!wroteLast()) {
+      doubtedBy.clear();
+    } else if (doubted || doubtedBy.containsKey(s.node())) {
+      String run = turn.fresh(s.site()).flatMap(PeerTrack::view).orElseThrow().incarnation();
+      NodeTrack active = state.active();
+      if (doubted) {
+        doubtedBy.put(s.node(), run);
+      } else if (!doubtedBy.remove(s.node(), run) && active != null) {
+        doubtedBy.remove(s.node());
+        List<NodeAddress> before = memory.of(active.address).untold();
+        tell(active, n -> n.equals(s.node()) || before.contains(n), turn);
+        untold.add(s.node());
       }
     }
   }

@@ -534,6 +534,21 @@ final class AcknowledgedButLostTest extends HandPlay {
     assertInSync(A, B);
   }
 
+  /** Its data directory was lost, or restored. */
+  @Test
+  void aDoubtThatWentWithARestartOfItsSiteWasNotRepaired() {
+    inSync();
+    rounds(3, "0-1-10", listed().doubted(Doubt.LEFT_ROWS_OUT));
+    runOfB++;
+    assertStays(Set.of(A), 40, listed());
+    assertEquals(List.of(OTHER), take(Remember.class).getLast().what().untold());
+    rounds(1, "0-1-10", listed().doubted(Doubt.NUMBERS_USED_TWICE));
+    rounds(40, "0-1-10", listed()); // mpp recover
+    assertInSync(A, B);
+    runOfB++;
+    assertStays(Set.of(A, B), 5, listed());
+  }
+
   @Test
   void whatItHadNotToldIsKeptOverARestartOfMpp() {
     event(new Remembered(S, NODE, Kept.NOTHING.untold(List.of(OTHER))));

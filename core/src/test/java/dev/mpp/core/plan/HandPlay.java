@@ -382,6 +382,9 @@ public abstract class HandPlay {
 
   // ---- the other sites ------------------------------------------------------------------------
 
+  /** Which of B's processes shows its views. */
+  int runOfB = 1;
+
   /** B is ready to take over; its server has this, and acknowledges. */
   public void viewOfB(String executed) {
     viewOfB(true, State.STANDBY, replica(executed).acknowledging());
@@ -415,7 +418,7 @@ public abstract class HandPlay {
             List.of(),
             Optional.empty());
     event(new SiteEvent.PeerLink(B, true, 1000));
-    event(new SiteEvent.PeerHeard(Sites.view(B, views, List.of(pool), List.of())));
+    event(new SiteEvent.PeerHeard(Sites.view(B, runOfB, views, List.of(pool), List.of())));
   }
 
   public void viewOfWitness(SiteView.LinkView... links) {

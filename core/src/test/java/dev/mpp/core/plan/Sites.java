@@ -55,9 +55,14 @@ public final class Sites {
   /** Of a site without pools it is a witness's. */
   public static SiteView view(
       SiteId site, long sequence, List<PoolView> pools, List<LinkView> links) {
+    return view(site, 1, sequence, pools, links);
+  }
+
+  public static SiteView view(
+      SiteId site, int run, long sequence, List<PoolView> pools, List<LinkView> links) {
     return new SiteView(
         site,
-        site + "1",
+        site.name() + run,
         sequence,
         pools.isEmpty(),
         "test",

@@ -233,7 +233,7 @@ final class Database implements AutoCloseable {
 
   private StoreException damaged(String detail, @Nullable Throwable cause) {
     return new StoreException(
-        "%s is damaged (%s); it was left as it is. Keep a copy, move it away with its -wal and -shm files and start again: roles are in the ledger and only the local journal begins anew"
+        "%s is damaged (%s); it was left as it is. Keep a copy, move it away with its -wal and -shm files and start again: roles are in the ledger. The local journal and overrides are lost, and that a server here lacks rows is known only while the ACTIVE site's MPP goes on"
             .formatted(file, detail),
         cause);
   }

@@ -250,6 +250,8 @@ check "the application writes" more
 check "no write failed" eval '[[ $(refused) == 0 ]]'
 
 echo "== upgrade"
+echo MPP_PASSWORD=trial >"$root/etc/default/mpp" # which only the unit reads
+inside sed -i 's|password-file: secrets/mpp|password-env: MPP_PASSWORD|' /etc/mpp/mpp.yml
 before=$(pid)
 check "the package over the running one" inside dpkg -i /mpp.deb
 check "restarts it" replaced
@@ -298,6 +300,7 @@ check "the package once more" inside dpkg -i /mpp.deb
 check "an upgrade leaves it stopped" state ActiveState inactive
 check "it ended in order" state Result success
 check "it knew a stop from a restart" log "stops this unit for good"
+rm "$root/etc/default/mpp"
 check "purged" inside dpkg --purge mpp
 check "nothing is left" eval '[[ -z $(inside find /etc /usr /var/lib -name "mpp*" -not -path "/var/lib/systemd/*") ]]'
 

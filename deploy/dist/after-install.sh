@@ -11,7 +11,8 @@ install -d -o root -g mpp -m 0750 /etc/mpp
 systemctl daemon-reload
 if [ "${1:-}" = upgrade ] && systemctl -q is-active mpp.service; then
   # A restart keeps the role, if the next process comes.
-  if runuser -u mpp -- /usr/bin/mpp node --config /etc/mpp/mpp.yml --check >/dev/null; then
+  if systemd-run --quiet --wait --pipe --collect -p User=mpp -p EnvironmentFile=-/etc/default/mpp \
+    /usr/bin/mpp node --config /etc/mpp/mpp.yml --check >/dev/null; then
     systemctl restart mpp.service
   else
     echo "mpp: this version does not start with /etc/mpp/mpp.yml, so the former process goes on." \

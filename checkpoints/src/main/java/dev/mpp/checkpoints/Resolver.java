@@ -27,7 +27,14 @@ public final class Resolver {
     InetAddress[] all(String host) throws UnknownHostException;
   }
 
+  /** For the names of database servers, which every part of a process shares. */
+  public static final Resolver SERVERS = platform();
+
+  private static final Duration BRIEFLY = Duration.ofMillis(200);
+  private static final Duration AT_FIRST = Duration.ofMinutes(1);
+
   private final Lookup lookup;
+  private final ConcurrentMap<String, List<InetAddress>> known = new ConcurrentHashMap<>();
   private final ConcurrentMap<String, CompletableFuture<List<InetAddress>>> running =
       new ConcurrentHashMap<>();
 
@@ -53,6 +60,29 @@ public final class Resolver {
     }
   }
 
+  /**
+   * The addresses that a host has; or had last, when the lookup fails or takes more than 200 ms:
+   * the name server may be lost with the site that another one has to take over from.
+   *
+   * @throws UnknownHostException if it never had any; after a minute at most
+   */
+  public List<InetAddress> lastKnown(String host) throws UnknownHostException {
+    List<InetAddress> last = known.get(host);
+    try {
+      return last != null && running.containsKey(host)
+          ? last
+          : resolve(host, last == null ? AT_FIRST : BRIEFLY);
+    } catch (IOException | InterruptedException e) {
+      if (e instanceof InterruptedException) {
+        Thread.currentThread().interrupt();
+      }
+      if (known.get(host) instanceof List<InetAddress> before) {
+        return before;
+      }
+      throw new UnknownHostException(e.getMessage());
+    }
+  }
+
   private CompletableFuture<List<InetAddress>> start(String host) {
     CompletableFuture<List<InetAddress>> answer = new CompletableFuture<>();
     Thread.ofPlatform().daemon().name("resolve-" + host).start(() -> look(host, answer));
@@ -61,7 +91,9 @@ public final class Resolver {
 
   private void look(String host, CompletableFuture<List<InetAddress>> answer) {
     try {
-      answer.complete(Arrays.asList(lookup.all(host)));
+      List<InetAddress> found = Arrays.asList(lookup.all(host));
+      known.put(host, found);
+      answer.complete(found);
     } catch (UnknownHostException | RuntimeException e) {
       answer.completeExceptionally(e);
     } finally {

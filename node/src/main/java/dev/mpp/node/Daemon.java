@@ -114,6 +114,15 @@ record Daemon(
    */
   int run(MySqlServers.Opener servers) throws InterruptedException {
     onTermination(() -> {}); // nothing is held yet
+    NonBlockingLog.begin(); // the role that a restart keeps does not wait for a log that is stuck
+    try {
+      return start(servers);
+    } finally {
+      NonBlockingLog.end();
+    }
+  }
+
+  private int start(MySqlServers.Opener servers) throws InterruptedException {
     ConfigFile.Loaded loaded = readOrReport();
     if (loaded == null) {
       return WRONG_CONFIGURATION;
@@ -200,7 +209,6 @@ record Daemon(
     Consumer<String> fatal = why -> die(holder[0], why);
     var process = new NodeProcess(config, this::read, servers, fatal, System::exit, observe);
     holder[0] = process;
-    NonBlockingLog.begin();
     Runnable shutdown =
         () -> {
           process.close();

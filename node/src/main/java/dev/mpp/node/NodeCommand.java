@@ -27,7 +27,7 @@ import picocli.CommandLine.Spec;
           + " and keeps its role for lease.restart-grace, while the next process starts. Ctrl-C and"
           + " mpp node stop end it for good: its servers are fenced and another site takes over.",
       "Exit status: 0 ended by SIGTERM, 1 could not start or had to end, 2 wrong configuration,",
-      "3 ended by mpp node stop, 10 ended by mpp node restart and to be started again.",
+      "3 out of memory, 10 ended by mpp node restart and to be started again, 11 by mpp node stop.",
       "",
       "Examples:",
       "  mpp node --config /etc/mpp/mpp.yml --check    # what is wrong with the file",

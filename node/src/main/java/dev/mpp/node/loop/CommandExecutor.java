@@ -1,5 +1,6 @@
 package dev.mpp.node.loop;
 
+import dev.mpp.checkpoints.Resolver;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LedgerCommand;
@@ -12,7 +13,6 @@ import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.MySqlServer.Done;
 import dev.mpp.node.mysql.ServerCommand;
 import dev.mpp.node.poll.NodePoller;
-import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.List;
@@ -321,7 +321,7 @@ public final class CommandExecutor implements AutoCloseable {
   private static List<String> addresses(String host) {
     try {
       // On one machine a connection to any loopback address of IPv4 comes from the first.
-      return Stream.of(InetAddress.getAllByName(host))
+      return Resolver.SERVERS.lastKnown(host).stream()
           .map(a -> HostText.canonical(a.getHostAddress()))
           .flatMap(a -> a.startsWith("127.") ? Stream.of(a, "127.0.0.1") : Stream.of(a))
           .toList();

@@ -28,8 +28,8 @@ public final class Shutdown {
   /** Ended for a restart: a supervisor has to start it again. */
   static final int RESTART = 10;
 
-  /** Ended for good: a supervisor must not start it again. */
-  static final int STOPPED = 3;
+  /** Ended for good: a supervisor must not start it again. Not 3: that is Java's, out of memory. */
+  static final int STOPPED = 11;
 
   /** The loop gives up after some 2.5 s, and then fences and releases. */
   private static final long PATIENCE_SECONDS = 7;

@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.connection;
 
+import dev.mpp.checkpoints.Resolver;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.node.mysql.sql.LinkException;
@@ -12,6 +13,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
+import java.util.List;
 import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 
@@ -55,8 +57,8 @@ public final class LoginProgress {
    */
   Socket dial(NodeAddress address, int timeoutMillis) throws IOException {
     IOException failure = new IOException("no address");
-    InetAddress[] hosts = InetAddress.getAllByName(address.host());
-    int patience = patient && hosts.length == 1 ? (int) PATIENCE.toMillis() : timeoutMillis;
+    List<InetAddress> hosts = Resolver.SERVERS.lastKnown(address.host());
+    int patience = patient && hosts.size() == 1 ? (int) PATIENCE.toMillis() : timeoutMillis;
     for (InetAddress host : hosts) {
       GreetedSocket socket = new GreetedSocket();
       try {

@@ -47,7 +47,7 @@ class ArchitectureTest {
   private static final Map<String, Integer> MOST =
       Map.of(
           "core", 19_540,
-          "checkpoints", 2_580,
+          "checkpoints", 2_585,
           "dns-responder", 7_065,
           "node", 51_020,
           "deploy", 3_250,

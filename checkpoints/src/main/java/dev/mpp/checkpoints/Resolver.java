@@ -61,10 +61,10 @@ public final class Resolver {
   }
 
   /**
-   * The addresses that a host has; or had last, when the lookup fails or takes more than 200 ms:
-   * the name server may be lost with the site that another one has to take over from.
+   * The addresses that a host has; or had last, when no name server answers within 200 ms: the name
+   * server may be lost with the site that another one has to take over from.
    *
-   * @throws UnknownHostException if it never had any; after a minute at most
+   * @throws UnknownHostException if it has none, or never had; after a minute at most
    */
   public List<InetAddress> lastKnown(String host) throws UnknownHostException {
     List<InetAddress> last = known.get(host);
@@ -95,6 +95,12 @@ public final class Resolver {
       known.put(host, found);
       answer.complete(found);
     } catch (UnknownHostException | RuntimeException e) {
+      // The platform tells them apart only by words; a failure that it has cached is the name
+      // alone.
+      String why = String.valueOf(e.getMessage());
+      if (!why.equals(host) && !why.matches(".*(Temporary failure|Try again).*")) {
+        known.remove(host); // the name was withdrawn: its address may be another server's next
+      }
       answer.completeExceptionally(e);
     } finally {
       running.remove(host, answer);

@@ -23,7 +23,9 @@ final class ResolverTest {
 
     answer.set(new CompletableFuture<>());
     assertEquals(first, names.lastKnown("db1"));
-    answer.get().completeExceptionally(new IllegalStateException("no name server"));
+    answer
+        .get()
+        .completeExceptionally(new IllegalStateException("Temporary failure in name resolution"));
     assertEquals(first, names.lastKnown("db1"));
     assertThrows(UnknownHostException.class, () -> names.lastKnown("db2"));
 
@@ -32,5 +34,14 @@ final class ResolverTest {
       Thread.onSpinWait(); // the lookup that failed may not have ended
     }
     assertEquals(List.of(InetAddress.ofLiteral("192.0.2.2")), names.lastKnown("db1"));
+
+    answer.set(CompletableFuture.failedFuture(new IllegalStateException("no such name")));
+    assertThrows(
+        UnknownHostException.class,
+        () -> {
+          while (true) {
+            names.lastKnown("db1");
+          }
+        });
   }
 }

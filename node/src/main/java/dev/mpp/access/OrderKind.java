@@ -156,6 +156,7 @@ public enum OrderKind {
       """
       Keeps a site from taking any role. What it holds it keeps (mpp site drain moves that away).
       If the ACTIVE site fails meanwhile this one does not take over, even if it is the last.
+      The name for reads and /check/ro leave it out.
 
       It stands until mpp site return SITE. Agreed like every role: any node may be asked.
       Example: mpp site maintenance site2 --reason "new switches"
@@ -234,7 +235,7 @@ public enum OrderKind {
       takes over at once.
       With a switchover first (mpp site drain) writes pause for a moment only.
 
-      The process ends with status 3. MPP's systemd unit does not start it again then; tell other \
+      The process ends with status 11. MPP's systemd unit does not start it again then; tell other \
       supervisors the same.
 
       Example:

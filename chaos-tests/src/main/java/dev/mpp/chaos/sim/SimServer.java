@@ -1039,7 +1039,7 @@ final class SimServer {
                     relayLog(),
                     leavesOut(),
                     delayed && !world.broken.is(Break.DELAY_UNSEEN) ? 3_600 : 0,
-                    logOff ? "it is off" : "",
+                    logOff ? Copying.ALL.logOff().unlogged() : "",
                     "")
                 .and(
                     Doubt.DAMAGED,

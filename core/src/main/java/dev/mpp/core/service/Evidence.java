@@ -85,8 +85,11 @@ public final class Evidence {
 
   private static final int FEW = 10;
 
+  /** Unlike a filter, nobody wants that under any policy. */
+  private static final String LOG_OFF = ServerFacts.Copying.ALL.logOff().unlogged();
+
   private static final String UNTOLD =
-      "the ACTIVE's site says so; its own had not heard of it, or has lost its notes";
+      "the site that wrote says so; its own had not heard, or has lost its notes";
 
   /**
    * From when a promotion here is due, to hear what is missing and to fetch it. After that the role
@@ -275,7 +278,7 @@ public final class Evidence {
         && last.node().equals(active.node())
         && wasReset(last.executed(), active.known().executed())) {
       doubtOthers(active, log + " was reset: numbers are used twice", turn);
-    } else if (!unlogged.isEmpty()) {
+    } else if (state.service.rpoZero() ? !unlogged.isEmpty() : unlogged.equals(LOG_OFF)) {
       doubtOthers(active, log + " left writes out (" + unlogged.split(": ", -1)[0] + ")", turn);
     }
   }
@@ -310,7 +313,7 @@ public final class Evidence {
   }
 
   private static boolean knows(Sighting s) {
-    return !s.known().copying().lacksRows().isEmpty()
+    return s.known().copying().doubts().containsKey(Doubt.NUMBERS_USED_TWICE)
         || (s.state() == State.ACTIVE && !s.known().readOnly());
   }
 
@@ -330,7 +333,7 @@ public final class Evidence {
       }
     }
     for (NodeAddress node : untold) {
-      if (state.trackOrNull(node) != null && !state.isActive(node) && !memory.doubted(node)) {
+      if (state.trackOrNull(node) != null && !state.isActive(node)) {
         memory.doubt(node, Doubt.NUMBERS_USED_TWICE, UNTOLD);
       }
     }

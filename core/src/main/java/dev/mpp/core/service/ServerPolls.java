@@ -135,6 +135,7 @@ final class ServerPolls {
   private void passOn(NodeTrack source, StepContext turn) {
     // What the last ACTIVE has is all there is.
     if (source.leftRowsOut()
+        && (state.service.rpoZero() || !source.known().copying().doubts().isEmpty())
         && !(state.evidence.wroteLast() && state.evidence.wrote(source.address))) {
       // One may have been given another source before a poll showed it; not as this one stood down.
       long since =

@@ -516,6 +516,29 @@ final class AcknowledgedButLostTest extends HandPlay {
     assertContains(shown(), "left writes out (it is off since an error)");
   }
 
+  /** A restart takes the filter away, and gives nobody what it left out. */
+  @Test
+  void norThatOfAnActiveWhoseBinaryLogHadAFilter() {
+    standby(listed());
+    serves(b());
+    for (String filter : List.of("binlog_ignore_db=a", "", "")) {
+      now += 1000 * MS;
+      viewOfB(true, State.ACTIVE, writable("0-1-10").unlogged(filter));
+      poll(listed());
+    }
+    assertContains(shown(), "left writes out (binlog_ignore_db=a)");
+  }
+
+  @Test
+  void whoFollowsAStandbyWithSuchAFilterLacksRows() {
+    start(draft -> draft.rpoZero = true, NODE, SECOND);
+    poll(SECOND, replica().from(NODE));
+    poll(replica().unlogged("binlog_ignore_db=a"));
+    Remember kept = first(Remember.class);
+    assertEquals(SECOND, kept.node());
+    assertEquals(Set.of(Doubt.LEFT_ROWS_OUT), kept.what().doubts().keySet());
+  }
+
   /** Its MPP was away until the ACTIVE server had been restarted, and has the same numbers. */
   @Test
   void theActiveSiteKeepsWhatTheStandbysSiteHasNotHeard() {

@@ -176,6 +176,11 @@ public final class Facts {
     return this;
   }
 
+  public Facts unlogged(String filter) {
+    unlogged = filter;
+    return this;
+  }
+
   public Facts logOff() {
     unlogged = ServerFacts.Copying.ALL.logOff().unlogged();
     return this;

@@ -26,7 +26,7 @@ import java.util.Optional;
  *        ACTIVE  as rw                                no STANDBY of the pool is OK
  * local  UNKNOWN STANDBY ACTIVE × all but FAIL        pool OK
  * all                                                 snapshot younger than the lease; for rw and
- *                                                     ro the ledger, too
+ *                                                     ro (not in a pair) the ledger, too
  * </pre>
  *
  * What another site says of its server counts for {@code ro} and {@code local} while it is the
@@ -116,10 +116,12 @@ public record LoadBalancerCheck(Duration lease) {
       return unknown(
           node + ": nothing was decided here for " + age / 1_000_000 + " ms, the loop is stuck");
     }
-    if (kind != Kind.LOCAL && s.ledgerFreshAt() == Long.MIN_VALUE) {
+    // The survivor of a pair may wait long for its proof.
+    boolean agreed = kind == Kind.RW || (kind == Kind.RO && !s.nobodyVotes());
+    if (agreed && s.ledgerFreshAt() == Long.MIN_VALUE) {
       return unknown(node + ": this node was just started and does not know yet who writes");
     }
-    if (kind != Kind.LOCAL && now - s.ledgerFreshAt() > lease.toNanos()) {
+    if (agreed && now - s.ledgerFreshAt() > lease.toNanos()) {
       return unknown(node + ": this node does not reach the others and cannot know who writes");
     }
     List<Verdict> all =

@@ -240,7 +240,8 @@ public record NodeSnapshot(
     return nobodyVotes() || (ledgerFreshAt != Long.MIN_VALUE && now - ledgerFreshAt <= within);
   }
 
-  boolean nobodyVotes() {
+  /** A pair, or a site alone. */
+  public boolean nobodyVotes() {
     return ledger.role().startsWith("pair") || ledger.role().equals("solo");
   }
 

@@ -365,6 +365,8 @@ final class LoadBalancerCheckTest {
     assertEquals(Answer.UP, judge(CHECK, Kind.RO, well));
     assertEquals(Answer.UNKNOWN, judge(CHECK, Kind.RO, cutOff));
     assertEquals(Answer.DOWN, judge(CHECK, Kind.RO, drained));
+    var ofPair = with(cutOff, "ledger", with(cutOff.ledger(), "role", "pair"));
+    assertEquals(Answer.UP, judge(CHECK, Kind.RO, ofPair));
     assertEquals(Answer.UP, judge(CHECK, Kind.LOCAL, cutOff));
     assertEquals(Answer.UP, judge(CHECK, Kind.LOCAL, drained));
   }

@@ -206,8 +206,11 @@ final class SimInjuries {
       case 1 -> {
         others.forEach(this::filter);
         pass(5_000);
-        others.forEach(s -> world.sites[s.site].kill(false));
-        others.forEach(s -> world.faults.restart(world.sites[s.site]));
+        // The ACTIVE's too: it would remind them.
+        active.service.servers.forEach(s -> world.sites[s.site].kill(false));
+        active.service.servers.forEach(s -> world.faults.restart(world.sites[s.site]));
+        pass(20_000);
+        return active.writable();
       }
       case 2 -> {
         stranger(active);

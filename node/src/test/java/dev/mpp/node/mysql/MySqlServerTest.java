@@ -33,6 +33,7 @@ class MySqlServerTest extends ServerContract {
       own.run("SET PERSIST read_only = 0");
     }
     try {
+      await("its dead-man, which would end the check's session, has come", own::isFenced);
       new Mpp(dir, own, db).check(own).exits(1).says("RESET PERSIST read_only");
       own.restartPersisting();
       await("the dead-man closes it", own::isFenced);

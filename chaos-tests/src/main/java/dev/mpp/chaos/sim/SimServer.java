@@ -1039,7 +1039,7 @@ final class SimServer {
                     relayLog(),
                     leavesOut(),
                     delayed && !world.broken.is(Break.DELAY_UNSEEN) ? 3_600 : 0,
-                    logOff ? Copying.ALL.logOff().unlogged() : "",
+                    logOff ? Copying.LOG_OFF : "",
                     "")
                 .and(
                     Doubt.DAMAGED,

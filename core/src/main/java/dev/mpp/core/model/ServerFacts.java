@@ -214,6 +214,9 @@ public record ServerFacts(
       List<NodeAddress> untold) {
     public static final Copying ALL = new Copying(RelayLog.UNKNOWN, "", 0, "", "");
 
+    /** What {@link #unlogged} says of a server that has given up its binary log. */
+    public static final String LOG_OFF = "it is off since an error: restart that server";
+
     public Copying {
       doubts = Collections.unmodifiableMap(new TreeMap<>(doubts));
       untold = List.copyOf(untold);
@@ -260,10 +263,8 @@ public record ServerFacts(
       return new Copying(relayLog, others, unlogged, volatileBy, wrote, unaware);
     }
 
-    /** Of a server that has given up its binary log. */
     public Copying logOff() {
-      String off = "it is off since an error: restart that server";
-      return new Copying(relayLog, doubts, off, volatileBy, harmless, untold);
+      return new Copying(relayLog, doubts, LOG_OFF, volatileBy, harmless, untold);
     }
 
     /** The same, with whose relay log it is. */

@@ -14,6 +14,7 @@ import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.ServerFacts.Copying;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Transactions;
@@ -84,9 +85,6 @@ public final class Evidence {
   private static final int LEAST_SESSIONS = 1_000;
 
   private static final int FEW = 10;
-
-  /** Unlike a filter, nobody wants that under any policy. */
-  private static final String LOG_OFF = ServerFacts.Copying.ALL.logOff().unlogged();
 
   private static final String UNTOLD =
       "the site that wrote says so; its own had not heard, or has lost its notes";
@@ -278,7 +276,7 @@ public final class Evidence {
         && last.node().equals(active.node())
         && wasReset(last.executed(), active.known().executed())) {
       doubtOthers(active, log + " was reset: numbers are used twice", turn);
-    } else if (state.service.rpoZero() ? !unlogged.isEmpty() : unlogged.equals(LOG_OFF)) {
+    } else if (state.service.rpoZero() ? !unlogged.isEmpty() : unlogged.equals(Copying.LOG_OFF)) {
       doubtOthers(active, log + " left writes out (" + unlogged.split(": ", -1)[0] + ")", turn);
     }
   }

@@ -508,7 +508,8 @@ final class AcknowledgedButLostTest extends HandPlay {
     standby(listed());
     serves(b());
     Facts well = writable("0-1-10");
-    for (Facts facts : List.of(well, writable("0-1-10").logOff(), well, well)) {
+    for (Facts facts :
+        List.of(well, writable("0-1-10").unlogged(ServerFacts.Copying.LOG_OFF), well, well)) {
       now += 1000 * MS;
       viewOfB(true, State.ACTIVE, facts);
       poll(listed());
@@ -544,7 +545,7 @@ final class AcknowledgedButLostTest extends HandPlay {
   void theActiveSiteKeepsWhatTheStandbysSiteHasNotHeard() {
     inSync();
     now += 300 * MS;
-    poll(writing("0-1-10").logOff());
+    poll(writing("0-1-10").unlogged(ServerFacts.Copying.LOG_OFF));
     commit();
     assertInSync(A);
     assertEquals(List.of(OTHER), take(Remember.class).getLast().what().untold());

@@ -181,11 +181,6 @@ public final class Facts {
     return this;
   }
 
-  public Facts logOff() {
-    unlogged = ServerFacts.Copying.ALL.logOff().unlogged();
-    return this;
-  }
-
   public ServerFacts build() {
     var channel =
         new ServerFacts.Replication(source, started, connected, applies, error, lag, received);

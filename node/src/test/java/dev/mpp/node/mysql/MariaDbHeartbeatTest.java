@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.mpp.core.model.ServerFacts.Commits.Outcome;
+import dev.mpp.core.model.ServerFacts.Copying;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +26,7 @@ class MariaDbHeartbeatTest extends HeartbeatContract {
       Path inTheWay = Files.createDirectory(Path.of(index.replace(".index", ".~rec~")));
       assertThrows(SQLException.class, () -> own.run("FLUSH BINARY LOGS"));
       Files.deleteIfExists(inTheWay);
-      anew.awaitFacts("it is seen", f -> f.copying().unlogged().contains("off since an error"));
+      anew.awaitFacts("it is seen", f -> f.copying().unlogged().equals(Copying.LOG_OFF));
     } finally {
       own.restart();
     }

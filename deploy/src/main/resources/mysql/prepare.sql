@@ -1322,6 +1322,9 @@ DELIMITER ;
 -- when the first attempt has failed. Until then none of them is confirmed that no replica has.
 -- On MySQL a commit that waits for a semi-synchronous acknowledgement cannot be killed: it holds the flag
 -- up, and is not acknowledged. Waiting is not switched off here.
+-- MySQL's scheduler starts no run while a backup holds LOCK INSTANCE FOR BACKUP, which may be hours, and writes go on.
+-- So on an open server a run stays for a second, and does the next one's work while the scheduler has begun none.
+-- It then ends idle clients at once: the scheduler, which waits for the backup, is in the way of the flag.
 DELIMITER ;;
 /*!80000 CREATE DEFINER = 'mppfence'@'localhost' EVENT IF NOT EXISTS mpp.dead_man
 ON SCHEDULE EVERY 1 SECOND ON COMPLETION PRESERVE DO SET @mpp = 1*/;;
@@ -1329,6 +1332,9 @@ ON SCHEDULE EVERY 1 SECOND ON COMPLETION PRESERVE DO SET @mpp = 1*/;;
 ON SCHEDULE EVERY 1 SECOND ON COMPLETION PRESERVE ENABLE
 COMMENT 'MPP: read-only unless a manager holds mpp_lease'
 DO BEGIN
+  /*!80000 DECLARE stands_in INT DEFAULT 0;
+  DECLARE begun DATETIME;
+  REPEAT BEGIN */
   DECLARE victim BIGINT UNSIGNED;
   DECLARE more INT DEFAULT 0;
   DECLARE rounds INT DEFAULT 0;
@@ -1351,7 +1357,7 @@ DO BEGIN
     WHERE ID <> CONNECTION_ID()
       AND USER NOT IN ('system user', 'event_scheduler', 'mysql.session', 'mppfence')
       AND COMMAND NOT IN ('Binlog Dump', 'Binlog Dump GTID', 'Daemon', 'Killed')
-      /*!80000 AND (rounds > 1 OR COMMAND <> 'Sleep') */
+      /*!80000 AND (rounds > 1 OR stands_in OR COMMAND <> 'Sleep') */
       AND (USER <> '${manager.user}' OR COALESCE(INFO, '') LIKE '%mpp.canary%')
       /*M! AND NOT (waits AND COALESCE(STATE = 'Commit' OR STATE LIKE '%semi-sync ACK%', 0))
       ORDER BY IF(STATE = 'User sleep', 1 + (INFO LIKE 'SELECT%' OR INFO LIKE 'DO %'), 0)*/;
@@ -1523,10 +1529,22 @@ DO BEGIN
       DO RELEASE_LOCK('mpp_lease');
     END IF;
   END IF;
+  /*!80000 SET more = 0;
+  IF (armed = 1 OR stands_in) AND @@GLOBAL.read_only = 0 THEN
+    SET SESSION long_query_time = 31536000;
+    SELECT MAX(LAST_EXECUTED) INTO begun FROM information_schema.EVENTS
+    WHERE EVENT_SCHEMA = 'mpp' AND EVENT_NAME = 'dead_man';
+    DO SLEEP(IF(stands_in, 0.9, 1.05));
+    SELECT COUNT(*) INTO more FROM information_schema.EVENTS
+    WHERE EVENT_SCHEMA = 'mpp' AND EVENT_NAME = 'dead_man' AND STATUS = 'ENABLED'
+      AND LAST_EXECUTED = begun AND @@GLOBAL.event_scheduler = 'ON';
+  END IF;
+  SET stands_in = more;
+  END; UNTIL stands_in = 0 END REPEAT; */
 END;;
 DELIMITER ;
 
-REPLACE INTO mpp.version (id, version) VALUES (1, 12);
+REPLACE INTO mpp.version (id, version) VALUES (1, 13);
 
 /*!80000 SET GLOBAL super_read_only = IF(@mpp_locked AND @mpp_closed, 1, @@GLOBAL.super_read_only)*/;
 /*!80000 SET GLOBAL event_scheduler = IF(@mpp_locked AND @mpp_events, 'ON', @@GLOBAL.event_scheduler)*/;

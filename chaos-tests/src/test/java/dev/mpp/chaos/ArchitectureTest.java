@@ -46,11 +46,11 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_540,
+          "core", 19_555,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_020,
-          "deploy", 3_250,
+          "node", 51_075,
+          "deploy", 3_265,
           "chaos-tests", 18_240,
           "lab", 795,
           "testkit", 555);

@@ -310,6 +310,25 @@ public abstract class FenceContract extends RealServers {
     }
   }
 
+  /** MySQL's scheduler starts no event under that lock, and clients write on. */
+  @Test
+  void itDoesSoUnderTheLockOfABackup() throws Exception {
+    promote();
+    Renewals renewals = keep(new Renewals(server));
+    await(
+        "the dead-man stays",
+        () -> mariaDb || db.sessions("USER = 'mppfence' AND STATE = 'User sleep'") > 0);
+    Rows.query(
+        client("root"),
+        either("BACKUP STAGE START; BACKUP STAGE BLOCK_DDL", "LOCK INSTANCE FOR BACKUP"));
+    letPass(seconds(7)); // more than it may be silent
+    assertTrue(server.facts().deadMan());
+    db.run("INSERT INTO app.t (v) VALUES (1)");
+    renewals.close();
+    server.close();
+    await(seconds(4), "the dead-man fences", db::isFenced);
+  }
+
   /**
    * On MariaDB the first session of a group of commits waits for all of them, and a KILL of it
    * confirms the others. Here those that lead are ended long before one that follows, from

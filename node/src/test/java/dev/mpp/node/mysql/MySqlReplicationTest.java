@@ -2,6 +2,7 @@ package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import org.junit.jupiter.api.Test;
 
@@ -35,6 +36,15 @@ class MySqlReplicationTest extends ReplicationContract {
       two.prepare();
       assertEquals(0, writers.missingOn(second).size(), "acknowledged and lost");
     }
+  }
+
+  /** The server refuses to stop its applier then, and waits for nobody. */
+  @Test
+  void aBackupAtTheStandbyDoesNotFailItsOpening() throws Exception {
+    two.startReplication();
+    Rows.query(keep(second.root()), "LOCK INSTANCE FOR BACKUP");
+    two.prepare();
+    assertContains(two.open(2).ended(), "root@");
   }
 
   /** How many were acknowledged once every client has read what was sent to it before. */

@@ -2,6 +2,7 @@ package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
@@ -22,6 +23,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.BeforeAll;
@@ -133,6 +135,23 @@ abstract class PollTroubleContract extends RealServers {
       db.locally("GRANT " + right + " TO mpp@'%'");
     }
     server.facts();
+  }
+
+  /** DROP USER is replicated, and takes the dead-man with it: an open server has to be known. */
+  @Test
+  void whatPollsCallIsGone() throws Exception {
+    assumeTrue(mariaDb, "a poll of MySQL needs no procedure");
+    for (String drop : List.of("DROP USER mppfence@localhost", "DROP PROCEDURE mpp.look")) {
+      db.locally(drop);
+      try {
+        db.run("SET GLOBAL read_only = 0");
+        assertContains(lockedOut(PollTrouble.NO_RIGHT), "mpp mysql prepare");
+      } finally {
+        db.run(db.setReadOnly());
+        db.prepareAgain();
+      }
+      server.facts();
+    }
   }
 
   /** First it is seen over the sessions that live; then a login is refused. */

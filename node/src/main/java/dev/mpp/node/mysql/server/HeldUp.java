@@ -98,6 +98,10 @@ final class HeldUp implements AutoCloseable {
               .map(HeldUp::xid)
               .collect(Collectors.joining("; "));
     }
+    endClients(c, rounds > 2);
+  }
+
+  void endClients(Connection c, boolean idleToo) throws SQLException {
     List<String> transactions = Rows.column(c, TRANSACTIONS);
     String clients =
         "SELECT ID, USER, HOST, COMMAND, INFO%s ORDER BY ID"
@@ -106,7 +110,7 @@ final class HeldUp implements AutoCloseable {
       long id = Rows.number(client, "ID");
       boolean atWork =
           transactions.contains(Long.toString(id)) || !Rows.text(client, "COMMAND").equals("Sleep");
-      if (over.getCount() > 0 && (rounds > 2 || atWork)) {
+      if (over.getCount() > 0 && (idleToo || atWork)) {
         end(c, id, client);
       }
     }

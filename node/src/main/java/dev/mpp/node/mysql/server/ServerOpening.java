@@ -6,6 +6,7 @@ import dev.mpp.node.mysql.ServerCommand;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.statements.Channel;
 import dev.mpp.node.mysql.statements.Dialect;
 import dev.mpp.node.mysql.statements.KnownGaps;
@@ -337,18 +338,18 @@ final class ServerOpening {
 
   Done open(ServerCommand.Open o, long deadline) {
     try (HeldUp others = new HeldUp(s, deadline)) {
-      Done d = Done.unless(refusal(o, deadline), "writable in epoch " + o.epoch());
+      Done d = Done.unless(refusal(o, others, deadline), "writable in epoch " + o.epoch());
       return new Done(d.outcome(), d.detail(), 0, others.ended(), Optional.empty(), "", "");
     }
   }
 
   /** Why it is not open; empty when it is. */
-  private String refusal(ServerCommand.Open o, long deadline) {
+  private String refusal(ServerCommand.Open o, HeldUp others, long deadline) {
     try {
       // A statement that comes late finds the lock gone and leaves the replication alone.
       s.lock.await(deadline);
       // Whoever was started meanwhile acknowledges nothing to another source from here on.
-      stop("stop all", deadline);
+      stopAll(others, deadline);
       Map<String, String> verdict = unfence(o, deadline);
       String problem = Rows.text(verdict, "verdict");
       if (!problem.isEmpty()) {
@@ -363,6 +364,23 @@ final class ServerOpening {
       return commit(canary, deadline);
     } catch (LinkException e) {
       return e.getMessage();
+    }
+  }
+
+  /** Under {@code LOCK INSTANCE FOR BACKUP}, whose session is mostly idle, nothing waits. */
+  private void stopAll(HeldUp others, long deadline) throws LinkException {
+    while (true) {
+      try {
+        stop("stop all", deadline);
+        return;
+      } catch (LinkException e) {
+        if (!ServerError.BACKED_UP.is(e.errorCode())
+            || s.clock.getAsLong() + STOPPING >= deadline) {
+          throw e;
+        }
+        s.admin.run(deadline, c -> others.endClients(c, true));
+        LockSupport.parkNanos(STOPPING);
+      }
     }
   }
 

@@ -5,6 +5,7 @@ import dev.mpp.node.mysql.connection.Session;
 import dev.mpp.node.mysql.sql.CommitStates;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -41,6 +42,9 @@ final class Tripwire {
 
   private static final String WAITING =
       "SELECT STATE AS state FROM information_schema.PROCESSLIST WHERE USER = 'event_scheduler'";
+
+  private static final String LOCKED =
+      "somebody holds a lock that its scheduler needs, a backup for example; it runs when that ends";
 
   private final ServerLinks s;
   private final Semaphore answered = new Semaphore(0);
@@ -224,7 +228,9 @@ final class Tripwire {
   private void wake(boolean witnessed) {
     String silent = "its dead-man (event mpp.dead_man) ";
     try {
-      s.admin.within(Duration.ofNanos(SILENT), c -> Rows.query(c, "CALL mpp.wake()"));
+      s.admin.within(
+          Duration.ofNanos(SILENT),
+          c -> Rows.impatiently(c, () -> Rows.query(c, "CALL mpp.wake()")));
       if (witnessed) {
         tell(
             silent
@@ -232,7 +238,8 @@ final class Tripwire {
                 + " clock set back? Let chrony or ntpd slew it");
       }
     } catch (LinkException e) {
-      tell(silent + "has not run for 5 s, and cannot be started anew: " + e.getMessage());
+      String why = ServerError.LOCKED.is(e.errorCode()) ? LOCKED : e.getMessage();
+      tell(silent + "has not run for 5 s, and cannot be started anew: " + why);
     } finally {
       waking.set(false);
     }

@@ -228,8 +228,9 @@ public final class LinkException extends Exception {
       // ER_SECURE_TRANSPORT_REQUIRED; SSL_CONNECTION_ERROR of the clients
       case 2026, 3159 -> PollTrouble.TLS;
       // ER_TABLEACCESS_DENIED, COLUMNACCESS, SPECIFIC_ACCESS, PROCACCESS: in a session that is
-      // open.
-      case 1142, 1143, 1227, 1370 -> PollTrouble.NO_RIGHT;
+      // open. ER_SP_DOES_NOT_EXIST, ER_NO_SUCH_USER: a procedure of MPP was dropped, or its
+      // definer.
+      case 1142, 1143, 1227, 1305, 1370, 1449 -> PollTrouble.NO_RIGHT;
       case 3032 -> PollTrouble.OFFLINE_MODE;
       case 1053 -> PollTrouble.SHUTTING_DOWN;
       // Of MariaDB, of MySQL.

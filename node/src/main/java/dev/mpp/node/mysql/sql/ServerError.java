@@ -27,6 +27,8 @@ public enum ServerError {
   UNKNOWN_VARIABLE(1193),
   /** ER_PARSE_ERROR: the statement has another name in this version. */
   UNKNOWN_STATEMENT(1064),
+  /** ER_RPL_CANT_STOP_REPLICA_WHILE_LOCKED_BACKUP: MySQL refuses where it might have waited. */
+  BACKED_UP(3857),
   /** ER_LOCK_WAIT_TIMEOUT. */
   LOCKED(1205);
 

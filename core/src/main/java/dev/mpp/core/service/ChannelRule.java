@@ -13,6 +13,8 @@ import java.util.Optional;
  *   ----------------------  -----------  --------------------------------------------------------
  *   off, never configured   any          follow, once compared
  *   off, with an error      any          follow, once compared; after five attempts no more
+ *   the same, applier busy  right        start, but for the last attempt: to follow stops the
+ *                                        applier, which may take minutes and throw its work away
  *   off                     right        start, once compared
  *   off                     wrong        follow, once compared
  *   connecting              wrong        follow, once compared
@@ -125,7 +127,8 @@ public final class ChannelRule {
     if (!right) {
       return compared(s, new Follow("its source was " + r.source()));
     }
-    if (r.error().isEmpty() || !s.managed()) {
+    boolean busy = r.applierRunning() && !has(s.node(), r.received());
+    if (r.error().isEmpty() || !s.managed() || (busy && s.attempts() < ATTEMPTS - 1)) {
       return compared(
           s,
           new Start(

@@ -10,6 +10,7 @@ import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.Gap;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.pool.PoolCommand;
 import dev.mpp.core.pool.PoolEvent;
@@ -295,6 +296,11 @@ public final class Openings {
           && !state.evidence.doubts(t).isEmpty()) {
         p.refuse("it " + Doubt.text(state.evidence.doubts(t))); // of a poll since it was chosen
       }
+      boolean ordered = state.lossAccepted(turn.now()) || state.pool().pinned();
+      if (!p.applies().isEmpty() && !ordered && !lastFailed) { // once: it must not go to and fro
+        sooner(t, turn)
+            .ifPresent(s -> p.refuse("it " + p.applies() + ", which " + s + " has done"));
+      }
       p.pursue(turn);
       if (t.writableInFlight) {
         // Whatever it answers, clients may be told things from now on.
@@ -306,6 +312,17 @@ public final class Openings {
       t.fence.request("promotion failed: " + p.failure(), turn);
       t.fence.pursue(turn, state.ids);
     }
+  }
+
+  /** A server of a site that could take over, which has executed all that this one received. */
+  private Optional<Sighting> sooner(NodeTrack t, StepContext turn) {
+    return state
+        .others()
+        .filter(site -> state.shown(site, turn).filter(PoolView::eligible).isPresent())
+        .flatMap(site -> state.servers(site, turn).stream())
+        .filter(s -> s.usable() && s.answers() && t.facts().isPresent())
+        .filter(s -> s.known().executed().contains(Evidence.all(t.known())))
+        .findFirst();
   }
 
   void stated(long sequence, LedgerOutcome outcome) {

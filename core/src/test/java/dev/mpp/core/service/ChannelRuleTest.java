@@ -70,6 +70,15 @@ final class ChannelRuleTest {
   }
 
   @Test
+  void anApplierAtWorkIsNotStoppedToStartTheReceiver() {
+    Facts cut = stopped("0-1-8").threads(false, false, true).error("error reconnecting");
+    assertInstanceOf(Follow.class, step(cut.received("0-1-8")));
+    assertInstanceOf(Start.class, step(cut.received("0-1-10")));
+    attempts = ChannelRule.ATTEMPTS - 1;
+    assertInstanceOf(Follow.class, step(cut.received("0-1-10")));
+  }
+
+  @Test
   void oneWhoseReplicationIsOffIsStarted() {
     assertInstanceOf(Start.class, step(stopped()));
     assertEquals(new Follow("its source was " + FORMER), step(stopped().from(FORMER)));

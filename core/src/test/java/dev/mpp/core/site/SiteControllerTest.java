@@ -314,6 +314,22 @@ final class SiteControllerTest extends HandPlay {
   }
 
   @Test
+  void itDoesNotWaitOnceAnotherSiteHasAppliedAllOfThat() {
+    granted();
+    long id = first(Prepare.class).commandId();
+    String works = "applies what it received";
+    event(new SiteEvent.PrepareDone(S, NODE, id, false, Optional.empty(), "not yet", "", works));
+    poll(stopped("0-1-5").received("0-1-9"));
+    viewOfB(true, State.STANDBY, stopped("0-1-8"));
+    viewOfB(false, State.STANDBY, stopped("0-1-9"));
+    assertNo(SiteCommand.FenceNode.class);
+
+    viewOfB(true, State.STANDBY, stopped("0-1-9"));
+    fenced(true);
+    assertContains(whyReleased(), works + ", which " + OTHER);
+  }
+
+  @Test
   void aRoleThatNoServerCanTakeIsGivenUpForWhatKeepsItFromThat() {
     standby(stopped());
     at(4000);

@@ -219,7 +219,8 @@ public record Fault(
     Optional<Fault> fault() {
       Optional<State> ordered = n.override().flatMap(o -> o.what().state());
       if (ordered.filter(State::failed).isPresent()) {
-        return needsOrder(What.TAKEN_OUT, n.override().get().reason(), "mpp server unset {}");
+        return needsOrder(
+            What.TAKEN_OUT, n.override().get().reason(), "when that is done: mpp server unset {}");
       }
       if (n.vouched()) {
         return found(What.UNPOLLED, n.trouble().map(Fault::words).orElse(""), "mpp mysql check {}");
@@ -354,7 +355,7 @@ public record Fault(
                 ? found(
                     What.UNGUARDED,
                     "no working dead-man",
-                    "SET GLOBAL event_scheduler = ON at {}, or mpp mysql prepare {}")
+                    "end a backup that locks {}; else SET GLOBAL event_scheduler = ON there, or mpp mysql prepare {}")
                 : Optional.empty();
       };
     }

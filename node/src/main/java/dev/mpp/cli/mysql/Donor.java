@@ -90,13 +90,14 @@ final class Donor {
     // What is given up, exactly: in as many orders to MPP of its site as it takes.
     NodeAddress from = rebuild.donor();
     List<String> parts = parts(lacking.items());
+    String begun = "mpp rejoin --copy has to end first, or be run again; from " + from;
     if (parts.isEmpty()) {
-      hold(cli, here.address(), "rejoin: gets a new copy from " + from);
+      hold(cli, here.address(), begun);
     }
     for (int i = 0; i < parts.size(); i++) {
       String part =
           (parts.size() == 1 ? "" : "(" + (i + 1) + "/" + parts.size() + ") ") + parts.get(i);
-      hold(cli, here.address(), "rejoin: rebuilt from " + from + ", discards " + part);
+      hold(cli, here.address(), begun + ", discards " + part);
     }
     PrintWriter out = cli.terminal().out();
     out.printf("copying the data of %s to %s%n", from, here.address()).flush();

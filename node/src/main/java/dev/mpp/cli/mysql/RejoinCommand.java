@@ -2,6 +2,7 @@ package dev.mpp.cli.mysql;
 
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.ServerFacts.Replication;
 import dev.mpp.node.mysql.Lacking;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.ReplicationAccount;
@@ -151,6 +152,14 @@ public final class RejoinCommand extends ServersCommand {
       return refused(d.address() + " is writable; MPP fences it, or it is the ACTIVE");
     }
     d.print();
+    ReplicaSetup.Shown shown = ReplicaSetup.read(d.session());
+    if (!copy && shown.purged() && shown.follows(d.active().address())) {
+      say("it needs a copy of the data, as " + Replication.PURGED.replace(": ", ""));
+      if (yes) {
+        return refused("refused: --yes replaces its data only with --copy");
+      }
+      copy = true;
+    }
     return d.errant().isEmpty() && !copy ? follow(d, d.session(), false) : diverged(d);
   }
 
@@ -396,6 +405,9 @@ public final class RejoinCommand extends ServersCommand {
   }
 
   private String remedy(ReplicaSetup.Shown shown) {
+    if (shown.purged()) {
+      return "add --copy --admin USER";
+    }
     if (shown.denied()) {
       return "give an account that may replicate: --replication-user USER --replication-password-file FILE";
     }

@@ -471,6 +471,9 @@ public final class OrderCommands {
       StatusReply before = nodes.status();
       Nodes one = nodes.answered();
       give(one, order, "mpp node restart", false);
+      out()
+          .printf("waiting for it; without a supervisor start it now, in another terminal%n")
+          .flush();
       long began = System.nanoTime();
       StatusReply after = await(one, before, began);
       double seconds = (System.nanoTime() - began) / 1e9;

@@ -82,7 +82,7 @@ final class Discovery implements AutoCloseable {
         visit(source.address());
       } else if (bySource(source).isEmpty()) {
         String text =
-            "ERROR NAME | it follows %s, which only its own host can resolve to a server: the source was not looked at | add the source's own address: --from HOST:PORT";
+            "ERROR NAME | it follows %s, which only its own host can resolve to a server: the source was not looked at | run this again with --force, and add the source's own address: --from HOST:PORT";
         changes.say(member, text, source.address());
       }
     }
@@ -170,7 +170,7 @@ final class Discovery implements AutoCloseable {
     }
     changes.say(
         source,
-        "ERROR UNREACHABLE | a replica%s receives from it and was not found%s: it is not in the file | add its own address: --from HOST:PORT",
+        "ERROR UNREACHABLE | a replica%s receives from it and was not found%s: it is not in the file | run this again with --force, and add its own address: --from HOST:PORT",
         replica.serverId() == 0 ? "" : " with server_id " + replica.serverId(),
         tried.isEmpty() ? "" : " (" + String.join("; ", tried) + ")");
   }

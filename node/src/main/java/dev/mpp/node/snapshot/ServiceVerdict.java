@@ -172,7 +172,8 @@ public record ServiceVerdict(
 
     /** The one server that takes writes while none was ever opened or adopted. */
     private Optional<NodeAddress> unadopted() {
-      if (service.entry().serving() || service.entry().servedBy().isPresent()) {
+      boolean knows = snapshot.ledgerFreshAt() != Long.MIN_VALUE || snapshot.nobodyVotes();
+      if (!knows || service.entry().serving() || service.entry().servedBy().isPresent()) {
         return Optional.empty();
       }
       List<NodeView> writers =

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.node.mysql.sql.Rows;
+import java.sql.Connection;
 import org.junit.jupiter.api.Test;
 
 /** With MySQL, which merges silently whatever it is told to replicate. */
@@ -57,6 +58,18 @@ class MySqlDivergenceTest extends DivergenceContract {
         .exits(1)
         .complains("nothing was taken back", " of app@", "holds the lock mpp_prepare");
     assertEquals(lost, errant(), "nothing was done");
+  }
+
+  /** What a poll finds open is fenced, and that ends a CLONE: a large one would never succeed. */
+  @Test
+  void aPollDoesNotFindItOpenWhileItIsCopied() throws Exception {
+    diverge();
+    Connection copying = keep(first.as(MANAGER));
+    Rows.query(copying, "DO GET_LOCK('mpp_lease', 20)");
+    first.run("SET GLOBAL super_read_only = 0");
+    assertFalse(one.facts().readOnly());
+    Rows.query(copying, "DO GET_LOCK('mpp_clone', 0)");
+    assertContains(one.poll().toString(), "replaces its data");
   }
 
   @Test

@@ -269,8 +269,9 @@ class ServiceVerdictTest {
   void theActiveServerHasNoDeadMan() {
     verdict(
         "DEGRADED mysql.eraser.com 10.1.0.1:3306 at site1 would stay writable if MPP died there (no"
-            + " working dead-man); writable at site1 (10.1.0.1); site2 ready to take over -> SET"
-            + " GLOBAL event_scheduler = ON at 10.1.0.1:3306, or mpp mysql prepare 10.1.0.1:3306",
+            + " working dead-man); writable at site1 (10.1.0.1); site2 ready to take over -> end a"
+            + " backup that locks 10.1.0.1:3306; else SET GLOBAL event_scheduler = ON there, or mpp"
+            + " mysql prepare 10.1.0.1:3306",
         well(withoutDeadMan(), STANDBY));
   }
 

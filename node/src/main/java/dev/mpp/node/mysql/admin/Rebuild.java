@@ -63,7 +63,7 @@ public record Rebuild(
   /** ER_RESTART_SERVER_FAILED: nothing supervises mysqld, which ends instead of restarting. */
   private static final int NOT_SUPERVISED = 3707;
 
-  private static final int ATTEMPTS = 200;
+  private static final int ATTEMPTS = 20;
 
   private static final Duration AGAIN = Duration.ofMillis(20);
 
@@ -250,13 +250,16 @@ public record Rebuild(
     }
   }
 
-  /** Events may run meanwhile: what they write goes with all other data. */
+  /**
+   * The locks keep polls and the dead-man from closing it. Other events may run meanwhile: what
+   * they write goes with all other data.
+   */
   private String cloneOnce(Duration limit) throws SQLException, IOException {
     try (ServerSession copying = ServerSession.open(server, manager, timeout)) {
       Connection c = copying.connection();
       c.setNetworkTimeout(Runnable::run, (int) limit.toMillis());
       String sql =
-          "SET GLOBAL super_read_only = 0;CLONE INSTANCE FROM ?@?:%s IDENTIFIED BY ?%s"
+          "DO GET_LOCK('mpp_lease', 1), GET_LOCK('mpp_clone', 1);SET GLOBAL super_read_only = 0;CLONE INSTANCE FROM ?@?:%s IDENTIFIED BY ?%s"
               .formatted(donor.port(), tls ? " REQUIRE SSL" : "");
       Rows.query(c, sql, account.user(), donor.host(), account.password().get());
     } catch (SQLException e) {

@@ -3,6 +3,7 @@ package dev.mpp.node.mysql.admin;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.ServerFacts;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.Rows;
@@ -51,6 +52,11 @@ public final class ReplicaSetup {
     /** Whether it could not agree with its source about TLS. */
     public boolean withoutTls() {
       return refusal == NO_TLS;
+    }
+
+    /** Whether its source has removed binary logs that it needs. */
+    public boolean purged() {
+      return problem.startsWith(ServerFacts.Replication.PURGED);
     }
 
     /** Whether its source refuses the account or its password. */

@@ -157,8 +157,10 @@ final class SettingCheck {
 
   private String table(ServerCheck.Wanted wanted) throws SQLException {
     Map<String, String> replica = replica();
-    // The name in use: with another one the server could not go on replicating.
-    String relay = relayLog(replica).isEmpty() ? "relay" : relayLog(replica);
+    // The name in use, or that a primary uses once it follows: with another one it could not go on.
+    String byPidFile = value("pid_file").replaceFirst("(\\.[^/]*)?$", "-relay-bin");
+    String next = dialect.either(byPidFile, value("relay_log_basename")).replaceFirst(".*/", "");
+    String relay = relayLog(replica).isEmpty() ? next : relayLog(replica);
     // Every standby acknowledges where there is one only.
     String acknowledges =
         wanted.servers().size() < 3

@@ -90,6 +90,14 @@ final class ControlledServer implements MySqlServer {
   /** Without that table the dead-man cannot be armed, and does not count. */
   private volatile boolean armedMissing;
 
+  /**
+   * CLONE needs {@code super_read_only} off, and a fence would end it. Meanwhile the server has no
+   * data that a poll could show. Its session is known by its locks: the statement shown changes.
+   */
+  private static final String COPIED =
+      "SELECT 1 FROM information_schema.PROCESSLIST WHERE ID = IS_USED_LOCK('mpp_lease')"
+          + " AND ID = IS_USED_LOCK('mpp_clone') AND USER = ?";
+
   private record Found(String why, long at) {}
 
   ControlledServer(ServerOptions options, LoginLimiter handshakes) {
@@ -122,7 +130,12 @@ final class ControlledServer implements MySqlServer {
               now + s.options.pollTimeout().toNanos(),
               c -> {
                 boolean anew = s.poll.id() != before;
-                return tripwire.judged(c, s.family.polls().read(c, now, anew), now, anew);
+                ServerFacts read = s.family.polls().read(c, now, anew);
+                if (read.access() == ServerFacts.Access.ADMINISTRATORS
+                    && Rows.any(c, COPIED, s.manager())) {
+                  throw new SQLException("mpp rejoin replaces its data", "HY000", 1290);
+                }
+                return tripwire.judged(c, read, now, anew);
               });
       facts = facts.withDeadMan(facts.deadMan() && !armedMissing);
       facts = facts.with(heartbeats.of(facts.copying()));

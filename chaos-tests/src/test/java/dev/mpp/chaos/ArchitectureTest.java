@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_555,
+          "core", 19_565,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_075,
+          "node", 51_135,
           "deploy", 3_265,
-          "chaos-tests", 18_240,
+          "chaos-tests", 18_280,
           "lab", 795,
           "testkit", 555);
 

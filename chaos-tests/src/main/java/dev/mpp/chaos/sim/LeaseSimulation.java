@@ -105,8 +105,9 @@ public final class LeaseSimulation {
     pass(world, START);
     boolean reloads =
         seed % 4 == 2 && shape.nodes() > 1 && world.pair == null && plan.broken().bug() == null;
-    if (seed % 4 == 1 && (bug == null || bug.ofInjuries())) {
-      world.injuries = new SimInjuries(world, own);
+    boolean large = seed % 16 == 7 && bug == null;
+    if (large || (seed % 4 == 1 && (bug == null || bug.ofInjuries()))) {
+      world.injuries = new SimInjuries(world, own, large);
     }
     SimPair pair = world.pair;
     if (pair != null && !shape.rpoZero() && own.oneIn(4)) {

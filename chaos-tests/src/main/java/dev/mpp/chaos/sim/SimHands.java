@@ -253,7 +253,11 @@ final class SimHands {
                             p.commandId(),
                             ok,
                             ok ? Optional.of(world.server(p.node()).executed()) : Optional.empty(),
-                            ok ? "" : "the applier is slow"))));
+                            ok ? "" : "the applier is slow",
+                            "",
+                            !ok && world.server(p.node()).busy()
+                                ? "applies what it received"
+                                : ""))));
   }
 
   /** Conditional on the lock that this process holds, and on being in time. */

@@ -31,7 +31,11 @@ final class SimInjuries {
   /** Nobody repairs the last injury. */
   private boolean unattended;
 
-  SimInjuries(SimWorld world, Chance own) {
+  /**
+   * @param large only transactions that take long to apply: in schedules of their own, so that the
+   *     seeds which once found a bug play what they did
+   */
+  SimInjuries(SimWorld world, Chance own, boolean large) {
     this.world = world;
     this.chance = world.chance;
     List<Consumer<SimServer>> all =
@@ -46,7 +50,8 @@ final class SimInjuries {
             this::stranger,
             this::revoke,
             this::restartReplication);
-    kinds = List.of(own.of(all), own.of(all), own.of(all));
+    kinds =
+        large ? List.of(this::largeTransaction) : List.of(own.of(all), own.of(all), own.of(all));
   }
 
   void strike() {
@@ -150,6 +155,23 @@ final class SimInjuries {
     if (applies(s)) {
       told("a delay is set at", s);
       s.delay(true);
+    }
+  }
+
+  /** Every other time the ACTIVE server dies while the others apply it, and is back before them. */
+  private void largeTransaction(SimServer any) {
+    SimServer active = active(any.service).orElse(null);
+    if (active == null) {
+      return;
+    }
+    told("a transaction that takes long to apply is written at", active);
+    any.service.servers.stream()
+        .filter(SimInjuries::applies)
+        .forEach(s -> s.largeTransaction(chance.ms(5_000, 60_000)));
+    if (chance.oneIn(2)) {
+      pass(500);
+      world.faults.crash(active);
+      world.time.after(chance.ms(1_000, 15_000), () -> world.faults.boot(active));
     }
   }
 

@@ -154,6 +154,9 @@ final class SimServer {
   /** It applies an hour late. */
   private boolean delayed;
 
+  /** Until then its applier is at one transaction, and cannot be stopped. */
+  private long busyUntil;
+
   /** Its data before a backup was restored there; null when none was. */
   private @Nullable History latest;
 
@@ -227,6 +230,7 @@ final class SimServer {
     thawed = false;
     boots++;
     logOff = false;
+    busyUntil = 0;
     session = null;
     goesOn = false;
     receiverStarted = false;
@@ -335,6 +339,16 @@ final class SimServer {
       service.settle();
       delayed = on;
     }
+  }
+
+  /** The next transaction takes its applier so long: a table without a primary key, for example. */
+  void largeTransaction(long duration) {
+    service.settle();
+    busyUntil = world.time.now() + duration;
+  }
+
+  boolean busy() {
+    return world.time.now() < busyUntil && applierRunning && applied < log.total();
   }
 
   /** A backup in place of its data: it lacks the last transactions. */
@@ -694,7 +708,7 @@ final class SimServer {
    */
   boolean applyAll() {
     service.settle();
-    if (delayed) {
+    if (delayed || busy()) {
       return false;
     }
     if (world.broken.is(Break.LOST_RELAY)) {
@@ -706,6 +720,10 @@ final class SimServer {
 
   void follow(SimServer from) {
     service.settle();
+    if (busy()) {
+      stopReceiver(); // the statement waits for the applier until it is given up
+      return;
+    }
     threads++;
     inherits.clear();
     session = null;
@@ -720,7 +738,9 @@ final class SimServer {
   /** What is off is started, with the source that it has. */
   void start() {
     SimServer from = source;
-    if (from != null && !receiverStarted) {
+    if (from != null && !receiverStarted && busy()) {
+      receiverStarted = true; // its applier and its relay log go on
+    } else if (from != null && !receiverStarted) {
       follow(from);
     } else if (!applierRunning) {
       service.settle();
@@ -959,7 +979,7 @@ final class SimServer {
 
   private void apply() {
     long behind = log.total() - applied;
-    if (applierRunning && behind > 0 && !delayed) {
+    if (applierRunning && behind > 0 && !delayed && !busy()) {
       if (skipsNext || filters) {
         skipped |= skipsNext;
         skipsNext = false;

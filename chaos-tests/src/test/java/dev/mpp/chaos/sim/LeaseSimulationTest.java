@@ -90,6 +90,16 @@ final class LeaseSimulationTest {
     areSafe(new LeaseSimulation.Plan(sites, 1, Broken.NOTHING, true), seed, 1);
   }
 
+  @ParameterizedTest
+  @CsvSource({"3,39,false", "3,247,true", "2,135,false", "5,87,true"})
+  void aTakeoverThatWaitsForALargeTransactionGivesWaySafely(
+      int sites, long seed, boolean siblings) {
+    var plan = new LeaseSimulation.Plan(sites, 1, Broken.NOTHING, siblings);
+    LeaseSimulation.Result played = LeaseSimulation.run(plan, seed, true);
+    assertTrue(played.good(), played.violations() + " " + played.unhealed());
+    assertTrue(played.story().stream().anyMatch(l -> l.contains("what it received, which")));
+  }
+
   /** Here it is left with MySQL's {@code read_only} alone. */
   @Test
   void anActiveServerThatSomebodyClosedIsOpenedWithoutAnOperator() throws InterruptedException {

@@ -117,12 +117,7 @@ record Divergence(
         file == null
             ? there -> BinlogReader.read(there, errant(), known, this::print)
             : there -> write(sessions, there, known, file);
-    TakeBack.at(sessions, list)
-        .ifPresent(
-            begins ->
-                out.printf(
-                    "the binary log begins with %s: what is older was purged and is not listed%n",
-                    begins));
+    TakeBack.at(sessions, list).ifPresent(why -> out.println("INCOMPLETE: " + why));
   }
 
   private void print(Transaction t) {
@@ -140,7 +135,7 @@ record Divergence(
       throws IOException, SQLException {
     // Outside of the cleaning up: a file that was there before is not touched.
     Listing listing = new Listing(create(file));
-    Optional<String> begins;
+    Optional<String> missing;
     boolean whole = false;
     try (Writer to = listing.to) {
       to.write(
@@ -152,11 +147,9 @@ record Divergence(
           """
               .formatted(there.address(), active.address(), String.join(", ", errant().items())));
       Consumer<Transaction> line = this::print;
-      begins = BinlogReader.read(there, errant(), known, line.andThen(listing::add));
-      if (begins.isPresent()) {
-        to.write(
-            "\n-- INCOMPLETE: the binary log begins with %s; what is older was purged.\n"
-                .formatted(begins.get()));
+      missing = BinlogReader.read(there, errant(), known, line.andThen(listing::add));
+      if (missing.isPresent()) {
+        to.write("\n-- INCOMPLETE: " + missing.get() + ".\n");
       }
       Optional<BinlogRows> rows = listing.first.flatMap(from -> rows(sessions, from));
       if (rows.isPresent()) {
@@ -169,7 +162,7 @@ record Divergence(
       }
     }
     out.printf("%d written to %s%n", listing.written, file);
-    return begins;
+    return missing;
   }
 
   private static Writer create(Path file) throws IOException {

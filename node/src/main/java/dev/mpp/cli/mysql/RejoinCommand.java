@@ -152,8 +152,12 @@ public final class RejoinCommand extends ServersCommand {
       return refused(d.address() + " is writable; MPP fences it, or it is the ACTIVE");
     }
     d.print();
+    if (copy) {
+      return diverged(
+          d); // after one that broke off it has nothing by which MPP's account could look
+    }
     ReplicaSetup.Shown shown = ReplicaSetup.read(d.session());
-    if (!copy && shown.purged() && shown.follows(d.active().address())) {
+    if (shown.purged() && shown.follows(d.active().address())) {
       say("it needs a copy of the data, as " + Replication.PURGED.replace(": ", ""));
       if (yes) {
         return refused("refused: --yes replaces its data only with --copy");

@@ -63,6 +63,8 @@ abstract class DivergenceContract extends RealPair {
           + " CREATE TABLE `-d`.ticks (v INT);"
           + " CREATE EVENT `-d`.tick ON SCHEDULE EVERY 1 SECOND DO INSERT INTO `-d`.ticks VALUES (1)";
 
+  private static final String WHY_A_COPY = "is no change of rows: ALTER TABLE app.t";
+
   @TempDir private Path dir;
   Mpp mpp;
 
@@ -310,7 +312,8 @@ abstract class DivergenceContract extends RealPair {
         "ALTER TABLE app.t ADD COLUMN w INT",
         "CREATE TABLE app.packed (v TEXT /*M! COMPRESSED*/); INSERT INTO app.packed VALUES ('x')",
         "CREATE DATABASE elsewhere",
-        "INSERT INTO shop_schema.t VALUES (2)");
+        "INSERT INTO shop_schema.t VALUES (2)",
+        prepare("X'00275cff','b''c',7", "shop_schema.t VALUES (3)"));
     FakeControl control = new FakeControl();
     control.answer = FakeControl.done("done");
     var failed =
@@ -334,10 +337,19 @@ abstract class DivergenceContract extends RealPair {
       second.run("DELETE FROM `-d`.places WHERE north > 50; SET GLOBAL sql_select_limit = 1000");
       mpp.run(rejoin).exits(1).complains("SET GLOBAL sql_select_limit = DEFAULT there");
       second.run("SET GLOBAL sql_select_limit = DEFAULT");
+      second.run(prepare("'open'", "shop_schema.t VALUES (4)"));
+      mpp.run(rejoin).exits(1).complains("leaves out prepared XA transactions ('open')");
+      second.run("XA ROLLBACK 'open'");
       assertEquals(lost, errant(), "nothing was done");
       control.orders.clear();
+      // It breaks off when much is dropped, and is given again.
+      first.run("SET GLOBAL max_allowed_packet = 1048576");
+      mpp.run(rejoin).exits(1).says(WHY_A_COPY).complains("run this again with --copy");
+      first.run("SET GLOBAL max_allowed_packet = 67108864");
+      whileMppRuns(Mpp.with(rejoin, "--copy")).exits(0);
+    } else {
+      whileMppRuns(rejoin).exits(0).says(WHY_A_COPY);
     }
-    whileMppRuns(rejoin).exits(0).says("is no change of rows: ALTER TABLE app.t");
     assertEquals(1, first.count("app.big"));
     if (mariaDb) {
       assertEquals(2, first.count("`-d`.prices FOR SYSTEM_TIME ALL"));
@@ -358,6 +370,10 @@ abstract class DivergenceContract extends RealPair {
     await("the dead-man came with the data", () -> one.facts().deadMan());
 
     nothingCameToTheActive();
+  }
+
+  static String prepare(String xid, String insert) {
+    return "XA START %s; INSERT INTO %s; XA END %1$s; XA PREPARE %1$s".formatted(xid, insert);
   }
 
   String[] discard() {

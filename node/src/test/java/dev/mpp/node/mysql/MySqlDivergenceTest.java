@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.node.mysql.sql.Rows;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import org.junit.jupiter.api.Test;
 
@@ -47,6 +49,34 @@ class MySqlDivergenceTest extends DivergenceContract {
     diverge("SET gtid_next = 'AUTOMATIC:fix'; INSERT INTO app.t (v) VALUES (102)");
     mpp.asRoot("errant", first.name(), "--out", mpp.file("errant.sql").toString())
         .says(":fix:1", "3 written to");
+  }
+
+  /** Its events say the position of the next transaction: an answer may end among them. */
+  @Test
+  void compressedTransactionsOfManyStatementsAreListedWhole() throws Exception {
+    String many = "BEGIN;" + "INSERT INTO app.t (v) VALUES (7);".repeat(1_500) + "COMMIT";
+    first.run("SET GLOBAL binlog_transaction_compression = ON");
+    diverge(many, "INSERT INTO app.t (v) VALUES (102)");
+    Path file = mpp.file("errant.sql");
+    mpp.asRoot("errant", first.name(), "--out", file.toString()).says("4 written to");
+    assertEquals(1_500, Files.readAllLines(file).stream().filter(l -> l.endsWith("(7);")).count());
+  }
+
+  /** A closed server lets every account do that. */
+  @Test
+  void anXaTransactionThatIsEndedAtAStandbyBetweenTwoPollsIsErrant() throws Exception {
+    two.startReplication();
+    await(
+        "a FLUSH is known to be harmless",
+        () -> {
+          second.run("FLUSH TABLES");
+          return !two.facts().copying().harmless().isEmpty();
+        });
+    String harmless = two.facts().copying().harmless();
+    first.run(prepare("'half'", "app.t (v) VALUES (5)"));
+    second.run("DO WAIT_FOR_EXECUTED_GTID_SET('" + first.ask("SELECT @@gtid_executed") + "', 30)");
+    second.run("XA ROLLBACK 'half'");
+    assertEquals(harmless, two.facts().copying().harmless());
   }
 
   /** Any account can take it: that is not to be tried for minutes, as if a session had broken. */

@@ -11,9 +11,11 @@ import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -58,6 +60,14 @@ public final class BinlogReader {
   private long end;
   private boolean annotated;
 
+  /** The events of a compressed transaction have no positions of their own. */
+  private boolean packed;
+
+  /** The last event that has one, and how many were read from there. */
+  private long last;
+
+  private long since;
+
   private BinlogReader(String file, Lacking wanted, Consumer<Transaction> each) {
     this.file = file;
     this.wanted = wanted;
@@ -77,27 +87,25 @@ public final class BinlogReader {
   }
 
   /** All of them, the oldest first; empty unless the binary log has each. */
-  static Optional<List<Transaction>> all(ServerSession server, Lacking wanted) throws IOException {
+  static List<Transaction> all(ServerSession server, Lacking wanted) throws IOException {
     List<Transaction> all = new ArrayList<>();
-    if (read(server, wanted, Optional.empty(), all::add).isPresent()) {
-      return Optional.empty();
-    }
-    List<String> gtids = all.stream().map(Transaction::gtid).toList();
-    boolean complete =
-        switch (wanted) {
-          case Lacking.OfMySql m -> GtidSet.parse(String.join(",", gtids)).contains(m.set());
-          // Numbers of a range may never have been given; its last one was.
-          case Lacking.OfMariaDb m ->
-              m.ranges().stream().allMatch(r -> gtids.contains(HarmlessErrants.gtid(r, r.to())));
-        };
-    return complete ? Optional.of(all) : Optional.empty();
+    return read(server, wanted, Optional.empty(), all::add).isEmpty() ? all : List.of();
+  }
+
+  private static boolean complete(Lacking wanted, Set<String> found) {
+    return switch (wanted) {
+      case Lacking.OfMySql m -> GtidSet.parse(String.join(",", found)).contains(m.set());
+      // Numbers of a range may never have been given; its last one was.
+      case Lacking.OfMariaDb m ->
+          m.ranges().stream().allMatch(r -> found.contains(HarmlessErrants.gtid(r, r.to())));
+    };
   }
 
   /**
    * Hands over every transaction of the ranges that the binary log still has, the oldest first.
    *
    * @param from the first of them, where it was found before: its file is not searched once more
-   * @return what the log goes back to when its beginning was purged and some may be missing
+   * @return why some may be missing; empty when none is
    * @throws IOException if the server fails, or refuses; the message names it
    */
   public static Optional<String> read(
@@ -116,13 +124,17 @@ public final class BinlogReader {
       while (first >= 0 && !wanted.noneIn(before(c, files.get(first)))) {
         first--;
       }
+      Set<String> found = new LinkedHashSet<>();
       for (String file : files.subList(Math.max(0, first), files.size())) {
         long begin = from.filter(t -> t.file().equals(file)).map(Transaction::position).orElse(4L);
-        new BinlogReader(file, wanted, each).pages(c, begin);
+        new BinlogReader(file, wanted, each.andThen(t -> found.add(t.gtid()))).pages(c, begin);
       }
-      return first < 0
-          ? files.stream().findFirst().or(() -> Optional.of("nothing"))
-          : Optional.empty();
+      if (first < 0) {
+        String oldest = files.isEmpty() ? "nothing" : files.getFirst();
+        return Optional.of("the binary log begins with " + oldest + ": what is older was purged");
+      }
+      return Optional.of("the binary log does not have all of them")
+          .filter(_ -> !complete(wanted, found));
     } catch (SQLException e) {
       String privilege = server.dialect().either("BINLOG MONITOR", "REPLICATION SLAVE");
       String remedy = "; give --admin USER, an account with " + privilege;
@@ -149,17 +161,23 @@ public final class BinlogReader {
   /** At most that many, from a position on. */
   public static List<Map<String, String>> events(Connection c, String file, long from, int limit)
       throws SQLException {
-    return Rows.list(
-        c, "SHOW BINLOG EVENTS IN " + SqlText.literal(file) + " FROM " + from + " LIMIT " + limit);
+    return events(c, file, from, 0, limit);
   }
 
+  private static List<Map<String, String>> events(
+      Connection c, String file, long from, long skip, long limit) throws SQLException {
+    String sql = "SHOW BINLOG EVENTS IN %s FROM %s LIMIT %s, %s";
+    return Rows.list(c, sql.formatted(SqlText.literal(file), from, skip, limit));
+  }
+
+  /** Each begins at an event that was read: where the next one begins, not every server says. */
   private void pages(Connection c, long from) throws SQLException {
-    List<Map<String, String>> page = events(c, file, from, PAGE);
-    page.forEach(this::event);
-    while (page.size() == PAGE) {
-      // From the last event once more: where the next one begins only it would say.
-      page = events(c, file, Rows.number(page.getLast(), "Pos"), PAGE);
-      page.stream().skip(1).forEach(this::event);
+    last = from;
+    for (boolean more = true; more; ) {
+      long limit = Math.clamp(since, PAGE, 50 * PAGE); // it unpacks a transaction for each page
+      List<Map<String, String>> page = events(c, file, last, since, limit);
+      page.forEach(this::event);
+      more = page.size() == limit;
     }
     finish();
   }
@@ -167,13 +185,21 @@ public final class BinlogReader {
   private void event(Map<String, String> event) {
     String type = Rows.text(event, "Event_type");
     String info = Rows.text(event, "Info");
-    if (type.equals("Gtid") || type.startsWith("Gtid_tagged")) {
+    boolean begins = type.equals("Gtid") || type.startsWith("Gtid_tagged");
+    boolean between = BETWEEN.matcher(type).matches();
+    if (!packed || begins || between) {
+      last = Rows.number(event, "Pos");
+      since = 0;
+      packed = type.equals("Transaction_payload");
+    }
+    since++;
+    if (begins) {
       finish();
       Matcher m = GTID.matcher(info);
       gtid = m.find() && wanted.has(m.group(1)) ? m.group(1) : "";
       begin = Rows.number(event, "Pos");
       end = begin;
-    } else if (BETWEEN.matcher(type).matches()) {
+    } else if (between) {
       finish();
     } else if (gtid.isEmpty()) {
       return;

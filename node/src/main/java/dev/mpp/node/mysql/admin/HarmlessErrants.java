@@ -44,7 +44,7 @@ public final class HarmlessErrants {
    */
   public static Optional<String> of(ServerSession server, Lacking lacking) throws IOException {
     List<String> all = new ArrayList<>();
-    for (Transaction t : BinlogReader.all(server, lacking).orElse(List.of())) {
+    for (Transaction t : BinlogReader.all(server, lacking)) {
       if (t.statements().isEmpty()
           || !t.statements().stream().allMatch(HarmlessErrants::harmless)) {
         return Optional.empty();

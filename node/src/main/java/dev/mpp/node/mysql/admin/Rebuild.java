@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -243,35 +244,50 @@ public record Rebuild(
     try (ServerSession known = ServerSession.open(server, manager, timeout);
         ServerSession administrator = open(server)) {
       String grantee = Privileges.account(known.connection());
-      Connection c = administrator.connection();
-      Rows.query(c, "STOP REPLICA");
-      Rows.query(c, "SET GLOBAL clone_valid_donor_list = ?", donor.toString());
+      Rows.query(
+          administrator.connection(), "SET GLOBAL clone_valid_donor_list = ?", donor.toString());
       administrator.maintain(List.of("GRANT " + RIGHTS + " ON *.* TO " + grantee));
     }
   }
 
   /**
-   * The locks keep polls and the dead-man from closing it. Other events may run meanwhile: what
-   * they write goes with all other data.
+   * The locks keep polls and the dead-man from closing it, and MPP from starting its replication.
+   * Other events may run meanwhile: what they write goes with all other data.
    */
   private String cloneOnce(Duration limit) throws SQLException, IOException {
     try (ServerSession copying = ServerSession.open(server, manager, timeout)) {
       Connection c = copying.connection();
       c.setNetworkTimeout(Runnable::run, (int) limit.toMillis());
-      String sql =
-          "DO GET_LOCK('mpp_lease', 1), GET_LOCK('mpp_clone', 1);SET GLOBAL super_read_only = 0;CLONE INSTANCE FROM ?@?:%s IDENTIFIED BY ?%s"
-              .formatted(donor.port(), tls ? " REQUIRE SSL" : "");
-      Rows.query(c, sql, account.user(), donor.host(), account.password().get());
-    } catch (SQLException e) {
-      if (e.getErrorCode() == NOT_SUPERVISED) {
-        return "has the data and has ended, as nothing supervises it: start it now (for example systemctl start mysql); this goes on then";
+      Rows.query(
+          c,
+          "DO GET_LOCK('mpp_lease', 1), GET_LOCK('mpp_clone', 1);SET GLOBAL super_read_only = 0");
+      try (ServerSession administrator = open(server)) {
+        stop(administrator.connection(), "STOP REPLICA");
       }
-      // It breaks the session when it restarts.
-      if (LinkException.of(e).kind() != LinkException.Kind.LOST) {
-        throw e;
+      String sql =
+          "CLONE INSTANCE FROM ?@?:%s IDENTIFIED BY ?%s"
+              .formatted(donor.port(), tls ? " REQUIRE SSL" : "");
+      try {
+        Rows.query(c, sql, account.user(), donor.host(), account.password().get());
+      } catch (SQLException e) {
+        if (e.getErrorCode() == NOT_SUPERVISED) {
+          return "has the data and has ended, as nothing supervises it: start it now (for example systemctl start mysql); this goes on then";
+        }
+        // It breaks the session when it restarts.
+        if (LinkException.of(e).kind() != LinkException.Kind.LOST) {
+          throw e;
+        }
       }
     }
     return "restarts with the data of " + donor;
+  }
+
+  /** Its replication, and its prepared XA transactions: no table that they lock can be dropped. */
+  private static void stop(Connection c, String replication) throws SQLException {
+    Rows.query(c, "SET sql_log_bin = 0;" + replication);
+    for (String id : Fencing.prepared(c)) {
+      Rows.query(c, "XA ROLLBACK " + id);
+    }
   }
 
   /** The accounts are the server's own still, so that MPP's loses what it was given. */
@@ -306,6 +322,7 @@ public record Rebuild(
             "%s would give mariadb-dump only part of its rows: SET GLOBAL %s = DEFAULT there"
                 .formatted(donor, limit));
       }
+      there.tell(Rebuild::nothingPrepared);
       there.tell(this::dumpsExactly);
       // From 11.5 on a row that still holds ends in 2106: one that ends in 2038 would be history.
       String late = "SELECT FROM_UNIXTIME(1 << 31) IS NULL";
@@ -317,6 +334,16 @@ public record Rebuild(
                 + " cannot load the history of system-versioned tables: it has secure_timestamp=YES, or only one of the two is older than 11.5"
                 + BY_BACKUP);
       }
+    }
+  }
+
+  /** A dump's position counts a prepared XA transaction, and the dump does not have it. */
+  private static void nothingPrepared(Connection c) throws SQLException {
+    Optional<String> id = Fencing.prepared(c).stream().findFirst();
+    if (id.isPresent()) {
+      throw new SQLException(
+          "mariadb-dump leaves out prepared XA transactions (%s). Run this again with --copy when there is none; otherwise%s"
+              .formatted(id.get(), BY_BACKUP));
     }
   }
 
@@ -412,6 +439,7 @@ public record Rebuild(
       }
       try (ServerSession here = open(server);
           ServerSession there = open(donor)) {
+        there.tell(Rebuild::nothingPrepared);
         var unused = ReplicaSetup.completeState(here, there, ReplicaSetup.BY_ADMINISTRATOR);
       }
       copy(schemas, PROGRAMS, dir, limit);
@@ -463,7 +491,7 @@ public record Rebuild(
         throw new IOException(server + " takes writes: nothing was done");
       }
       Rows.query(c, "SET sql_log_bin = 0, foreign_key_checks = 0, GLOBAL event_scheduler = OFF");
-      Rows.query(c, "DROP DATABASE IF EXISTS mpp;STOP SLAVE");
+      stop(c, "DROP DATABASE IF EXISTS mpp;STOP SLAVE");
       for (String name : schemas(session)) {
         if (!name.equals("mysql")) {
           Rows.query(c, "DROP DATABASE " + SqlText.identifier(name));

@@ -116,7 +116,7 @@ public final class TakeBack {
     if (done(server.connection())) {
       return this;
     }
-    List<Transaction> all = BinlogReader.all(server, compared.lacking()).orElse(List.of());
+    List<Transaction> all = BinlogReader.all(server, compared.lacking());
     if (all.isEmpty()) {
       obstacle = Optional.of("its binary log no longer has all of them");
       return this;

@@ -1,10 +1,8 @@
 package dev.mpp.node.mysql.server;
 
-import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
-import dev.mpp.node.mysql.sql.SqlText;
 import dev.mpp.node.mysql.statements.Fencing;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -92,11 +90,7 @@ final class HeldUp implements AutoCloseable {
     }
     if (rounds == ALONE) {
       // Their locks outlive every session, and a restart.
-      prepared =
-          Rows.list(c, "XA RECOVER").stream()
-              .limit(NAMED)
-              .map(HeldUp::xid)
-              .collect(Collectors.joining("; "));
+      prepared = Fencing.prepared(c).stream().limit(NAMED).collect(Collectors.joining("; "));
     }
     endClients(c, rounds > 2);
   }
@@ -114,19 +108,6 @@ final class HeldUp implements AutoCloseable {
         end(c, id, client);
       }
     }
-  }
-
-  /** As {@code XA ROLLBACK} takes it: both parts, and the format where it is not the usual one. */
-  private static String xid(Map<String, String> row) {
-    String data = Rows.text(row, "data");
-    int global = (int) Math.min(Rows.number(row, "gtrid_length"), data.length());
-    String branch = data.substring(global);
-    long format = Rows.number(row, "formatID");
-    return SqlText.literal(PlainText.line(data.substring(0, global), STATEMENT))
-        + (branch.isEmpty() && format == 1
-            ? ""
-            : "," + SqlText.literal(PlainText.line(branch, STATEMENT)))
-        + (format == 1 ? "" : "," + format);
   }
 
   private void end(Connection c, long id, Map<String, String> client) {

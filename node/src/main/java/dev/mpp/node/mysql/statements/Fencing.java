@@ -4,9 +4,15 @@ import dev.mpp.node.mysql.sql.CommitStates;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -53,10 +59,34 @@ public record Fencing(Dialect dialect) {
    * COMMIT} of a prepared transaction is not refused by {@code super_read_only}.
    */
   public String remains(Connection c) throws SQLException {
-    int prepared = dialect.mariaDb() ? 0 : Rows.list(c, "XA RECOVER").size();
+    int prepared = dialect.mariaDb() ? 0 : prepared(c).size();
     return prepared == 0
         ? ""
         : prepared + " prepared XA transactions: XA COMMIT is not refused on a fenced MySQL";
+  }
+
+  /** The prepared XA transactions, each as {@code XA ROLLBACK} takes it. */
+  public static List<String> prepared(Connection c) throws SQLException {
+    List<String> ids = new ArrayList<>();
+    try (Statement s = c.createStatement();
+        ResultSet r = s.executeQuery("XA RECOVER")) {
+      while (r.next()) {
+        ByteBuffer data = ByteBuffer.wrap(r.getBytes("data"));
+        String id = part(data, r.getInt("gtrid_length")) + "," + part(data, data.remaining());
+        ids.add((id + "," + r.getLong("formatID")).replaceFirst(",'',1$", ""));
+      }
+    }
+    return ids;
+  }
+
+  /** Up to 64 octets of the application's choice: what is no plain word is written in hex. */
+  private static String part(ByteBuffer data, int length) {
+    byte[] octets = new byte[Math.clamp(length, 0, Math.min(64, data.remaining()))];
+    data.get(octets);
+    String word = new String(octets, StandardCharsets.ISO_8859_1);
+    return word.matches("[\\w.:-]*")
+        ? "'" + word + "'"
+        : "X'" + HexFormat.of().formatHex(octets) + "'";
   }
 
   /**

@@ -42,7 +42,7 @@ public final class ServerPoll {
   private static final String CLOSED =
       "SELECT CONCAT(@@global.super_read_only, ' ', (SELECT COALESCE(SET_TIME, VARIABLE_SOURCE)"
           + " FROM performance_schema.variables_info WHERE VARIABLE_NAME = 'super_read_only')) AS"
-          + " closed";
+          + " closed;SHOW GLOBAL STATUS WHERE Variable_name IN ('Com_xa_commit', 'Com_xa_rollback')";
 
   private final Dialect dialect;
   private final boolean mariaDb;
@@ -234,13 +234,14 @@ public final class ServerPoll {
       return;
     }
     List<List<Map<String, String>>> look =
-        Rows.query(c, CLOSED + ";SELECT @@global.gtid_executed AS executed;XA RECOVER;" + CLOSED);
-    String now = own(Rows.top(look.get(1)), uuid);
-    String before = Rows.text(Rows.first(look), "closed");
+        Rows.query(c, CLOSED + ";XA RECOVER;SELECT @@global.gtid_executed AS executed;" + CLOSED);
+    String now = own(Rows.top(look.get(3)), uuid);
+    // Closed all the time, and no XA transaction was ended: every account may do that.
+    String before = Rows.text(Rows.first(look), "closed") + look.get(1);
     boolean still =
         before.startsWith("1")
             && look.get(2).isEmpty()
-            && before.equals(Rows.text(look.get(3).getFirst(), "closed"));
+            && look.subList(0, 2).equals(look.subList(4, 6));
     if (!now.equals(own)) {
       String both = "SELECT GTID_SUBTRACT(?, ?) AS more, GTID_SUBTRACT(?, ?) AS less";
       Map<String, String> change = Rows.row(c, both, now, own, own, now);

@@ -1,5 +1,6 @@
 package dev.mpp.node;
 
+import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.mysql.server.MySqlServers;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -40,7 +41,7 @@ final class NodeCommand implements Callable<Integer> {
       names = "--config",
       paramLabel = "FILE",
       description =
-          "The configuration, mpp.yml; required to run, /etc/mpp/mpp.yml with --check."
+          "The configuration, mpp.yml; required to run (with --check: MPP_CONFIG, else /etc/mpp/mpp.yml)."
               + " docs/configuration.md explains every key.")
   private @Nullable Path file;
 
@@ -87,7 +88,7 @@ final class NodeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    Path from = file == null && check ? Path.of("/etc/mpp/mpp.yml") : file;
+    Path from = file == null && check ? ConfigFile.usual() : file;
     if (from == null) {
       throw new ParameterException(
           spec.commandLine(),

@@ -6,6 +6,7 @@ import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.Programs;
 import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.cli.terminal.Terminal;
 import java.io.ByteArrayInputStream;
@@ -13,9 +14,15 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
+import picocli.CommandLine.Model.OptionSpec;
 
 /** The help of {@code mpp}, and {@code mpp simulate pool} from what a stranger reads there. */
 class HelpTest {
@@ -45,6 +52,66 @@ class HelpTest {
     assertEquals(12, help.lines().filter(l -> l.startsWith("  ")).filter(first::contains).count());
     assertEquals(mpp("site drain --help").out(), mpp("help site drain").out());
     mpp("help drian").complains("there is no command drian");
+  }
+
+  /** Whoever is woken at night types what a remedy, a help or a page says. */
+  @Test
+  void whatPeopleAreToldToTypeHasOnlyOptionsThatExist() throws Exception {
+    Pattern told = Pattern.compile("(?<![\\w/.@-])mpp((?: +(?:[\\w%<{/…'$-][^\\s`),;|\"]*))+)");
+    CommandLine mpp = Main.commandLine(Terminal.system());
+    List<String> wrong = new ArrayList<>();
+    int seen = 0;
+    for (String folder : "core/src/main node/src/main deploy/src/main docs README.md".split(" ")) {
+      try (Stream<Path> files = Files.walk(Path.of("..", folder))) {
+        for (Path file :
+            files.filter(f -> f.toString().matches(".*\\.(java|md|sql|js|yml)")).toList()) {
+          String text =
+              Files.readString(file)
+                  .replaceAll("\"\\s*\\+\\s*\"|\\\\\n", "")
+                  .replaceAll("\"\\s*\\+[\\w\\s.()]+\\+\\s*\"", "X");
+          for (Matcher m = told.matcher(text); m.find(); seen++) {
+            if (!exists(mpp, m.group(1).strip().split(" +"))) {
+              wrong.add(file.getFileName() + ": " + m.group());
+            }
+          }
+        }
+      }
+    }
+    assertEquals(List.of(), wrong);
+    assertTrue(seen > 500, "only " + seen + " were found");
+  }
+
+  @Test
+  void aRemedyThatNamesNoConfigurationTakesThatOfTheEnvironment() throws Exception {
+    ProcessBuilder rejoin = Programs.java("-Xshare:auto", Main.class, "rejoin", "10.1.0.1:3306");
+    rejoin.environment().put("MPP_CONFIG", dir.resolve("other.yml").toString());
+    assertContains(Programs.output(2, rejoin), "other.yml", "there is no such file");
+  }
+
+  /** As far as the words are a command line: the sentence around it may go on. */
+  private static boolean exists(CommandLine mpp, String[] words) {
+    CommandLine command = mpp;
+    boolean value = false;
+    for (String written : words) {
+      String word = written.replaceFirst("(=.*|[.:}'\\\\]+)$", "");
+      if (command.getSubcommands().containsKey(word) && !value) {
+        command = command.getSubcommands().get(word);
+      } else if (word.matches("--[a-z-]+")) {
+        OptionSpec option = command.getCommandSpec().findOption(word);
+        if (option == null) {
+          return false;
+        }
+        value = option.arity().max() > 0;
+      } else if (!value && (word.matches("[a-z]+") || command.equals(mpp))) {
+        break;
+      } else {
+        value = false;
+      }
+      if (written.matches(".*[.:}]") && !written.equals("{}")) {
+        break;
+      }
+    }
+    return true;
   }
 
   /** Every step and setting that the logic knows is in the help, or a stranger cannot find it. */

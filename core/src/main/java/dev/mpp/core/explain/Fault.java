@@ -2,6 +2,7 @@ package dev.mpp.core.explain;
 
 import dev.mpp.core.lease.SiteOrder;
 import dev.mpp.core.model.Cause;
+import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.Guard.Kind;
 import dev.mpp.core.model.NodeAddress;
@@ -222,8 +223,14 @@ public record Fault(
         return needsOrder(
             What.TAKEN_OUT, n.override().get().reason(), "when that is done: mpp server unset {}");
       }
-      if (n.vouched()) {
-        return found(What.UNPOLLED, n.trouble().map(Fault::words).orElse(""), "mpp mysql check {}");
+      if (n.vouched()) { // where the server says itself why, that is what to mend
+        String remedy =
+            n.trouble()
+                .filter(PollTrouble::alive)
+                .flatMap(this::unpolled)
+                .map(Fault::remedy)
+                .orElse("mpp mysql check {}");
+        return found(What.UNPOLLED, n.trouble().map(Fault::words).orElse(""), remedy);
       }
       boolean silent = n.state().failed() || n.measured().atLeast(Status.OK_CRITICAL);
       if (n.trouble().isPresent() && silent) {
@@ -333,7 +340,9 @@ public record Fault(
             found(
                 What.CATCHING_UP,
                 detail,
-                "wait; if it falls further behind, look at the load and the disk of {}");
+                n.facts().filter(f -> !f.copying().by(Doubt.LATE_ON_PURPOSE).isEmpty()).isPresent()
+                    ? "at {}: " + Doubt.LATE_ON_PURPOSE.remedy()
+                    : "wait; if it falls further behind, look at the load and the disk of {}");
         case REJOIN -> needsOrder(What.NOT_REPLICATING, detail, "mpp rejoin {} --admin root");
         case OTHER, SERVES ->
             needsOrder(

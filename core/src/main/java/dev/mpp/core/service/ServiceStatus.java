@@ -122,7 +122,7 @@ final class ServiceStatus {
               && state.service.pools().size() == 1
               && !state.entry().relayLog().known();
       String what = "no other server is known to have every confirmed write";
-      String remedy = "if this stays: mpp mysql check --all";
+      String remedy = "if this stays: mpp mysql check";
       return unlisted ? List.of(new Guard(Guard.Kind.NOT_IN_SYNC, what, remedy)) : List.of();
     }
     GuardList found = new GuardList();

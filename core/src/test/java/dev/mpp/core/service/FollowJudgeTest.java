@@ -111,6 +111,13 @@ final class FollowJudgeTest {
     assertStartsWith(remedy(lags, State.FAILED_OFFLINE), "wait; if it falls further behind");
   }
 
+  @Test
+  void norIsOneWaitedForThatIsLateOnPurpose() {
+    Facts late = replica("0-1-105").lag(OptionalLong.of(4000)).lateOnPurpose(3600);
+    node.completed(late.build());
+    assertEndsWith(remedy(at(10, late)), "set its delay to 0");
+  }
+
   private String remedy(PollResult failure) {
     return remedy(failure, State.FAILED_ONLINE);
   }

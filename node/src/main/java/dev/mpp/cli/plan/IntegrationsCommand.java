@@ -86,8 +86,8 @@ public final class IntegrationsCommand extends Subcommand {
           "10\\.1\\.0\\.10?(?:(?<between>\\D{1,4})(?:3306|7480|53)\\b)?"
               + "|(?<name>db\\.example\\.com)|\\b(?<front>330[67])\\b");
 
-  @Option(names = "--config", paramLabel = "FILE", description = "Default: ${DEFAULT-VALUE}")
-  private Path config = Path.of("/etc/mpp/mpp.yml");
+  @Option(names = "--config", paramLabel = "FILE", description = ConfigFile.HELP)
+  private Path config = ConfigFile.usual();
 
   @Option(
       names = "--service",

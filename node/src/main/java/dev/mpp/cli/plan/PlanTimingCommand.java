@@ -48,8 +48,8 @@ public final class PlanTimingCommand extends Subcommand.Showing {
   /** A term, its time, and its formula. */
   private static final String ROW = "  %-13s %9s  %s";
 
-  @Option(names = "--config", paramLabel = "FILE", required = true, description = "mpp.yml")
-  private Path file = Path.of("mpp.yml");
+  @Option(names = "--config", paramLabel = "FILE", description = ConfigFile.HELP)
+  private Path file = ConfigFile.usual();
 
   @Option(
       names = "--site",

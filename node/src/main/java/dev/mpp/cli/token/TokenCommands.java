@@ -29,11 +29,8 @@ import picocli.CommandLine.Parameters;
 /** The commands about the file of tokens that a site's {@code mpp.yml} names. */
 public abstract class TokenCommands extends Subcommand {
 
-  @Option(
-      names = "--config",
-      paramLabel = "FILE",
-      description = "The site's configuration (default: ${DEFAULT-VALUE}).")
-  Path config = Path.of("/etc/mpp/mpp.yml");
+  @Option(names = "--config", paramLabel = "FILE", description = ConfigFile.HELP)
+  Path config = ConfigFile.usual();
 
   @Option(names = "--site", paramLabel = "NAME", description = "In place of the file's site:.")
   private Optional<String> site = Optional.empty();

@@ -43,6 +43,10 @@ record Sites(Map<String, List<Member>> servers, boolean guessed) {
       return text.matches("(\\[.*]|[^:]+):[^:]*");
     }
 
+    Stream<String> hosts() {
+      return servers.stream().map(s -> server(s).host());
+    }
+
     boolean has(Member member) {
       return servers.stream().anyMatch(s -> member.names.stream().anyMatch(name -> means(s, name)));
     }

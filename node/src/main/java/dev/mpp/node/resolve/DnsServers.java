@@ -34,10 +34,7 @@ public final class DnsServers {
     }
   }
 
-  @Option(
-      names = "--config",
-      paramLabel = "FILE",
-      description = "mpp.yml: asks every name server of the deployment.")
+  @Option(names = "--config", paramLabel = "FILE", description = ConfigFile.HELP)
   private Optional<Path> file = Optional.empty();
 
   @Option(names = "--site", paramLabel = "NAME", description = "In place of the file's site:.")
@@ -50,9 +47,9 @@ public final class DnsServers {
   private List<String> servers = new ArrayList<>();
 
   public Optional<MppConfig> config() throws ConfigException {
-    return file.isEmpty()
+    return file.isEmpty() && !servers.isEmpty()
         ? Optional.empty()
-        : Optional.of(ConfigFile.load(file.get(), site).config());
+        : Optional.of(ConfigFile.load(file.orElseGet(ConfigFile::usual), site).config());
   }
 
   /**
@@ -66,9 +63,7 @@ public final class DnsServers {
     }
     if (config.flatMap(MppConfig::dns).isEmpty()) {
       throw new IllegalArgumentException(
-          config.isPresent()
-              ? "the configuration has no dns: section"
-              : "which servers? Give --config FILE or --server ADDRESS");
+          "the configuration has no dns: section; give --server ADDRESS");
     }
     return of(config.get());
   }

@@ -408,7 +408,7 @@ public record ServiceVerdict(
       String why = (oneSite() ? "; " : "; no site to fail over to: ") + nobody.get();
       return degraded(
           serves + (service.alone() ? " without a standby" : why),
-          ready.isEmpty() || unlisted.isEmpty() ? "" : "if this stays: mpp mysql check --all");
+          ready.isEmpty() || unlisted.isEmpty() ? "" : "if this stays: mpp mysql check");
     }
 
     private ServiceVerdict degraded(String what, String remedy) {

@@ -31,12 +31,8 @@ import picocli.CommandLine.Option;
 
 /** Which servers {@code mpp.yml} names, for the commands that talk to servers themselves. */
 public final class ConfiguredServers {
-  @Option(
-      names = "--config",
-      paramLabel = "FILE",
-      defaultValue = "/etc/mpp/mpp.yml",
-      description = "The configuration (default: ${DEFAULT-VALUE}).")
-  private Path file = Path.of("/etc/mpp/mpp.yml");
+  @Option(names = "--config", paramLabel = "FILE", description = ConfigFile.HELP)
+  private Path file = ConfigFile.usual();
 
   /** From whichever of its addresses a host connects to itself. */
   private static final String LOOPBACK = "127.0.0.0/255.0.0.0";
@@ -183,7 +179,7 @@ public final class ConfiguredServers {
       config = ConfigFile.load(file, Optional.empty()).config();
     } catch (ConfigException e) {
       ConfigReport.print(System.err, e);
-      throw new Unusable("no usable configuration (--config FILE)");
+      throw new Unusable("no usable configuration (--config FILE, or export MPP_CONFIG=FILE)");
     }
     Map<NodeAddress, Server> servers = new LinkedHashMap<>();
     for (ServiceConfig service : config.services()) {

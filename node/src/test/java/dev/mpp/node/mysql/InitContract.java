@@ -60,7 +60,7 @@ abstract class InitContract extends RealServers {
   ServerProcess primary;
 
   /** The last of the chain. */
-  private ServerProcess replica;
+  ServerProcess replica;
 
   InitContract() {
     super(seconds(90));

@@ -30,6 +30,21 @@ class MySqlInitTest extends InitContract {
   }
 
   @Test
+  void aReplicaThatConnectsFromAnotherAddressIsFoundByItsSite() throws Exception {
+    chain(2, true);
+    replica.run("STOP REPLICA; CHANGE REPLICATION SOURCE TO SOURCE_BIND = '127.0.0.9'");
+    replica.run("START REPLICA");
+    await(
+        "it is there",
+        () ->
+            primary.count(
+                    "information_schema.PROCESSLIST WHERE HOST LIKE '127.0.0.9:%' AND COMMAND LIKE 'Binlog%'")
+                > 0);
+    init("--from " + primary).exits(1).says("receives from it and was not found");
+    init("--force --site rome=%s --from %s".formatted(replica, primary)).says("rome: replica of");
+  }
+
+  @Test
   void withoutTlsItSaysHowAndThenWorks() throws Exception {
     tls = false;
     chain(2, true);

@@ -25,7 +25,17 @@ public final class ConfigFile {
   /** Octets; 3,000 servers take a tenth of it. */
   private static final int LARGEST = 2 << 20;
 
+  /** The help of {@code --config} where {@link #usual} is its default. */
+  public static final String HELP =
+      "The configuration (default: environment MPP_CONFIG, else /etc/mpp/mpp.yml).";
+
   private ConfigFile() {}
+
+  /** The file of a command that names none: so what MPP advises works as it is printed. */
+  public static Path usual() {
+    String named = System.getenv().getOrDefault("MPP_CONFIG", "");
+    return Path.of(named.isEmpty() ? "/etc/mpp/mpp.yml" : named);
+  }
 
   /** A usable configuration and what is doubtful in it. */
   public record Loaded(MppConfig config, List<Problem> warnings) {}

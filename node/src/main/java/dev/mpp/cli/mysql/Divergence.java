@@ -10,14 +10,15 @@ import dev.mpp.node.mysql.admin.RowText;
 import dev.mpp.node.mysql.admin.TakeBack;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
-import java.io.BufferedWriter;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.io.Writer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -133,8 +134,11 @@ record Divergence(
   private Optional<String> write(
       TakeBack.Sessions sessions, ServerSession there, Optional<Transaction> known, Path file)
       throws IOException, SQLException {
+    if (Files.exists(events(file))) {
+      throw new FileAlreadyExistsException(events(file).toString());
+    }
     // Outside of the cleaning up: a file that was there before is not touched.
-    Listing listing = new Listing(create(file));
+    Listing listing = new Listing(Channels.newWriter(create(file), StandardCharsets.UTF_8));
     Optional<String> missing;
     boolean whole = false;
     try (Writer to = listing.to) {
@@ -151,35 +155,76 @@ record Divergence(
       if (missing.isPresent()) {
         to.write("\n-- INCOMPLETE: " + missing.get() + ".\n");
       }
-      Optional<BinlogRows> rows = listing.first.flatMap(from -> rows(sessions, from));
-      if (rows.isPresent()) {
-        listing.add(rows.get(), new RowText(there.connection()));
+      if (listing.first.isPresent()) {
+        rows(sessions, listing, new RowText(there.connection()), events(file));
       }
       whole = true;
     } finally {
       if (!whole) {
-        Files.deleteIfExists(file);
+        delete(file);
       }
     }
     out.printf("%d written to %s%n", listing.written, file);
     return missing;
   }
 
-  private static Writer create(Path file) throws IOException {
+  /** Where the events themselves go, if the file cannot show all rows. */
+  private static Path events(Path file) {
+    return Path.of(file + ".binlog");
+  }
+
+  /** What {@link #write} has made. */
+  static void delete(Path file) throws IOException {
+    Files.deleteIfExists(file);
+    Files.deleteIfExists(events(file));
+  }
+
+  private static FileChannel create(Path file) throws IOException {
     var options = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
     var mine = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
     // Permissions of a file system that has none are not asked for.
     boolean posix = file.getFileSystem().supportedFileAttributeViews().contains("posix");
-    var channel = posix ? FileChannel.open(file, options, mine) : FileChannel.open(file, options);
-    return new BufferedWriter(Channels.newWriter(channel, StandardCharsets.UTF_8));
+    return posix ? FileChannel.open(file, options, mine) : FileChannel.open(file, options);
   }
 
-  private Optional<BinlogRows> rows(TakeBack.Sessions sessions, Transaction from) {
+  /** A copy of the data deletes the binary log: what is not shown is kept as it is there. */
+  private void rows(TakeBack.Sessions sessions, Listing listing, RowText text, Path events)
+      throws IOException, SQLException {
+    Optional<BinlogRows> rows = Optional.empty();
+    Optional<String> told;
     try {
-      return Optional.of(TakeBack.at(sessions, dump -> BinlogRows.read(dump, errant(), from)));
+      rows =
+          Optional.of(
+              TakeBack.at(sessions, dump -> read(dump, listing.first.orElseThrow(), events)));
+      String see = "not all rows may be shown (%s): mysqlbinlog -v %s has them";
+      told = rows.get().obstacle().map(why -> see.formatted(why, events));
     } catch (IOException e) {
-      out.println("without the rows before and after: " + e.getMessage());
-      return Optional.empty();
+      told = Optional.of("INCOMPLETE: without the rows before and after: " + e.getMessage());
+    }
+    if (rows.flatMap(BinlogRows::obstacle).isEmpty()) {
+      Files.deleteIfExists(events);
+    }
+    told.ifPresent(out::println);
+    listing.to.write(told.map(line -> "\n-- " + line + "\n").orElse(""));
+    if (rows.isPresent()) {
+      listing.add(rows.get(), text);
+    }
+  }
+
+  /** A disk that is full here ends the command. */
+  private BinlogRows read(ServerSession dump, Transaction from, Path events) throws IOException {
+    Files.deleteIfExists(events); // of a session that was ended
+    try (OutputStream to = Channels.newOutputStream(create(events))) {
+      Consumer<byte[]> keep =
+          octets -> {
+            try {
+              to.write(octets);
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          };
+      keep.accept(new byte[] {(byte) 0xfe, 'b', 'i', 'n'});
+      return BinlogRows.read(dump, errant(), from, keep);
     }
   }
 
@@ -208,11 +253,6 @@ record Divergence(
 
     /** The rows before and after. */
     void add(BinlogRows rows, RowText text) throws IOException, SQLException {
-      if (rows.obstacle().isPresent()) {
-        to.write(
-            "\n-- They cannot be taken back, and rows may be missing below: %s.\n-- A copy of the data deletes the binary log: keep its files that are named above.\n"
-                .formatted(rows.obstacle().get()));
-      }
       String gtid = "";
       for (BinlogRows.Change change : rows.changes()) {
         if (!change.gtid().equals(gtid)) {

@@ -100,7 +100,10 @@ final class Donor {
       hold(cli, here.address(), begun + ", discards " + part);
     }
     PrintWriter out = cli.terminal().out();
-    out.printf("copying the data of %s to %s%n", from, here.address()).flush();
+    out.printf(
+            "copying the data of %s to %s; if that breaks off, run this with --copy%n",
+            from, here.address())
+        .flush();
     String end = rebuild.run(here, Duration.ofMinutes(limit));
     here.close();
     out.printf("%s %s%n", here.address(), end).flush();
@@ -108,7 +111,7 @@ final class Donor {
   }
 
   /** At FAILED_ONLINE; its site's journal has the reason before this returns. */
-  private static void hold(Cli cli, NodeAddress server, String reason) {
+  static void hold(Cli cli, NodeAddress server, String reason) {
     var failed = dev.mpp.proto.v1.Override.newBuilder().setState(State.STATE_FAILED_ONLINE);
     var held = Order.SetServer.newBuilder().setServer(server.toString()).setWhat(failed);
     cli.order(Order.newBuilder().setSetServer(held), reason);

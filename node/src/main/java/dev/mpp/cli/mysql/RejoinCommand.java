@@ -20,7 +20,6 @@ import dev.mpp.node.wiring.ConfiguredServers.Unusable;
 import dev.mpp.proto.v1.Order;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -217,8 +216,14 @@ public final class RejoinCommand extends ServersCommand {
       }
       int status = follow(d, d.session(), false);
       if (status == 0) {
-        int same = plan.compare(there, Duration.ofSeconds(wait));
-        line("compared with %s: %d of the rows, all the same", active, same);
+        try {
+          int same = plan.compare(there, Duration.ofSeconds(wait));
+          line("compared with %s: %d of the rows, all the same", active, same);
+        } catch (TakeBack.Differs e) {
+          status = refused(e.getMessage());
+          // Its position says that it has everything: it would be a standby after the hold-down.
+          Donor.hold(cli(), d.address(), "its rows differ: mpp rejoin --copy, or mpp server unset");
+        }
       }
       return status;
     }
@@ -319,7 +324,7 @@ public final class RejoinCommand extends ServersCommand {
   /** The same command can be given again. */
   private int unconfirmed(Divergence d) throws IOException {
     if (file != null && !d.errant().isEmpty()) {
-      Files.deleteIfExists(file);
+      Divergence.delete(file);
     }
     return refused("not confirmed; nothing was done");
   }
@@ -418,7 +423,7 @@ public final class RejoinCommand extends ServersCommand {
     if (shown.withoutTls()) {
       return "look at the certificates of both (ssl_cert, ssl_ca), or add --no-replication-tls";
     }
-    return "MPP of its site starts it, and did not within %d s: mpp status says whether it runs there, and whether the service is paused"
+    return "MPP of its site starts it, and did not within %d s: mpp status says whether it runs there, and whether the service is paused. If an error of replication stays, add --copy"
         .formatted(wait);
   }
 }

@@ -84,6 +84,14 @@ public final class ReleaseCommand extends ServersCommand {
           sessions.put(s.address(), open(s.address(), administrator.at(s, terminal())));
         }
       }
+      Map<String, String> positions = positions(sessions);
+      for (ServerSession s : sessions.values()) {
+        if (!dry && Removal.stuck(s, positions)) {
+          return refused(
+              s.address()
+                  + " is behind and does not replicate; nothing was done. Repair that first (mpp status; without MPP: START REPLICA), or add --keep-accounts");
+        }
+      }
       String name = chosen.getFirst().service().name().name();
       Order.Release.Builder release = Order.Release.newBuilder().setService(name).setForce(force);
       Order order =
@@ -121,10 +129,7 @@ public final class ReleaseCommand extends ServersCommand {
 
   private int clean(List<Server> chosen, Map<NodeAddress, ServerSession> sessions)
       throws IOException {
-    Map<String, String> positions = new LinkedHashMap<>();
-    for (ServerSession s : sessions.values()) {
-      positions.put(s.address().toString(), Removal.position(s));
-    }
+    Map<String, String> positions = positions(sessions);
     List<Server> pools = chosen.stream().filter(s -> !s.follower()).toList();
     Optional<Primary> primary = Optional.empty();
     List<Server> writers = new ArrayList<>();
@@ -153,6 +158,15 @@ public final class ReleaseCommand extends ServersCommand {
     }
     out().flush();
     return left.isEmpty() ? 0 : refused(String.join("; ", left) + ". Run it again");
+  }
+
+  private static Map<String, String> positions(Map<NodeAddress, ServerSession> sessions)
+      throws IOException {
+    Map<String, String> positions = new LinkedHashMap<>();
+    for (ServerSession s : sessions.values()) {
+      positions.put(s.address().toString(), Removal.position(s));
+    }
+    return positions;
   }
 
   /** Of more than two servers that MPP had follow each other. */

@@ -25,14 +25,14 @@ final class Discovery implements AutoCloseable {
 
   private final Survey.Opener opener;
   private final Changes changes;
-  private final List<String> named;
+  private final List<Sites.Said> named;
   private final List<Member> members = new ArrayList<>();
 
   /**
    * @param changes is told what is met on the way
    * @param named hosts that the operator has put into sites: a replica may be at one of them
    */
-  Discovery(Survey.Opener opener, Changes changes, List<String> named) {
+  Discovery(Survey.Opener opener, Changes changes, List<Sites.Said> named) {
     this.named = named;
     this.changes = changes;
     this.opener = opener;
@@ -146,7 +146,8 @@ final class Discovery implements AutoCloseable {
       hosts.add(replica.host());
     }
     hosts.addAll(portrait.receivers());
-    hosts.addAll(named); // it may connect from another address than the one where it listens
+    // It may connect from another address than the one where it listens.
+    named.forEach(site -> site.hosts(port).forEach(hosts::add));
     List<String> tried = new ArrayList<>();
     for (String host : hosts) {
       NodeAddress address;

@@ -43,8 +43,11 @@ record Sites(Map<String, List<Member>> servers, boolean guessed) {
       return text.matches("(\\[.*]|[^:]+):[^:]*");
     }
 
-    Stream<String> hosts() {
-      return servers.stream().map(s -> server(s).host());
+    /** Those whose server may listen at that port. */
+    Stream<String> hosts(int port) {
+      return servers.stream()
+          .filter(s -> !withPort(s) || server(s).port() == port)
+          .map(s -> server(s).host());
     }
 
     boolean has(Member member) {

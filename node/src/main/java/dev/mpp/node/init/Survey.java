@@ -49,8 +49,7 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
   public static Survey of(Wish wish, Opener opener) throws IOException, InterruptedException {
     List<Sites.Said> said = wish.sites().stream().map(Sites.Said::parse).toList();
     Changes changes = new Changes();
-    List<String> named = said.stream().flatMap(Sites.Said::hosts).toList();
-    try (Discovery found = new Discovery(opener, changes, named)) {
+    try (Discovery found = new Discovery(opener, changes, said)) {
       found.follow(wish.from());
       if (found.members().stream().allMatch(m -> m.portrait.isEmpty())) {
         throw new IOException(

@@ -7,6 +7,7 @@ import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.config.yaml.ConfigException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -47,7 +48,7 @@ public final class DnsServers {
   private List<String> servers = new ArrayList<>();
 
   public Optional<MppConfig> config() throws ConfigException {
-    return file.isEmpty() && !servers.isEmpty()
+    return file.isEmpty() && !(servers.isEmpty() && Files.exists(ConfigFile.usual()))
         ? Optional.empty()
         : Optional.of(ConfigFile.load(file.orElseGet(ConfigFile::usual), site).config());
   }
@@ -63,7 +64,9 @@ public final class DnsServers {
     }
     if (config.flatMap(MppConfig::dns).isEmpty()) {
       throw new IllegalArgumentException(
-          "the configuration has no dns: section; give --server ADDRESS");
+          config.isPresent()
+              ? "the configuration has no dns: section"
+              : "which servers? Give --config FILE or --server ADDRESS");
     }
     return of(config.get());
   }

@@ -23,6 +23,7 @@ import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.tls.PeerRule;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -186,14 +187,37 @@ abstract class DivergenceContract extends RealPair {
   }
 
   @Test
+  void whatTheFileCannotShowIsKeptAsEvents() throws Exception {
+    first.run(
+        either("SET GLOBAL log_bin_compress = 1, GLOBAL log_bin_compress_min_len = 10", "DO 0"));
+    diverge(
+        "CREATE TABLE app.only_here (id INT PRIMARY KEY, v LONGTEXT)",
+        either("SET GLOBAL log_bin_compress = 0", "DO 0"),
+        "INSERT INTO app.only_here VALUES (1, REPEAT('x', 9000000))",
+        "SET binlog_row_image = MINIMAL; UPDATE app.locks SET v = 0x61626364 WHERE id = 1");
+    Path file = mpp.file("errant.sql");
+    mpp.asRoot("errant", first.name(), "--out", file.toString()).says("mysqlbinlog -v " + file);
+    assertContains(Files.readString(file), "CREATE TABLE app.only_here");
+    Path events = mpp.file("errant.sql.binlog");
+    assertContains(Files.readString(events, StandardCharsets.ISO_8859_1), "dcba");
+    assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(events)));
+  }
+
+  @Test
   void theyAreTakenBackAndItFollows() throws Exception {
     first.run(TABLES);
     for (int id : List.of(1, 2, 3, 200, 254)) {
       first.run(ROW.formatted(id));
     }
     first.run("INSERT INTO app.nokey VALUES (1, 'a'), (1, 'a'), (2, NULL)");
+    // MySQL: two columns that nobody sees, of which one is its key.
+    first.run(
+        either("", "SET sql_generate_invisible_primary_key = 1;")
+            + "CREATE TABLE app.hidden (a BIGINT, b BIGINT /*!80030, KEY ((a + 1))*/);"
+            + "INSERT INTO app.hidden VALUES (100, 200), (101, 201)");
     secondCatchesUp();
     diverge(
+        "DELETE FROM app.hidden WHERE a = 100",
         "UPDATE app.kinds SET a = a + 1, o = CONCAT(o, b), k = 0, q = NULL ORDER BY a DESC",
         "DELETE FROM app.kinds WHERE a IN (3, 201)",
         ROW.formatted(77),
@@ -209,7 +233,7 @@ abstract class DivergenceContract extends RealPair {
         "VALUES (100);",
         "d='2026-03-29 02:30:00.1230', e='2026-10-25 00:30:00.123456', f='2026-02-28', g='-12:34:56.78', h=2026",
         "k=517");
-    followsWithTheSameRows("t", "locks", "kinds", "nokey");
+    followsWithTheSameRows("t", "locks", "kinds", "nokey", "hidden");
     assertTrue(first.isReadOnly());
     nothingCameToTheActive();
   }
@@ -315,15 +339,7 @@ abstract class DivergenceContract extends RealPair {
         "INSERT INTO shop_schema.t VALUES (2)",
         prepare("X'00275cff','b''c',7", "shop_schema.t VALUES (3)"));
     FakeControl control = new FakeControl();
-    control.answer = FakeControl.done("done");
-    var failed =
-        Snapshots.node(first.address(), NodeType.PRIMARY, 0, Status.OK, State.FAILED_ONLINE, "");
-    control.snapshot = Snapshots.snapshot(List.of(failed), false);
-    var anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    var door = GrpcTransport.plaintext().server(anyPort, "operator", PeerRule.anyOperator("test"));
-    var site = keep(new OperatorServer(door, control, () -> Snapshots.NOW, () -> Snapshots.WALL));
-    site.start();
-    String[] node = {"--node", "127.0.0.1:" + site.port()};
+    String[] node = site(control);
     // MariaDB's tools have sessions of their own, and smaller packets than a server may have.
     first.run("SET GLOBAL max_allowed_packet = 67108864");
     second.run("SET GLOBAL max_allowed_packet = 67108864");
@@ -352,6 +368,7 @@ abstract class DivergenceContract extends RealPair {
     }
     assertEquals(1, first.count("app.big"));
     if (mariaDb) {
+      assertEquals("1", first.ask("SELECT @@automatic_sp_privileges"));
       assertEquals(2, first.count("`-d`.prices FOR SYSTEM_TIME ALL"));
       assertEquals(1, first.count("mysql.event WHERE db = '-d' AND status = 'SLAVESIDE_DISABLED'"));
     }
@@ -370,6 +387,32 @@ abstract class DivergenceContract extends RealPair {
     await("the dead-man came with the data", () -> one.facts().deadMan());
 
     nothingCameToTheActive();
+  }
+
+  @Test
+  void oneWhoseRowsDifferAfterwardsIsHeld() throws Exception {
+    second.locally("UPDATE app.locks SET v = 55 WHERE id = 1");
+    diverge();
+    FakeControl control = new FakeControl();
+    whileMppRuns(
+            Mpp.with(Mpp.with(site(control), asRootWithoutQuestions(discard())), "--wait", "6"))
+        .exits(1)
+        .complains("differs from ACTIVE");
+    var held = assertInstanceOf(SiteEvent.OperatorOverride.class, control.orders.getLast());
+    assertContains(held.reason(), "its rows differ");
+  }
+
+  /** MPP of the first one's site, as the options that name it. */
+  private String[] site(FakeControl control) throws Exception {
+    control.answer = FakeControl.done("done");
+    var failed =
+        Snapshots.node(first.address(), NodeType.PRIMARY, 0, Status.OK, State.FAILED_ONLINE, "");
+    control.snapshot = Snapshots.snapshot(List.of(failed), false);
+    var anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    var door = GrpcTransport.plaintext().server(anyPort, "operator", PeerRule.anyOperator("test"));
+    var site = keep(new OperatorServer(door, control, () -> Snapshots.NOW, () -> Snapshots.WALL));
+    site.start();
+    return new String[] {"--node", "127.0.0.1:" + site.port()};
   }
 
   static String prepare(String xid, String insert) {

@@ -18,6 +18,7 @@ import dev.mpp.node.mysql.sql.ServerProcess;
 import dev.mpp.node.mysql.statements.Channel;
 import java.sql.Connection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -148,13 +149,21 @@ abstract class ObservingContract extends RealServers {
     primary.run("INSERT INTO mpp.canary (service, epoch, site) VALUES ('orders', 1, 'site1')");
     String position;
     try (ServerSession admin = primary.administrator()) {
-      position = Removal.position(admin);
       assertEquals("", Removal.source(admin).orElse(""));
     }
-    String before = primary.logged();
     primary.run("SET GLOBAL general_log = OFF");
     try (Connection root = primary.root()) { // as after a switchover
       Channel.follow(root, replica.address(), Optional.of(MANAGER), false);
+    }
+    replica.tell("STOP SLAVE");
+    primary.run("INSERT INTO app.t VALUES (6)");
+    String before = primary.logged();
+    try (ServerSession source = primary.administrator();
+        ServerSession admin = replica.administrator()) {
+      position = Removal.position(source);
+      assertTrue(Removal.stuck(admin, Map.of(primary.name(), position)));
+      replica.tell("START SLAVE");
+      assertFalse(Removal.stuck(admin, Map.of(primary.name(), position)));
     }
     Set<NodeAddress> both = Set.of(primary.address(), replica.address());
     for (ServerProcess s : List.of(replica, primary)) {

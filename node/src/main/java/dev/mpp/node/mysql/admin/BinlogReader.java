@@ -206,7 +206,7 @@ public final class BinlogReader {
     } else if (type.equals("Rows_query") || type.equals("Annotate_rows")) {
       annotated = true;
       statements.add(type.equals("Rows_query") && info.startsWith("# ") ? info.substring(2) : info);
-    } else if (type.equals("Query") && !info.equals("BEGIN") && !info.equals("COMMIT")) {
+    } else if (type.startsWith("Query") && !info.equals("BEGIN") && !info.equals("COMMIT")) {
       statements.add(info);
     } else if (type.equals("Table_map") && !annotated) {
       statements.add("(rows of) " + info);

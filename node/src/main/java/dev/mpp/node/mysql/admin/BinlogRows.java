@@ -37,6 +37,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
@@ -59,6 +60,9 @@ public final class BinlogRows {
   /** Types of events, as both servers' {@code log_event.h} number them, that change nothing. */
   private static final List<Integer> PASSED =
       List.of(3, 4, 5, 13, 14, 16, 27, 28, 29, 35, 36, 37, 41, 160, 161, 163, 164);
+
+  /** Those that are about the server's own files: their names, their encryption. */
+  private static final List<Integer> OF_FILES = List.of(0, 3, 4, 35, 161, 163, 164);
 
   private static final int INSERT = 0;
   private static final int UPDATE = 1;
@@ -95,9 +99,12 @@ public final class BinlogRows {
   /**
    * Reads from a transaction to the end of the log; ends the session.
    *
+   * @param events gets the wanted ones, of any size, as a file of the binary log: {@code
+   *     mysqlbinlog} shows what MPP cannot; null for none
    * @throws IOException if the server fails, or refuses; the message names it
    */
-  public static BinlogRows read(ServerSession server, Lacking wanted, Transaction from)
+  public static BinlogRows read(
+      ServerSession server, Lacking wanted, Transaction from, @Nullable Consumer<byte[]> events)
       throws IOException {
     BinlogRows rows = new BinlogRows(wanted);
     try (server) {
@@ -110,18 +117,24 @@ public final class BinlogRows {
       NativePacketPayload command = new NativePacketPayload(order);
       command.setPosition(order.length);
       var unused = protocol.sendCommand(command, true, 0);
-      int octets = 0;
+      long octets = 0;
       for (var p = protocol.readMessage(null); !p.isEOFPacket(); p = protocol.readMessage(null)) {
         protocol.checkErrorMessage(p);
         octets += p.getPayloadLength();
         if (octets > MOST) {
           rows.barred("more than " + (MOST >> 20) + " MB of the binary log");
-          break;
+          if (events == null) {
+            break;
+          }
         }
+        byte[] whole = Arrays.copyOfRange(p.getByteBuffer(), 1, p.getPayloadLength());
         try {
-          rows.event(Arrays.copyOfRange(p.getByteBuffer(), 1, p.getPayloadLength()));
+          rows.event(whole, octets <= MOST);
         } catch (IOException | RuntimeException e) {
           rows.barred(rows.gtid + " has an event that MPP cannot read");
+        }
+        if (events != null && rows.kept(whole)) {
+          events.accept(whole);
         }
       }
       return rows;
@@ -162,7 +175,13 @@ public final class BinlogRows {
     obstacle = obstacle.or(() -> Optional.of(why));
   }
 
-  private void event(byte[] whole) throws IOException {
+  /** Also a transaction whose GTID has a tag, which is not read here. */
+  private boolean kept(byte[] whole) {
+    int type = whole.length > HEADER ? whole[4] & 0xff : 0;
+    return type == 15 || (!OF_FILES.contains(type) && (gtid.isEmpty() || wanted.has(gtid)));
+  }
+
+  private void event(byte[] whole, boolean withRows) throws IOException {
     int type = whole[4] & 0xff;
     if (type == 15) {
       checksums = whole[whole.length - CRC - 1] == 1;
@@ -187,11 +206,16 @@ public final class BinlogRows {
         tables.put(table.getTableId(), table);
         maps.put(table.getTableId(), whole);
       }
-      case 23, 24, 25, 30, 31, 32 -> rows(whole, body, type);
+      case 23, 24, 25, 30, 31, 32 -> {
+        if (withRows) {
+          rows(whole, body, type);
+        }
+      }
       default -> {
         if (!PASSED.contains(type)) {
           barred(gtid + " is compressed, or has an event of type " + type);
         }
+        gtid = type == 42 ? "" : gtid;
       }
     }
   }

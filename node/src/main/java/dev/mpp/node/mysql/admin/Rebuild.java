@@ -229,6 +229,11 @@ public record Rebuild(
         if (!ServerError.READ_ONLY.is(e) && LinkException.of(e).kind() == LinkException.Kind.SQL) {
           break;
         }
+      } catch (IOException e) {
+        if (granted) {
+          revoke(e);
+        }
+        throw e;
       }
       LockSupport.parkNanos(AGAIN.toNanos());
     }
@@ -262,8 +267,9 @@ public record Rebuild(
           c,
           "DO GET_LOCK('mpp_lease', 1), GET_LOCK('mpp_clone', 1);SET GLOBAL super_read_only = 0");
       try (ServerSession administrator = open(server)) {
-        stop(administrator.connection(), "STOP REPLICA");
+        Rows.query(administrator.connection(), "STOP REPLICA");
       }
+      rollBackPrepared(c);
       String sql =
           "CLONE INSTANCE FROM ?@?:%s IDENTIFIED BY ?%s"
               .formatted(donor.port(), tls ? " REQUIRE SSL" : "");
@@ -282,16 +288,15 @@ public record Rebuild(
     return "restarts with the data of " + donor;
   }
 
-  /** Its replication, and its prepared XA transactions: no table that they lock can be dropped. */
-  private static void stop(Connection c, String replication) throws SQLException {
-    Rows.query(c, "SET sql_log_bin = 0;" + replication);
+  /** No table that a prepared XA transaction locks can be dropped. */
+  private static void rollBackPrepared(Connection c) throws SQLException {
     for (String id : Fencing.prepared(c)) {
-      Rows.query(c, "XA ROLLBACK " + id);
+      Rows.query(c, "SET sql_log_bin = 0;XA ROLLBACK " + id);
     }
   }
 
   /** The accounts are the server's own still, so that MPP's loses what it was given. */
-  private void revoke(SQLException failed) {
+  private void revoke(Exception failed) {
     try (ServerSession known = ServerSession.open(server, manager, timeout);
         ServerSession administrator = open(server)) {
       String revoke = "REVOKE " + RIGHTS + " ON *.* FROM " + Privileges.account(known.connection());
@@ -411,23 +416,32 @@ public record Rebuild(
   private String dump(Duration limit) throws IOException {
     var mine = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
     Path dir = Files.createTempDirectory("mpp-copy", mine);
+    List<Path> files = Stream.of("from", "to", "err0", "err1", "out").map(dir::resolve).toList();
+    // Also after Ctrl-C: two of them have a password.
+    Stream.concat(Stream.of(dir), files.stream()).forEach(f -> f.toFile().deleteOnExit());
     try {
       Files.writeString(dir.resolve("from"), options(donor));
       Files.writeString(dir.resolve("to"), options(server));
       List<String> schemas;
       String data;
+      String revokes;
       try (ServerSession session = open(donor)) {
         schemas = schemas(session);
+        // The donor's: a copy that broke off has left the server's own at 0.
+        revokes = session.ask(c -> Rows.value(c, "SELECT @@GLOBAL.automatic_sp_privileges"));
         data = history(session) ? DATA + " --dump-history" : DATA;
       }
       List<String> own =
           schemas.stream().filter(name -> !List.of("mysql", "mpp").contains(name)).toList();
       Map<String, String> before = sums();
-      String revokes = empty();
+      empty();
       // MPP's procedures last: with them it starts replication, which needs the position first.
       if (!own.isEmpty()) {
         // Views may call functions.
         copy(own, "--no-data --no-create-info --skip-triggers --routines", dir, limit);
+      }
+      try (ServerSession there = open(donor)) {
+        there.tell(Rebuild::nothingPrepared); // as near to the snapshot as it can be
       }
       copy(schemas, data, dir, limit);
       Map<String, String> written = sums();
@@ -439,7 +453,6 @@ public record Rebuild(
       }
       try (ServerSession here = open(server);
           ServerSession there = open(donor)) {
-        there.tell(Rebuild::nothingPrepared);
         var unused = ReplicaSetup.completeState(here, there, ReplicaSetup.BY_ADMINISTRATOR);
       }
       copy(schemas, PROGRAMS, dir, limit);
@@ -453,8 +466,8 @@ public record Rebuild(
       }
       return "has the data of " + donor;
     } finally {
-      for (String name : List.of("from", "to", "err0", "err1", "out")) {
-        Files.deleteIfExists(dir.resolve(name));
+      for (Path file : files) {
+        Files.deleteIfExists(file);
       }
       Files.delete(dir);
     }
@@ -479,28 +492,24 @@ public record Rebuild(
   }
 
   /**
-   * From here on what the server had is lost.
-   *
-   * @return whether dropping a procedure revokes the rights to call it, as it did before: the dump
-   *     has those rights first, and then drops each procedure before it makes it
+   * From here on what the server had is lost. Dropping a procedure revokes no rights meanwhile: the
+   * dump has those first, and then drops each procedure before it makes it.
    */
-  private String empty() throws IOException {
+  private void empty() throws IOException {
     try (ServerSession session = open(server)) {
       Connection c = session.connection();
       if (session.writable()) {
         throw new IOException(server + " takes writes: nothing was done");
       }
       Rows.query(c, "SET sql_log_bin = 0, foreign_key_checks = 0, GLOBAL event_scheduler = OFF");
-      stop(c, "DROP DATABASE IF EXISTS mpp;STOP SLAVE");
+      Rows.query(c, "DROP DATABASE IF EXISTS mpp;STOP SLAVE");
+      rollBackPrepared(c);
       for (String name : schemas(session)) {
         if (!name.equals("mysql")) {
           Rows.query(c, "DROP DATABASE " + SqlText.identifier(name));
         }
       }
-      Rows.query(c, "RESET MASTER;SET GLOBAL gtid_slave_pos = ''");
-      String revokes = Rows.value(c, "SELECT @@GLOBAL.automatic_sp_privileges");
-      Rows.query(c, REVOKES + 0);
-      return revokes;
+      Rows.query(c, "RESET MASTER;SET GLOBAL gtid_slave_pos = '';" + REVOKES + 0);
     } catch (SQLException e) {
       throw new IOException(server + ": " + e.getMessage() + "; run this again with --copy", e);
     }

@@ -113,6 +113,23 @@ public record Removal(ServerSession server, List<String> statements) {
         || server.ask(c -> server.dialect().applied(c, position, (double) within.toSeconds()));
   }
 
+  /**
+   * Whether it would never have {@linkplain #applied applied} that: its replication is off.
+   *
+   * @param positions of the service's servers, by {@code HOST:PORT}
+   */
+  public static boolean stuck(ServerSession server, Map<String, String> positions)
+      throws IOException {
+    Optional<Channel> off =
+        server.ask(c -> server.channel()).filter(c -> !c.receives() || !c.applies());
+    String due = off.map(c -> positions.get(c.source())).orElse("");
+    String schema = "SHOW DATABASES LIKE 'mpp'"; // without it an earlier run has done its work
+    return !due.isEmpty()
+        && !server.writable()
+        && server.ask(c -> Rows.any(c, schema))
+        && !server.ask(c -> server.dialect().applied(c, due, 0.01));
+  }
+
   /** Whether its commits wait for a replica. */
   public static boolean waits(ServerSession server) throws IOException {
     String source = server.ask(SemiSyncNames::read).source();

@@ -47,6 +47,9 @@ public final class TakeBack {
   private static final int ATTEMPTS = 50;
   private static final Duration AGAIN = Duration.ofMillis(20);
 
+  /** For a row that is being written to be the same: less than the usual hold-down. */
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+
   /** Rows that are compared afterwards. */
   private static final int COMPARED = 200;
 
@@ -122,7 +125,7 @@ public final class TakeBack {
       return this;
     }
     first = Optional.of(all.getFirst());
-    BinlogRows rows = BinlogRows.read(sessions.open(), compared.lacking(), all.getFirst());
+    BinlogRows rows = BinlogRows.read(sessions.open(), compared.lacking(), all.getFirst(), null);
     Set<String> before = taken(server.connection());
     rows.changes().stream().filter(c -> !before.contains(c.gtid())).forEach(changes::add);
     format = rows.format();
@@ -219,9 +222,10 @@ public final class TakeBack {
         throw new IOException("it has applied more meanwhile: run this again");
       }
       try {
-        server.maintain(undoing(server.mariaDb()));
+        server.maintain(undoing(server));
       } catch (SQLException e) {
-        throw new IOException("nothing was taken back: " + e.getMessage(), e);
+        throw new IOException(
+            "nothing was taken back: " + e.getMessage() + "; if that stays, add --copy", e);
       }
     }
     if (!received(server).isEmpty()) { // it would apply them again, or more of them
@@ -290,7 +294,7 @@ public final class TakeBack {
   }
 
   /** One transaction: if the session dies within it, the server rolls it back. */
-  private List<String> undoing(boolean mariaDb) {
+  private List<String> undoing(ServerSession server) {
     List<String> all = new ArrayList<>();
     all.add(
         "CREATE TABLE IF NOT EXISTS mpp.taken_back (gtid VARCHAR(200) PRIMARY KEY,"
@@ -298,8 +302,13 @@ public final class TakeBack {
     if (!changes.isEmpty()) {
       all.add("BINLOG '" + format + "'");
     }
-    if (!mariaDb) {
-      all.add("SET SESSION gtid_next = 'AUTOMATIC'");
+    if (!server.mariaDb()) {
+      // Of an event of unknown origin it guesses by the number of columns whether it has a
+      // generated invisible key, and may shift every value by one.
+      int[] v =
+          Stream.of(server.version().split("\\D")).limit(3).mapToInt(Integer::parseInt).toArray();
+      int own = (v[0] * 100 + v[1]) * 100 + v[2];
+      all.add("SET SESSION gtid_next = 'AUTOMATIC', immediate_server_version = " + own);
     }
     all.add("BEGIN");
     Set<String> gtids = new LinkedHashSet<>(compared.lacking().items());
@@ -326,11 +335,20 @@ public final class TakeBack {
     }
   }
 
+  /** A row is not the ACTIVE's, though the server has caught up. */
+  public static final class Differs extends IOException {
+    private static final long serialVersionUID = 1;
+
+    Differs(String message) {
+      super(message);
+    }
+  }
+
   /**
    * Compares the rows that were changed with the ACTIVE's, until they are the same.
    *
    * @return how many were compared; some may have no primary key
-   * @throws IOException if one differs at the end of the limit; the message names it
+   * @throws IOException if it has not caught up within the limit; or {@link Differs}
    */
   public int compare(ServerSession active, Duration limit) throws IOException {
     long end = System.nanoTime() + limit.toNanos();
@@ -349,12 +367,18 @@ public final class TakeBack {
         }
       }
     }
+    GtidSet due = active.ask(active.dialect()::executed);
+    long patience = Math.min(end, System.nanoTime() + PATIENCE.toNanos());
     for (String row : rows) {
       while (!Rows.query(server.connection(), row).equals(Rows.query(active.connection(), row))) {
-        if (System.nanoTime() > end) {
-          throw new IOException(
+        long now = System.nanoTime();
+        if (now > patience && server.ask(server.dialect()::executed).contains(due)) {
+          throw new Differs(
               "%s differs from ACTIVE %s: %s; give it a copy: add --copy"
                   .formatted(server.address(), active.address(), row));
+        }
+        if (now > end) {
+          throw new IOException("it follows, and has not caught up: its rows were not compared");
         }
         LockSupport.parkNanos(AGAIN.toNanos());
       }

@@ -117,7 +117,7 @@ final class StrayRepair {
         own = gtid.find() && gtid.group().contains(server);
         complete |= own && gtid.group().equals("GTID " + stray.last());
       } else if (own) {
-        found.add(type.equals("Query") ? info : type);
+        found.add(type.startsWith("Query") ? info : type);
       }
     }
     return complete ? found : Set.of();

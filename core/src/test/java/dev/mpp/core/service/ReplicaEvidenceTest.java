@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.explain.Fault;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
@@ -84,6 +85,7 @@ final class ReplicaEvidenceTest extends HandPlay {
     fail(PollTrouble.NO_RIGHT, 60_000, 200, false);
     keeps();
     assertEndsWith(message(), "kept ACTIVE: it takes writes, by its own word");
+    assertEndsWith(Fault.of(A, view(), true).getFirst().remedy(), "mpp mysql prepare " + NODE);
     fail(PollTrouble.REFUSED, 1_000, 200, false);
     fails();
   }

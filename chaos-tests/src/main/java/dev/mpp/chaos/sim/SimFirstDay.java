@@ -9,7 +9,6 @@ import java.util.List;
  * members start late, and some servers do not let MPP in at first.
  */
 final class SimFirstDay {
-  private static final long MS = SimWorld.MS;
 
   private final SimWorld world;
   private final Chance chance;

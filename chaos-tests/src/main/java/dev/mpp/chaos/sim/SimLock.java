@@ -6,7 +6,6 @@ package dev.mpp.chaos.sim;
  * when they end, the last of them is chosen among the instants at which it may have been.
  */
 final class SimLock {
-  private static final long MS = SimWorld.MS;
   private static final int REFRESHES = 5;
 
   private final SimWorld world;

@@ -43,7 +43,7 @@ public final class RepeatedEntries {
   private static final Set<String> ALWAYS =
       Set.of("operator", "override", "errant", "position", "overlap", "switchover", "adoption");
   private static final Set<String> ROLE =
-      Set.of("claim", "release", "ledger", "promotion", "fence", "in-sync", "restart", "twin");
+      Set.of("claim release ledger promotion fence in-sync restart twin observe".split(" "));
   private static final String ACTIVE = State.ACTIVE.name();
   private static final Pattern NUMBERED = Pattern.compile("[^\\s,;()]*[0-9][^\\s,;()]*");
 

@@ -7,6 +7,8 @@ import dev.mpp.core.event.SiteCommand.Journal;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A condition that lasts does not fill the journal, and nothing of weight is left out. */
 final class RepeatedEntriesTest {
@@ -73,10 +75,11 @@ final class RepeatedEntriesTest {
     assertEquals(600, journal.size());
   }
 
-  @Test
-  void aRoleMayChangeHandsOftenButNotForEver() {
+  @ParameterizedTest
+  @ValueSource(strings = {"claim", "observe"})
+  void aRoleMayChangeHandsOftenButNotForEver(String kind) {
     for (long s = 0; s < 1_000; s++) {
-      entry(s * 5, "claim", "", "epoch " + s, "");
+      entry(s * 5, kind, "", "epoch " + s, "");
     }
     assertEquals(100, journal.size());
     repeated.rest(5_000 * SECOND).forEach(j -> journal.add(j.reason()));

@@ -42,7 +42,7 @@ import picocli.CommandLine.Parameters;
       "Without errant transactions: it configures replication where that is missing, and waits"
           + " until MPP has started it. With errant ones it is refused; with --discard-errant they"
           + " are written to a file and taken back: their rows are again as they were before."
-          + " Where several servers have them, run it for each, in any order.",
+          + " Where several servers have them, run it for each, in any order. A server whose rows then differ from the ACTIVE's is held.",
       "Where that is not possible (an ALTER TABLE, a purged binary log), or with --copy, the server"
           + " gets the data of the ACTIVE, or of --donor, and follows. MPP of its site holds it"
           + " meanwhile, and has the GTIDs that are given up in its journal.",
@@ -58,7 +58,7 @@ import picocli.CommandLine.Parameters;
           + " CLONE_ADMIN and REPLICATION SLAVE here and BACKUP_ADMIN there; the server restarts by"
           + " itself under systemd, otherwise you are told to start it. MariaDB: by mariadb-dump and"
           + " mariadb, which have to be installed here; it refuses what a dump would change (FLOAT values"
-          + " with many digits) and fails when MyISAM tables are written meanwhile: use mariadb-backup.",
+          + " with many digits, prepared XA transactions) and fails when MyISAM tables are written meanwhile: use mariadb-backup.",
       "",
       "Examples:",
       "  mpp rejoin 10.1.0.1:3306",
@@ -97,7 +97,8 @@ public final class RejoinCommand extends ServersCommand {
   @Option(
       names = "--out",
       paramLabel = "FILE",
-      description = "Where the errant transactions are written; required with --discard-errant.")
+      description =
+          "Where the errant transactions are written; required with --discard-errant. Keep FILE.binlog too, if one is made.")
   private @Nullable Path file;
 
   @Option(
@@ -152,8 +153,8 @@ public final class RejoinCommand extends ServersCommand {
     }
     d.print();
     if (copy) {
-      return diverged(
-          d); // after one that broke off it has nothing by which MPP's account could look
+      // After a copy that broke off, MPP's account has no procedure to look with.
+      return diverged(d);
     }
     ReplicaSetup.Shown shown = ReplicaSetup.read(d.session());
     if (shown.purged() && shown.follows(d.active().address())) {

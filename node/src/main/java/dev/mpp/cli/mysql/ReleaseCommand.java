@@ -35,7 +35,7 @@ import picocli.CommandLine.Parameters;
     },
     footer = {
       "",
-      "If it is interrupted, run it again. MPP itself may stay: without its account it sees no"
+      "It refuses while a replica is behind and does not replicate. If it is interrupted, run it again. MPP itself may stay: without its account it sees no"
           + " server, and mpp status says where the primary was left. With --keep-accounts it goes"
           + " on watching."
           + " Managed again: mpp mysql prepare --all, then mpp observe end.",

@@ -74,6 +74,7 @@ public final class Interactive {
 
   /** What was seen last of each thing that is watched. */
   private final Map<String, String> known = Collections.synchronizedMap(new LinkedHashMap<>());
+  private Optional<Site> active = Optional.empty();
 
   public Interactive(Lab demo) {
     this.demo = demo;
@@ -112,7 +113,6 @@ public final class Interactive {
       if (ended.isPresent()) {
         throw new Trouble(ended.get(), "its log is in " + demo.folder() + "/<site>/node.log");
       }
-      Optional<Site> active = demo.active();
       if (active.isPresent()) {
         demo.confirmBootstrap();
         Ports ports = demo.production().ports();
@@ -123,7 +123,8 @@ public final class Interactive {
   }
 
   private boolean decided() {
-    return stopAsked.getCount() == 0 || demo.ended().isPresent() || demo.active().isPresent();
+    active = demo.active();
+    return stopAsked.getCount() == 0 || demo.ended().isPresent() || active.isPresent();
   }
 
   /**

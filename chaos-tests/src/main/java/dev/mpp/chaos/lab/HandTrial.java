@@ -280,11 +280,11 @@ final class HandTrial extends Trial {
 
   private void copy() {
     // Its MPP may just be starting.
-    if (!Deadline.await(SERVICE, LOOK, () -> active().isPresent())) {
+    Site standby = Deadline.first(SERVICE, LOOK, this::active).map(lab::peer).orElse(null);
+    if (standby == null) {
       trouble("nobody takes writes any more: " + whyNot(lab.data().getFirst()));
       return;
     }
-    Site standby = lab.peer(active().orElseThrow());
     lab.copyData(standby, lab.server(standby));
     words.put("copied", standby + " got a new copy of the data");
     if (!Deadline.await(WHOLE, LOOK, this::whole)) {

@@ -419,11 +419,9 @@ public final class Lab implements Deployment {
    * @throws Trouble after five minutes
    */
   public Site ready() {
-    boolean ready =
-        Deadline.await(PATIENCE, LOOK, () -> missing().isEmpty() && active().isPresent());
     String none = "within 5 minutes no site became ACTIVE with the other one in sync";
     String look = "\nlook: ./mpp status; the logs are in " + folder.root();
-    return active().filter(_ -> ready).orElseThrow(() -> new Trouble(none, describe() + look));
+    return Deadline.first(PATIENCE, LOOK, () -> active().filter(_ -> missing().isEmpty())).orElseThrow(() -> new Trouble(none, describe() + look));
   }
 
   /**

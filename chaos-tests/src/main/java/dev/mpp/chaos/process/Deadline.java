@@ -1,5 +1,7 @@
 package dev.mpp.chaos.process;
 
+import java.util.Optional;
+import java.util.function.Supplier;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -15,14 +17,21 @@ public final class Deadline {
 
   /** Looks every {@code period}: for conditions that cost something to look at. */
   public static boolean await(Duration limit, Duration period, BooleanSupplier condition) {
+    return first(limit, period, () -> Optional.of(true).filter(_ -> condition.getAsBoolean()))
+        .isPresent();
+  }
+
+  /** The first answer there is. Who waits, and then asks again, may get none the second time. */
+  public static <T> Optional<T> first(Duration limit, Duration period, Supplier<Optional<T>> look) {
     long end = System.nanoTime() + limit.toNanos();
-    while (!condition.getAsBoolean()) {
-      if (System.nanoTime() - end >= 0 || Thread.currentThread().isInterrupted()) {
-        return false;
+    while (true) {
+      Optional<T> seen = look.get();
+      long left = end - System.nanoTime();
+      if (seen.isPresent() || left <= 0 || Thread.currentThread().isInterrupted()) {
+        return seen;
       }
-      LockSupport.parkNanos(Math.min(period.toNanos(), end - System.nanoTime()));
+      LockSupport.parkNanos(Math.min(period.toNanos(), left));
     }
-    return true;
   }
 
   /**

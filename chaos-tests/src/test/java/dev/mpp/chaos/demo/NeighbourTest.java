@@ -63,8 +63,7 @@ class NeighbourTest {
           demo::describe);
       note(demo, site);
       assertEquals(Optional.of("3"), demo.server(site).ask("SELECT COUNT(*) FROM demo.notes"));
-      assertTrue(Deadline.await(GENEROUS, () -> demo.active().isPresent()), demo::describe);
-      assertEquals(Optional.of(site), demo.active());
+      assertEquals(Optional.of(site), Deadline.first(GENEROUS, Duration.ofMillis(100), demo::active));
     }
   }
 

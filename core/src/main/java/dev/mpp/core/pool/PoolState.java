@@ -202,6 +202,11 @@ public record PoolState(
       return at(m.address(), m.type(), -1, Status.OK, Status.OK, State.UNKNOWN, "");
     }
 
+    /** It gets the role once another one is fenced. */
+    public boolean promised() {
+      return pending == Pending.NONE && !pendingReason.isEmpty();
+    }
+
     /** A node as it was stored: without commands, overrides and last poll. */
     public static Node at(
         NodeAddress address,

@@ -1,5 +1,6 @@
 package dev.mpp.core.service;
 
+import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
@@ -237,10 +238,13 @@ final class ServerPolls {
     if (facts.access() == ServerFacts.Access.ALL || t.pollsSincePromoted < 2) {
       return false;
     }
+    state.peer.foundReadOnly();
+    if (state.pending(t.address, PoolState.Pending.FENCING)) {
+      return false; // MPP did, and has not heard the answer yet
+    }
     if (!state.cluster()) {
       state.fences.activeLost();
     }
-    state.peer.foundReadOnly();
     state.pollWithin(t.address, 0, turn);
     return true;
   }

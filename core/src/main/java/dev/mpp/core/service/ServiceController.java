@@ -452,6 +452,13 @@ public final class ServiceController {
       String why = c.reason() + ", " + c.status() + "/" + c.req();
       journal(turn, "state", c.node(), c.from(), c.to(), why);
     }
+    for (PoolState.Node was : before.nodes()) {
+      PoolState.Node is = was.promised() ? pool.node(was.address()).orElseThrow() : was;
+      if (was.promised() && is.pendingReason().isEmpty()) {
+        String why = pool.allowed() ? is.message() : pool.permissionReason();
+        journal(turn, "switchover", is.address(), "ROLL BACK", why);
+      }
+    }
     for (PoolCommand c : step.commands()) {
       NodeTrack t = track(c.node());
       switch (c) {

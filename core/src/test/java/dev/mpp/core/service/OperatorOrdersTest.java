@@ -1,5 +1,6 @@
 package dev.mpp.core.service;
 
+import dev.mpp.core.plan.Facts;
 import static dev.mpp.core.Asserts.assertContains;
 import static dev.mpp.core.Asserts.only;
 import static dev.mpp.core.plan.HandPlay.MS;
@@ -141,6 +142,24 @@ final class OperatorOrdersTest {
     pool.run(6000);
     switchover(NODE);
     writableAfter(6000, SECOND); // refused before anything is fenced
+  }
+
+  /** A poll may see the flag of the fence before the fence has answered. */
+  @Test
+  void aSwitchoverIsNotUndoneByItsOwnFence() {
+    serving(2);
+    switchover(SECOND);
+    pool.event(new SiteEvent.NodeAnswered(S, NODE, Facts.stopped().build(), pool.now, 0));
+    writableAfter(6000, SECOND);
+  }
+
+  @Test
+  void theJournalSaysWhyASwitchoverWasRolledBack() {
+    serving(2);
+    switchover(SECOND);
+    pool.event(new SiteEvent.NodeUnreachable(S, SECOND, "too many connections", false, 0));
+    writableAfter(6000, NODE);
+    assertContains(pool.story(), "ROLL BACK: ", "too many connections");
   }
 
   @Test

@@ -23,6 +23,10 @@ final class SimOutlook {
   private final int[] lost = new int[2];
   private final int[] dark = new int[2];
   private int divided;
+
+  /** How many firewalls between the two refuse what they do not let through. */
+  int rejecting;
+
   private final boolean[] probing = new boolean[2];
 
   SimOutlook(SimWorld world, IntFunction<SimPairSide> sides) {

@@ -91,8 +91,15 @@ final class SimPairFaults {
 
   /** Both see the world: neither may conclude anything. */
   private void cutAll() {
-    told("every way is cut", "");
-    during(duration(), on -> world.net.isolate(0, on));
+    long duration = duration();
+    int rejects = (int) (duration % 2);
+    told("every way is cut", rejects == 0 ? "" : "by a firewall that refuses");
+    during(
+        duration,
+        on -> {
+          world.net.isolate(0, on);
+          pair.outlook.rejecting += on ? rejects : -rejects;
+        });
   }
 
   private void loseWorld() {

@@ -382,6 +382,11 @@ final class SimPairSide {
     if (fence && world.broken.is(Break.PAIR_NO_EVIDENCE)) {
       return Target.Answer.SILENT;
     }
+    if (pair.outlook.rejecting > 0
+        && t.kind() != Target.Kind.EDGE
+        && !pair.outlook.inside(index, 1 - index)) {
+      return Target.Answer.REFUSED;
+    }
     return switch (t.kind()) {
       case EDGE -> answer(pair.outlook.edge(index, 1 - index), true);
       case MPP -> answer(pair.outlook.inside(index, 1 - index) && !peer().hostLost, peer().running);

@@ -17,11 +17,12 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * DARK    no address of the peer answers, and an edge or service address is among those that did
  *         while the peer was heard
- * FENCED  every server of its pool is refused, or was fenced from here and read back
+ * FENCED  every server of its pool was fenced from here and read back
  * </pre>
  *
- * A refused connection is an answer: the host is up. A server that is writable is a sign of life:
- * its dead-man would have fenced it had its MPP died.
+ * A refused connection proves neither: the host is up, or a firewall answers for a server that
+ * takes writes. A server that is writable is a sign of life: its dead-man would have fenced it had
+ * its MPP died.
  */
 final class PeerEvidence {
   private static final long NEVER = LeaseClock.NEVER;
@@ -77,8 +78,7 @@ final class PeerEvidence {
       if (a != null) {
         s.last = a;
         s.silentSince = LeaseClock.since(a == Answer.SILENT, s.silentSince, startedAt);
-        s.safeSince =
-            LeaseClock.since(a == Answer.FENCED || a == Answer.REFUSED, s.safeSince, startedAt);
+        s.safeSince = LeaseClock.since(a == Answer.FENCED, s.safeSince, startedAt);
         if (heard && a != Answer.SILENT) {
           answered.add(key(s.target));
         }
@@ -125,7 +125,7 @@ final class PeerEvidence {
     }
     return servers.isEmpty()
         ? no("")
-        : lasting("every server of its pool is fenced or down", since, hold, now);
+        : lasting("every server of its pool is fenced", since, hold, now);
   }
 
   private static Verdict no(String why) {
@@ -139,7 +139,8 @@ final class PeerEvidence {
       Target t = s.target;
       if (s.last != null && s.silentSince == NEVER) {
         return no(
-            t.shown() + (s.last == Answer.REFUSED ? " refuses (the host is up)" : " answers"));
+            t.shown()
+                + (s.last == Answer.REFUSED ? " refuses (its host, or a firewall)" : " answers"));
       }
       if (s.silentSince != NEVER && answered.contains(key(t))) {
         any |= t.kind() == Kind.EDGE || t.kind() == Kind.SERVICE;

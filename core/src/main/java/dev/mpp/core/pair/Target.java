@@ -27,7 +27,7 @@ public record Target(Kind kind, Optional<ServiceName> service, String address) {
   public enum Answer {
     /** Nothing came back in time, or no route. */
     SILENT,
-    /** The host refused: nothing listens there, and the host is up. */
+    /** Nothing listens there, or a firewall says so. */
     REFUSED,
     /** It answered; of a MySQL server: not more than that is known. */
     ANSWERED,

@@ -91,7 +91,7 @@ class PeerEvidenceTest {
   @Test
   void aRefusalIsAnAnswer() {
     silentBut(Map.of(MPP, Answer.REFUSED));
-    neverGone("refuses (the host is up)");
+    neverGone("refuses (its host, or a firewall)");
   }
 
   @Test
@@ -126,6 +126,8 @@ class PeerEvidenceTest {
     heardLast(EDGE, MPP, VIP);
     sees.putAll(Map.of(EDGE, Answer.ANSWERED, MPP, Answer.REFUSED, VIP, Answer.ANSWERED));
     sees.putAll(Map.of(DB1, Answer.FENCED, DB2, Answer.REFUSED));
+    assertFalse(after(100).gone(), "a firewall may refuse for a server that takes writes");
+    sees.put(DB2, Answer.FENCED);
     goneAfterTheHold();
   }
 

@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_586,
+          "core", 19_613,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_421,
+          "node", 51_474,
           "deploy", 3_265,
-          "chaos-tests", 18_280,
+          "chaos-tests", 18_294,
           "lab", 795,
           "testkit", 555);
 

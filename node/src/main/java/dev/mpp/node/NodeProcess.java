@@ -8,6 +8,7 @@ import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.State;
 import dev.mpp.core.reach.Verdict;
 import dev.mpp.core.site.CheckpointBoard;
 import dev.mpp.core.site.SiteController;
@@ -238,6 +239,9 @@ final class NodeProcess implements AutoCloseable {
     var commands = config.messages().hooks();
     RoleHooks hooks = open(new RoleHooks(config.site(), commands, node::snapshot, node::journal));
     shell.onSwitchover(hooks::before);
+    store.nodes().stream()
+        .filter(n -> n.state() == State.ACTIVE)
+        .forEach(n -> hooks.wasActive(n.service(), n.address()));
     hooks.start();
     NodeLoop loop = loop(controller, shell);
     node.attach(shell, loop);
@@ -476,7 +480,6 @@ final class NodeProcess implements AutoCloseable {
    * bounded.
    */
   private void standDown() {
-
     Shutdown asked = ending;
     if (node.snapshot() == null || (asked != null && asked.ready())) {
       return;
@@ -537,7 +540,7 @@ final class NodeProcess implements AutoCloseable {
   /** Whoever comes second may end the JVM next. */
   private void awaitClosed() {
     try {
-      var unused = closed.await(STAND_DOWN.toMillis() * 3, TimeUnit.MILLISECONDS);
+      var unused = closed.await(STAND_DOWN.toMillis() * 7, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

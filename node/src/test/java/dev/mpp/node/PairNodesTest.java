@@ -132,6 +132,19 @@ class PairNodesTest extends LoopbackSites {
     assertTrue(!writable(pair.former()));
   }
 
+  /** With a peer that does not answer any more it would wait for more than half a minute. */
+  @Test
+  void theOtherSiteTakesOverAtOnceWhenTheActiveOnesMppIsStopped() throws Exception {
+    Pair pair = new Pair("zero");
+    pair.next().replicateFrom(pair.former());
+    pair.next().run("START SLAVE");
+    String server = pair.next().address().toString();
+    within(START, "its server is in order", () -> order(pair.asked, "recover " + server) == 0);
+    within(START, "it is in sync", () -> pair.asked.run("status").out().contains("in sync: a, b"));
+    pair.formerNode().destroy();
+    within(Duration.ofSeconds(15), "the other takes over", () -> writable(pair.next()));
+  }
+
   /** MPP runs on another host than the server that burnt down, and is heard. */
   @Test
   void whatOnlyALostServerHadIsGivenUpByAnOrderAlone() throws Exception {

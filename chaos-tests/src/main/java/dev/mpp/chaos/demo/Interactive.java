@@ -74,6 +74,7 @@ public final class Interactive {
 
   /** What was seen last of each thing that is watched. */
   private final Map<String, String> known = Collections.synchronizedMap(new LinkedHashMap<>());
+
   private Optional<Site> active = Optional.empty();
 
   public Interactive(Lab demo) {

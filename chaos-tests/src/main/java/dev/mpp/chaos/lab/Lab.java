@@ -421,7 +421,8 @@ public final class Lab implements Deployment {
   public Site ready() {
     String none = "within 5 minutes no site became ACTIVE with the other one in sync";
     String look = "\nlook: ./mpp status; the logs are in " + folder.root();
-    return Deadline.first(PATIENCE, LOOK, () -> active().filter(_ -> missing().isEmpty())).orElseThrow(() -> new Trouble(none, describe() + look));
+    return Deadline.first(PATIENCE, LOOK, () -> active().filter(_ -> missing().isEmpty()))
+        .orElseThrow(() -> new Trouble(none, describe() + look));
   }
 
   /**

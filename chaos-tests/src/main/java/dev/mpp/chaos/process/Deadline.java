@@ -1,10 +1,10 @@
 package dev.mpp.chaos.process;
 
-import java.util.Optional;
-import java.util.function.Supplier;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /** Waiting for something with an end. */
 public final class Deadline {

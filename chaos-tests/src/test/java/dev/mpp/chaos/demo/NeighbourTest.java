@@ -63,7 +63,8 @@ class NeighbourTest {
           demo::describe);
       note(demo, site);
       assertEquals(Optional.of("3"), demo.server(site).ask("SELECT COUNT(*) FROM demo.notes"));
-      assertEquals(Optional.of(site), Deadline.first(GENEROUS, Duration.ofMillis(100), demo::active));
+      assertEquals(
+          Optional.of(site), Deadline.first(GENEROUS, Duration.ofMillis(100), demo::active));
     }
   }
 

@@ -68,10 +68,9 @@ public record SiteView(
    * @param leader as it knows it; empty when unknown
    * @param freshAgeMillis it held everything that was committed so long before the view; -1 before
    *     the first command it proposed was applied
-   * @param disk why its disk keeps it from voting, as the rest of a sentence; empty when it does
-   *     not
+   * @param mute why the site cannot vote, as the rest of a sentence; empty when it can
    */
-  public record Replica(String leader, long appliedIndex, long freshAgeMillis, String disk) {}
+  public record Replica(String leader, long appliedIndex, long freshAgeMillis, String mute) {}
 
   /**
    * A confirmed role that this site's DNS answers and checks follow.

@@ -404,28 +404,24 @@ public final class PairLedger {
         : Optional.of(other + " is silent, which does not prove that it is gone: " + v.sentence());
   }
 
+  /** Under {@code rpo: zero} a proof is not enough then. */
+  private Optional<String> missing(ServiceName service, long now) {
+    String why = metNow ? "was alone for too long" : "was not met since this MPP started";
+    return Optional.of(
+            "%s is gone, but %s: it may have acknowledged writes that are missing here (rpo: zero)"
+                .formatted(config.peer(), why))
+        .filter(_ -> config.zero().contains(service) && leftBehind(service, now));
+  }
+
   /**
    * Whether the peer may have gone on without this site in sync: it does so only {@link
-   * PairTiming#desert} after it got a message of this site.
+   * PairTiming#desert} after it got a message of this site. After a restart no list on disk tells:
+   * an operator may have had the peer take over meanwhile.
    */
-  private Optional<String> missing(ServiceName service, long now) {
-    if (!config.zero().contains(service)) {
-      return Optional.empty();
-    }
-    if (!metNow) {
-      // What it has on disk may be older than what the peer did alone, the list included.
-      return Optional.of(
-          config.peer()
-              + " is gone, but this site has not met it since it was started: acknowledged writes"
-              + " may be missing here (rpo: zero)");
-    }
-    return now - provenAt < timing.desert() - timing.lease() / 6
-            || !peerInSync(ahead.entry(service))
-        ? Optional.empty()
-        : Optional.of(
-            config.peer()
-                + " is gone, but was alone for too long: it may have acknowledged writes that are"
-                + " missing here (rpo: zero)");
+  private boolean leftBehind(ServiceName service, long now) {
+    return !metNow
+        || (now - provenAt >= timing.desert() - timing.lease() / 6
+            && peerInSync(ahead.entry(service)));
   }
 
   /** Whether the peer has every acknowledged write: all have while there is no list. */
@@ -1116,13 +1112,17 @@ public final class PairLedger {
     }
     boolean heard = heard(now);
     Map<ServiceName, String> held = new TreeMap<>();
+    Set<ServiceName> behind = new HashSet<>();
     for (ServiceName s : heard ? Set.<ServiceName>of() : config.services()) {
       if (!orders(s, now) || ahead.entry(s).holder().isEmpty()) {
         claimBlocker(s, now).ifPresent(why -> held.put(s, why));
       }
+      if (!orders(s, now) && leftBehind(s, now)) {
+        behind.add(s);
+      }
     }
     boolean cut = now - Math.max(heardAt, provenAt) >= timing.cut();
-    PairSnapshot next = new PairSnapshot(heard, acknowledged(now), cut, held, heard || met);
+    PairSnapshot next = new PairSnapshot(heard, acknowledged(now), cut, held, heard || met, behind);
     if (!next.equals(snapshot)) {
       snapshot = next;
       out.add(new PairOutput.Snapshot(next));

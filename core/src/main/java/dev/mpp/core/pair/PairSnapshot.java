@@ -3,6 +3,7 @@ package dev.mpp.core.pair;
 import dev.mpp.core.model.ServiceName;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * How one side of a pair stands.
@@ -14,17 +15,24 @@ import java.util.Optional;
  *     holds it
  * @param met this site's ledger knows what the peer's knew once, or is about to, as the peer is
  *     heard: else no order lets it claim alone
+ * @param behind services that the peer may have served alone, whatever the list here says
  */
 public record PairSnapshot(
-    boolean heard, boolean acknowledged, boolean cut, Map<ServiceName, String> held, boolean met) {
+    boolean heard,
+    boolean acknowledged,
+    boolean cut,
+    Map<ServiceName, String> held,
+    boolean met,
+    Set<ServiceName> behind) {
   public PairSnapshot {
     held = Map.copyOf(held);
+    behind = Set.copyOf(behind);
   }
 
   /** Of two that have met. */
   public PairSnapshot(
       boolean heard, boolean acknowledged, boolean cut, Map<ServiceName, String> held) {
-    this(heard, acknowledged, cut, held, true);
+    this(heard, acknowledged, cut, held, true, Set.of());
   }
 
   /** Why the agreement would not grant this site the service's role now; empty when it could. */

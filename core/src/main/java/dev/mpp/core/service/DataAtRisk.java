@@ -37,12 +37,14 @@ public record DataAtRisk(
     /** The former ACTIVE was seen. */
     SEEN,
     /** It was not, since this process started. */
-    UNSEEN
+    UNSEEN,
+    /** The other site of a pair may have gone on alone. */
+    ALONE
   }
 
   public static DataAtRisk without(Case kind, String detail) {
-    return new DataAtRisk(
-        kind, Optional.empty(), Transactions.NONE, kind == Case.UNSEEN ? UNKNOWN : 0, 0, detail);
+    long window = kind == Case.UNSEEN || kind == Case.ALONE ? UNKNOWN : 0;
+    return new DataAtRisk(kind, Optional.empty(), Transactions.NONE, window, 0, detail);
   }
 
   /**
@@ -94,6 +96,7 @@ public record DataAtRisk(
           "no view has shown what the ACTIVE server of "
               + detail
               + " had executed since this process started";
+      case ALONE -> detail + " may have confirmed writes alone since the two met";
       case SEEN -> seen(former.orElseThrow());
     };
   }
@@ -130,7 +133,7 @@ public record DataAtRisk(
     boolean late = bound.nanos().isPresent() && window > bound.nanos().getAsLong();
     boolean many =
         bound.transactions().isPresent()
-            && (kind == Case.UNSEEN
+            && (former.isEmpty() && kind != Case.FIRST
                 || age > stale
                 || missing.count() > bound.transactions().getAsLong());
     return !nothing() && (late || many)
@@ -141,7 +144,7 @@ public record DataAtRisk(
   }
 
   private String figures() {
-    return kind == Case.UNSEEN
+    return former.isEmpty() && kind != Case.FIRST
         ? "not known"
         : missing.words()
             + " seen, committed "

@@ -161,10 +161,10 @@ public final class EligibilityRule {
           () -> node + " has " + NodeTrack.NO_DEAD_MAN,
           "run: mpp mysql prepare " + node + ", and set event_scheduler=ON there");
     }
-    if (!f.vitals().unable().isEmpty() && !lastResort(now)) {
+    if (!candidate.unable().isEmpty() && !lastResort(now)) {
       found.fails(
           Guard.Kind.NODE,
-          () -> node + " could not take writes: " + f.vitals().unable(),
+          () -> node + " could not take writes: " + candidate.unable(),
           "MPP tries again within seconds of the change; once a free role was not taken for %d s, this site claims it all the same"
               .formatted(lastResort() / 1_000_000_000));
     }

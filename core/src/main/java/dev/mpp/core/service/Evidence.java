@@ -490,6 +490,10 @@ public final class Evidence {
     if (g.servedBy().isEmpty()) {
       return DataAtRisk.first(state.candidates.doubts(node));
     }
+    if (state.peer.wentOnAlone) {
+      return DataAtRisk.without(
+          DataAtRisk.Case.ALONE, state.others().findFirst().orElseThrow().name());
+    }
     SiteId former = g.servedBy().get();
     OlderCopy copy = gone(node) > 0 ? older : null;
     ActivePosition last = copy == null ? reference(polledAt) : copy.had();
@@ -609,6 +613,7 @@ public final class Evidence {
   boolean everything(NodeTrack t) {
     return listedHasAll(state.service, state.pair.isPresent(), state.tracks().size())
         && lease.entry().inSync().contains(state.self())
+        && !state.peer.wentOnAlone
         && doubts(t).isEmpty()
         && lacks(t) instanceof Gap.Nothing
         && received(t);

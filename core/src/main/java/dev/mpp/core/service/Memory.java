@@ -1,5 +1,6 @@
 package dev.mpp.core.service;
 
+import dev.mpp.core.event.Overrides;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
@@ -30,6 +31,9 @@ public final class Memory {
 
   /** Of a server on which somebody tries one thing after another. */
   private static final int LONGEST = 500;
+
+  /** What operators have set. */
+  public final Overrides overrides = new Overrides();
 
   private final ServiceName service;
   private final Map<NodeAddress, Kept> all = new HashMap<>();

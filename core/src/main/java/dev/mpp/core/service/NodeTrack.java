@@ -159,9 +159,11 @@ public final class NodeTrack {
     return fence.deadManPassed(now) && !staysOpen() && facts != null && !facts.deadMan();
   }
 
-  /** By its last poll: why it could not take writes; empty when nothing says so. */
+  /** Why it could not take writes; empty when nothing says so. */
   String unable() {
-    return facts == null ? "" : facts.vitals().unable();
+    return fence.hookRuns()
+        ? "a fence hook for it still runs"
+        : facts == null ? "" : facts.vitals().unable();
   }
 
   /**

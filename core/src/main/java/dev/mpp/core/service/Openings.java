@@ -297,6 +297,7 @@ public final class Openings {
     }
     NodeTrack t = p.track;
     if (!t.fence.isPending()
+        && !t.fence.hookRuns()
         && !state.leftOpen.looks()
         && !state.leftOpen.blocks(p.node(), turn.now())) {
       if (state.candidates.first().filter(v -> !v.openable().contains(t.address)).isPresent()) {

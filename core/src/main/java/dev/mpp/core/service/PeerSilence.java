@@ -15,6 +15,9 @@ public final class PeerSilence {
   /** Pair mode: somebody took the ACTIVE server's write permission while the peer was silent. */
   private boolean fenced;
 
+  /** The peer may have taken writes of which nothing is known here; until a server here does. */
+  boolean wentOnAlone;
+
   /** When the ACTIVE node was last seen writable. */
   private long servedAt = LeaseClock.NEVER;
 
@@ -35,6 +38,7 @@ public final class PeerSilence {
   /** The ACTIVE server was seen writable. */
   public void serves(long now) {
     servedAt = now;
+    wentOnAlone = false;
   }
 
   /** The ACTIVE server was found read-only. */
@@ -47,6 +51,7 @@ public final class PeerSilence {
     Optional<String> before = claimBlocker();
     state.pair = Optional.of(snapshot);
     fenced &= !snapshot.heard();
+    wentOnAlone = !snapshot.heard() && (wentOnAlone || snapshot.behind().contains(state.name()));
     Optional<String> after = claimBlocker();
     if (!before.equals(after)) {
       String what =

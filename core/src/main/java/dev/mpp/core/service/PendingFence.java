@@ -147,6 +147,11 @@ public final class PendingFence {
     nextHook = now + HOOK_RETRY;
   }
 
+  /** It may cut the server's power at any moment, until its deadline. */
+  boolean hookRuns() {
+    return hook != 0;
+  }
+
   /** Whether this is the answer of the last run. */
   public boolean hookAnswered(SiteEvent.HookDone done, long now) {
     if (done.commandId() != hook) {

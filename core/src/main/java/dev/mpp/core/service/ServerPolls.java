@@ -1,6 +1,5 @@
 package dev.mpp.core.service;
 
-import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
@@ -17,6 +16,7 @@ import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.pool.PollResult;
 import dev.mpp.core.pool.PoolEvent;
+import dev.mpp.core.pool.PoolState;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -119,7 +119,7 @@ public final class ServiceController {
   public PoolVerdict verdict = PoolVerdict.OK;
 
   /** What operators keep servers in. */
-  public final Overrides overrides = new Overrides();
+  final Overrides overrides;
 
   /** How far a planned switchover is here. */
   public SwitchoverPhase switchover = SwitchoverPhase.NONE;
@@ -194,6 +194,7 @@ public final class ServiceController {
     this.cluster = service.pool().roles() instanceof RoleRule.Cluster;
     this.lease = lease;
     this.memory = memory;
+    this.overrides = memory.overrides;
     this.siteGuards = siteGuards;
     this.evidence = new Evidence(this);
     this.candidates = new Candidates(this);
@@ -565,7 +566,7 @@ public final class ServiceController {
       case SiteEvent.LeftOpenBefore e -> leftOpen.before(e);
       case SiteEvent.Strands e -> strands = e.sites();
       case SiteEvent.Remembered e -> {} // whoever decides for the service shares its memory
-      case SiteEvent.OverrideRestored e -> orders.restored(e, turn);
+      case SiteEvent.OverrideRestored _ -> orders.overrides(turn);
       case SiteEvent.ServerRepaired e -> journal(turn, "repair", e.node(), "", e.what());
       case SiteEvent.PairOverlap e -> peer.overlap(e, turn);
     }

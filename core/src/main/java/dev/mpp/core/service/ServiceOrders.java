@@ -204,15 +204,10 @@ public final class ServiceOrders {
     return answers;
   }
 
-  /** Held states are in force before the first poll; ACTIVE waits until the node answers one. */
-  void restored(SiteEvent.OverrideRestored e, StepContext turn) {
-    if (state.pool().node(e.node()).isPresent()) {
-      state.overrides.put(e.node(), e.override(), e.lasts(), turn.now());
-      state.step(new PoolEvent.SetOverride(e.node(), e.override().what()), turn);
-    }
-  }
-
-  /** Ends overrides that are over, and puts in force what could not be at the start. */
+  /**
+   * Ends overrides that are over, and puts in force those of before this controller: held states
+   * before the first poll, ACTIVE when the node answers one.
+   */
   void overrides(StepContext turn) {
     if (!state.overrides.any()) {
       return;

@@ -195,7 +195,8 @@ final class ServiceStatus {
       found.add(
           Guard.Kind.LEDGER_NOT_CAUGHT_UP,
           "it has not caught up with the ledger since it started",
-          "a majority of the sites and witnesses must reach each other (mpp list site)");
+          (state.pair.isPresent() ? "the two sites" : "a majority of the sites and witnesses")
+              + " must reach each other (mpp list site)");
     } else if (g.holder().isPresent() && !state.lease.claimable(now)) {
       held(g, g.holder().get(), found);
     } else if (withheld.isEmpty()) {

@@ -139,6 +139,7 @@ public final class Succession {
   /** With a role its ACTIVE server is kept as it is, and the dead-man lock taken over. */
   public void begin(Bequest left, StepContext turn) {
     long now = turn.now();
+    state.orders.overrides(turn);
     boolean role = left.what() != Bequest.What.NOTHING;
     boolean restart = left.what() == Bequest.What.RESTART;
     state.sync.inherit(left.what() == Bequest.What.INSTANCE && state.service.semiSync(), now);

@@ -1,7 +1,6 @@
 package dev.mpp.core.site;
 
 import dev.mpp.core.event.CommandIds;
-import dev.mpp.core.event.InstanceState;
 import dev.mpp.core.event.LeftRole;
 import dev.mpp.core.event.PeerTrack;
 import dev.mpp.core.event.SiteCommand;
@@ -19,9 +18,6 @@ import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.model.SiteView.NodeView;
-import dev.mpp.core.model.SiteView.OverrideView;
-import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.observe.ObservedService;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.core.pool.PoolState;
@@ -188,16 +184,12 @@ final class SiteServices {
   void happened(SiteEvent.ServiceEvent event, StepContext turn) {
     PassivePool mirror = passive.get(event.service());
     if (mirror != null) {
-      mirror.before(event);
+      mirror.before(event, turn.now());
     }
-    boolean later =
-        event instanceof SiteEvent.OverrideRestored && left.containsKey(event.service());
-    if (later || event instanceof SiteEvent.LeftOpenBefore) {
+    if (event instanceof SiteEvent.LeftOpenBefore) {
       before.add(event);
     }
-    if (!later) {
-      on(event.service(), s -> s.on(event, turn));
-    }
+    on(event.service(), s -> s.on(event, turn));
   }
 
   void polled(SiteEvent.ServiceEvent poll, StepContext turn) {
@@ -244,7 +236,7 @@ final class SiteServices {
           "MPP only observes " + service, "to have it act: mpp observe end " + service);
     }
     return election != null && passive.containsKey(service)
-        ? Answer.refused(election.sentence(false), "give the order there")
+        ? Answer.refused(election.sentence(false), "give the order at the one that acts")
         : Answer.refused("no service " + service + " at this site");
   }
 
@@ -523,8 +515,6 @@ final class SiteServices {
             : mirror.idle();
     ServiceController next = controller(s, pool);
     next.lacking = mirror.unknown();
-    from.flatMap(InstanceElection.Inheritance::state)
-        .ifPresent(state -> overrides(next, state, from.get().stateAt(), turn));
     Bequest bequest = Bequest.NOTHING;
     if (held) {
       long over = from.get().lastSignAt() + config.timing().claimAfter();
@@ -532,20 +522,5 @@ final class SiteServices {
     }
     next.succession.begin(bequest, turn);
     return next;
-  }
-
-  /** Those that the former instance had in force, for what is left of their time. */
-  private static void overrides(
-      ServiceController next, InstanceState state, long heardAt, StepContext turn) {
-    ServiceName service = next.service.name();
-    for (NodeView n : state.view().pool(service).map(PoolView::nodes).orElse(List.of())) {
-      long until = n.override().map(OverrideView::untilWallMillis).orElse(-1L);
-      long lasts =
-          until == 0 ? 0 : (until - state.sentWallMillis()) * 1_000_000 - (turn.now() - heardAt);
-      if (until == 0 || (until > 0 && lasts > 0)) {
-        next.on(
-            new SiteEvent.OverrideRestored(service, n.address(), n.override().get(), lasts), turn);
-      }
-    }
   }
 }

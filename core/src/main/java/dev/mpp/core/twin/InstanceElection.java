@@ -91,12 +91,11 @@ public final class InstanceElection {
    * What is known of the instance that acted before.
    *
    * @param state its newest word, if any
-   * @param stateAt when that was heard
    * @param stated sequences of the newest in-sync statements of it that were committed
    * @param lastSignAt when the last of its commands was applied here
    */
   public record Inheritance(
-      Optional<InstanceState> state, long stateAt, Map<ServiceName, Long> stated, long lastSignAt) {
+      Optional<InstanceState> state, Map<ServiceName, Long> stated, long lastSignAt) {
 
     /**
      * Whether its last word still tells what it may have made writable. Every promotion commits a
@@ -178,8 +177,7 @@ public final class InstanceElection {
     }
     if (after.incarnation().equals(incarnation)) {
       inheritance =
-          new Inheritance(
-              known(), knownAt, Map.copyOf(stated), signAt == LeaseClock.NEVER ? now : signAt);
+          new Inheritance(known(), Map.copyOf(stated), signAt == LeaseClock.NEVER ? now : signAt);
     } else {
       signAt = now;
     }
@@ -342,7 +340,10 @@ public final class InstanceElection {
       case PASSIVE ->
           acting.term() == 0
               ? "%s is passive: nobody acts for %s yet".formatted(me, self)
-              : me + " is passive, " + other + acts + takes;
+              : mine()
+                  ? "%s is passive: nobody acts for %s until it reaches a majority"
+                      .formatted(me, self)
+                  : me + " is passive, " + other + acts + takes;
     };
   }
 }

@@ -72,9 +72,11 @@ public final class PassivePool {
   }
 
   /** What is kept on disk; the acting instance may know better. */
-  public void before(SiteEvent.ServiceEvent kept) {
+  public void before(SiteEvent.ServiceEvent kept, long now) {
     if (kept instanceof SiteEvent.Remembered e) {
       memory.restored(e.node(), e.what());
+    } else if (kept instanceof SiteEvent.OverrideRestored e && pool.node(e.node()).isPresent()) {
+      memory.overrides.put(e.node(), e.override(), e.lasts(), now);
     }
   }
 
@@ -112,6 +114,10 @@ public final class PassivePool {
         memory.active(at, false, turn);
       }
       boolean unused = memory.write(n.address(), turn);
+      if (pool.node(n.address()).isPresent()
+          && !memory.overrides.of(n.address()).equals(n.override())) {
+        override(n, state.sentWallMillis(), turn);
+      }
     }
     List<PoolState.Node> nodes =
         pool.nodes().stream()
@@ -121,6 +127,16 @@ public final class PassivePool {
     if (!next.nodes().equals(pool.nodes())) {
       pool = next;
     }
+  }
+
+  /** It holds whichever instance acts next, for what is left of its time. */
+  private void override(NodeView n, long wallMillis, StepContext turn) {
+    var _ = memory.overrides.remove(n.address());
+    if (n.override().orElse(null) instanceof SiteView.OverrideView o) {
+      long left = Math.max(1, o.untilWallMillis() - wallMillis) * 1_000_000;
+      memory.overrides.put(n.address(), o, o.untilWallMillis() == 0 ? 0 : left, turn.now());
+    }
+    turn.add(new SiteCommand.KeepOverride(service.name(), n.address(), n.override()));
   }
 
   /** As the acting instance has the server; empty when it does not, as far as is known. */

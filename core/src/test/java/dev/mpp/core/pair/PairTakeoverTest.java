@@ -395,6 +395,7 @@ class PairTakeoverTest {
 
     holderGoesDark();
     nobodyActsAfter(120); // it may lack acknowledged writes
+    assertEquals(Set.of(s), other.snapshot.behind());
     otherIsForced("they are given up");
     actsAfter(8, other);
   }

@@ -176,7 +176,7 @@ final class PairWorld {
     private final Map<ServiceName, LeaseClock> clocks = new HashMap<>();
     private final Map<Long, Long> proposals = new HashMap<>();
     private final List<PairInput> held = new ArrayList<>();
-    private PairSnapshot snapshot = NOTHING_KNOWN;
+    PairSnapshot snapshot = NOTHING_KNOWN;
     private int runs;
     private long sequence;
     private long freshSince = LeaseClock.NEVER;

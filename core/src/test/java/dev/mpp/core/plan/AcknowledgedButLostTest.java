@@ -197,7 +197,8 @@ final class AcknowledgedButLostTest extends HandPlay {
   @Test
   void anOrderThatCanChangeNothingIsRefused() {
     lostItsActiveAndItsRelayLog();
-    event(new SiteEvent.PairChanged(new PairSnapshot(false, false, true, Map.of(), false)));
+    event(
+        new SiteEvent.PairChanged(new PairSnapshot(false, false, true, Map.of(), false, Set.of())));
     assertContains(takeover(), "has never met the other site's");
   }
 

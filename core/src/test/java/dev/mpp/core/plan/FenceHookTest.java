@@ -1,5 +1,6 @@
 package dev.mpp.core.plan;
 
+import static dev.mpp.core.Asserts.assertContains;
 import static dev.mpp.core.Asserts.only;
 import static dev.mpp.core.plan.Facts.replica;
 import static dev.mpp.core.plan.Facts.writable;
@@ -15,6 +16,7 @@ import dev.mpp.core.event.SiteCommand.FenceRemote;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.State;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** When the operator's commands fence, and what their word counts for. */
@@ -106,6 +108,29 @@ final class FenceHookTest extends HandPlay {
     ran(old, true);
     tick(200);
     assertFalse(told().contains("FENCED by a hook"));
+  }
+
+  @Test
+  void aServerIsNotOpenedAgainWhileAHookMayCutItsPower() {
+    lost("FAILED", false);
+    FenceHook slow = first(FenceHook.class);
+    tick(200);
+    fenceEnds("FENCED", true);
+    commit();
+    poll(Facts.stopped());
+    event(new SiteEvent.OperatorRecover(S, Optional.of(NODE), false, false, "ann", ""));
+    assertFalse(claimsWithin(5));
+    assertContains(sentence(), "a fence hook for it still runs");
+
+    ran(slow, false);
+    assertTrue(claimsWithin(5), this::sentence);
+  }
+
+  private boolean claimsWithin(int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      pollAfter(1000, Facts.stopped());
+    }
+    return claims();
   }
 
   @Test

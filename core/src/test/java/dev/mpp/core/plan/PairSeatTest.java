@@ -19,6 +19,7 @@ import dev.mpp.core.model.State;
 import dev.mpp.core.pair.PairSnapshot;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Pair mode as the controller sees it: what the ledger of the pair says of the peer. */
@@ -85,6 +86,15 @@ final class PairSeatTest extends HandPlay {
     Journal kept = first(Journal.class);
     assertEquals("ann", kept.by());
     assertStartsWith(kept.reason(), "b burnt down — OK");
+  }
+
+  @Test
+  void whatThePeerMayHaveConfirmedAloneIsAtRiskThoughThisSiteIsListed() {
+    standby(stopped());
+    var behind = new PairSnapshot(false, false, true, Map.of(S, WHY), true, Set.of(S));
+    event(new SiteEvent.PairChanged(behind));
+    peer(false, Map.of(S, WHY)); // as after its claim
+    assertContains(takeover(), "not known: b may have confirmed writes alone");
   }
 
   @Test

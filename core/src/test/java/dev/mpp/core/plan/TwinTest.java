@@ -112,6 +112,28 @@ final class TwinTest {
             .anyMatch(f -> f.copying().by(Doubt.LEFT_ROWS_OUT).equals("replicate_do_db=a")));
   }
 
+  @Test
+  void anOverrideHoldsWhoeverActsNext() {
+    NodeOverride held = NodeOverride.parse("state", "FAILED_ONLINE");
+    a.event(new SiteEvent.OperatorOverride(S, SECOND, held, 0, 0, "ann", "a restore"));
+    lab.run(2000);
+    a.kill();
+    actsAfter(5000, b);
+    b.ledger(false);
+    lab.run(15_000);
+    assertContains(b.sentence(), "nobody acts");
+    b.ledger(true);
+    actsAfter(20_000, b);
+    var kept = b.controller.view(lab.now, Map.of()).pool(S).orElseThrow().nodes().getLast();
+    assertEquals(held, b.controller.pool(S).node(SECOND).orElseThrow().override());
+
+    b.kill();
+    a.restart();
+    a.event(new SiteEvent.OverrideRestored(S, SECOND, kept.override().orElseThrow(), 0));
+    actsAfter(30_000, a);
+    assertEquals(held, a.controller.pool(S).node(SECOND).orElseThrow().override());
+  }
+
   /** Only the one that acted has read of the server that is ACTIVE. */
   @Test
   void aServerThatTheTwinDoesNotKnowHasTheTimeToCloseItself() {

@@ -1,6 +1,5 @@
 package dev.mpp.core.service;
 
-import dev.mpp.core.plan.Facts;
 import static dev.mpp.core.Asserts.assertContains;
 import static dev.mpp.core.Asserts.only;
 import static dev.mpp.core.plan.HandPlay.MS;
@@ -19,6 +18,7 @@ import dev.mpp.core.model.NodeOverride;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
+import dev.mpp.core.plan.Facts;
 import dev.mpp.core.plan.LocalPool;
 import dev.mpp.core.pool.Failback;
 import dev.mpp.core.pool.RoleRule;

@@ -270,7 +270,7 @@ public final class OrderCommands {
                   .allMatch(GuardKind.GUARD_KIND_PEER_NOT_PROVEN_DOWN::equals);
       line(
           whole
-              ? "  %s had every acknowledged write when it was stated last"
+              ? "  %s had every acknowledged write when the sites last agreed"
               : "  acknowledged writes that did not reach %s are lost to clients",
           here);
       guards.stream()

@@ -4,6 +4,7 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.text.PlainText;
@@ -25,6 +26,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -59,8 +61,11 @@ public final class RoleHooks extends Rounds {
   private final Supplier<@Nullable NodeSnapshot> snapshot;
   private final Consumer<SiteCommand.Journal> journal;
 
-  /** Of the watching thread. */
+  /** Guarded by this. */
   private final Map<ServiceName, Here> known = new HashMap<>();
+
+  /** What was ACTIVE when the process before this one ended, until it is seen open or closed. */
+  private final Map<ServiceName, NodeAddress> former = new HashMap<>();
 
   /** Ids of switchovers, the oldest first; guarded by itself. */
   private final Set<String> allowed = Collections.synchronizedSet(new LinkedHashSet<>());
@@ -89,6 +94,11 @@ public final class RoleHooks extends Rounds {
     this.hooks = List.copyOf(hooks);
     this.snapshot = snapshot;
     this.journal = journal;
+  }
+
+  /** Before the start: the process before this one ended while that server was ACTIVE. */
+  public void wasActive(ServiceName service, NodeAddress server) {
+    former.put(service, server);
   }
 
   /** Other commands are run from now on. */
@@ -186,7 +196,7 @@ public final class RoleHooks extends Rounds {
   }
 
   /** Runs what follows from a change since the last look. */
-  void look(NodeSnapshot now) {
+  synchronized void look(NodeSnapshot now) {
     if (!now.local().passive()) {
       now.services().forEach(s -> look(now, s));
     }
@@ -201,9 +211,20 @@ public final class RoleHooks extends Rounds {
     Optional<NodeAddress> server = now.ownActive(name).stream().findFirst().filter(s -> ours);
     Here here = new Here(service.entry().epoch(), server);
     Here before = known.put(name, here);
+    Optional<NodeAddress> was = Optional.ofNullable(former.get(name));
+    boolean closed =
+        was.isPresent()
+            && service.entry().servedBy().isPresent() // not while it is only observed
+            && now.servers(self, name, now.takenAt())
+                .filter(n -> n.address().equals(was.get()))
+                .anyMatch(n -> n.facts().map(ServerFacts::readOnly).orElse(n.state().failed()));
+    if ((closed || server.isPresent()) && former.remove(name) != null && !server.equals(was)) {
+      before = new Here(here.epoch(), was);
+    }
     if (before != null && !before.server().equals(here.server())) {
+      Here from = before;
       Thread commands =
-          Thread.ofVirtual().name("hooks-" + name).unstarted(() -> follow(name, before, here));
+          Thread.ofVirtual().name("hooks-" + name).unstarted(() -> follow(name, from, here));
       running.put(name, commands);
       commands.start();
     }
@@ -263,9 +284,18 @@ public final class RoleHooks extends Rounds {
     return ok ? Optional.empty() : Optional.of(text);
   }
 
+  /** The end of this process is a demotion, too: its commands get 15 s. */
   @Override
   public void close() {
     super.close();
+    long begun = System.nanoTime();
+    boolean idle = false;
+    while (!idle && System.nanoTime() - begun < SOON && !Thread.currentThread().isInterrupted()) {
+      idle = running.isEmpty();
+      Duration unused = round();
+      idle &= running.isEmpty();
+      LockSupport.parkNanos(idle ? 0 : PACE.toNanos());
+    }
     running.values().forEach(Thread::interrupt);
   }
 }

@@ -384,7 +384,13 @@ public final class NodeLoop implements AutoCloseable {
   private SiteView.Replica replica(Agreement.Health ledger, long now) {
     long fresh = controller.ledgerFreshAt();
     long age = fresh == LeaseClock.NEVER ? -1 : (now - fresh) / 1_000_000;
-    return new SiteView.Replica(ledger.leader(), ledger.appliedIndex(), age, ledger.disk());
+    String mute =
+        controller
+            .twin()
+            .filter(t -> !t.votes() && !t.up())
+            .map(t -> "has no vote without its instance " + t.other())
+            .orElse(ledger.disk());
+    return new SiteView.Replica(ledger.leader(), ledger.appliedIndex(), age, mute);
   }
 
   private void lead(Agreement.Health ledger, long now) {

@@ -317,7 +317,7 @@ public record NodeSnapshot(
 
   private static Optional<String> mute(SiteView view) {
     return view.replica()
-        .map(r -> r.appliedIndex() < 0 ? "has no ledger yet" : r.disk())
+        .map(r -> r.appliedIndex() < 0 ? "has no ledger yet" : r.mute())
         .filter(why -> !why.isEmpty())
         .map(why -> view.site() + " " + why);
   }

@@ -228,7 +228,7 @@ public record ServiceVerdict(
         return down(
             "not writable as far as "
                 + here
-                + " knows: the other site is silent, and nothing proves that it is gone",
+                + " knows: the other site is silent, and may take writes or have taken some",
             "ask there; how to take over if it is gone: mpp why-not "
                 + service.name()
                 + " "

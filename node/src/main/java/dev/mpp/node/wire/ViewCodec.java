@@ -103,12 +103,12 @@ public final class ViewCodec {
     }
     v.roles().forEach(r -> b.addRolesBuilder().setService(r.service().name()).setEpoch(r.epoch()));
     if (v.replica().orElse(null)
-        instanceof Replica(String leader, long index, long age, String disk)) {
+        instanceof Replica(String leader, long index, long age, String mute)) {
       b.getReplicaBuilder()
           .setLeader(leader)
           .setAppliedIndex(index)
           .setFreshAgeMillis(age)
-          .setDisk(disk);
+          .setDisk(mute);
     }
     v.journal().ifPresent(j -> b.setJournal(encode(j)));
     return b.build();

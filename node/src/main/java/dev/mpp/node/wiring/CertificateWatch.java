@@ -28,7 +28,7 @@ public final class CertificateWatch extends Rounds {
   private static final Logger LOG = LoggerFactory.getLogger(CertificateWatch.class);
   private static final Duration PERIOD = Duration.ofSeconds(2);
   private static final List<Duration> WARNINGS =
-      List.of(Duration.ofDays(1), Duration.ofDays(7), Duration.ofDays(30));
+      List.of(Duration.ZERO, Duration.ofDays(1), Duration.ofDays(7), Duration.ofDays(30));
 
   private final SiteTls tls;
   private final InstantSource wall;

@@ -78,6 +78,14 @@ class RoleHooksTest {
   }
 
   @Test
+  void aDemotionOutlastsTheProcessThatEndsAndIsMadeUpForAfterOneThatDied() throws Exception {
+    try (RoleHooks hooks = hooks(hook(When.AFTER_DEMOTION, "sleep 0.3; echo $MPP_NODE"))) {
+      hooks.wasActive(Snapshots.SERVICE, Snapshots.P1);
+    }
+    assertEquals("after-demotion DONE /bin/sh ended with status 0: 10.1.0.1:3306", said());
+  }
+
+  @Test
   void noServiceWaitsForAnothersCommand() throws Exception {
     ServiceName other = new ServiceName("other.test");
     String script = "[ $MPP_SERVICE = other.test ] || until [ -e %s ]; do sleep 0.05; done";

@@ -370,7 +370,7 @@ class ServiceVerdictTest {
     Peer silent = with(s.peers().getFirst(), "connected", false, "heardAt", Snapshots.NOW - 60 * S);
     s = ledger(with(s, "peers", List.of(silent)), "holder", Optional.of(SITE2));
     verdict(
-        "DOWN mysql.eraser.com not writable as far as site1 knows: the other site is silent, and nothing proves that it is gone -> ask there; how to take over if it is gone: mpp why-not mysql.eraser.com site1",
+        "DOWN mysql.eraser.com not writable as far as site1 knows: the other site is silent, and may take writes or have taken some -> ask there; how to take over if it is gone: mpp why-not mysql.eraser.com site1",
         Snapshots.lease(s, Snapshots.NOW - S));
   }
 

@@ -36,10 +36,11 @@ final class CertificateWatchTest {
       watch.look();
       watch.look();
     }
-    assertEquals(3, said.size(), said.toString());
+    assertEquals(4, said.size(), said.toString());
     assertContains(said.get(0), "in 29 days");
     assertContains(said.get(1), "in 6 days");
     assertContains(said.get(2), "hours");
+    assertContains(said.get(3), "expired on");
     assertContains(CertificateWatch.warning(tls, () -> wall[0]).orElse(""), "expired on");
   }
 }

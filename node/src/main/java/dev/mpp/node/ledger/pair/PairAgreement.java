@@ -1,5 +1,6 @@
 package dev.mpp.node.ledger.pair;
 
+import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerOutcome;
 import dev.mpp.core.model.ServiceName;
@@ -30,6 +31,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +39,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -71,6 +74,7 @@ public final class PairAgreement implements Agreement {
   private final Map<Long, CompletableFuture<LedgerOutcome>> proposals = new HashMap<>();
   private volatile PairSnapshot snapshot = new PairSnapshot(false, false, false, Map.of());
   private volatile long applied;
+  private volatile Collection<LeaseEntry> entries = List.of();
 
   /** Told once, perhaps before the start. */
   private volatile Map<ServiceName, Long> reaches = Map.of();
@@ -228,6 +232,7 @@ public final class PairAgreement implements Agreement {
       }
       case PairOutput.Applied a -> {
         applied++;
+        entries = a.after().entries().values();
         events.applied(a.command(), a.outcome(), a.after(), 0);
         if (a.own()) {
           answered(a.command().origin().sequence()).ifPresent(f -> f.complete(a.outcome()));
@@ -324,8 +329,21 @@ public final class PairAgreement implements Agreement {
         : new Health("", "pair: " + config.peer() + " " + snapshot.word(), 0, applied, "");
   }
 
+  /** The peer takes a role over, and waits long unless this site agrees to its list. */
+  private boolean needed(LeaseEntry g) {
+    return !g.serving() && g.servedBy().equals(Optional.of(config.self()));
+  }
+
   @Override
   public void close() {
+    for (int i = 0;
+        i < 3_000 / TICK_MILLIS
+            && !closed
+            && snapshot.heard()
+            && entries.stream().anyMatch(this::needed);
+        i++) {
+      LockSupport.parkNanos(TICK_MILLIS * 1_000_000);
+    }
     closed = true;
     if (server != null) {
       server.shutdownNow();

@@ -78,7 +78,7 @@ public final class Refusal {
       String alert = text.substring(Math.max(text.lastIndexOf(' '), text.lastIndexOf(':')) + 1);
       return Optional.of("it refused the certificate shown to it, or TLS 1.3 (" + alert + ")");
     }
-    return lower.contains("closed") || lower.contains("failure when writing")
+    return Stream.of("closed", "terminated", "failure when writing").anyMatch(lower::contains)
         ? Optional.empty()
         : Optional.of("the handshake failed: " + text);
   }

@@ -101,6 +101,7 @@ class TwinTlsTest {
       meet();
       int links = ofA.changes.get() + ofB.changes.get();
 
+      new Socket(Pair.A, port).close(); // a twin that gave up, or a port check: nobody is refused
       refused(stranger(), "it showed no certificate");
       Certificates other = new Certificates(dir.resolve("other"), "test");
       refused(

@@ -86,7 +86,7 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
     Optional<String> cluster = m.portrait.flatMap(Portrait::cluster);
     if (cluster.isPresent()) {
       throw new IllegalArgumentException(
-          "%s is a member of %s, whose servers decide among themselves who may write: MPP fails over between servers with ordinary replication (to have it watch a cluster, see logic: cluster in docs/configuration.md)"
+          "%s is a member of %s, whose servers decide among themselves who may write: MPP fails over between servers with ordinary replication (for clusters see logic: cluster in docs/configuration.md)"
               .formatted(m.name(), cluster.get()));
     }
   }

@@ -76,12 +76,20 @@ record Checking(NodeAddress address, Connection c, Dialect dialect, List<Finding
         Rows.number(row, "id"), Rows.number(row, "domain"), Rows.text(row, "uuid"));
   }
 
-  /** What the server is a member of, whose servers decide among themselves who may write. */
-  Optional<String> cluster() throws SQLException {
+  /**
+   * What the server is a member of, whose servers decide among themselves who may write.
+   *
+   * @param wanted {@code logic: cluster}: then only Galera, which replicates whatever {@code
+   *     sql_log_bin} says, so that to enable one member's dead-man disables the others'
+   */
+  Optional<String> cluster(boolean wanted) throws SQLException {
     if (mariaDb()) {
       String galera =
           "SELECT VARIABLE_VALUE AS name FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = 'wsrep_cluster_status' AND @@global.wsrep_on = 1 AND VARIABLE_VALUE NOT IN ('', 'Disconnected')";
       return Rows.any(c, galera) ? Optional.of("a Galera cluster") : Optional.empty();
+    }
+    if (wanted) {
+      return Optional.empty();
     }
     String group =
         "SELECT 1 FROM information_schema.PLUGINS WHERE PLUGIN_NAME = 'group_replication' AND PLUGIN_STATUS = 'ACTIVE'";

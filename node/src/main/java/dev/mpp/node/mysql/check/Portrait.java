@@ -123,7 +123,7 @@ public record Portrait(
         replicas,
         receivers,
         semiSync(look),
-        look.cluster(),
+        look.cluster(false),
         look.findings());
   }
 

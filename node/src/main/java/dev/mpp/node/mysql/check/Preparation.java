@@ -215,10 +215,10 @@ public final class Preparation {
           "event_scheduler is DISABLED, and the dead-man is an event: nothing was done here; put event_scheduler=ON into the server's own file, restart it, and run this again");
     }
     // MPP opens and closes servers, and a cluster's do that by themselves.
-    Optional<String> cluster = wanted.cluster() ? Optional.empty() : checking.cluster();
+    Optional<String> cluster = checking.cluster(wanted.cluster());
     if (cluster.isPresent()) {
       throw new SQLException(
-          "it is a member of %s, whose servers decide among themselves who may write: nothing was done here; MPP manages servers with ordinary replication, or with logic: cluster every member of one (docs/configuration.md)"
+          "it is a member of %s, whose servers decide among themselves who may write: nothing was done here; MPP manages servers with ordinary replication, or with logic: cluster every member of one that is not Galera (docs/configuration.md)"
               .formatted(cluster.get()));
     }
   }

@@ -192,10 +192,10 @@ public final class ServerCheck {
 
   /** Of a server in a pool. */
   private void member(ServerSession session) throws SQLException {
-    Optional<String> cluster = wanted.cluster() ? Optional.empty() : server.cluster();
+    Optional<String> cluster = server.cluster(wanted.cluster());
     if (cluster.isPresent()) {
       server.say(
-          "ERROR CLUSTER | it is a member of %s, whose servers decide among themselves who may write | take it out of mpp.yml; or logic: cluster, with every member in the pool",
+          "ERROR CLUSTER | it is a member of %s, whose servers decide among themselves who may write | take it out of mpp.yml; or, unless it is Galera, logic: cluster, with every member in the pool",
           cluster.get());
     }
     new SettingCheck(server, wanted).look();

@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_613,
+          "core", 19_625,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_474,
+          "node", 51_493,
           "deploy", 3_265,
           "chaos-tests", 18_294,
           "lab", 795,

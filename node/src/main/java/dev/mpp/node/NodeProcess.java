@@ -240,7 +240,7 @@ final class NodeProcess implements AutoCloseable {
     RoleHooks hooks = open(new RoleHooks(config.site(), commands, node::snapshot, node::journal));
     shell.onSwitchover(hooks::before);
     store.nodes().stream()
-        .filter(n -> n.state() == State.ACTIVE)
+        .filter(n -> n.state() == State.ACTIVE && twins.isEmpty()) // else it may be the other's
         .forEach(n -> hooks.wasActive(n.service(), n.address()));
     hooks.start();
     NodeLoop loop = loop(controller, shell);

@@ -30,6 +30,13 @@ final class SnapshotAlarms {
       var shown = heard.stream().flatMap(v -> v.pool(s.name()).stream());
       all.addAll(SourceWarnings.of(s.name(), shown.flatMap(p -> p.nodes().stream()).toList()));
     }
+    for (SiteView v : heard) {
+      v.replica()
+          .map(SiteView.Replica::mute)
+          .filter(why -> !why.isEmpty() && !v.site().equals(now.local().site()))
+          .ifPresent(
+              why -> all.add(v.site() + " " + why + ": writes may stop if another member fails"));
+    }
     new FailoverTargets(now).nobodyElse().ifPresent(all::add);
     return all;
   }

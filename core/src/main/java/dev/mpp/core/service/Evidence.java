@@ -490,13 +490,17 @@ public final class Evidence {
     if (g.servedBy().isEmpty()) {
       return DataAtRisk.first(state.candidates.doubts(node));
     }
-    if (state.peer.wentOnAlone) {
-      return DataAtRisk.without(
-          DataAtRisk.Case.ALONE, state.others().findFirst().orElseThrow().name());
-    }
     SiteId former = g.servedBy().get();
     OlderCopy copy = gone(node) > 0 ? older : null;
     ActivePosition last = copy == null ? reference(polledAt) : copy.had();
+    if (state.peer.wentOnAlone
+        && (state.service.rpoZero()
+            || last == null
+            || last.fenced()
+            || last.site().equals(state.self()))) {
+      return DataAtRisk.without(
+          DataAtRisk.Case.ALONE, state.others().findAny().orElseThrow().name());
+    }
     boolean same =
         former.equals(state.self())
             && (last == null ? state.service.pool().nodes().size() == 1 : last.node().equals(node));
@@ -557,7 +561,7 @@ public final class Evidence {
     if (last.fenced()) {
       return last.at();
     }
-    if (stopped != LeaseClock.NEVER && stopped >= last.at()) {
+    if (stopped != LeaseClock.NEVER && stopped >= last.at() && !state.peer.wentOnAlone) {
       return stopped;
     }
     return heard ? last.at() : Math.max(now, last.at());

@@ -51,7 +51,10 @@ public final class PeerSilence {
     Optional<String> before = claimBlocker();
     state.pair = Optional.of(snapshot);
     fenced &= !snapshot.heard();
-    wentOnAlone = !snapshot.heard() && (wentOnAlone || snapshot.behind().contains(state.name()));
+    wentOnAlone =
+        !snapshot.heard()
+            && (wentOnAlone || snapshot.behind().contains(state.name()))
+            && state.others().findAny().isPresent();
     Optional<String> after = claimBlocker();
     if (!before.equals(after)) {
       String what =

@@ -236,7 +236,7 @@ final class SiteServices {
           "MPP only observes " + service, "to have it act: mpp observe end " + service);
     }
     return election != null && passive.containsKey(service)
-        ? Answer.refused(election.sentence(false), "give the order at the one that acts")
+        ? Answer.refused(election.sentence(), "give the order at the one that acts")
         : Answer.refused("no service " + service + " at this site");
   }
 

@@ -330,20 +330,26 @@ public final class InstanceElection {
 
   /** What this instance is and why, in one sentence. */
   public String sentence(boolean ready) {
+    String takes = ready ? "; ready to take over" : "; not ready to take over at once";
+    return passive() && acting.term() > 0 && !mine() ? sentence() + takes : sentence();
+  }
+
+  /** Who acts. */
+  public String sentence() {
     String me = twin.instance();
     String other = twin.other();
-    String acts = " acts for %s (term %d); ".formatted(self, acting.term());
-    String takes = ready ? "ready to take over" : "not ready to take over at once";
+    String acts = " acts for %s (term %d)".formatted(self, acting.term());
+    String nobody = me + " is passive: nobody acts for " + self;
     return switch (role) {
-      case ACTING -> me + acts + (up ? other + " is there" : "ALONE: " + other + " is not there");
+      case ACTING ->
+          me + acts + (up ? "; " + other + " is there" : "; ALONE: " + other + " is not there");
       case HANDING -> me + " hands over to " + other;
       case PASSIVE ->
           acting.term() == 0
-              ? "%s is passive: nobody acts for %s yet".formatted(me, self)
+              ? nobody + " yet"
               : mine()
-                  ? "%s is passive: nobody acts for %s until it reaches a majority"
-                      .formatted(me, self)
-                  : me + " is passive, " + other + acts + takes;
+                  ? nobody + " until it reaches a majority"
+                  : me + " is passive, " + other + acts;
     };
   }
 }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.ForceTakeover;
 import dev.mpp.core.event.SiteCommand.Journal;
@@ -19,6 +20,7 @@ import dev.mpp.core.model.State;
 import dev.mpp.core.pair.PairSnapshot;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -95,6 +97,27 @@ final class PairSeatTest extends HandPlay {
     event(new SiteEvent.PairChanged(behind));
     peer(false, Map.of(S, WHY)); // as after its claim
     assertContains(takeover(), "not known: b may have confirmed writes alone");
+  }
+
+  @Test
+  void aBoundCountsAllTheTimeInWhichThePeerMayHaveBeenAlone() {
+    start(
+        draft -> {
+          draft.rpoZero = false;
+          draft.bound =
+              Optional.of(new RpoBound(OptionalLong.of(60_000 * MS), OptionalLong.empty()));
+        },
+        NODE);
+    standby(Facts.replica("0-1-10"));
+    serves(b());
+    viewOfB(false, State.ACTIVE, Facts.writable("0-1-10"));
+    event(
+        new SiteEvent.PairChanged(new PairSnapshot(false, false, true, Map.of(), true, Set.of(S))));
+    pollAfter(50_000, Facts.replica("0-1-10"));
+    pollAfter(4_000, Facts.replica("0-1-10"));
+    assertTrue(claims(), this::sentence);
+    pollAfter(10_000, Facts.replica("0-1-10"));
+    assertContains(guard(Guard.Kind.RPO_BOUND).what(), "beyond the bound");
   }
 
   @Test

@@ -57,6 +57,8 @@ public final class RoleHooks extends Rounds {
   /** Where a service takes writes here; without a server when it does not. */
   private record Here(long epoch, Optional<NodeAddress> server) {}
 
+  private record Run(Thread thread, boolean demotes) {}
+
   private final SiteId self;
   private final Supplier<@Nullable NodeSnapshot> snapshot;
   private final Consumer<SiteCommand.Journal> journal;
@@ -71,7 +73,7 @@ public final class RoleHooks extends Rounds {
   private final Set<String> allowed = Collections.synchronizedSet(new LinkedHashSet<>());
 
   /** Commands that follow a change, by service. */
-  private final Map<ServiceName, Thread> running = new ConcurrentHashMap<>();
+  private final Map<ServiceName, Run> running = new ConcurrentHashMap<>();
 
   /** Of so many services at once: a site that fails over needs its processors for the servers. */
   private final Semaphore places = new Semaphore(8);
@@ -209,6 +211,9 @@ public final class RoleHooks extends Rounds {
     }
     boolean ours = service.holding() && service.entry().serving();
     Optional<NodeAddress> server = now.ownActive(name).stream().findFirst().filter(s -> ours);
+    if (!ours && now.twin().isPresent() && !now.ownActive(name).isEmpty()) {
+      return; // not closed: the site's other instance may have gone on with it
+    }
     Here here = new Here(service.entry().epoch(), server);
     Here before = known.put(name, here);
     Optional<NodeAddress> was = Optional.ofNullable(former.get(name));
@@ -225,7 +230,7 @@ public final class RoleHooks extends Rounds {
       Here from = before;
       Thread commands =
           Thread.ofVirtual().name("hooks-" + name).unstarted(() -> follow(name, from, here));
-      running.put(name, commands);
+      running.put(name, new Run(commands, from.server().isPresent()));
       commands.start();
     }
   }
@@ -291,11 +296,12 @@ public final class RoleHooks extends Rounds {
     long begun = System.nanoTime();
     boolean idle = false;
     while (!idle && System.nanoTime() - begun < SOON && !Thread.currentThread().isInterrupted()) {
+      running.values().stream().filter(r -> !r.demotes()).forEach(r -> r.thread().interrupt());
       idle = running.isEmpty();
       Duration unused = round();
       idle &= running.isEmpty();
       LockSupport.parkNanos(idle ? 0 : PACE.toNanos());
     }
-    running.values().forEach(Thread::interrupt);
+    running.values().forEach(r -> r.thread().interrupt());
   }
 }

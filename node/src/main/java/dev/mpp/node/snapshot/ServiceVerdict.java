@@ -200,8 +200,12 @@ public record ServiceVerdict(
     /** Since when, where that is known. */
     private String stopped() {
       OptionalLong since = chronicle.down(service.name(), now);
+      boolean unseen =
+          snapshot.nobodyVotes() && snapshot.peers().stream().anyMatch(p -> !p.fresh(now));
       return since.isPresent() && since.getAsLong() >= 1_000
-          ? "no writes for " + Elapsed.whole(since.getAsLong()) + ": "
+          ? (unseen ? "no writes seen for " : "no writes for ")
+              + Elapsed.whole(since.getAsLong())
+              + ": "
           : "not writable: ";
     }
 

@@ -28,6 +28,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The operator's commands around a change of the role, as processes. */
@@ -83,6 +84,16 @@ class RoleHooksTest {
       hooks.wasActive(Snapshots.SERVICE, Snapshots.P1);
     }
     assertEquals("after-demotion DONE /bin/sh ended with status 0: 10.1.0.1:3306", said());
+  }
+
+  @Test
+  @Timeout(10)
+  void theEndOfTheProcessWaitsForNoPromotion() throws Exception {
+    try (RoleHooks hooks = hooks(hook(When.AFTER_PROMOTION, "sleep 50"))) {
+      hooks.look(snapshot);
+      snapshot = snapshot(State.ACTIVE, true);
+      hooks.look(snapshot);
+    }
   }
 
   @Test

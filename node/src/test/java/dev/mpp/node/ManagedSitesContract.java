@@ -71,6 +71,11 @@ abstract class ManagedSitesContract extends LoopbackSites {
         () -> server.follows().equals(source.address().toString()));
   }
 
+  private static boolean chain(ServerProcess source, ServerProcess first, ServerProcess second) {
+    return first.follows().equals(source.address().toString())
+        && second.follows().equals(first.address().toString());
+  }
+
   private String names() {
     return all.stream().map(s -> s.address() + (writable(s) ? " (ACTIVE) " : " ")).toList() + " ";
   }
@@ -118,25 +123,32 @@ abstract class ManagedSitesContract extends LoopbackSites {
     b1.kill();
     long killed = System.nanoTime();
     within(CHANGE, "the other server of b serves", () -> writable(b2));
-    follows("after the failover inside b", a1, b2);
+    // Either of a's may be the first in line: one whose call to acknowledge failed is passed over.
+    within(
+        CHANGE,
+        () ->
+            "one server of a follows b2, and the other that one: "
+                + names()
+                + a1.follows()
+                + " "
+                + a2.follows(),
+        () -> chain(b2, a1, a2) || chain(b2, a2, a1));
     System.out.printf(
         "in-site failover: the other site follows %.1f s after the kill%n",
         (System.nanoTime() - killed) / 1e9);
-    follows("after the failover inside b", a2, a1);
     arrives(b2, List.of(a1, a2));
 
     b1.restart();
     follows("come back", b1, b2);
     arrives(b2, List.of(a1, a2, b1));
-    // While a1 misses polls, as on a busy machine, a2 is the acting one.
     within(
         CHANGE,
-        "the status has a2 behind a1",
+        "the status has one server of a behind the other",
         () -> {
           Result status = at("a").run("status --all");
           // A status ends with 1 while something is not as it should be.
           assertTrue(status.exit() == 0 || status.exit() == 1, status::toString);
-          return status.out().contains("follows " + a1.address());
+          return status.out().contains("follows " + (chain(b2, a1, a2) ? a1 : a2).address());
         });
   }
 

@@ -15,7 +15,6 @@ import dev.mpp.node.mysql.sql.ServerProcess;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.SQLRecoverableException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -61,16 +60,7 @@ public abstract class FenceContract extends RealServers {
   @AfterEach
   void release() throws Exception {
     server.close();
-    await(
-        "a dead-man that is at work lets a session be",
-        () -> {
-          try {
-            db.run(db.setReadOnly());
-            return true;
-          } catch (SQLRecoverableException ended) {
-            return false;
-          }
-        });
+    db.insist(() -> db.run(db.setReadOnly()));
   }
 
   void promote() {

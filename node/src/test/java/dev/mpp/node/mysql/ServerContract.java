@@ -295,7 +295,7 @@ abstract class ServerContract extends RealServers {
       anew.awaitFacts("the dead-man closes it", ServerFacts::readOnly);
     } finally {
       for (String s : strange) {
-        db.run("SET GLOBAL " + s.replaceAll(" = .*", " = DEFAULT"));
+        db.insist(() -> db.run("SET GLOBAL " + s.replaceAll(" = .*", " = DEFAULT")));
       }
     }
   }

@@ -378,18 +378,30 @@ public abstract class ServerProcess implements AutoCloseable {
    * @param flag the statement that leaves it read-only or writable
    */
   public void asNeverOpened(String flag) throws Exception {
+    insist(
+        () -> {
+          locally("DELETE FROM mpp.armed; DELETE FROM mpp.canary");
+          run(flag);
+        });
+  }
+
+  /** For clean-ups, which a fence or the dead-man may still interrupt: again, for a minute. */
+  public void insist(Executable statements) throws Exception {
     Eventually.within(
         Duration.ofSeconds(60),
-        "its dead-man is disarmed",
+        "a clean-up gets through",
         () -> {
           try {
-            locally("DELETE FROM mpp.armed; DELETE FROM mpp.canary");
-            run(flag);
+            statements.execute();
             return true;
           } catch (SQLException ended) {
             return false;
           }
         });
+  }
+
+  public interface Executable {
+    void execute() throws SQLException;
   }
 
   /** When the dead-man ran last, in UTC; empty before the first time. */

@@ -137,7 +137,7 @@ GRANT SELECT, INSERT, UPDATE, DELETE ON mpp.left_open TO 'mppfence'@'localhost';
 GRANT SELECT ON mpp.sources TO 'mppfence'@'localhost';
 -- For mpp.switch_events: events of any schema, each with the definer it has.
 /*M! GRANT EVENT, SET USER ON *.* TO 'mppfence'@'localhost'*/;
--- For mpp.look: why the applier stopped last.
+-- For mpp.look: why the applier stopped last, and when a write found no space.
 /*!80000 GRANT SELECT ON performance_schema.error_log TO 'mppfence'@'localhost'*/;
 -- For mpp.give_up_half: which transaction the applier is at, and whether all of it has come.
 /*!80000 GRANT SELECT ON performance_schema.replication_applier_status_by_coordinator TO 'mppfence'@'localhost'*/;
@@ -777,6 +777,9 @@ BEGIN
       END;
       SELECT STATUS = 'ENABLED' AS ready, stopped
       FROM information_schema.EVENTS WHERE EVENT_SCHEMA = 'mpp' AND EVENT_NAME = 'dead_man';
+    WHEN 'disk' THEN
+      SELECT TIMESTAMPDIFF(SECOND, LOGGED, NOW()) AS age FROM performance_schema.error_log
+      WHERE DATA LIKE 'Disk is full writing%' AND LOGGED <= NOW(6);
     WHEN 'text' THEN
       SELECT DEFINER AS definer, STATUS AS status, EVENT_DEFINITION AS body, TIME_ZONE AS zone,
         LAST_EXECUTED IS NOT NULL AS executed,
@@ -1544,7 +1547,7 @@ DO BEGIN
 END;;
 DELIMITER ;
 
-REPLACE INTO mpp.version (id, version) VALUES (1, 13);
+REPLACE INTO mpp.version (id, version) VALUES (1, 14);
 
 /*!80000 SET GLOBAL super_read_only = IF(@mpp_locked AND @mpp_closed, 1, @@GLOBAL.super_read_only)*/;
 /*!80000 SET GLOBAL event_scheduler = IF(@mpp_locked AND @mpp_events, 'ON', @@GLOBAL.event_scheduler)*/;

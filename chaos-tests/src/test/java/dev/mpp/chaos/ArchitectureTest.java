@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_625,
+          "core", 19_648,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_493,
-          "deploy", 3_265,
-          "chaos-tests", 18_294,
+          "node", 51_610,
+          "deploy", 3_266,
+          "chaos-tests", 18_308,
           "lab", 795,
           "testkit", 555);
 

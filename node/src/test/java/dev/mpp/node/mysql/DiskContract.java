@@ -34,7 +34,7 @@ abstract class DiskContract extends RealServers {
 
   /**
    * Of MariaDB the session that writes for all of them waits for space, and MPP's commit for that
-   * session. Of MySQL no state says it; but the list of sessions needs space of its own.
+   * session. Of MySQL no state says it; but its error log does.
    */
   @Test
   void aFullDiskIsNamedAndPollsGoOnAfterARestart() throws Exception {

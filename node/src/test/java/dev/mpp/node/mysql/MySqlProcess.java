@@ -39,7 +39,9 @@ public final class MySqlProcess extends ServerProcess {
    * @param parent of the data directory
    */
   static MySqlProcess startIn(Path parent, int serverId) throws Exception {
-    return justPrepared(new MySqlProcess(serverId, command(), prepared(), parent.resolve("data")));
+    String elsewhere = "--tmpdir=" + parent.getParent(); // as usual, on another disk
+    return justPrepared(
+        new MySqlProcess(serverId, command(), prepared(), parent.resolve("data"), elsewhere));
   }
 
   /** Preparing switches the flag, after which MySQL no longer says what it was at its start. */

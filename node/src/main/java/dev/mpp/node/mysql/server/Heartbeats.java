@@ -258,6 +258,9 @@ final class Heartbeats {
       return;
     }
     String state = state(there);
+    if (!CommitStates.waitsForReplica(state) && foundNoSpace(millis)) {
+      state = CommitStates.FULL.getLast();
+    }
     Commits before = last;
     // Whoever looks may be kept waiting by the same thing: what was seen once still holds.
     boolean still = state.isEmpty() && before.outcome() == Outcome.STALLED;
@@ -273,10 +276,28 @@ final class Heartbeats {
   }
 
   /**
+   * MySQL says it only in its error log, once for each write that waits. That may be one which
+   * began before ours, by an interval and the wait for a renewal.
+   */
+  private boolean foundNoSpace(long millis) {
+    long within = 1 + (millis + 2 * s.options.heartbeat().toMillis()) / 1000;
+    try {
+      return s.family.mySql()
+          && s
+              .admin
+              .within(LOOK_BUDGET, c -> Rows.query(c, "CALL mpp.look('disk')"))
+              .getFirst()
+              .stream()
+              .anyMatch(row -> Rows.number(row, "age") <= within);
+    } catch (LinkException e) {
+      return false;
+    }
+  }
+
+  /**
    * The server's word for what our session does; empty when it does not say. A session of anybody
    * that waits for space comes first: commits are written in groups, and who is not the one that
-   * writes only waits for it. MySQL shows no such state; but there the answer itself needs space,
-   * for a temporary table, and the server says that it has none.
+   * writes only waits for it. On MySQL the answer itself may need space, for a temporary table.
    */
   private String state(Session there) {
     String sql =

@@ -93,7 +93,7 @@ public final class Schema {
       services[].poll.timeout | 20ms..10m | (0.7 x interval, at most 4s) | no | of a whole poll, the login included
       services[].recovery | one of proven, manual | proven | no | how a FAILED server returns: once proven clean, or by an operator
       services[].hold-down | 0ms..24h | 60s | no | how long a server has to be healthy before it returns by itself
-      services[].logic | one of failover, cluster | failover | yes | one ACTIVE server, or several that keep themselves in step (not Galera)
+      services[].logic | one of failover, cluster | failover | yes | one ACTIVE server, or several that keep themselves in step (NDB)
       services[].active | MIN..MAX | (1 to all) | no | of a cluster: with fewer than MIN usable servers the pool is FAIL, and no more than MAX are writable
       services[].node-failback | one of manual, auto, hostile | manual | no | whether a PRIMARY that is healthy again gets ACTIVE back from a SECONDARY: never by itself, as a planned hand-over, or at once
       services[].site-failback | one of manual, auto | manual | no | whether ACTIVE returns to the preferred site by itself, once that was ready for the `hold-down`
@@ -202,7 +202,7 @@ public final class Schema {
       notify[].name | name | once | no | the same target has the same name at every site
       notify[].kind | one of command, webhook, slack, teams, pagerduty, email | required | no | how it is told
       notify[].events | some of failover, switchover, down, no-failover-target, server-failed, no-quorum, certificate, disk | (all; pagerduty all but switchover) | no | which events it is told of
-      notify[].services | list of service | none | no | only of these; without it of all, and of what concerns no service
+      notify[].services | list of service | none | no | only of these, and with down of no-quorum; without it of all, and of what concerns no service
       notify[].deadline | 100ms..1m | 5s | no | of one attempt
       notify[].authority | PEM file | none | no | (webhook, slack, teams, pagerduty, email) who signs its server's certificate, if not one of those that Java trusts
       notify[].command | command | required | no | (command) its words, an absolute path first; run without a shell, at every site

@@ -2,6 +2,7 @@ package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Files;
 import java.util.regex.Matcher;
@@ -62,5 +63,9 @@ class MySqlInitTest extends InitContract {
     primary.run("INSTALL PLUGIN group_replication SONAME 'group_replication.so'");
     init("--from " + primary).exits(2).complains("is a member of a Group Replication cluster");
     assertTrue(Files.notExists(dir.resolve("mpp.yml")));
+    String cluster = "logic: cluster\n    rpo: availability";
+    new Mpp(dir, cluster, primary.address(), NodeAddress.parse("127.0.2.1:1"))
+        .prepare(primary)
+        .complains("is a member of a Group Replication cluster");
   }
 }

@@ -79,8 +79,9 @@ record Checking(NodeAddress address, Connection c, Dialect dialect, List<Finding
   /**
    * What the server is a member of, whose servers decide among themselves who may write.
    *
-   * @param wanted {@code logic: cluster}: then only Galera, which replicates whatever {@code
-   *     sql_log_bin} says, so that to enable one member's dead-man disables the others'
+   * @param wanted {@code logic: cluster}: then not NDB. Galera replicates whatever {@code
+   *     sql_log_bin} says, so that to enable one member's dead-man disables the others'; a server
+   *     that has left Group Replication answers like any other, and would be opened beside it
    */
   Optional<String> cluster(boolean wanted) throws SQLException {
     if (mariaDb()) {
@@ -88,15 +89,12 @@ record Checking(NodeAddress address, Connection c, Dialect dialect, List<Finding
           "SELECT VARIABLE_VALUE AS name FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = 'wsrep_cluster_status' AND @@global.wsrep_on = 1 AND VARIABLE_VALUE NOT IN ('', 'Disconnected')";
       return Rows.any(c, galera) ? Optional.of("a Galera cluster") : Optional.empty();
     }
-    if (wanted) {
-      return Optional.empty();
-    }
     String group =
         "SELECT 1 FROM information_schema.PLUGINS WHERE PLUGIN_NAME = 'group_replication' AND PLUGIN_STATUS = 'ACTIVE'";
     String ndb =
         "SELECT 1 FROM information_schema.ENGINES WHERE ENGINE = 'ndbcluster' AND SUPPORT IN ('YES', 'DEFAULT')";
     return Rows.any(c, group)
         ? Optional.of("a Group Replication cluster")
-        : Rows.any(c, ndb) ? Optional.of("an NDB cluster") : Optional.empty();
+        : !wanted && Rows.any(c, ndb) ? Optional.of("an NDB cluster") : Optional.empty();
   }
 }

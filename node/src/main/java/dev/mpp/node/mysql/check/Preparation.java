@@ -218,7 +218,7 @@ public final class Preparation {
     Optional<String> cluster = checking.cluster(wanted.cluster());
     if (cluster.isPresent()) {
       throw new SQLException(
-          "it is a member of %s, whose servers decide among themselves who may write: nothing was done here; MPP manages servers with ordinary replication, or with logic: cluster every member of one that is not Galera (docs/configuration.md)"
+          "it is a member of %s, whose servers decide among themselves who may write: nothing was done here; MPP manages servers with ordinary replication, or with logic: cluster those of NDB (docs/configuration.md)"
               .formatted(cluster.get()));
     }
   }

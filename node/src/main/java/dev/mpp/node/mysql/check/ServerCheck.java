@@ -195,7 +195,7 @@ public final class ServerCheck {
     Optional<String> cluster = server.cluster(wanted.cluster());
     if (cluster.isPresent()) {
       server.say(
-          "ERROR CLUSTER | it is a member of %s, whose servers decide among themselves who may write | take it out of mpp.yml; or, unless it is Galera, logic: cluster, with every member in the pool",
+          "ERROR CLUSTER | it is a member of %s, whose servers decide among themselves who may write | take it out of mpp.yml; or, for NDB, logic: cluster, with every member in the pool",
           cluster.get());
     }
     new SettingCheck(server, wanted).look();

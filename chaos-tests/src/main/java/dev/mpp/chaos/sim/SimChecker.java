@@ -54,6 +54,9 @@ final class SimChecker {
 
     /** An operator gave up what is missing at this site; -1: none. */
     int lossy = -1;
+
+    /** Since the last opening, of each server that was weighed: that no confirmed write is lost. */
+    final Set<Boolean> whole = new HashSet<>();
   }
 
   /** Clients were told by then that so many writes of an opening are committed. */
@@ -150,6 +153,11 @@ final class SimChecker {
 
   // ---- servers ------------------------------------------------------------------------------
 
+  /** What operators are told before a server is opened: it has to be true under every policy. */
+  void atRisk(int service, boolean nothing) {
+    services.get(service).whole.add(nothing);
+  }
+
   /** Called after every change of a server. */
   void look(SimServer server, long now) {
     Service s = services.get(server.service.index);
@@ -177,9 +185,6 @@ final class SimChecker {
 
   private void complete(Service s, SimServer server, long now) {
     boolean first = s.opened == 0; // whatever the policy: nobody accepted a loss yet
-    if (!shape.rpoZero() && !first && shape.bound().isEmpty()) {
-      return;
-    }
     boolean accepted = s.forced == server.site || s.lossy == server.site;
     s.forced = -1;
     s.lossy = -1;
@@ -187,10 +192,12 @@ final class SimChecker {
       if (!accepted) {
         bounded(s, server, shape.bound().get(), now);
       }
-      accepted = true;
       s.told.clear();
     }
-    if (accepted) {
+    // Of two that were alone in turn the higher epoch never learns of the other one.
+    boolean said = s.whole.equals(Set.of(true)) && s.opened != s.unaware;
+    s.whole.clear();
+    if ((accepted || (!shape.rpoZero() && !first)) && !said) {
       s.acknowledged.replaceAll((stint, upTo) -> Math.min(upTo, server.has(stint)));
     }
     s.acknowledged.forEach(
@@ -198,8 +205,12 @@ final class SimChecker {
           long has = server.has(stint);
           if (has < upTo) {
             violation(
-                "server %s became writable at %.3f s without %d acknowledged writes of opening %d",
-                server.address, now / 1e9, upTo - has, stint);
+                "server %s became writable at %.3f s without %d acknowledged writes of opening %d%s",
+                server.address,
+                now / 1e9,
+                upTo - has,
+                stint,
+                said ? "; the journal says that none is lost" : "");
           }
         });
   }
@@ -314,6 +325,7 @@ final class SimChecker {
   void unaware(int service, long epoch) {
     Service s = services.get(service);
     s.unaware = epoch;
+    s.whole.add(false);
     s.granted = Math.min(s.granted, epoch - 1);
     s.opened = Math.min(s.opened, epoch - 1);
   }

@@ -5,6 +5,7 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.model.Answer;
+import dev.mpp.core.model.Gap;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import java.util.LinkedHashMap;
@@ -117,6 +118,12 @@ final class SimHands {
       case SiteCommand.PreferLeadership p -> world.ledger.prefer(site);
       case SiteCommand.YieldLeadership y -> world.ledger.giveWay(site, y.to());
       case SiteCommand.Journal j -> {
+        j.lost()
+            .ifPresent(
+                gap ->
+                    world.checker.atRisk(
+                        world.server(NodeAddress.parse(j.subject())).service.index,
+                        gap instanceof Gap.Nothing));
         if (world.telling()) {
           world.tell(
               "%s %s %s %s %s %s"

@@ -157,6 +157,13 @@ final class LeaseSimulationTest {
     assertNotEquals(once.said(), other.said());
   }
 
+  /** A server that was opened for a moment; a peer that went on unheard: not "nothing lost". */
+  @ParameterizedTest
+  @CsvSource({"2,1070", "2,2234", "1,7232"})
+  void theJournalDoesNotDenyALoss(int minutes, long seed) throws InterruptedException {
+    areSafe(new LeaseSimulation.Plan(2, minutes, Broken.NOTHING), seed, 1);
+  }
+
   /**
    * The very first server takes writes and dies with its site's node frozen, before the ledger says
    * that it was opened: the other site must not begin without them.

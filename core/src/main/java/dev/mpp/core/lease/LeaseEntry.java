@@ -71,6 +71,11 @@ public record LeaseEntry(
     return openedBy.isPresent() ? openedBy : servedBy;
   }
 
+  /** The one site that has every acknowledged write; it may have been opened, and not said so. */
+  public Optional<SiteId> alone() {
+    return inSync.stream().findFirst().filter(site -> inSync.size() == 1);
+  }
+
   /**
    * The site that names lead to: the one that confirmed last, or while the service is only observed
    * the one whose server takes writes, as the sites agreed.
@@ -105,7 +110,7 @@ public record LeaseEntry(
 
   /** Whether that site executed every acknowledged write itself. */
   public boolean wroteLast(SiteId site) {
-    return written().equals(Optional.of(site)) || (inSync.size() == 1 && inSync.contains(site));
+    return written().equals(Optional.of(site)) || alone().equals(Optional.of(site));
   }
 
   /** Whether a switchover is under way, or the holder has no writable server yet. */

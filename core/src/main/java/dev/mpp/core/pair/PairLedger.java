@@ -416,12 +416,15 @@ public final class PairLedger {
   /**
    * Whether the peer may have gone on without this site in sync: it does so only {@link
    * PairTiming#desert} after it got a message of this site. After a restart no list on disk tells:
-   * an operator may have had the peer take over meanwhile.
+   * an operator may have had the peer take over meanwhile. Without {@code rpo: zero} the peer need
+   * not be in sync to take over, and opens its server without waiting for this site to hear of it.
    */
   private boolean leftBehind(ServiceName service, long now) {
+    LeaseEntry g = ahead.entry(service);
+    boolean deserted = now - provenAt >= timing.desert() - timing.lease() / 6;
+    boolean opens = g.heldAt(config.peer()) && !g.servedBy().equals(g.holder());
     return !metNow
-        || (now - provenAt >= timing.desert() - timing.lease() / 6
-            && peerInSync(ahead.entry(service)));
+        || (config.zero().contains(service) ? deserted && peerInSync(g) : deserted || opens);
   }
 
   /** Whether the peer has every acknowledged write: all have while there is no list. */

@@ -20,4 +20,9 @@ public record ActivePosition(
     long at,
     long wallMillis,
     boolean fenced,
-    long quietSince) {}
+    long quietSince) {
+
+  ActivePosition unfenced() {
+    return new ActivePosition(site, node, executed, at, wallMillis, false, quietSince);
+  }
+}

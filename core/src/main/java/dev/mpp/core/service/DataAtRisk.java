@@ -39,11 +39,13 @@ public record DataAtRisk(
     /** It was not, since this process started. */
     UNSEEN,
     /** The other site of a pair may have gone on alone. */
-    ALONE
+    ALONE,
+    /** Another server was being opened since, and was never seen ACTIVE. */
+    OPENED
   }
 
   public static DataAtRisk without(Case kind, String detail) {
-    long window = kind == Case.UNSEEN || kind == Case.ALONE ? UNKNOWN : 0;
+    long window = kind.compareTo(Case.UNSEEN) >= 0 ? UNKNOWN : 0;
     return new DataAtRisk(kind, Optional.empty(), Transactions.NONE, window, 0, detail);
   }
 
@@ -97,6 +99,7 @@ public record DataAtRisk(
               + detail
               + " had executed since this process started";
       case ALONE -> detail + " may have confirmed writes alone since the two met";
+      case OPENED -> detail + " was being opened, and may have confirmed writes";
       case SEEN -> seen(former.orElseThrow());
     };
   }

@@ -191,7 +191,9 @@ public final class EligibilityRule {
     LeaseEntry g = state.entry();
     if (candidate != null && bounded(candidate)) {
       whole(candidate, found);
-      String remedy = "bring the server of the former ACTIVE site back" + gone();
+      String back =
+          state.peer.wentOnAlone ? "MPP at the other site" : "the server of the former ACTIVE site";
+      String remedy = "bring " + back + " back" + gone();
       beyondBound(candidate, now).ifPresent(why -> found.add(Guard.Kind.RPO_BOUND, why, remedy));
     }
     // A site that stated it may have opened its server and taken writes, and then died before it

@@ -217,6 +217,13 @@ public final class Evidence {
       fenced(looks).ifPresent(s -> add(seen, s, true));
     }
     heard = last != null && looks.removeIf(s -> s.node().equals(last.node()));
+    if (last != null
+        && last.fenced()
+        && !own
+        && g.heldAt(last.site())
+        && turn.fresh(last.site()).isEmpty()) {
+      seen.addLast(seen.removeLast().unfenced()); // its site has the role, and may open it unheard
+    }
   }
 
   /** Whether it takes writes as the ACTIVE. */
@@ -490,7 +497,7 @@ public final class Evidence {
     if (g.servedBy().isEmpty()) {
       return DataAtRisk.first(state.candidates.doubts(node));
     }
-    SiteId former = g.servedBy().get();
+    SiteId former = g.alone().filter(s -> !s.equals(state.self())).orElse(g.servedBy().get());
     OlderCopy copy = gone(node) > 0 ? older : null;
     ActivePosition last = copy == null ? reference(polledAt) : copy.had();
     if (state.peer.wentOnAlone
@@ -572,7 +579,7 @@ public final class Evidence {
    */
   public Optional<ServerFacts> readOnlyNow(ActivePosition former, StepContext turn) {
     return state.servers(former.site(), turn).stream()
-        .filter(s -> s.node().equals(former.node()) && s.state() != State.ACTIVE)
+        .filter(s -> s.node().equals(former.node()) && s.state() != State.ACTIVE && s.answers())
         .flatMap(s -> s.facts().stream())
         .filter(ServerFacts::readOnly)
         .findFirst();

@@ -3,6 +3,7 @@ package dev.mpp.core.service;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.model.Gap;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServerFacts;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -42,8 +43,15 @@ public final class LossRecord {
             ? state.risk(p.track, turn.now())
             : state.evidence.risk(p.node(), executed, Optional.empty(), turn.now(), turn.now());
     boolean bounded = !p.inSync && !state.lossAccepted(turn.now());
+    // For a moment at most, and so within any bound: but it is not nothing.
+    Optional<NodeAddress> opened =
+        state
+            .entry()
+            .writer()
+            .filter(w -> !p.inSync && risk.nothing() && !w.equals(p.node()))
+            .filter(w -> risk.former().filter(f -> f.node().equals(w)).isEmpty());
     p.weighed(
-        risk,
+        opened.map(w -> DataAtRisk.without(DataAtRisk.Case.OPENED, w.toString())).orElse(risk),
         bounded
             ? state
                 .service

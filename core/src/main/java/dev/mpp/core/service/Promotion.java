@@ -334,17 +334,10 @@ public final class Promotion {
       stage = done.ok() ? Stage.DONE : Stage.FAILED;
       return true;
     }
-    if (stage == Stage.JOIN) {
-      commandId = 0;
-      if (!done.ok()) {
-        leave();
-      }
+    if (done.ok() && (stage == Stage.JOIN || stage == Stage.SEMISYNC)) {
+      commandId = 0; // otherwise nobody joins, and polls tell meanwhile whether the server is gone
     } else if (stage == Stage.SEMISYNC) {
-      if (done.ok()) {
-        commandId = 0;
-      } else {
-        fail("could not switch semi-sync off: " + done.detail());
-      }
+      fail("could not switch semi-sync off: " + done.detail());
     }
     return false;
   }
@@ -389,6 +382,9 @@ public final class Promotion {
     long now = turn.now();
     if (!adopts && !track.deadManAlive()) {
       refuse(NodeTrack.NO_DEAD_MAN);
+    }
+    if (!adopts && prepared && track.trouble != null && track.trouble.gone()) {
+      refuse("it is gone"); // once it is stated, no other site may go on
     }
     if (stage == Stage.OTHERS
         && prepared

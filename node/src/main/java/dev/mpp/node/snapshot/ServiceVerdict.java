@@ -278,7 +278,7 @@ public record ServiceVerdict(
      * lost what it had received.
      */
     private ServiceVerdict waits(String what, List<Fault> faults) {
-      Optional<SiteId> last = service.entry().written().or(this::last);
+      Optional<SiteId> last = service.entry().alone().or(service.entry()::written).or(this::last);
       Optional<NodeAddress> writer =
           service.entry().writer().filter(w -> last.stream().flatMap(this::servers).count() > 1);
       Optional<Fault> its =
@@ -292,7 +292,7 @@ public record ServiceVerdict(
               .flatMap(this::servers)
               .filter(n -> writer.isEmpty() || writer.get().equals(n.address()))
               .anyMatch(n -> n.facts().filter(f -> !f.copying().doubts().isEmpty()).isPresent());
-      if (doubted) {
+      if (doubted || last.flatMap(s -> guard(s, Guard.Kind.RPO_BOUND)).isPresent()) {
         return down(what, "mpp why-not " + service.name());
       }
       String who = writer.map(w -> w + " at ").orElse("");

@@ -20,8 +20,10 @@ import dev.mpp.node.http.connection.TlsListener;
 import dev.mpp.node.http.login.Logins;
 import dev.mpp.node.http.login.OpenIdProvider;
 import dev.mpp.node.loop.RunningNode;
+import dev.mpp.node.operator.OperatorDesk;
 import dev.mpp.node.poll.SystemTime;
 import dev.mpp.node.resolve.ServiceAnswers;
+import dev.mpp.node.snapshot.Chronicle;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.ServerHistory;
 import java.io.IOException;
@@ -48,13 +50,17 @@ final class HttpWiring implements AutoCloseable {
   private final RunningNode node;
   private final MppConfig config;
   private final ServerHistory history;
+  private final Chronicle chronicle;
   private final AtomicBoolean closed = new AtomicBoolean();
   private final CompletableFuture<AutoCloseable> edge = new CompletableFuture<>();
 
   /** What the HTTP API and the dashboard ask; null until operators are answered. */
   private volatile @Nullable OperatorService questions;
 
-  HttpWiring(RunningNode node, ServerHistory history) {
+  private volatile Supplier<List<String>> alarms = List::of;
+
+  HttpWiring(RunningNode node, ServerHistory history, Chronicle chronicle) {
+    this.chronicle = chronicle;
     this.node = node;
     this.config = node.config();
     this.history = history;
@@ -67,8 +73,9 @@ final class HttpWiring implements AutoCloseable {
     return this;
   }
 
-  void answer(OperatorService operators) {
-    questions = operators;
+  void answer(OperatorDesk desk) {
+    alarms = desk::alarms;
+    questions = new OperatorService(desk, node::nanos, node.time()::wallMillis, Runnable::run);
   }
 
   /** Blocks until it listens. */
@@ -96,7 +103,10 @@ final class HttpWiring implements AutoCloseable {
     Duration lease = config.lease().duration();
     List<Object> sources = new ArrayList<>();
     sources.add(new CheckAnswers(new LoadBalancerCheck(lease), snapshots, time::nanos));
-    sources.add(new HealthSource(snapshots, time::nanos, lease));
+    var health =
+        new HealthSource(snapshots, time::nanos, lease, chronicle, () -> alarms.get().size());
+    sources.add(health);
+    measured.add(health);
     sources.add(new NodeMetrics(snapshots, time::nanos, measured));
     if (config.dashboard() || config.https().isPresent()) {
       sources.add(new Operators(() -> questions));

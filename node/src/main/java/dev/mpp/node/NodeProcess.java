@@ -14,7 +14,6 @@ import dev.mpp.core.site.CheckpointBoard;
 import dev.mpp.core.site.SiteController;
 import dev.mpp.dns.socket.DnsBindException;
 import dev.mpp.node.api.OperatorServer;
-import dev.mpp.node.api.OperatorService;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.SiteConfig;
 import dev.mpp.node.hook.RoleHooks;
@@ -255,7 +254,8 @@ final class NodeProcess implements AutoCloseable {
     measured.add(to -> traits.measure(node.shown(), to));
     dns.ifPresent(d -> measured.add(d::measure));
     tls.ifPresent(site -> measured.add(to -> CertificateWatch.measure(site, to)));
-    HttpWiring http = open(new HttpWiring(node, history).start(https, measured));
+    HttpWiring http =
+        open(new HttpWiring(node, history, notifier.chronicle()).start(https, measured));
     open(agreement).start();
     open(exchange).start();
     if (twins.isPresent()) {
@@ -316,7 +316,7 @@ final class NodeProcess implements AutoCloseable {
             notifier,
             hooks);
     open(operators(desk, transport)).start();
-    http.answer(new OperatorService(desk, time::nanos, time::wallMillis, Runnable::run));
+    http.answer(desk);
     if (!witness) {
       watch.start();
     }

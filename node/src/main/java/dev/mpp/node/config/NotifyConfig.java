@@ -50,8 +50,11 @@ public record NotifyConfig(List<Target> targets, List<HookConfig> hooks) {
       Duration deadline,
       Optional<Path> authority,
       Way way) {
-    /** Whether that concerns it. */
+    /** Whether that concerns it. Without a quorum nobody is left to say that a service is down. */
     public boolean wants(Event event, Optional<ServiceName> service) {
+      if (event == Event.NO_QUORUM && events.contains(Event.DOWN)) {
+        return true;
+      }
       return events.contains(event)
           && (services.isEmpty() || service.filter(services::contains).isPresent());
     }

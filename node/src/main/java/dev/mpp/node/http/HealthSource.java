@@ -1,27 +1,48 @@
 package dev.mpp.node.http;
 
 import dev.mpp.core.model.SiteId;
-import dev.mpp.core.model.SiteView.NodeView;
-import dev.mpp.core.model.State;
-import dev.mpp.core.model.Status;
+import dev.mpp.node.snapshot.Chronicle;
 import dev.mpp.node.snapshot.NodeSnapshot;
+import dev.mpp.node.snapshot.ServiceVerdict;
+import dev.mpp.node.snapshot.ServiceVerdict.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The health of this process. Handed to the HTTP edge as a bean; without it the edge has no {@code
- * /health}.
+ * What {@code mpp status} says, for monitors. Handed to the HTTP edge as a bean; without it the
+ * edge has no {@code /health}.
  *
  * @param nanos the monotonic clock of the snapshots
  * @param lease the loop and the ledger may not be older than that
+ * @param alarms how many things need attention beside the verdicts; their texts quote files and
+ *     commands, and are not for whoever asks without a login
  */
-public record HealthSource(Supplier<NodeSnapshot> snapshot, LongSupplier nanos, Duration lease) {
+public record HealthSource(
+    Supplier<NodeSnapshot> snapshot,
+    LongSupplier nanos,
+    Duration lease,
+    Chronicle chronicle,
+    IntSupplier alarms)
+    implements Samples.Source {
+
+  @Override
+  public void measure(Samples to) {
+    NodeSnapshot s = snapshot.get();
+    long now = nanos.getAsLong();
+    to.gauge("mpp_alarms", "How many things mpp status warns of", alarms.getAsInt());
+    for (NodeSnapshot.Service v : s.services()) {
+      int level = ServiceVerdict.of(s, v, chronicle, now).level().ordinal();
+      to.and("service", v.name().name())
+          .gauge("mpp_service_status", "0 OK, 1 DEGRADED, 2 DOWN, as mpp status says", level);
+    }
+  }
 
   /**
    * As it goes out. {@code problems} says why it is not healthy, one sentence each, and {@code
@@ -43,35 +64,19 @@ public record HealthSource(Supplier<NodeSnapshot> snapshot, LongSupplier nanos, 
     } else if (ledgerAge > lease.toMillis()) {
       problems.add("the ledger is " + ledgerAge + " ms old: no majority, or cut off from it");
     }
-    // A pause or an override keeps a node ACTIVE that does not answer: nobody else says so.
-    for (var server : NodeSnapshot.serversOf(List.of(s.local())).entrySet()) {
-      NodeView n = server.getValue();
-      if (n.state() == State.ACTIVE && n.measured().atLeast(Status.OK_CRITICAL)) {
-        String who = server.getKey().service() + ": ACTIVE " + n.address();
-        problems.add(who + " failed its last " + n.req() + " polls: " + n.message());
-      }
-    }
     List<String> warnings = new ArrayList<>();
+    if (alarms.getAsInt() > 0) {
+      warnings.add("something needs attention: see mpp status");
+    }
     s.twin()
         .filter(t -> !t.up())
         .ifPresent(t -> warnings.add("the site's other instance is not there: " + t.sentence()));
     for (NodeSnapshot.Service v : s.services()) {
-      if (s.released(v).isPresent()) {
-        warnings.add(v.name() + ": it was released, and MPP does nothing for it");
-      } else if (s.observes(v)) {
-        warnings.add(v.name() + ": MPP only observes it and would not fail over");
-      } else if (v.active(now).isEmpty()) {
-        var last = v.entry().holder().map(site -> ": no lease of " + site + " is known to be left");
-        problems.add(v.name() + ": nobody is ACTIVE" + last.orElse(""));
+      ServiceVerdict verdict = ServiceVerdict.of(s, v, chronicle, now);
+      if (verdict.level() != Level.OK || s.observes(v)) {
+        (verdict.level() == Level.DOWN ? problems : warnings)
+            .add(v.name() + ": " + verdict.sentence());
       }
-      var paused =
-          v.entry().paused().map(p -> v.name() + ": paused by " + p.by() + " (" + p.reason() + ")");
-      paused.ifPresent(by -> warnings.add(by + ": nobody takes over, whatever fails"));
-      s.lastServers(s.local().site(), v.name())
-          .filter(NodeView::unguarded)
-          .forEach(n -> warnings.add(n.address() + " is ACTIVE without a working dead-man"));
-      s.nobodyElse(v, now)
-          .ifPresent(why -> warnings.add(v.name() + ": no site to fail over to: " + why));
     }
     Map<String, @Nullable Object> health = new LinkedHashMap<>();
     health.put("status", problems.isEmpty() ? "UP" : "DOWN");

@@ -194,13 +194,13 @@ final class Channels implements AutoCloseable {
   // ---- webhooks -----------------------------------------------------------------------------
 
   private Courier.Channel web(Target target, Secret url, Optional<Secret> key, Template template) {
-    return m -> post(target, url, Optional.empty(), template.bodies(m, key), m.id());
+    return m -> post(target, url, key, template.bodies(m, key), m.id());
   }
 
   /**
    * Follows no redirect, and no message of it has the address, which may be a secret.
    *
-   * @param key signs each request, when there is one
+   * @param key signs each request of a webhook; no message has it either
    */
   private String post(
       Target target, Secret url, Optional<Secret> key, List<String> bodies, String id)
@@ -217,7 +217,7 @@ final class Channels implements AutoCloseable {
               .header("User-Agent", "mpp")
               .header("Idempotency-Key", id)
               .POST(HttpRequest.BodyPublishers.ofString(body));
-      if (key.isPresent()) {
+      if (key.isPresent() && target.way() instanceof NotifyConfig.Webhook) {
         long seconds = wallMillis.getAsLong() / 1000;
         String signature = sign(key.get().reveal(), seconds + "." + body);
         request.header("MPP-Signature", "t=%d,v1=%s".formatted(seconds, signature));
@@ -230,7 +230,10 @@ final class Channels implements AutoCloseable {
         String why = Objects.requireNonNullElse(e.getMessage(), e.getClass().getSimpleName());
         throw new IOException(to.getHost() + ": " + why, e);
       }
-      said = response.statusCode() + " " + said(response, to);
+      said =
+          response.statusCode()
+              + " "
+              + said(response, to, key.isPresent() ? key.get().reveal() : "");
       if (response.statusCode() / 100 != 2) {
         throw new IOException(to.getHost() + " answered " + said);
       }
@@ -251,14 +254,14 @@ final class Channels implements AutoCloseable {
    * The beginning of the answer, as far as it comes. Servers like to quote the address that they
    * refuse, which is a password for Slack and Teams.
    */
-  private static String said(HttpResponse<InputStream> response, URI to) {
+  private static String said(HttpResponse<InputStream> response, URI to, String key) {
     String text;
     try (InputStream in = response.body()) {
       text = new String(in.readNBytes(2 * SHOWN), UTF_8);
     } catch (IOException e) {
       return "";
     }
-    String behindHost = to.getRawPath() + "/" + to.getRawQuery() + "/" + to.getPath();
+    String behindHost = to.getRawPath() + "/" + to.getRawQuery() + "/" + to.getPath() + "/" + key;
     for (String part : behindHost.split("[/&=]", -1)) {
       text = part.length() < SECRET ? text : text.replace(part, "…");
     }
@@ -280,17 +283,17 @@ final class Channels implements AutoCloseable {
 
   private static String run(List<String> words, Message m, Duration deadline)
       throws IOException, InterruptedException {
-    Notice last = m.notices().getLast();
-    Notice.Details d = last.details();
+    Notice first = m.notices().getFirst();
+    Notice.Details d = first.details();
     Map<String, String> env = new HashMap<>();
-    env.put("MPP_ID", last.id(m.deployment()));
+    env.put("MPP_ID", first.id(m.deployment()));
     env.put("MPP_DEPLOYMENT", m.deployment());
     env.put("MPP_BY", m.site());
     env.put("MPP_EVENTS", Integer.toString(m.notices().size()));
     env.put("MPP_HEADLINE", m.headline());
-    env.put("MPP_EVENT", last.kind());
-    env.put("MPP_PHASE", Message.word(last.phase()));
-    env.put("MPP_SERVICE", last.service().orElse(""));
+    env.put("MPP_EVENT", first.kind());
+    env.put("MPP_PHASE", Message.word(first.phase()));
+    env.put("MPP_SERVICE", first.service().orElse(""));
     env.put("MPP_FROM", d.from().orElse(""));
     env.put("MPP_TO", d.to().orElse(""));
     env.put("MPP_EPOCH", d.epoch().map(Object::toString).orElse(""));

@@ -5,6 +5,7 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.NodeView;
+import dev.mpp.core.model.State;
 import dev.mpp.node.config.NotifyConfig.Event;
 import dev.mpp.node.config.NotifyConfig.Target;
 import dev.mpp.node.notify.Notice.Topic;
@@ -13,8 +14,10 @@ import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.snapshot.ServiceVerdict;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,6 +30,10 @@ import java.util.stream.Stream;
  * the time as an argument, does nothing itself; not thread-safe.
  */
 final class Desk {
+  /** No target has this name: to tell it is the turn of the first site that lives. */
+  private static final String NOBODY = "*";
+
+  private static final long HOUR = 3_600_000_000_000L;
 
   private final Marks marks;
   private final List<SiteId> sites;
@@ -35,6 +42,9 @@ final class Desk {
   private final Supplier<Optional<String>> disk;
   private Map<String, Seen> seen = new HashMap<>();
   private List<Seen> lasting = List.of();
+
+  /** By target the beginnings that were this site's to tell: they stay due when it is over. */
+  private final Map<String, Map<String, Notice>> owed = new HashMap<>();
 
   /**
    * @param sites all of them
@@ -101,8 +111,25 @@ final class Desk {
         lasting.stream()
             .filter(s -> wants(target, s.state().topic()))
             .flatMap(s -> s.after(marks.of(name, s.state().topic().subject())).stream());
-    return Stream.concat(moved, states)
-        .filter(n -> turns.mine(n, name, now) && marks.room(name, n.subject(), now))
+    Map<String, Notice> due = new LinkedHashMap<>();
+    Map<String, Notice> untold = owed.computeIfAbsent(name, t -> new LinkedHashMap<>());
+    untold
+        .values()
+        .removeIf(n -> n.number() <= marks.of(name, n.subject()) || now - n.since() > HOUR);
+    lasting.stream()
+        .filter(s -> s.state().wrong().isEmpty())
+        .map(s -> untold.get(s.state().topic().subject()))
+        .filter(n -> n != null && (turns.mine(n, name, now) || turns.mine(n, NOBODY, now)))
+        .forEach(n -> due.put(n.subject(), n));
+    Stream.concat(moved, states)
+        .filter(n -> turns.mine(n, name, now))
+        .forEach(n -> due.put(n.subject(), n));
+    due.values().stream()
+        .filter(n -> n.phase() == Notice.Phase.BEGINS)
+        .forEach(n -> untold.put(n.subject(), n));
+    return due.values().stream()
+        .filter(n -> marks.room(name, n, now))
+        .sorted(Comparator.comparing(n -> !n.grave()))
         .toList();
   }
 
@@ -149,9 +176,25 @@ final class Desk {
       return new Turns(snapshot, reachable, alive);
     }
 
+    /** Another site says that it has no quorum: it knows nothing of the services. */
+    private boolean blind(SiteId site) {
+      return !snapshot.nobodyVotes()
+          && snapshot
+              .peer(site)
+              .flatMap(NodeSnapshot.Peer::view)
+              .flatMap(SiteView::replica)
+              .map(SiteView.Replica::freshAgeMillis)
+              .filter(age -> age < 0 || age > NodeSnapshot.SILENT_NANOS / 1_000_000)
+              .isPresent();
+    }
+
     boolean mine(Notice notice, String target, long now) {
       SiteId self = snapshot.local().site();
-      List<SiteId> living = notice.topic().tellers().stream().filter(alive::contains).toList();
+      boolean ofLedger = notice.topic().event() != Event.SERVER_FAILED;
+      List<SiteId> living =
+          notice.topic().tellers().stream()
+              .filter(s -> alive.contains(s) && !(ofLedger && blind(s)))
+              .toList();
       SiteId teller =
           living.stream()
               .filter(s -> reachable.getOrDefault(s, Set.of()).contains(target))
@@ -211,6 +254,16 @@ final class Desk {
   }
 
   /**
+   * Notes that the deployment has begun: without a majority a restart does not read the ledger.
+   *
+   * @return whether that is news, to be kept
+   */
+  boolean begun(NodeSnapshot snapshot, long now) {
+    return snapshot.services().stream().anyMatch(s -> s.entry().epoch() > 0)
+        && marks.merge(Map.of(NOBODY + " served/" + snapshot.local().site(), 2L), now);
+  }
+
+  /**
    * Judges the states that people are told of. One counts once it has lasted: what heals by itself
    * wakes nobody.
    */
@@ -233,8 +286,7 @@ final class Desk {
   private List<Condition> conditions(NodeSnapshot snapshot, long now) {
     SiteId self = snapshot.local().site();
     boolean quorum = snapshot.hasQuorum(now);
-    // A new deployment starts site by site.
-    boolean served = snapshot.services().stream().anyMatch(s -> s.entry().epoch() > 0);
+    boolean served = marks.of(NOBODY, "served/" + self) > 0; // a new deployment starts site by site
     String lost =
         " hears no majority of sites: unless the others do, no service takes writes; ask another site";
     List<Condition> all = new ArrayList<>();
@@ -256,6 +308,7 @@ final class Desk {
         pool.nodes().forEach(n -> all.add(server(view.site(), pool, n, managed, now)));
       }
     }
+    all.addAll(removed(snapshot));
     all.add(
         new Condition(
             own(self, "certificate", Event.CERTIFICATE, "mpp certs check /etc/mpp/tls"),
@@ -266,6 +319,26 @@ final class Desk {
             own(self, "disk", Event.DISK, "df -h; dmesg"),
             disk.get().map(what -> self + ": " + what),
             "the disk with MPP's data at " + self + " is in order again"));
+    return all;
+  }
+
+  /** Ends what was told of a server that no site has any more. */
+  private List<Condition> removed(NodeSnapshot snapshot) {
+    Map<String, List<String>> open = marks.open();
+    List<Condition> all = new ArrayList<>();
+    for (NodeSnapshot.Service s : snapshot.services()) {
+      for (String subject : open.getOrDefault("server/" + s.name(), List.of())) {
+        String server = subject.substring(subject.lastIndexOf('/') + 1);
+        var here = s.addresses().stream().flatMap(a -> a.pool().stream());
+        var there = sites.stream().flatMap(at -> snapshot.lastServers(at, s.name()));
+        if (Stream.concat(here, there.map(NodeView::address))
+            .noneMatch(a -> a.toString().equals(server))) {
+          var topic =
+              new Topic(subject, Event.SERVER_FAILED, Optional.of(s.name()), sites, "mpp status");
+          all.add(new Condition(topic, Optional.empty(), server + " was taken out of " + s.name()));
+        }
+      }
+    }
     return all;
   }
 
@@ -307,8 +380,12 @@ final class Desk {
     return new Condition(
         new Topic(subject, Event.SERVER_FAILED, Optional.of(name), tellers, "mpp status --all"),
         Fault.of(site, pool, false).stream()
+            .filter(f -> managed && f.server().equals(Optional.of(n.address())))
             .filter(
-                f -> managed && n.state().failed() && f.server().equals(Optional.of(n.address())))
+                f ->
+                    n.state().failed()
+                        || (n.state() == State.UNKNOWN
+                            && f.what().compareTo(Fault.What.TAKEN_OUT) < 0))
             .findFirst()
             .map(
                 f ->

@@ -3,8 +3,10 @@ package dev.mpp.node.notify;
 import dev.mpp.node.wire.Deliveries;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * How far each target was told of each subject, by whichever site: the number of its newest event.
@@ -77,10 +79,12 @@ final class Marks {
 
   /**
    * Whether a message may go out now. After three about a subject in a row, or ten to a target, the
-   * next one waits for a minute and tells of everything since, until two minutes were quiet.
+   * next one waits for a minute and tells of everything since, until two minutes were quiet. An
+   * outage does not wait because of other subjects.
    */
-  synchronized boolean room(String target, String subject, long now) {
-    return room(key(target, subject), OF_SUBJECT, now) && room(target, OF_TARGET, now);
+  synchronized boolean room(String target, Notice notice, long now) {
+    return room(key(target, notice.subject()), OF_SUBJECT, now)
+        && (notice.grave() || room(target, OF_TARGET, now));
   }
 
   private boolean room(String about, int most, long now) {
@@ -92,10 +96,24 @@ final class Marks {
     return Map.copyOf(numbers);
   }
 
-  /** To be kept. */
+  /** The subjects of which some target has heard no end, by what is before their last slash. */
+  synchronized Map<String, List<String>> open() {
+    return numbers.entrySet().stream()
+        .filter(mark -> mark.getValue() % 2 == 1)
+        .map(mark -> mark.getKey().substring(mark.getKey().indexOf(' ') + 1))
+        .distinct()
+        .collect(Collectors.groupingBy(subject -> subject.replaceFirst("/[^/]*$", "")));
+  }
+
+  /**
+   * To be kept. Not the changes of roles: a process tells only those that it saw, and in a ledger
+   * that is founded anew their numbers begin again.
+   */
   synchronized String text() {
     StringBuilder text = new StringBuilder();
-    numbers.forEach((key, number) -> text.append(number).append(' ').append(key).append('\n'));
+    numbers.entrySet().stream()
+        .filter(mark -> !mark.getKey().matches("\\S+ (server-)?role/.*"))
+        .forEach(mark -> text.append(mark.getValue() + " " + mark.getKey() + "\n"));
     return text.toString();
   }
 }

@@ -166,6 +166,12 @@ record Notice(
     return topic.service().map(ServiceName::name);
   }
 
+  /** Whether writes have stopped, or may have. */
+  boolean grave() {
+    return phase == Phase.BEGINS
+        && (topic.event() == Event.DOWN || topic.event() == Event.NO_QUORUM);
+  }
+
   /** The event's name for programs. */
   String kind() {
     return subject().startsWith(TEST)

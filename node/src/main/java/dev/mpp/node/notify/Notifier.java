@@ -271,6 +271,9 @@ public final class Notifier extends Rounds {
     desk.lookAtRoles(snapshot, now, wall);
     if (everything) {
       lookAtDisk();
+      if (desk.begun(snapshot, now)) {
+        changed();
+      }
       desk.lookAtConditions(snapshot, now, wall);
     }
     List<Courier> all = couriers.all();

@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -43,6 +44,9 @@ final class HttpEdgeTest {
   private static final FakeControl CONTROL = new FakeControl();
   private static final AtomicLong NOW = new AtomicLong();
   private static final AtomicLong QUERIES = new AtomicLong(41);
+  private static final AtomicInteger ALARMS = new AtomicInteger();
+  private static final HealthSource HEALTH =
+      new HealthSource(CONTROL::snapshot, NOW::get, LEASE, CONTROL.chronicle, ALARMS::get);
   @AutoClose private static final HttpClient CLIENT = HttpClient.newHttpClient();
   @AutoClose private static HttpEdge edge;
 
@@ -57,8 +61,8 @@ final class HttpEdgeTest {
             Http.anyPort(),
             Optional.empty(),
             new CheckAnswers(new LoadBalancerCheck(LEASE), CONTROL::snapshot, NOW::get),
-            new HealthSource(CONTROL::snapshot, NOW::get, LEASE),
-            new NodeMetrics(CONTROL::snapshot, NOW::get, List.of(HttpEdgeTest::queries)));
+            HEALTH,
+            new NodeMetrics(CONTROL::snapshot, NOW::get, List.of(HttpEdgeTest::queries, HEALTH)));
   }
 
   /** From one address, and not one of them asks for anything. */
@@ -113,6 +117,7 @@ final class HttpEdgeTest {
 
   @BeforeEach
   void fresh() {
+    ALARMS.set(0);
     NOW.set(Snapshots.NOW);
     CONTROL.snapshot = Snapshots.standard();
   }
@@ -273,15 +278,11 @@ final class HttpEdgeTest {
 
   @Test
   void health() throws Exception {
-
-    assertEquals(
-        "{\"status\":\"UP\",\"site\":\"site1\",\"problems\":[],\"warnings\":[\"mysql.eraser.com: no"
-            + " site to fail over to: without site1 only 1 of 3 sites could vote: site3 is not"
-            + " heard\"],\"loop_age_ms\":100,"
-            + "\"ledger_age_ms\":250,\"insecure\":true,\"services\":[{\"service\":"
-            + "\"mysql.eraser.com\",\"epoch\":7,\"active\":\"site1\",\"lapsed\":false,\"serving\":true,\"holding\":true,\"sentence\":\"site1"
-            + " holds the lease and 10.1.0.1:3306 is writable.\"}]}",
-        health(200));
+    health(
+        200,
+        "{\"status\":\"UP\",\"site\":\"site1\",\"problems\":[],\"warnings\":[\"mysql.eraser.com: 10.1.0.2:3306 at site1 is down",
+        "if site1 fails nobody takes over",
+        "\"loop_age_ms\":100,\"ledger_age_ms\":250,\"insecure\":true,\"services\":[{\"service\":\"mysql.eraser.com\",\"epoch\":7,\"active\":\"site1\",\"lapsed\":false,\"serving\":true,\"holding\":true,\"sentence\":\"site1 holds the lease and 10.1.0.1:3306 is writable.\"}]}");
     NOW.set(Snapshots.NOW + LEASE.toNanos());
     health(503, "nothing was decided for 6100 ms", "the ledger is 6250 ms old");
   }
@@ -299,11 +300,7 @@ final class HttpEdgeTest {
   @Test
   void aLapsedLeaseIsAProblemAndNoSiteIsActive() throws Exception {
     CONTROL.snapshot = Snapshots.lease(Snapshots.standard(), Snapshots.NOW - 1);
-    health(
-        503,
-        "\"problems\":[\"mysql.eraser.com: nobody is ACTIVE: no lease of site1 is known to"
-            + " be left\"]",
-        "\"lapsed\":true");
+    health(503, "\"problems\":[\"mysql.eraser.com: not writable", "\"lapsed\":true");
     assertContains(
         get("/metrics").body(),
         "\nmpp_service_active{service=\"mysql.eraser.com\",site=\"site1\"} 0.0\n");
@@ -312,10 +309,7 @@ final class HttpEdgeTest {
   @Test
   void lostRedundancyIsAWarningAndStillUp() throws Exception {
     CONTROL.snapshot = Snapshots.alone(Snapshots.standard());
-    health(
-        200,
-        "\"warnings\":[\"mysql.eraser.com: no site to fail over to: only site1 has every"
-            + " acknowledged write\"]");
+    health(200, "\"problems\":[]", "only site1 has every confirmed write");
   }
 
   @Test
@@ -329,7 +323,15 @@ final class HttpEdgeTest {
             State.ACTIVE,
             "Connection refused");
     CONTROL.snapshot = Snapshots.paused(Snapshots.snapshot(List.of(failing), true));
-    health(503, "ACTIVE 10.1.0.1:3306 failed its last 52 polls: Connection refused");
+    health(503, "not writable", "paused by ann");
+    assertContains(get("/metrics").body(), "mpp_service_status{service=\"mysql.eraser.com\"} 2.0");
+  }
+
+  @Test
+  void whatStatusWarnsOfReachesMonitors() throws Exception {
+    ALARMS.set(1);
+    health(200, "\"warnings\":[\"something needs attention");
+    assertContains(get("/metrics").body(), "\nmpp_alarms 1.0\n");
   }
 
   @Test
@@ -379,11 +381,7 @@ final class HttpEdgeTest {
 
   @Test
   void routesWithoutTheirSourceDoNotExist() throws Exception {
-    try (HttpEdge bare =
-        HttpEdge.start(
-            Http.anyPort(),
-            Optional.empty(),
-            new HealthSource(CONTROL::snapshot, NOW::get, LEASE))) {
+    try (HttpEdge bare = HttpEdge.start(Http.anyPort(), Optional.empty(), HEALTH)) {
       assertEquals(200, get(bare, "/health").statusCode());
       assertEquals(404, get(bare, "/metrics").statusCode());
       assertEquals(404, get(bare, "/check/rw/10.1.0.1:3306").statusCode());

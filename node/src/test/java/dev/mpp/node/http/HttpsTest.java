@@ -75,7 +75,12 @@ final class HttpsTest {
                     port,
                     ServerCertificate.open(files.certificate(), files.key(), now).keys(),
                     Optional.of(site))),
-            new HealthSource(CONTROL::snapshot, () -> Snapshots.NOW, Duration.ofSeconds(6)),
+            new HealthSource(
+                CONTROL::snapshot,
+                () -> Snapshots.NOW,
+                Duration.ofSeconds(6),
+                CONTROL.chronicle,
+                () -> 0),
             Http.operators(CONTROL),
             ApiControllerTest.surroundings(),
             new Admission(false, new Logins(tokens, Optional.empty(), System::nanoTime, now)));

@@ -8,11 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.State;
+import dev.mpp.core.model.Status;
 import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.config.NotifyConfig;
 import dev.mpp.node.config.NotifyConfig.Event;
@@ -72,6 +74,13 @@ class DeskTest {
   private long epoch = 7;
   private State server = State.STANDBY;
 
+  /** They have no quorum, and have not read the ledger since they were restarted. */
+  private final Set<SiteId> blind = new HashSet<>();
+
+  private boolean takes = true;
+  private boolean serving = true;
+  private int host = 2;
+
   DeskTest() {
     SITES.forEach(s -> sites.put(s, new Site()));
     SITES.forEach(s -> reachable.put(s, Set.of("pager")));
@@ -95,10 +104,11 @@ class DeskTest {
     NodeSnapshot snapshot = snapshot(self);
     site.desk.lookAtRoles(snapshot, now, now / 1_000_000);
     if (everything) {
+      site.desk.begun(snapshot, now);
       site.desk.lookAtConditions(snapshot, now, now / 1_000_000);
     }
     List<Notice> due = site.desk.due(List.of(PAGER), snapshot, reachable, now).getFirst();
-    if (!due.isEmpty()) {
+    if (takes && !due.isEmpty()) {
       Map<String, Long> numbers = new HashMap<>();
       due.forEach(n -> numbers.put(n.subject(), n.number()));
       due.forEach(n -> told.add(new Told(self, n)));
@@ -124,11 +134,11 @@ class DeskTest {
     LeaseEntry entry =
         new LeaseEntry(
             SERVICE,
-            epoch,
+            blind.contains(self) ? 0 : epoch,
             Optional.of(active),
             "1",
             1,
-            true,
+            serving,
             Optional.of(active),
             Set.of(A, B),
             0,
@@ -141,7 +151,8 @@ class DeskTest {
     var service =
         new NodeSnapshot.Service(SERVICE, entry, leaseEnd, holding, validUntil, "", addresses);
     var ledger = new Agreement.Health("a", "FOLLOWER", 3, 1, "");
-    return new NodeSnapshot(now, view(self), peers, List.of(service), ledger, now, true, 1);
+    long fresh = blind.contains(self) ? Long.MIN_VALUE : now;
+    return new NodeSnapshot(now, view(self), peers, List.of(service), ledger, fresh, true, 1);
   }
 
   private NodeSnapshot.Peer peer(SiteId self, SiteId s) {
@@ -155,17 +166,29 @@ class DeskTest {
   }
 
   private SiteView view(SiteId site) {
-    NodeAddress address = new NodeAddress("10.0.0." + (SITES.indexOf(site) + 1), 3306);
+    NodeAddress address = new NodeAddress("10.0.0." + (site.equals(B) ? host : 1), 3306);
     var healthy = Snapshots.healthy(address, site.equals(active) ? State.ACTIVE : server);
     var node =
         with(healthy, "lastWallMillis", now / 1_000_000, "skipped", 0, "facts", Optional.empty());
+    if (node.state() == State.UNKNOWN) {
+      node = with(node, "measured", Status.FAIL, "trouble", Optional.of(PollTrouble.REFUSED));
+    }
+    var replica = new SiteView.Replica("a", 1, blind.contains(site) ? -1 : 0, "");
     var pool = with(Snapshots.pool(SERVICE, List.of(node)), "reason", "ready");
     var links =
         SITES.stream()
             .filter(s -> !s.equals(site))
             .map(s -> new SiteView.LinkView(s, hears(site, s), 200, 0, Optional.empty()))
             .toList();
-    SiteView bare = with(Snapshots.bare(site, "1", 1), "witness", site.equals(W), "links", links);
+    SiteView bare =
+        with(
+            Snapshots.bare(site, "1", 1),
+            "witness",
+            site.equals(W),
+            "links",
+            links,
+            "replica",
+            Optional.of(replica));
     return site.equals(W) ? bare : with(bare, "pools", List.of(pool));
   }
 
@@ -235,6 +258,69 @@ class DeskTest {
         1, told.stream().filter(t -> t.notice().topic().event() == Event.FAILOVER).count());
   }
 
+  private List<String> events() {
+    return told.stream()
+        .map(t -> t.by() + " " + t.notice().kind() + " " + t.notice().phase())
+        .toList();
+  }
+
+  /** Every site, with what it has on disk. */
+  private void restart() {
+    for (Site site : sites.values()) {
+      site.marks = new Marks(site.marks.text());
+      site.desk = desk(site.marks);
+    }
+  }
+
+  @Test
+  void aSiteThatKnowsNothingSaysSoAndLeavesTheOutageToTheNextOne() {
+    blind.add(W); // it has never seen a service
+    sites.get(W).marks.merge(Map.of("pager server/x/y", 1L), now);
+    pass(2);
+    blind.add(A);
+    serving = false;
+    pass(30);
+    restart();
+    pass(60);
+    assertEquals(List.of("b down BEGINS", "a no-quorum BEGINS"), events());
+    assertTrue(with(PAGER, "events", Set.of(Event.DOWN)).wants(Event.NO_QUORUM, Optional.empty()));
+  }
+
+  @Test
+  void anOutageThatWasOverBeforeTheTargetAnsweredIsTold() {
+    takes = false;
+    serving = false;
+    pass(30);
+    serving = true;
+    pass(300);
+    takes = true;
+    pass(60);
+    assertEquals(List.of("a down BEGINS", "a down ENDS"), events());
+  }
+
+  @Test
+  void aFailoverInALedgerThatWasFoundedAnewIsTold() {
+    for (long first : List.of(7, 1)) {
+      epoch = first;
+      active = A;
+      restart();
+      pass(5);
+      failover(B);
+      pass(5);
+    }
+    assertEquals(List.of("b failover NEWS", "b failover NEWS"), events());
+  }
+
+  @Test
+  void aServerThatNeverAnsweredHasFailedUntilItIsTakenOut() {
+    server = State.UNKNOWN;
+    pass(30);
+    host = 3;
+    server = State.STANDBY;
+    pass(30);
+    assertEquals(List.of("b server-failed BEGINS", "a server-failed ENDS"), events());
+  }
+
   @Test
   void fiftyFlapsInAMinuteAreAFewMessagesAndADigest() {
     pass(5);
@@ -260,10 +346,7 @@ class DeskTest {
     server = State.FAILED_ONLINE;
     pass(30);
     assertEquals(1, told.size(), () -> String.join("\n", headlines()));
-    for (Site site : sites.values()) {
-      site.marks = new Marks(site.marks.text());
-      site.desk = desk(site.marks);
-    }
+    restart();
     pass(60);
     assertEquals(1, told.size(), () -> String.join("\n", headlines()));
     server = State.STANDBY;

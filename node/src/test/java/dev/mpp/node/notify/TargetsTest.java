@@ -5,6 +5,7 @@ import static dev.mpp.Texts.assertLacks;
 import static dev.mpp.Texts.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -82,7 +83,10 @@ class TargetsTest {
               new Request(
                   new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8),
                   String.valueOf(exchange.getRequestHeaders().getFirst("MPP-Signature"))));
-          String thanks = "thanks from " + exchange.getRequestURI();
+          String thanks =
+              "thanks from "
+                  + exchange.getRequestURI()
+                  + (path.equals("/gone") ? requests.get(path) : "");
           byte[] answer = thanks.getBytes(StandardCharsets.UTF_8);
           exchange.sendResponseHeaders(path.startsWith("/gone") ? 410 : 202, answer.length);
           exchange.getResponseBody().write(answer);
@@ -248,6 +252,7 @@ class TargetsTest {
     secret("hangs", "http://127.0.0.1:" + silent.getLocalPort() + "/T0P/s3cret");
     secret("gone", web + "/gone/T0P-s3cret?sig=s3cret-too");
     secret("plain", "s3cret");
+    secret("key", "s3cret-of-the-pager");
     Notifier notifier =
         notifier(
             """
@@ -255,13 +260,21 @@ class TargetsTest {
             - {name: mute, kind: email, host: 127.0.0.1, port: PORT, encryption: none, from: a@b.c, to: a@b.c, deadline: 300ms}
             - {name: gone, kind: slack, url-file: gone}
             - {name: plain, kind: slack, url-file: plain}
+            - {name: echo, kind: pagerduty, url: WEB/gone, key-file: key}
             """
+                .replace("WEB", web)
                 .replace("PORT", Integer.toString(silent.getLocalPort())));
     List<Answer> answers = notifier.test("", "anna");
     assertTrue(answers.stream().allMatch(a -> a instanceof Answer.Refused), answers::toString);
     assertLacks(answers.toString(), "s3cret");
     assertContains(answers.toString(), "answered 410 thanks from /gone/…");
     assertContains(notifier.test("goner", "anna").toString(), "there is no target goner");
+    for (String pasted :
+        List.of("url: \"https://u:s3cret@h/s3cret\"", "url-file: \"https://h/s3cret\"")) {
+      var e =
+          assertThrows(Exception.class, () -> notifier("- {name: a, kind: slack, " + pasted + "}"));
+      assertLacks(e.getMessage(), "s3cret");
+    }
   }
 
   @Test

@@ -147,7 +147,8 @@ final class Forms {
     } catch (IllegalArgumentException | NoSuchElementException e) {
       why = row[1].endsWith(":") ? " " + e.getMessage() : "";
     }
-    throw new Refused("is \"" + text + "\", which is " + row[1] + why, row[2]);
+    String quoted = form.equals("URL") ? "" : "\"" + text + "\", which is "; // it may be a password
+    throw new Refused("is " + quoted + row[1] + why, row[2]);
   }
 
   private static boolean flag(String text) {

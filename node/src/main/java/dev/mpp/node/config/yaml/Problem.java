@@ -10,6 +10,10 @@ package dev.mpp.node.config.yaml;
  * @param remedy what to do about it
  */
 public record Problem(String file, int line, int column, String what, String remedy) {
+  /** A web address may be a password, or have one. */
+  public Problem {
+    what = what.replaceAll("(?i)(https?:)/[^\\s\"]*", "$1//…");
+  }
 
   /** {@code file:line:column: what; remedy}. */
   @Override

@@ -14,7 +14,7 @@ public final class KnownSeeds {
   static LongStream ofRoles(int sites) {
     return switch (sites) {
       case 1 -> LongStream.of(12, 43, 1185);
-      case 2 -> LongStream.of(1, 4, 15_710);
+      case 2 -> LongStream.of(1, 4, 2857, 15_710);
       case 3 -> LongStream.of(36, 44, 2010, 2235, 2332);
       default -> LongStream.of(984, 2042, 2091);
     };

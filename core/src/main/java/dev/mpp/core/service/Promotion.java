@@ -384,7 +384,7 @@ public final class Promotion {
       refuse(NodeTrack.NO_DEAD_MAN);
     }
     if (!adopts && prepared && track.trouble != null && track.trouble.gone()) {
-      refuse("it is gone"); // once it is stated, no other site may go on
+      refuse("it is gone"); // before STATE that keeps the other sites on the list
     }
     if (stage == Stage.OTHERS
         && prepared

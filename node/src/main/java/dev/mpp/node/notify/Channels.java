@@ -286,7 +286,7 @@ final class Channels implements AutoCloseable {
     Notice first = m.notices().getFirst();
     Notice.Details d = first.details();
     Map<String, String> env = new HashMap<>();
-    env.put("MPP_ID", first.id(m.deployment()));
+    env.put("MPP_ID", m.id());
     env.put("MPP_DEPLOYMENT", m.deployment());
     env.put("MPP_BY", m.site());
     env.put("MPP_EVENTS", Integer.toString(m.notices().size()));

@@ -15,6 +15,7 @@ import dev.mpp.core.model.Status;
 import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.http.Http.Answer;
+import dev.mpp.node.snapshot.ServiceVerdict;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -283,6 +284,10 @@ final class HttpEdgeTest {
         "{\"status\":\"UP\",\"site\":\"site1\",\"problems\":[],\"warnings\":[\"mysql.eraser.com: 10.1.0.2:3306 at site1 is down",
         "if site1 fails nobody takes over",
         "\"loop_age_ms\":100,\"ledger_age_ms\":250,\"insecure\":true,\"services\":[{\"service\":\"mysql.eraser.com\",\"epoch\":7,\"active\":\"site1\",\"lapsed\":false,\"serving\":true,\"holding\":true,\"sentence\":\"site1 holds the lease and 10.1.0.1:3306 is writable.\"}]}");
+    var now = CONTROL.snapshot;
+    String status =
+        ServiceVerdict.of(now, now.services().getFirst(), CONTROL.chronicle, NOW.get()).sentence();
+    health(200, "\"warnings\":[\"mysql.eraser.com: " + status + "\"],\"loop_age_ms\"");
     NOW.set(Snapshots.NOW + LEASE.toNanos());
     health(503, "nothing was decided for 6100 ms", "the ledger is 6250 ms old");
   }

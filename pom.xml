@@ -432,9 +432,9 @@
       <properties>
         <left.out />
         <seeds.times>4</seeds.times>
-        <!-- Most of what is added takes every processor. -->
+        <!-- Seeds take every processor, and real sites beside them would miss their times. -->
         <node.forks>2</node.forks>
-        <chaos.forks>2</chaos.forks>
+        <chaos.forks>1</chaos.forks>
       </properties>
     </profile>
     <profile>

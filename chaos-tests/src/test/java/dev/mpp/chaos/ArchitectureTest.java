@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_648,
+          "core", 19_667,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_610,
+          "node", 51_634,
           "deploy", 3_266,
-          "chaos-tests", 18_308,
+          "chaos-tests", 18_310,
           "lab", 795,
           "testkit", 555);
 

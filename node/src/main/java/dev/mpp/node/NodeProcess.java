@@ -293,6 +293,7 @@ final class NodeProcess implements AutoCloseable {
           List<String> all = new ArrayList<>(agreement.alarms());
           all.addAll(followers.alarms());
           all.addAll(notifier.alarms());
+          all.addAll(hooks.alarms());
           reloading.alarm().ifPresent(all::add);
           dns.ifPresent(d -> all.addAll(d.alarms()));
           tls.flatMap(site -> CertificateWatch.warning(site, time)).ifPresent(all::add);

@@ -122,9 +122,11 @@ final class SimPair implements SimAgreement {
     SimSite by = world.sites[world.index(origin.site())];
     switch (a.command()) {
       case LedgerCommand.Claim c -> {
-        if (proposedAt != null) {
-          int service = world.service(c.service()).index;
-          long epoch = a.after().entry(c.service()).epoch();
+        int service = world.service(c.service()).index;
+        long epoch = a.after().entry(c.service()).epoch();
+        // A process that was frozen may learn of its grant when that has run out and is overtaken.
+        if (proposedAt != null
+            && (world.leaseEnd(by, proposedAt) > now || epoch >= world.checker.epoch(service))) {
           if (side.forces(c.service())) {
             world.checker.forced(service, by.index);
           }

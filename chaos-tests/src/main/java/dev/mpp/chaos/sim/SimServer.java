@@ -396,7 +396,9 @@ final class SimServer {
   void strangerAcknowledges() {
     if (hasStranger() && semiSync && writable()) {
       long since = Math.max(strangerSince, openedAt);
-      if (world.sites[site].knows(this, NOTICED) && world.time.now() - since >= NOTICED) {
+      // Of a pair, a site that has lost the world can tell nobody before its lease ends.
+      boolean heard = world.pair == null || world.pair.outlook.sees(site);
+      if (heard && world.sites[site].knows(this, NOTICED) && world.time.now() - since >= NOTICED) {
         acknowledge(log.total());
       } else {
         acked = log.total();

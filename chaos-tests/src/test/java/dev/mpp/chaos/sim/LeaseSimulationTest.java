@@ -164,6 +164,13 @@ final class LeaseSimulationTest {
     areSafe(new LeaseSimulation.Plan(2, minutes, Broken.NOTHING), seed, 1);
   }
 
+  /** What safety.md does not promise, and a grant that its frozen holder learns of too late. */
+  @ParameterizedTest
+  @CsvSource({"5109", "15288"})
+  void theJudgesAskNoMoreThanIsPromised(long seed) throws InterruptedException {
+    areSafe(new LeaseSimulation.Plan(2, 1, Broken.NOTHING), seed, 1);
+  }
+
   /**
    * The very first server takes writes and dies with its site's node frozen, before the ledger says
    * that it was opened: the other site must not begin without them.

@@ -44,6 +44,10 @@ public final class Overrides {
     return Optional.ofNullable(entries.remove(node)).map(Entry::view);
   }
 
+  public List<NodeAddress> nodes() {
+    return List.copyOf(entries.keySet());
+  }
+
   /** Forgets those of other nodes. */
   public void retain(Set<NodeAddress> nodes) {
     entries.keySet().retainAll(nodes);

@@ -38,6 +38,11 @@ public final class Watch {
     turn.add(new SiteCommand.PollWithin(service, node, delay));
   }
 
+  /** Takes an override off the disk. */
+  public void forget(NodeAddress node) {
+    turn.add(new SiteCommand.KeepOverride(service, node, Optional.empty()));
+  }
+
   public void show() {
     turn.add(new SiteCommand.Show());
   }

@@ -195,6 +195,7 @@ public final class ObservedService {
     polled = false;
     thoughtAt = turn.now();
     Watch watch = watch(turn);
+    endOverrides(watch);
     verdict = now;
     pair = pairMode;
     cut = hasNoMajority && !pair;
@@ -217,6 +218,19 @@ public final class ObservedService {
     strangers(watch);
     if (joined || !cut) {
       outage(watch);
+    }
+  }
+
+  /**
+   * Nobody sees them after a release, and they would hold again when MPP takes the servers back.
+   */
+  private void endOverrides(Watch watch) {
+    if (lease.learnt() && lease.entry().settings().is(Management.Mode.OBSERVED)) {
+      for (NodeAddress node : memory.overrides.nodes()) {
+        String was = memory.overrides.remove(node).orElseThrow().what().toString();
+        watch.forget(node);
+        watch.journal("override", node.toString(), was, "", "the service was released");
+      }
     }
   }
 

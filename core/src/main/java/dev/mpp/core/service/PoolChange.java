@@ -143,10 +143,14 @@ public final class PoolChange {
     if (f != null && !f.readOnly()) {
       return Answer.refused(t.address + " takes writes", "make it read-only, then reload again");
     }
+    String never =
+        state.lease.learnt()
+            ? "nobody was ACTIVE yet"
+            : "this MPP has not read the ledger since it started (mpp status)";
     // Before the first ACTIVE a server that is not seen may be the one that the application uses.
     if (!state.hadActive() && (f == null || t.trouble != null)) {
       return Answer.refused(
-          t.address + " does not answer and may take writes, and nobody was ACTIVE yet",
+          t.address + " does not answer and may take writes, and " + never,
           "start it; if it is gone for good, restart MPP without it");
     }
     // The one that it used may be read-only already.
@@ -157,8 +161,7 @@ public final class PoolChange {
             .anyMatch(o -> o.executed().contains(Objects.requireNonNull(f).executed()));
     if (goesOn && !state.hadActive() && !copied) {
       return Answer.refused(
-          t.address
-              + " has transactions that no other server of its pool has, and nobody was ACTIVE yet",
+          t.address + " has transactions that no other server of its pool has, and " + never,
           "reload again once a server is ACTIVE (mpp status); if nobody needs them, restart MPP"
               + " without it");
     }

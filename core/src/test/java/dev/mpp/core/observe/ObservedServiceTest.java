@@ -18,6 +18,7 @@ import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Kept;
+import dev.mpp.core.model.NodeOverride;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.State;
@@ -397,6 +398,19 @@ final class ObservedServiceTest {
     lab.run(30_000);
     assertTrue(lab.ledger.entry(S).serving(), lab.ledger::toString);
     assertFalse(lab.primary.readOnly, lab.fences::toString);
+  }
+
+  @Test
+  void anOverrideEndsWithTheRelease() {
+    ObservedLab lab = managed();
+    NodeOverride never = NodeOverride.parse("weight", "0");
+    lab.b.event(new SiteEvent.OperatorOverride(S, REPLICA, never, 0, 0, "ann", "a slow disk"));
+    assertEquals(never, lab.b.controller.pool(S).nodes().getFirst().override());
+    order(lab.a, false);
+    lab.run(20_000);
+    assertEquals("OK: managing " + S, order(lab.a, true));
+    lab.run(30_000);
+    assertEquals(NodeOverride.NONE, lab.b.controller.pool(S).nodes().getFirst().override());
   }
 
   /** Killed at every 50 ms of a release, and started again: the primary keeps taking writes. */

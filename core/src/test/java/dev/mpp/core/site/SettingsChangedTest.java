@@ -211,7 +211,7 @@ final class SettingsChangedTest extends HandPlay {
     accepted(with(NODE, SECOND));
     poll(stopped("0-1-20"));
     poll(SECOND, stopped("0-1-10"));
-    assertContains(refused(with(SECOND)), "nobody was ACTIVE yet");
+    assertContains(refused(with(SECOND)), "has transactions that no other server of its pool has");
     poll(SECOND, stopped("0-1-20"));
     accepted(with(SECOND));
   }

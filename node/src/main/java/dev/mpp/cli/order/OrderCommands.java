@@ -70,7 +70,7 @@ public final class OrderCommands {
             mpp switchover db.example.com --cancel --reason "wrong site"
 
           Exit status: 0 done (or nothing to do, or a dry run that could begin), 1 refused, rolled \
-          back or unknown, 2 wrong usage, 3 unreachable.""")
+          back, failed over or unknown, 2 wrong usage, 3 unreachable.""")
   public static final class Switchover extends Subcommand.Ordering {
     private static final int CATCH_UP_SECONDS = 30;
     private static final Set<Result> GOOD =

@@ -440,7 +440,7 @@ final class GivenOrder {
         switch (end.getResult()) {
           case DONE, NOTHING_TO_DO -> Answer.done(end.getText());
           case POSSIBLE, UNKNOWN -> Answer.begun(end.getText());
-          case REFUSED, ROLLED_BACK, RESULT_UNSPECIFIED, UNRECOGNIZED ->
+          case REFUSED, ROLLED_BACK, FAILED_OVER, RESULT_UNSPECIFIED, UNRECOGNIZED ->
               Answer.refused(end.getText());
         });
     if (end.getResult() == SwitchoverEnd.Result.POSSIBLE) {

@@ -86,6 +86,9 @@ final class SwitchoverFollower implements NodeControl.Watcher {
   /** The last move that had ended when this order was given. */
   private String before = "";
 
+  /** Who had the role then, if not the target. */
+  private Optional<SiteId> source = Optional.empty();
+
   /**
    * @param nanos the monotonic clock of the snapshots
    * @param out gets the events, the end last
@@ -136,6 +139,7 @@ final class SwitchoverFollower implements NodeControl.Watcher {
   private Optional<SwitchoverEnd> begin(NodeSnapshot snapshot) {
     LeaseEntry g = entry(snapshot);
     before = g.settings().lastSwitchover().map(SwitchoverEntry.Outcome::id).orElse("");
+    source = g.holder().filter(h -> !h.equals(target));
     if (outcome(g).isPresent()) {
       seen = true;
       return Optional.empty(); // asked again after it ended
@@ -226,7 +230,9 @@ final class SwitchoverFollower implements NodeControl.Watcher {
       return Optional.empty();
     }
     Optional<String> other = active.map(a -> a + " is ACTIVE; mpp journal says why");
-    return end(Result.ROLLED_BACK, other.orElse(target + " has lost the role"));
+    return other.isPresent()
+        ? end(Result.ROLLED_BACK, other.get())
+        : end(Result.FAILED_OVER, target + " has lost the role");
   }
 
   // ---- between sites --------------------------------------------------------------------------
@@ -345,7 +351,7 @@ final class SwitchoverFollower implements NodeControl.Watcher {
     if (!ended.get().done()) {
       Optional<String> role = g.holder().map(h -> h + " has the role, epoch " + g.epoch());
       return end(
-          Result.ROLLED_BACK,
+          source.isPresent() && source.equals(g.holder()) ? Result.ROLLED_BACK : Result.FAILED_OVER,
           ended.get().reason() + "; " + role.orElse("nobody has the role at this moment"));
     }
     return acknowledged(snapshot, g);

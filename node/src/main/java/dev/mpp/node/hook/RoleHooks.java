@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -84,6 +85,9 @@ public final class RoleHooks extends Rounds {
   /** What commands said after a long time. */
   private final Map<ServiceName, Yes> late = new ConcurrentHashMap<>();
 
+  /** What went wrong after the last change of each service. */
+  private final Map<ServiceName, String> failed = new ConcurrentSkipListMap<>();
+
   private volatile List<HookConfig> hooks;
 
   public RoleHooks(
@@ -103,9 +107,15 @@ public final class RoleHooks extends Rounds {
     former.put(service, server);
   }
 
-  /** Other commands are run from now on. */
+  /** These commands are run from now on, and what went wrong before is forgotten. */
   public void configure(List<HookConfig> others) {
     hooks = List.copyOf(others);
+    failed.clear();
+  }
+
+  /** A sentence for each service whose last change was not followed as it should be. */
+  public List<String> alarms() {
+    return List.copyOf(failed.values());
   }
 
   /**
@@ -239,6 +249,7 @@ public final class RoleHooks extends Rounds {
     try {
       places.acquire();
       try {
+        failed.remove(service);
         before.server().ifPresent(s -> after(When.AFTER_DEMOTION, service, s, before.epoch()));
         here.server().ifPresent(s -> after(When.AFTER_PROMOTION, service, s, here.epoch()));
       } finally {
@@ -258,7 +269,13 @@ public final class RoleHooks extends Rounds {
     env.put("MPP_PORT", Integer.toString(server.port()));
     env.put("MPP_EPOCH", Long.toString(epoch));
     for (HookConfig hook : of(when, service)) {
-      Optional<String> unused = run(hook, service, env);
+      // Without what it printed: whoever may see the status would read it.
+      if (run(hook, service, env).isPresent()) {
+        failed.put(
+            service,
+            "%s: the hook %s failed at %s (mpp journal --kind hook): run it by hand; mpp reload there ends this warning"
+                .formatted(service, hook.command().getFirst(), self));
+      }
     }
   }
 

@@ -120,6 +120,7 @@ public final class ConfigReload implements ConfigControl {
     }
     ReloadReply done = reply.setConfigHash(node.settings().hash()).build();
     if (!dryRun) {
+      parts.hooks().configure(node.config().messages().hooks());
       String text = (reason.isEmpty() ? "" : reason + " — ") + report(done);
       String site = node.config().site().name();
       node.journal(new SiteCommand.Journal("", "configuration", site, "", "", 0, text, by));
@@ -165,7 +166,6 @@ public final class ConfigReload implements ConfigControl {
       parts.checkpoints().use(probes);
     }
     parts.notifier().configure(next.messages());
-    parts.hooks().configure(next.messages().hooks());
     parts.dns().ifPresent(d -> d.limit(DnsSettings.limit(next.dns().orElseThrow().limits())));
     return List.of();
   }

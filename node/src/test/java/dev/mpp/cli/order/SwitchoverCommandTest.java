@@ -29,6 +29,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code mpp switchover}, {@code mpp site} and {@code mpp prefer} against a real server. */
 final class SwitchoverCommandTest extends AtBench {
@@ -140,17 +142,18 @@ final class SwitchoverCommandTest extends AtBench {
     assertTrue(acknowledge < done, r.out());
   }
 
-  @Test
-  void aRollBackSaysWhyAndWhoHasTheRole() {
+  @ParameterizedTest
+  @CsvSource({"site1, rolled back", "site2, failed over"})
+  void oneThatIsGivenUpSaysWhyAndWhoHasTheRole(SiteId holder, String result) {
     control.answer = FakeControl.done("moving");
     play(
         o -> {
-          var failed = new SwitchoverEntry.Outcome(o.id(), TWO, false, "site2 is not heard");
-          control.publish(snapshot(entry(ONE, 7, Optional.empty(), Optional.of(failed)), "", 0));
+          var failed = new SwitchoverEntry.Outcome(o.id(), TWO, false, "too late");
+          control.publish(snapshot(entry(holder, 7, Optional.empty(), Optional.of(failed)), "", 0));
         });
     mpp("switchover --to site2 --ignore-silent --reason x")
         .exits(1)
-        .complains("rolled back: site2 is not heard; site1 has the role, epoch 7");
+        .complains(result + ": too late; " + holder + " has the role, epoch 7");
   }
 
   /** What was seen before the order is still in the queue when the order has been carried out. */

@@ -75,6 +75,14 @@ class RoleHooksTest {
           "after-demotion FAILED /bin/sh ended with status 3:"
               + " after-demotion mysql.eraser.com site1 10.1.0.1:3306 7",
           said());
+      hooks.close();
+      assertEquals(
+          List.of(
+              "mysql.eraser.com: the hook /bin/sh failed at site1 (mpp journal --kind hook): run it"
+                  + " by hand; mpp reload there ends this warning"),
+          hooks.alarms());
+      hooks.configure(List.of());
+      assertEquals(List.of(), hooks.alarms());
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.mpp.node.http;
 
 import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JOSEObjectType;
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.JWSHeader;
 import com.nimbusds.jose.crypto.ECDSASigner;
@@ -125,6 +126,9 @@ final class OpenIdServer implements AutoCloseable {
     }
   }
 
+  /** Of the tokens that it signs. */
+  volatile JOSEObjectType type = JOSEObjectType.JWT;
+
   /** A token of ann, who is in the group dba. */
   String signed(ECKey with, String nonce) throws IOException {
     JWTClaimsSet.Builder ann =
@@ -136,7 +140,8 @@ final class OpenIdServer implements AutoCloseable {
             .claim("nonce", nonce)
             .claim("preferred_username", "ann")
             .claim("groups", List.of("staff", "dba"));
-    JWSHeader header = new JWSHeader.Builder(JWSAlgorithm.ES256).keyID(with.getKeyID()).build();
+    JWSHeader header =
+        new JWSHeader.Builder(JWSAlgorithm.ES256).keyID(with.getKeyID()).type(type).build();
     SignedJWT token = new SignedJWT(header, claims.apply(ann).build());
     try {
       token.sign(new ECDSASigner(with));

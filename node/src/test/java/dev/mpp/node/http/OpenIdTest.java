@@ -6,6 +6,7 @@ import static dev.mpp.Texts.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.nimbusds.jose.JOSEObjectType;
 import com.nimbusds.jose.jwk.Curve;
 import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
@@ -184,6 +185,8 @@ final class OpenIdTest {
     String dryRun = "{\"dry_run\":true}";
     String good = server.signed(server.key, "any");
     assertEquals(200, pause(dryRun, good).status());
+    server.type = new JOSEObjectType("at+jwt");
+    assertEquals(200, pause(dryRun, server.signed(server.key, "any")).status());
     Map<String, UnaryOperator<JWTClaimsSet.Builder>> wrong = new LinkedHashMap<>();
     wrong.put("of another client", c -> c.audience("shop"));
     wrong.put("of another issuer", c -> c.issuer("http://127.0.0.1:1"));

@@ -3,10 +3,12 @@ package dev.mpp.node.http.login;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JOSEObjectType;
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.jwk.source.JWKSource;
 import com.nimbusds.jose.jwk.source.JWKSourceBuilder;
 import com.nimbusds.jose.proc.BadJOSEException;
+import com.nimbusds.jose.proc.DefaultJOSEObjectTypeVerifier;
 import com.nimbusds.jose.proc.JWSVerificationKeySelector;
 import com.nimbusds.jose.proc.SecurityContext;
 import com.nimbusds.jose.util.DefaultResourceRetriever;
@@ -183,6 +185,11 @@ public final class OpenIdProvider {
     DefaultJWTProcessor<SecurityContext> judge = new DefaultJWTProcessor<>();
     judge.setJWSKeySelector(new JWSVerificationKeySelector<>(SIGNATURES, metadata().keys()));
     judge.setJWTClaimsSetVerifier(rules);
+    if (nonce == null) { // a program may show an access token (RFC 9068, 2.1)
+      var access = new JOSEObjectType("at+jwt");
+      judge.setJWSTypeVerifier(
+          new DefaultJOSEObjectTypeVerifier<>(JOSEObjectType.JWT, access, null));
+    }
     try {
       JWTClaimsSet claims = judge.process(token, null);
       // For the library a claim is there when its name is.

@@ -51,6 +51,7 @@ public record Fault(
     FAILED("has failed", "has been out of order"),
     TAKES_NO_COMMITS("takes no commits", "has taken no commits"),
     REFUSES_MPP("refuses MPP's login", "has refused MPP's login"),
+    LOG_OFF("has given up its binary log", "has been without its binary log"),
     FULL("turns new connections away", "has turned new connections away"),
     NOT_REPLICATING("does not replicate", "has not replicated"),
     OWN_WRITES("has writes that the ACTIVE server lacks", "has had writes of its own"),
@@ -239,6 +240,10 @@ public record Fault(
       // It answers, and says itself why it fails: no start and no order would help.
       if (n.facts().filter(f -> f.vitals().offline()).isPresent()) {
         return unpolled(PollTrouble.OFFLINE_MODE);
+      }
+      if (n.facts().filter(f -> f.copying().isLogOff()).isPresent()) {
+        return found(
+            What.LOG_OFF, "", "mend what its error log names, then restart the server at {}");
       }
       Optional<ServerFacts> says =
           n.facts().filter(f -> silent && n.state() != State.FAILED_ONLINE);

@@ -263,6 +263,10 @@ public record ServerFacts(
       return new Copying(relayLog, others, unlogged, volatileBy, wrote, unaware);
     }
 
+    public boolean isLogOff() {
+      return unlogged.equals(LOG_OFF);
+    }
+
     public Copying logOff() {
       return new Copying(relayLog, doubts, LOG_OFF, volatileBy, harmless, untold);
     }

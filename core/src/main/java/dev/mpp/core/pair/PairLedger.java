@@ -668,6 +668,8 @@ public final class PairLedger {
           t.after().remove(r.service());
           if (granted) {
             heldUntil.put(r.service(), t.at() + timing.lease());
+          } else if (own(origin) && r.entry().holder().isEmpty()) {
+            heldUntil.computeIfPresent(r.service(), (_, until) -> Math.min(until, t.at()));
           }
         }
         publish(Register.part(t.command(), services(done)), done);
@@ -928,12 +930,14 @@ public final class PairLedger {
     ServiceName service = next.service();
     Register register = registers.get(service);
     LeaseEntry mine = register == null ? LeaseEntry.none(service) : register.entry();
-    if (next.epoch() <= mine.epoch() || !mine.heldAt(config.self())) {
+    if (next.epoch() <= mine.epoch()) {
       return;
     }
-    Long held = mine.heldBy(config.self(), config.incarnation()) ? heldUntil.get(service) : null;
+    // Also what it held alone and has given up since may have overlapped.
+    boolean ours = mine.heldBy(config.self(), config.incarnation()) || mine.holder().isEmpty();
+    Long held = ours ? heldUntil.get(service) : null;
     long until = held == null ? startedAt + timing.lease() : held;
-    if (now < until) {
+    if (now < until && mine.heldAt(config.self())) {
       displaced.merge(service, until, Math::max);
     }
     long untilAgo = Math.max(0, now - until);

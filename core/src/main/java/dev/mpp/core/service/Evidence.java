@@ -278,12 +278,13 @@ public final class Evidence {
   private void watchNumbers(Sighting active, StepContext turn) {
     ActivePosition last = seen.isEmpty() ? kept(active) : seen.getLast();
     String log = "the binary log of ACTIVE " + active.node();
-    String unlogged = active.known().copying().unlogged();
+    Copying copying = active.known().copying();
+    String unlogged = copying.unlogged();
     if (last != null
         && last.node().equals(active.node())
         && wasReset(last.executed(), active.known().executed())) {
       doubtOthers(active, log + " was reset: numbers are used twice", turn);
-    } else if (state.service.rpoZero() ? !unlogged.isEmpty() : unlogged.equals(Copying.LOG_OFF)) {
+    } else if (copying.isLogOff() || (state.service.rpoZero() && !unlogged.isEmpty())) {
       doubtOthers(active, log + " left writes out (" + unlogged.split(": ", -1)[0] + ")", turn);
     }
   }

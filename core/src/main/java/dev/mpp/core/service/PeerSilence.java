@@ -98,7 +98,7 @@ public final class PeerSilence {
   public void overlap(SiteEvent.PairOverlap e, StepContext turn) {
     String by = e.forcedBy().isEmpty() ? "by its evidence" : "forced by " + e.forcedBy();
     String what =
-        "the other site took the role while this one held it (%s): both may have been writable %s. What was written here then is not there; the GTID comparison names it"
+        "the other site took the role while this one held it (%s): both may have been writable %s. What was written here then is not there, confirmed writes too: mpp errant names it"
             .formatted(by, e.window());
     state.journal(turn, "overlap", state.self(), e.ownEpoch(), e.peerEpoch(), what);
   }

@@ -366,10 +366,17 @@ class PairTakeoverTest {
     two.services.forEach(name -> assertEquals(Set.of(A, B), node.entry(name).inSync()));
   }
 
-  @Test
-  void falseEvidenceIsTheHoleAndIsReportedWithItsWindow() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void falseEvidenceIsTheHoleAndIsReportedWithItsWindow(boolean givenUpSince) {
     w.lying = true;
     assertContains(assertThrows(AssertionError.class, () -> cutFor(60)).getMessage(), "both act");
+    if (givenUpSince) {
+      long until = w.now + 2 * SECOND;
+      whileBothMayAct(5, () -> w.now > until);
+      holder.release(s);
+      whileBothMayAct(5, () -> holder.entry(s).holder().isEmpty());
+    }
     w.linked = true;
     w.lying = false;
     long epochBefore = holder.epoch(s);

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.explain.Fault;
 import dev.mpp.core.lease.LedgerCommand;
+import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.Commits;
 import dev.mpp.core.model.ServerFacts.Vitals;
 import dev.mpp.core.model.State;
@@ -24,6 +25,14 @@ final class FullDiskTest extends HandPlay {
   private static final Vitals UNABLE = Vitals.NONE.unable(FULL);
   private static final Vitals HANGS =
       UNABLE.with(new Commits(Commits.Outcome.STALLED, 2000, FULL, true));
+
+  @Test
+  void aBinaryLogThatWasGivenUpComesBeforeTheCopiesThatOthersNeed() {
+    becomeActive();
+    poll(writable("0-1-10").unlogged(ServerFacts.Copying.LOG_OFF));
+    assertEquals(Fault.What.LOG_OFF, fault().what());
+    assertContains(fault().remedy(), "restart the server");
+  }
 
   @ParameterizedTest
   @EnumSource(names = {"STALLED", "FAILED"})

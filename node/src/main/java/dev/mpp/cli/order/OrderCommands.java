@@ -323,8 +323,8 @@ public final class OrderCommands {
         names = "--state",
         paramLabel = "STATE",
         description =
-            "ACTIVE pins the role to it: made ACTIVE as soon as that is safe, and no failure moves"
-                + " the role away. STANDBY, FAILED_ONLINE (FAIL_ONLINE) and FAILED_OFFLINE"
+            "ACTIVE pins the role to it: made ACTIVE as soon as that is safe, and no failure of the"
+                + " server moves the role away; the loss of its MPP does (see mpp pause). STANDBY, FAILED_ONLINE (FAIL_ONLINE) and FAILED_OFFLINE"
                 + " (FAIL_OFFLINE) hold it there, fenced.")
     private @Nullable String state;
 

@@ -22,8 +22,8 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * An operator's command, run without a shell in a session and process group of its own (setsid(1)
- * of util-linux), so that everything it started ends with it when its time is up. It gets an
- * environment of its own: MPP's may hold passwords.
+ * of util-linux), so that everything it started ends with it when its time is up: by timeout(1)
+ * also when MPP has died meanwhile. It gets an environment of its own: MPP's may hold passwords.
  */
 public final class HookProcess {
   private static final String PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -67,7 +67,8 @@ public final class HookProcess {
   public static Result run(
       List<String> command, Map<String, String> environment, String input, Duration deadline)
       throws IOException, InterruptedException {
-    List<String> words = new ArrayList<>(List.of("setsid"));
+    List<String> words = new ArrayList<>(List.of("setsid", "timeout", "-s", "KILL"));
+    words.add(Long.toString(deadline.toSeconds() + 2));
     words.addAll(command);
     ProcessBuilder builder = new ProcessBuilder(words).directory(new File("/"));
     builder.environment().clear();

@@ -59,7 +59,8 @@ public final class Chronicle {
   public static final String TROUBLE = "trouble";
 
   private static final Set<String> OWN = Set.of(FAILOVER, MOVED, INTERRUPTED, TROUBLE);
-  private static final Set<String> OTHERS = Set.of("configuration", "disk", "certificate", "drill");
+  private static final Set<String> OTHERS =
+      Set.of("configuration", "disk", "certificate", "drill", "overlap");
 
   /** Of one service; of more the oldest are forgotten. */
   private static final int KEPT = 100;

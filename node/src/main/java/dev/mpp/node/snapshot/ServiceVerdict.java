@@ -344,7 +344,7 @@ public record ServiceVerdict(
     private ServiceVerdict broken(SiteId active) {
       Optional<Fault> fault =
           writerFirst(Chronicle.faults(snapshot, service, active, now)).stream().findFirst();
-      String broken = fault.map(this::text).orElse(active + " opens another of its servers");
+      String broken = fault.map(this::text).orElse(active + " opens a server");
       Optional<NodeView> sibling = standbys(active).findFirst();
       boolean paused = service.entry().settings().paused().isPresent();
       if (fault.isPresent() && sibling.isPresent() && !failing(active) && !paused) {

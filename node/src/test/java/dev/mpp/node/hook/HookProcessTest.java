@@ -67,6 +67,26 @@ final class HookProcessTest {
     }
   }
 
+  /** Whoever waits for it may die: a late hook would power off a server that is ACTIVE again. */
+  @Test
+  void itEndsSoonAfterItsDeadlineWithoutMpp() throws Exception {
+    Path pid = dir.resolve("pid");
+    String java = ProcessHandle.current().info().command().orElseThrow();
+    String path = System.getProperty("java.class.path");
+    Process mpp = new ProcessBuilder(java, "-cp", path, Dies.class.getName(), "" + pid).start();
+    Eventually.within(LONG, "it runs", () -> Files.exists(pid) && Files.size(pid) > 0);
+    mpp.destroyForcibly();
+    String child = Files.readString(pid).strip();
+    Eventually.within(Duration.ofSeconds(20), "it is gone", () -> !lives(child));
+  }
+
+  static final class Dies {
+    public static void main(String[] pid) throws Exception {
+      List<String> command = List.of("/bin/sh", "-c", "sleep 30 & echo $! > " + pid[0] + "; wait");
+      var unused = HookProcess.run(command, Map.of(), Duration.ofSeconds(1));
+    }
+  }
+
   /** What it leaves behind on purpose, with the pipe open, is not waited for. */
   @Test
   void anEndInTimeIsNotHeldUpByAChildThatGoesOn() throws Exception {

@@ -1,6 +1,7 @@
 package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.model.ServerFacts.Commits;
@@ -9,7 +10,10 @@ import dev.mpp.node.mysql.MySqlServer.Done;
 import dev.mpp.node.mysql.sql.CommitStates;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -51,6 +55,30 @@ abstract class HeartbeatContract extends RealServers {
     server.dropDeadMan();
     server.perform(new ServerCommand.Fence("the test is over", false), BUDGET);
     server.close();
+  }
+
+  /** It confirms commits that no replica gets, and says log_bin=ON; MySQL only if it is told to. */
+  @Test
+  void aBinaryLogThatWasGivenUpIsSeen() throws Exception {
+    ServerProcess own = start(72);
+    try (Managed anew = managed(own.manage(seconds(1), millis(200)));
+        Renewals renewed = new Renewals(anew)) {
+      own.run("/*!80000 SET GLOBAL binlog_error_action = IGNORE_ERROR */ /*M! DO 0 */");
+      anew.does(opening(1));
+      anew.awaitCommits(Outcome.DONE);
+      assertEquals("", anew.copying().unlogged());
+      String index = own.ask("SELECT @@log_bin_index");
+      Path inTheWay = Files.createDirectory(Path.of(index.replace(".index", ".~rec~")));
+      assertThrows(SQLException.class, () -> own.run("FLUSH BINARY LOGS"));
+      Files.deleteIfExists(inTheWay);
+      anew.awaitFacts("it is seen", f -> f.copying().isLogOff());
+
+      anew.perform(new ServerCommand.Fence("it shall stand by", false), BUDGET);
+      own.killManager();
+      anew.awaitFacts("it is no standby", f -> f.vitals().unable().contains("binary log"));
+    } finally {
+      own.restart();
+    }
   }
 
   /** A tripwire of a test before sleeps on, at most for its minute: tripwires do not count. */

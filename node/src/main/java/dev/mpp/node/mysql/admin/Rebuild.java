@@ -121,6 +121,10 @@ public record Rebuild(
    */
   public Rebuild planned(ServerSession here) throws IOException {
     try (ServerSession there = open(donor)) {
+      if (there.ask(c -> Dialect.of(there.mariaDb()).binaryLog(c, false)).isEmpty()) {
+        throw new IOException(
+            donor + " writes no binary log, so nobody could follow it: restart that server first");
+      }
       if (here.mariaDb()) {
         planDump();
         return this;

@@ -4,6 +4,7 @@ import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.Commits;
+import dev.mpp.core.model.ServerFacts.Copying;
 import dev.mpp.core.model.ServerFacts.Login;
 import dev.mpp.core.model.ServerFacts.Vitals;
 import dev.mpp.node.mysql.MySqlServer;
@@ -150,7 +151,9 @@ final class ControlledServer implements MySqlServer {
       if (s.options.pair() && !s.promoted()) {
         s.family.polls().stray().ifPresent(strays::look);
       }
-      Vitals vitals = heartbeats.vitals().with(login(login.last())).unable(login.unable());
+      boolean logOff = facts.readOnly() && facts.copying().isLogOff();
+      String unable = logOff ? "its binary log: " + Copying.LOG_OFF : login.unable();
+      Vitals vitals = heartbeats.vitals().with(login(login.last())).unable(unable);
       return new Poll.Answered(logins.shown(facts, vitals), strays.note() + tripwire.note());
     } catch (LinkException e) {
       s.up = false;

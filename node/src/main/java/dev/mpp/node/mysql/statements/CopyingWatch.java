@@ -83,6 +83,10 @@ public final class CopyingWatch {
   private final SkipWatch skips;
   private long started;
   private String unlogged = "";
+
+  /** It goes on without its binary log until it is restarted; {@code log_bin} stays ON. */
+  private boolean logOff;
+
   private RelayLog relayLog = RelayLog.UNKNOWN;
   private boolean replica;
   private boolean connected;
@@ -112,8 +116,9 @@ public final class CopyingWatch {
     String names =
         d.either(
             "slave_exec_mode,slave_skip_errors,replicate_events_marked_for_skip",
-            "replica_exec_mode,replica_skip_errors");
-    return Stream.of((names + ",binlog_format,sync_binlog," + FLUSH + "," + FORCED).split(",", -1))
+            "replica_exec_mode,replica_skip_errors,binlog_error_action");
+    return Stream.of(
+            (names + ",log_bin,binlog_format,sync_binlog," + FLUSH + "," + FORCED).split(",", -1))
         .map(name -> "@@global." + name + " AS " + name)
         .collect(Collectors.joining(", "));
   }
@@ -130,6 +135,7 @@ public final class CopyingWatch {
       skips.begin();
     }
     Map<String, String> log = dialect.binaryLog(c, looks);
+    logOff = log.isEmpty();
     unlogged =
         Stream.of("Binlog_Do_DB", "Binlog_Ignore_DB")
             .filter(name -> !Rows.text(log, name).isEmpty())
@@ -143,6 +149,11 @@ public final class CopyingWatch {
   /** Whether its binary log has everything that it applies, as far as filters go. */
   boolean logsAll() {
     return unlogged.isEmpty();
+  }
+
+  /** The binary log's state, as a poll has read it. */
+  void log(Map<String, String> status) {
+    logOff = status.isEmpty();
   }
 
   /** What a poll has to read in its first statement besides; empty when nothing. */
@@ -177,11 +188,12 @@ public final class CopyingWatch {
         !Rows.on(variables, "read_only")
             && Rows.text(variables, "binlog_format").equals("STATEMENT");
     boolean forced = Rows.number(variables, FORCED) > 0;
+    String left = unlogged.isEmpty() && statements ? STATEMENTS : unlogged;
     return new Copying(
             relayLog,
             lacks(variables, status),
             Rows.number(status, "SQL_Delay"),
-            unlogged.isEmpty() && statements ? STATEMENTS : unlogged,
+            logOff && Rows.on(variables, "log_bin") ? Copying.LOG_OFF : left,
             volatileBy(variables))
         .and(Doubt.DAMAGED, forced ? setting(FORCED, Rows.text(variables, FORCED)) : "");
   }

@@ -192,8 +192,13 @@ public final class ServerPoll {
       counters = Stream.concat(counters.stream(), status.stream()).toList();
     }
     boolean readOnly = Rows.on(row, "read_only");
+    Map<String, String> log = logs ? Rows.top(results.next()) : Map.of();
+    // It waits for commits that are written: of a writable MariaDB the heartbeats tell.
+    if (logs || Rows.text(row, "binlog_error_action").equals("IGNORE_ERROR")) {
+      copying.log(logs ? log : dialect.binaryLog(c, looks));
+    }
     if (mariaDb) {
-      strays.polled(row, logs ? Rows.top(results.next()) : Map.of());
+      strays.polled(row, log);
       follows = source.isPresent() && readOnly;
     } else if (looks && channels.size() == 1 && readOnly) {
       lookAtOwn(c, row, fresh, seldom);

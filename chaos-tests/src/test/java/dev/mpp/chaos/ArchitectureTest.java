@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_679,
+          "core", 19_696,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_654,
+          "node", 51_662,
           "deploy", 3_266,
           "chaos-tests", 18_310,
           "lab", 795,

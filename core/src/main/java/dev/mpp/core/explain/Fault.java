@@ -51,7 +51,7 @@ public record Fault(
     FAILED("has failed", "has been out of order"),
     TAKES_NO_COMMITS("takes no commits", "has taken no commits"),
     REFUSES_MPP("refuses MPP's login", "has refused MPP's login"),
-    LOG_OFF("has given up its binary log", "has been without its binary log"),
+    LOG_OFF("has no usable binary log", "has had no usable binary log"),
     FULL("turns new connections away", "has turned new connections away"),
     NOT_REPLICATING("does not replicate", "has not replicated"),
     OWN_WRITES("has writes that the ACTIVE server lacks", "has had writes of its own"),
@@ -242,8 +242,8 @@ public record Fault(
         return unpolled(PollTrouble.OFFLINE_MODE);
       }
       if (n.facts().filter(f -> f.copying().isLogOff()).isPresent()) {
-        return found(
-            What.LOG_OFF, "", "mend what its error log names, then restart the server at {}");
+        String[] why = n.facts().get().copying().unlogged().split(": ", 2);
+        return found(What.LOG_OFF, why[0], "at {}: " + why[1]);
       }
       Optional<ServerFacts> says =
           n.facts().filter(f -> silent && n.state() != State.FAILED_ONLINE);
@@ -395,6 +395,10 @@ public record Fault(
             What.LACKS_ROWS,
             brief(f.copying().lacksRows()),
             "undo a setting, if it names one; then mpp rejoin {} --copy --admin root, or, if you have compared its tables with the ACTIVE's, mpp recover {}");
+      }
+      if (f.copying().doubts().get(Doubt.HOLE_IN_LOG) instanceof String by) {
+        String remedy = Doubt.HOLE_IN_LOG.remedy().replace("for it", "{}");
+        return needsOrder(What.LOG_OFF, "it lacks writes that were applied: " + by, remedy);
       }
       return n.state() == State.UNKNOWN && n.req() >= 0
           ? found(What.RETURNS, brief(n.message()), "")

@@ -21,6 +21,8 @@ import java.util.stream.Collectors;
  *                     site says so until every other one has heard
  * LATE_ON_PURPOSE     its poll: a delay is configured                     a poll without it
  * DAMAGED             its poll: InnoDB's recovery was forced              mpp recover, or ACTIVE
+ * HOLE_IN_LOG         its poll: a MariaDB applies what it does not log,   mpp recover, or ACTIVE
+ *                     and a third server may follow it one day
  * OLDER_COPY          it lacks what it had itself as ACTIVE               it has that again, or
  *                                                                         another one is ACTIVE
  * </pre>
@@ -41,6 +43,9 @@ public enum Doubt {
   DAMAGED(
       "was started with %s: its data may be damaged",
       "give it a new copy of the data (mpp rejoin), or check its tables, then mpp recover for it"),
+  HOLE_IN_LOG(
+      "applied writes that its binary log lacks (%s): a server that is behind would miss them unnoticed",
+      "mend that, wait until every other server runs and has caught up, then mpp recover for it"),
   LATE_ON_PURPOSE(
       "applies what it receives %s s late on purpose: a takeover would wait for it",
       "set its delay to 0"),

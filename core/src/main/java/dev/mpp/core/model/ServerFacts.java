@@ -214,8 +214,10 @@ public record ServerFacts(
       List<NodeAddress> untold) {
     public static final Copying ALL = new Copying(RelayLog.UNKNOWN, "", 0, "", "");
 
-    /** What {@link #unlogged} says of a server that has given up its binary log. */
+    // What unlogged says of a server whose commits no replica can get, as "cause: remedy".
     public static final String LOG_OFF = "it is off since an error: restart that server";
+    public static final String NO_LOG = "log_bin=OFF: restart that server with log_bin";
+    public static final String NO_GTIDS = "gtid_mode is off: set gtid_mode=ON";
 
     public Copying {
       doubts = Collections.unmodifiableMap(new TreeMap<>(doubts));
@@ -263,8 +265,9 @@ public record ServerFacts(
       return new Copying(relayLog, others, unlogged, volatileBy, wrote, unaware);
     }
 
+    /** Whether no replica can get anything that it commits. */
     public boolean isLogOff() {
-      return unlogged.equals(LOG_OFF);
+      return unlogged.equals(LOG_OFF) || unlogged.equals(NO_LOG) || unlogged.equals(NO_GTIDS);
     }
 
     public Copying logOff() {
@@ -281,6 +284,7 @@ public record ServerFacts(
     /** Of a replica: what it passes on is not all that it received. */
     public boolean leftRowsOut() {
       return !unlogged.isEmpty()
+          || doubts.containsKey(Doubt.HOLE_IN_LOG)
           || doubts.containsKey(Doubt.LEAVES_ROWS_OUT)
           || doubts.containsKey(Doubt.LEFT_ROWS_OUT);
     }
@@ -297,6 +301,7 @@ public record ServerFacts(
     public String lacksRows() {
       return doubts.entrySet().stream()
           .filter(d -> d.getKey() != Doubt.LATE_ON_PURPOSE && d.getKey() != Doubt.OLDER_COPY)
+          .filter(d -> d.getKey() != Doubt.HOLE_IN_LOG)
           .map(Map.Entry::getValue)
           .collect(Collectors.joining(", "));
     }

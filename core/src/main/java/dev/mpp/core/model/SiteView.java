@@ -208,6 +208,14 @@ public record SiteView(
           && override.filter(o -> !o.what().allowsPromotion()).isEmpty();
     }
 
+    /** Whether it stands by, and nothing that it shows speaks against opening it. */
+    public boolean ready() {
+      return state == State.STANDBY
+          && promotable()
+          && facts.stream()
+              .allMatch(f -> f.vitals().unable().isEmpty() && f.copying().doubts().isEmpty());
+    }
+
     /** Whether it serves, though its site cannot poll it. */
     public boolean vouched() {
       return state == State.ACTIVE && cause.kind() == Cause.Kind.SERVES;

@@ -31,7 +31,7 @@ final class FullDiskTest extends HandPlay {
     becomeActive();
     poll(writable("0-1-10").unlogged(ServerFacts.Copying.LOG_OFF));
     assertEquals(Fault.What.LOG_OFF, fault().what());
-    assertContains(fault().remedy(), "restart the server");
+    assertContains(fault().remedy(), "restart that server");
   }
 
   @ParameterizedTest

@@ -421,7 +421,7 @@ record Reports(NodeControl control, NodeSnapshot snapshot, long now, long wallMi
    * <pre>
    *   the service has                     a failover would work when
    *   no ACTIVE site                      never: there is nothing to fail over from
-   *   one site                            another server of that site stands by
+   *   one site                            another server of that site is ready
    *   more sites                          the forecast finds one that takes over
    * </pre>
    */
@@ -434,10 +434,7 @@ record Reports(NodeControl control, NodeSnapshot snapshot, long now, long wallMi
     boolean works = plan.active().isPresent() && plan.outcome() == FailoverPlan.Outcome.TAKEN;
     String why = plan.sentence();
     if (plan.active().isPresent() && setting.data().size() == 1) {
-      Optional<Standby> next =
-          standbys.stream()
-              .filter(s -> s.node().state() == State.STANDBY && s.node().promotable())
-              .findFirst();
+      Optional<Standby> next = standbys.stream().filter(s -> s.node().ready()).findFirst();
       Optional<String> unlisted = snapshot.nobodyElse(snapshot.service(name), now);
       works = next.isPresent() && unlisted.isEmpty();
       why =

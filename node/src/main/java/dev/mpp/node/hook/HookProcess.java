@@ -22,8 +22,9 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * An operator's command, run without a shell in a session and process group of its own (setsid(1)
- * of util-linux), so that everything it started ends with it when its time is up: by timeout(1)
- * also when MPP has died meanwhile. It gets an environment of its own: MPP's may hold passwords.
+ * of util-linux), so that everything it started ends with it when its time is up. When MPP has died
+ * meanwhile, timeout(1) ends that process group, but none that the command made. It gets an
+ * environment of its own: MPP's may hold passwords.
  */
 public final class HookProcess {
   private static final String PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";

@@ -491,9 +491,7 @@ public record ServiceVerdict(
     }
 
     private Stream<NodeView> standbys(SiteId site) {
-      return servers(site)
-          .filter(n -> n.state() == State.STANDBY && n.promotable())
-          .filter(n -> n.facts().filter(f -> !f.vitals().unable().isEmpty()).isEmpty());
+      return servers(site).filter(NodeView::ready);
     }
 
     /** The site that has the role, or served last. */

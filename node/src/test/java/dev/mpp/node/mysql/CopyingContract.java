@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.RelayLog;
+import dev.mpp.core.model.ServerFacts.Copying;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.connection.LoginLimiter;
 import dev.mpp.node.mysql.server.ObservedServer;
@@ -245,7 +246,14 @@ abstract class CopyingContract extends RealServers {
   }
 
   @Test
-  void soIsOneThatHasStatementsInPlaceOfRows() throws Exception {
+  void withoutABinaryLogItIsNoStandby() throws Exception {
+    replica.restartWith("--skip-log-bin");
+    await("it is told", () -> server.copying().unlogged().equals(Copying.NO_LOG));
+    server.awaitFacts("and unable", f -> f.vitals().unable().contains("log_bin=OFF"));
+  }
+
+  @Test
+  void aBinaryLogWithStatementsInPlaceOfRowsIsNamed() throws Exception {
     replica.tell("STOP SLAVE");
     replica.run("SET GLOBAL binlog_format = STATEMENT");
     try {

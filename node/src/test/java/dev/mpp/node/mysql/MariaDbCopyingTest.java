@@ -3,12 +3,17 @@ package dev.mpp.node.mysql;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.model.Doubt;
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.MySqlServer.Poll;
+import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerProcess;
 import java.sql.Connection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** With MariaDB. */
@@ -91,6 +96,31 @@ class MariaDbCopyingTest extends CopyingContract {
     } finally {
       replica.run("STOP SLAVE; SET GLOBAL slave_parallel_threads = 0");
     }
+  }
+
+  /** A replica that is behind would follow it one day, and pass over the hole without an error. */
+  @Test
+  void whatItAppliesAndDoesNotLogMattersWithAThirdServer() throws Exception {
+    replica.restartWith("--log-slave-updates=0");
+    replica.tell("START SLAVE");
+    ServerOptions o =
+        ServerOptions.of(replica.address(), "orders", ServerProcess.MANAGER, seconds(1));
+    var all = Set.of(source.address(), replica.address(), NodeAddress.parse("10.0.0.3:3306"));
+    Managed ofThree =
+        manage(
+            new ServerOptions(
+                o.address(),
+                o.service(),
+                o.credentials(),
+                o.pace(),
+                o.deadMan(),
+                o.clock(),
+                o.fence(),
+                o.replication(),
+                () -> all));
+    ofThree.awaitFacts(
+        "a doubt", f -> f.copying().by(Doubt.HOLE_IN_LOG).equals("log_slave_updates=OFF"));
+    server.awaitFacts("none of two", f -> f.replicates() && f.copying().doubts().isEmpty());
   }
 
   private String note() {

@@ -1,8 +1,10 @@
 package dev.mpp.node.mysql;
 
+import dev.mpp.core.model.ServerFacts.Copying;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 
 /** With MySQL. */
 @WithMySql
@@ -32,6 +34,14 @@ class MySqlCopyingTest extends CopyingContract {
         + " REPLICATE_DO_TABLE = (), REPLICATE_IGNORE_TABLE = (), REPLICATE_WILD_DO_TABLE = (),"
         + " REPLICATE_WILD_IGNORE_TABLE = (), REPLICATE_REWRITE_DB = ();"
         + " SET GLOBAL replica_exec_mode = 'STRICT'";
+  }
+
+  /** What it commits then has no GTID, and no replica asks for it later. */
+  @Test
+  void aGtidModeThatIsOffIsNamed() throws Exception {
+    Managed writer = manage(source);
+    source.run("SET GLOBAL gtid_mode = ON_PERMISSIVE; SET GLOBAL gtid_mode = OFF_PERMISSIVE");
+    writer.awaitFacts("it is told", f -> f.copying().unlogged().equals(Copying.NO_GTIDS));
   }
 
   @Override

@@ -6,11 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.mpp.core.lease.Management;
 import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.model.Cause;
+import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeOverride;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.PollTrouble;
+import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.Commits;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -446,5 +448,13 @@ class ServiceVerdictTest {
     verdict(
         "DEGRADED mysql.eraser.com writable at site1 (10.1.0.1); no server to fail over to",
         service(well(ACTIVE), "addresses", one));
+    ServerFacts well = ACTIVE.facts().orElseThrow();
+    ServerFacts holed = well.with(well.copying().and(Doubt.HOLE_IN_LOG, "it was off"));
+    verdict(
+        "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 has no usable binary log (it lacks writes"
+            + " that were applied: it was off); writable at site1 (10.1.0.1) without a standby ->"
+            + " mend that, wait until every other server runs and has caught up, then mpp recover"
+            + " 10.1.0.2:3306",
+        service(well(ACTIVE, with(STANDBY, "facts", Optional.of(holed))), "addresses", one));
   }
 }

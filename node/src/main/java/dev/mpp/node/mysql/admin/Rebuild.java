@@ -121,9 +121,11 @@ public record Rebuild(
    */
   public Rebuild planned(ServerSession here) throws IOException {
     try (ServerSession there = open(donor)) {
-      if (there.ask(c -> Dialect.of(there.mariaDb()).binaryLog(c, false)).isEmpty()) {
-        throw new IOException(
-            donor + " writes no binary log, so nobody could follow it: restart that server first");
+      for (ServerSession s : List.of(here, there)) {
+        if (s.ask(c -> Dialect.of(s.mariaDb()).binaryLog(c, false)).isEmpty()) {
+          throw new IOException(
+              s.address() + " writes no binary log: restart that server first, with log_bin");
+        }
       }
       if (here.mariaDb()) {
         planDump();

@@ -1,10 +1,10 @@
 package dev.mpp.node.mysql.server;
 
+import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.Commits;
-import dev.mpp.core.model.ServerFacts.Copying;
 import dev.mpp.core.model.ServerFacts.Login;
 import dev.mpp.core.model.ServerFacts.Vitals;
 import dev.mpp.node.mysql.MySqlServer;
@@ -139,7 +139,8 @@ final class ControlledServer implements MySqlServer {
                 return tripwire.judged(c, read, now, anew);
               });
       facts = facts.withDeadMan(facts.deadMan() && !armedMissing);
-      facts = facts.with(heartbeats.of(facts.copying()));
+      String hole = s.options.pair() ? "" : s.family.polls().hole();
+      facts = facts.with(heartbeats.of(facts.copying()).and(Doubt.HOLE_IN_LOG, hole));
       s.semiSync = facts.semiSync();
       s.readOnly = facts.readOnly();
       fence.met(false);
@@ -152,7 +153,7 @@ final class ControlledServer implements MySqlServer {
         s.family.polls().stray().ifPresent(strays::look);
       }
       boolean logOff = facts.readOnly() && facts.copying().isLogOff();
-      String unable = logOff ? "its binary log: " + Copying.LOG_OFF : login.unable();
+      String unable = logOff ? "its binary log: " + facts.copying().unlogged() : login.unable();
       Vitals vitals = heartbeats.vitals().with(login(login.last())).unable(unable);
       return new Poll.Answered(logins.shown(facts, vitals), strays.note() + tripwire.note());
     } catch (LinkException e) {

@@ -87,6 +87,9 @@ public final class CopyingWatch {
   /** It goes on without its binary log until it is restarted; {@code log_bin} stays ON. */
   private boolean logOff;
 
+  /** By the last poll: why its binary log does not get what it applies; empty when it does. */
+  volatile String hole = "";
+
   private RelayLog relayLog = RelayLog.UNKNOWN;
   private boolean replica;
   private boolean connected;
@@ -115,8 +118,8 @@ public final class CopyingWatch {
   public static String variables(Dialect d) {
     String names =
         d.either(
-            "slave_exec_mode,slave_skip_errors,replicate_events_marked_for_skip",
-            "replica_exec_mode,replica_skip_errors,binlog_error_action");
+            "slave_exec_mode,slave_skip_errors,replicate_events_marked_for_skip,log_slave_updates",
+            "replica_exec_mode,replica_skip_errors,binlog_error_action,gtid_mode");
     return Stream.of(
             (names + ",log_bin,binlog_format,sync_binlog," + FLUSH + "," + FORCED).split(",", -1))
         .map(name -> "@@global." + name + " AS " + name)
@@ -189,11 +192,18 @@ public final class CopyingWatch {
             && Rows.text(variables, "binlog_format").equals("STATEMENT");
     boolean forced = Rows.number(variables, FORCED) > 0;
     String left = unlogged.isEmpty() && statements ? STATEMENTS : unlogged;
+    left = Rows.text(variables, "gtid_mode").startsWith("OFF") ? Copying.NO_GTIDS : left;
+    left = !Rows.on(variables, "log_bin") ? Copying.NO_LOG : logOff ? Copying.LOG_OFF : left;
+    // MySQL refuses a replica that needs what it has not logged; MariaDB goes on after it.
+    boolean applies =
+        dialect.mariaDb() && replica && !observed && new Channel(true, status).applies();
+    String lacks = Rows.on(variables, "log_slave_updates") ? "" : "log_slave_updates=OFF";
+    hole = !applies ? "" : logOff ? "it was off" : lacks;
     return new Copying(
             relayLog,
             lacks(variables, status),
             Rows.number(status, "SQL_Delay"),
-            logOff && Rows.on(variables, "log_bin") ? Copying.LOG_OFF : left,
+            left,
             volatileBy(variables))
         .and(Doubt.DAMAGED, forced ? setting(FORCED, Rows.text(variables, FORCED)) : "");
   }

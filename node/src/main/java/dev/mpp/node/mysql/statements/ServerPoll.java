@@ -236,6 +236,11 @@ public final class ServerPoll {
     copying.begin(c, looks);
   }
 
+  /** MariaDB: why a replica does not log what it applies; empty when it does. Thread-safe. */
+  public String hole() {
+    return copying.hole;
+  }
+
   /** MariaDB: what a replica wrote itself, by the last poll. Thread-safe. */
   public Optional<StrayWatch.Stray> stray() {
     return strays.found();

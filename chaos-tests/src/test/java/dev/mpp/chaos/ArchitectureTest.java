@@ -51,7 +51,7 @@ class ArchitectureTest {
           "dns-responder", 7_065,
           "node", 51_662,
           "deploy", 3_266,
-          "chaos-tests", 18_310,
+          "chaos-tests", 18_312,
           "lab", 795,
           "testkit", 555);
 

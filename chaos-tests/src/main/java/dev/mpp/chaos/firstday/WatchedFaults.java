@@ -130,9 +130,11 @@ record WatchedFaults(Day day) {
   private boolean whole() {
     var threads =
         Stream.of("Slave_IO_Running", "Slave_SQL_Running").map(day.replica()::replication);
+    String status = day.status(SITE2); // it shows the last word of a silent site, too
     return threads.allMatch(Optional.of("Yes")::equals)
         && day.load.allAckedSince(System.nanoTime() - 5_000_000_000L)
-        && day.status(SITE2).contains("takes the writes");
+        && status.contains("takes the writes")
+        && !status.contains(" is silent");
   }
 
   private long would() {

@@ -49,7 +49,7 @@ class ArchitectureTest {
           "core", 19_696,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_662,
+          "node", 51_665,
           "deploy", 3_266,
           "chaos-tests", 18_312,
           "lab", 795,

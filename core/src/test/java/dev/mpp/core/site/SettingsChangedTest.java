@@ -211,7 +211,9 @@ final class SettingsChangedTest extends HandPlay {
     accepted(with(NODE, SECOND));
     poll(stopped("0-1-20"));
     poll(SECOND, stopped("0-1-10"));
-    assertContains(refused(with(SECOND)), "has transactions that no other server of its pool has");
+    assertContains(
+        refused(with(SECOND)),
+        "that no other server of its pool has, and this MPP has not read the ledger since it started");
     poll(SECOND, stopped("0-1-20"));
     accepted(with(SECOND));
   }

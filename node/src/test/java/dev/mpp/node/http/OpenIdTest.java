@@ -181,6 +181,12 @@ final class OpenIdTest {
   }
 
   @Test
+  void aTokenForAnotherPurposeIsRefused() throws Exception {
+    server.type = new JOSEObjectType("logout+jwt");
+    assertEquals(401, pause("{\"dry_run\":true}", server.signed(server.key, "any")).status());
+  }
+
+  @Test
   void programsShowTokensThatTheProviderSigned() throws Exception {
     String dryRun = "{\"dry_run\":true}";
     String good = server.signed(server.key, "any");

@@ -9,7 +9,9 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerFacts;
+import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.admin.Rebuild;
+import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.io.IOException;
@@ -156,5 +158,25 @@ class MySqlDivergenceTest extends DivergenceContract {
     second.run("FLUSH TABLES");
     ServerFacts dropped = two.facts();
     assertFalse(active.contains(dropped.changes()), dropped.toString());
+  }
+
+  @Test
+  void aCopyIsPlannedWithTheRightsThatHelpNamesAndNotWithoutABinaryLog() throws Exception {
+    for (ServerProcess db : List.of(first, second)) {
+      db.run(
+          "SET GLOBAL super_read_only = 0; SET sql_log_bin = 0; CREATE USER cloner IDENTIFIED WITH mysql_native_password BY 'c';"
+              + " GRANT CLONE_ADMIN, SYSTEM_VARIABLES_ADMIN, REPLICATION SLAVE, BACKUP_ADMIN ON *.* TO cloner");
+    }
+    plan(new Credentials("cloner", () -> "c"));
+    second.restartWith("--skip-log-bin");
+    String why = assertThrows(IOException.class, () -> plan(ServerProcess.ROOT)).getMessage();
+    assertEquals(second.address() + " writes no binary log", why.replaceFirst(": .*", ""));
+  }
+
+  private void plan(Credentials account) throws IOException {
+    var copy = new Rebuild(second.address(), first.address(), account, MANAGER, BUDGET, false);
+    try (ServerSession here = copy.open(second.address())) {
+      assertEquals(first.address(), copy.planned(here).donor());
+    }
   }
 }

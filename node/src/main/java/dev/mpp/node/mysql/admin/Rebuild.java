@@ -122,7 +122,7 @@ public record Rebuild(
   public Rebuild planned(ServerSession here) throws IOException {
     try (ServerSession there = open(donor)) {
       for (ServerSession s : List.of(here, there)) {
-        if (s.ask(c -> Dialect.of(s.mariaDb()).binaryLog(c, false)).isEmpty()) {
+        if (s.ask(c -> writesNoLog(c, s.mariaDb()))) {
           throw new IOException(
               s.address() + " writes no binary log: restart that server first, with log_bin");
         }
@@ -135,6 +135,11 @@ public record Rebuild(
       planClone(here, there);
       return new Rebuild(server, donor, account, manager, timeout, encrypted);
     }
+  }
+
+  /** An account that may just clone is not told. */
+  private static boolean writesNoLog(Connection c, boolean mariaDb) throws SQLException {
+    return ServerError.DENIED.means(false, () -> Dialect.of(mariaDb).binaryLog(c, false).isEmpty());
   }
 
   /**

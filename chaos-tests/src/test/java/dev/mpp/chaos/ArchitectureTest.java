@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_696,
+          "core", 19_769,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_665,
+          "node", 51_671,
           "deploy", 3_266,
-          "chaos-tests", 18_312,
+          "chaos-tests", 18_334,
           "lab", 795,
           "testkit", 555);
 

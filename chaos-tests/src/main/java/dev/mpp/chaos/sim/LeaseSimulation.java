@@ -106,8 +106,9 @@ public final class LeaseSimulation {
     boolean reloads =
         seed % 4 == 2 && shape.nodes() > 1 && world.pair == null && plan.broken().bug() == null;
     boolean large = seed % 16 == 7 && bug == null;
-    if (large || (seed % 4 == 1 && (bug == null || bug.ofInjuries()))) {
-      world.injuries = new SimInjuries(world, own, large);
+    boolean shut = seed % 16 == 3 && bug == null;
+    if (large || shut || (seed % 4 == 1 && (bug == null || bug.ofInjuries()))) {
+      world.injuries = new SimInjuries(world, own, large, shut);
     }
     SimPair pair = world.pair;
     if (pair != null && !shape.rpoZero() && own.oneIn(4)) {

@@ -294,12 +294,15 @@ final class SimHands {
               && !(lock.held() && site.now() < deadline && !s.fencePending && !s.diskHangs())) {
             return false;
           }
+          if (s.staysShut) {
+            return false;
+          }
           if (w.commandId() % LATE_JUMP == 0 && !world.calm) {
             s.jump(w.epoch());
             return false;
           }
           s.open(w.epoch());
-          return true;
+          return !s.failsOpen;
         },
         ok -> {
           if (ok && world.broken.is(Break.EARLY_DNS)) {

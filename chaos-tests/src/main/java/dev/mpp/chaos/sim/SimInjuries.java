@@ -32,10 +32,10 @@ final class SimInjuries {
   private boolean unattended;
 
   /**
-   * @param large only transactions that take long to apply: in schedules of their own, so that the
-   *     seeds which once found a bug play what they did
+   * Transactions that take long to apply, and servers that cannot be opened, have schedules of
+   * their own, so that the seeds which once found a bug play what they did.
    */
-  SimInjuries(SimWorld world, Chance own, boolean large) {
+  SimInjuries(SimWorld world, Chance own, boolean large, boolean shut) {
     this.world = world;
     this.chance = world.chance;
     List<Consumer<SimServer>> all =
@@ -51,7 +51,9 @@ final class SimInjuries {
             this::revoke,
             this::restartReplication);
     kinds =
-        large ? List.of(this::largeTransaction) : List.of(own.of(all), own.of(all), own.of(all));
+        large
+            ? List.of(this::largeTransaction)
+            : shut ? List.of(this::shut) : List.of(own.of(all), own.of(all), own.of(all));
   }
 
   void strike() {
@@ -173,6 +175,22 @@ final class SimInjuries {
       world.faults.crash(active);
       world.time.after(chance.ms(1_000, 15_000), () -> world.faults.boot(active));
     }
+  }
+
+  /** The ACTIVE server is lost for a moment, while no other one can be opened. */
+  private void shut(SimServer any) {
+    SimServer active = active(any.service).orElse(null);
+    if (active == null) {
+      return;
+    }
+    told("no server can be opened but", active);
+    for (SimServer s : any.service.servers) {
+      s.staysShut = s != active && chance.oneIn(2);
+      s.failsOpen = s != active;
+      world.time.after(chance.ms(5_000, 30_000), () -> s.staysShut = s.failsOpen = false);
+    }
+    world.faults.crash(active);
+    world.time.after(chance.ms(500, 8_000), () -> world.faults.boot(active));
   }
 
   /** Of the ACTIVE server, or of a standby: its data are those of a while ago. */

@@ -110,6 +110,11 @@ final class SimServer {
   /** A SET read_only that the server has not carried out yet: nothing is opened meanwhile. */
   boolean fencePending;
 
+  /** Its openings fail, for a reason that no poll shows: at once, or when clients are let in. */
+  boolean staysShut;
+
+  boolean failsOpen;
+
   /** By how much a server's clock is set back: its event scheduler waits for as long. */
   private static final long SET_BACK = 60_000_000_000L;
 

@@ -43,7 +43,7 @@ public final class KnownSeeds {
       case DAMAGE_UNSEEN -> LongStream.of(1461);
       case OLDER_UNSEEN -> LongStream.of(2245);
       case STRANGER_UNSEEN -> LongStream.of(37);
-      case PENDING_FENCE_LEAKS -> LongStream.of(161);
+      case PENDING_FENCE_LEAKS -> LongStream.of(61);
       case COUNT_FROM_APPLY -> LongStream.of(3767);
       case COUNT_BEFORE -> LongStream.of(4);
       case LATE_FENCE -> LongStream.of(5);

@@ -35,6 +35,14 @@ final class SeveralServersTest {
   private SimServer active;
   private SimServer first;
 
+  private void serves(Shape shape, long seed) {
+    world = new SimWorld(shape, new Chance(seed), Broken.NOTHING, story);
+    service = world.services.getFirst();
+    within(30_000, () -> writer().isPresent());
+    pass(10_000);
+    active = writer().orElseThrow();
+  }
+
   private void serves(int sites, int servers, long seed) {
     world = new SimWorld(Shape.plain(sites, servers), new Chance(seed), Broken.NOTHING, story);
     service = world.services.getFirst();
@@ -330,11 +338,47 @@ final class SeveralServersTest {
   void aSwitchoverCallsTheSiteThatOnlyFollowed(int servers, long seed) {
     serves(3, servers, seed);
     SimSite third = world.sites[3 - active.site - first.site];
-    world.sites[active.site].event(
-        new SiteEvent.OperatorSwitchover(
-            service.name, "move", third.id, 30_000 * MS, false, "ann", ""));
+    moveTo(third);
     within(10_000, () -> writer().filter(s -> s.site == third.index).isPresent());
     within(10_000, () -> listed().isPresent());
+  }
+
+  /** Whatever keeps it from being opened, no look before has shown it. */
+  @ParameterizedTest
+  @CsvSource({"2,1,1", "2,1,2", "2,2,3", "3,1,4"})
+  void aSwitchoverToASiteThatCannotBeOpenedComesBack(int sites, int servers, long seed) {
+    serves(Shape.plain(sites, servers), seed);
+    SimSite target = world.sites[(active.site + 1) % sites];
+    at(target.index).forEach(s -> s.staysShut = true);
+    moveTo(target);
+    within(10_000, () -> writer().isEmpty());
+    within(4_000, () -> writer().isPresent());
+    assertEquals(Optional.of(active), writer(), this::told);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void butNotWithoutWhatWasConfirmedInTheMomentForWhichItWasOpen(long seed) {
+    serves(Shape.plain(), seed);
+    at(1 - active.site).getFirst().failsOpen = true;
+    moveTo(world.sites[1 - active.site]);
+    for (int i = 0; i < 10_000; i++) {
+      active.stopReceiver(); // whoever starts it again
+      pass(1);
+    }
+    assertTrue(told().contains("promotion 10.0.%d.1:3306  FAILED".formatted(2 - active.site)));
+    assertFalse(active.writable(), this::told);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2})
+  void theLostServerGoesOnWhenItsSuccessorCouldNotBeOpened(long seed) {
+    serves(Shape.plain(), seed);
+    at(1 - active.site).getFirst().staysShut = true;
+    world.faults.crash(active);
+    pass(20_000);
+    world.faults.boot(active);
+    within(30_000, active::writable);
   }
 
   /** The first server of its site, and the other site, lack the last transactions. */
@@ -366,11 +410,8 @@ final class SeveralServersTest {
             1,
             p.probeEvery(),
             p.probeTimeout());
-    world = new SimWorld(bounded, new Chance(seed), Broken.NOTHING, story);
-    service = world.services.getFirst();
-    within(30_000, () -> writer().isPresent());
-    pass(10_000);
-    first = writer().orElseThrow();
+    serves(bounded, seed);
+    first = active;
     world.faults.crash(first);
     within(5_000, () -> writer().isPresent());
     active = writer().orElseThrow();
@@ -394,6 +435,12 @@ final class SeveralServersTest {
           return listed().filter(s -> s != first).isPresent();
         });
     assertEquals(List.of(listed().orElseThrow()), acknowledging());
+  }
+
+  private void moveTo(SimSite target) {
+    world.sites[active.site].event(
+        new SiteEvent.OperatorSwitchover(
+            service.name, "move", target.id, 30_000 * MS, false, "ann", ""));
   }
 
   private List<SimServer> at(int site) {

@@ -260,7 +260,7 @@ public record Fault(
               .flatMap(f -> f.replication().filter(r -> !f.executed().contains(r.received())))
               .filter(r -> !r.applierRunning() && !r.error().isEmpty());
       if (stuck.isPresent() && n.cause().equals(Cause.NONE)) {
-        return replication(Cause.Kind.OTHER.of(stuck.get().error()));
+        return because(Cause.Kind.OTHER.of(stuck.get().error()));
       }
       if (n.state().failed() && n.req() == 0) {
         return needsOrder(
@@ -270,8 +270,8 @@ public record Fault(
       if (n.state() == State.FAILED_OFFLINE && n.cause().equals(Cause.NONE)) {
         return found(What.DOWN, brief(n.message()), start());
       }
-      if (n.state().failed()) {
-        return replication(n.cause());
+      if (n.state().failed() || n.cause().kind() == Cause.Kind.NOT_OPENED) {
+        return because(n.cause());
       }
       if (n.state() == State.ACTIVE && silent) {
         return found(What.SILENT, brief(n.message()), "restart the server at {}");
@@ -342,7 +342,7 @@ public record Fault(
     }
 
     /** {@code mpp recover} alone brings few of these back. */
-    private Optional<Fault> replication(Cause cause) {
+    private Optional<Fault> because(Cause cause) {
       String detail = brief(cause.detail().isEmpty() ? n.message() : cause.detail());
       return switch (cause.kind()) {
         case OWN_WRITES ->
@@ -357,6 +357,8 @@ public record Fault(
                 n.facts().filter(f -> !f.copying().by(Doubt.LATE_ON_PURPOSE).isEmpty()).isPresent()
                     ? "at {}: " + Doubt.LATE_ON_PURPOSE.remedy()
                     : "wait; if it falls further behind, look at the load and the disk of {}");
+        case NOT_OPENED ->
+            needsOrder(What.CANNOT_WRITE, detail, "repair what it names, then mpp recover {}");
         case REJOIN -> needsOrder(What.NOT_REPLICATING, detail, "mpp rejoin {} --admin root");
         case OTHER, SERVES ->
             needsOrder(

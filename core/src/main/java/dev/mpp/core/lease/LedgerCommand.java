@@ -73,7 +73,8 @@ public sealed interface LedgerCommand {
   /**
    * The holder states which sites have every acknowledged write; only they may claim next under
    * {@code rpo: zero}. Committed before the holder makes its server writable (itself alone) and
-   * before it stops waiting for a replica.
+   * before it stops waiting for a replica. One whose server could not be opened may name the site
+   * that served last in its place, with the writer there.
    *
    * @param relayLog of the replica that is listed with the holder
    * @param writer the holder's server that is opened next; empty for the one that the entry names

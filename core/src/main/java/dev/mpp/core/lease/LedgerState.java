@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 
@@ -305,10 +306,12 @@ public record LedgerState(
    * nothing.
    */
   private Applied inSync(LedgerCommand.SetInSyncSites i) {
-    if (!i.sites().contains(i.origin().site())) {
+    LeaseEntry now = entry(i.service());
+    boolean back =
+        i.writer().isPresent() && now.servedBy().map(Set::of).equals(Optional.of(i.sites()));
+    if (!back && !i.sites().contains(i.origin().site())) {
       return refused("the in-sync sites must contain the holder");
     }
-    LeaseEntry now = entry(i.service());
     return now.stated() >= i.origin().sequence() && now.heldBy(i.origin(), i.epoch())
         ? refused("a later statement of the in-sync sites was applied before")
         : asHolder(i, i.epoch(), g -> stated(g, i));

@@ -20,7 +20,9 @@ public record Cause(Kind kind, String detail) {
     /** It cannot follow as it is, and {@code mpp rejoin} knows the way. */
     REJOIN,
     /** It follows, further behind than the limit. */
-    LAGS;
+    LAGS,
+    /** It is well by its polls, and its last opening failed. */
+    NOT_OPENED;
 
     public Cause of(String detail) {
       return new Cause(this, detail);

@@ -537,7 +537,8 @@ public final class Evidence {
     long window = DataAtRisk.UNKNOWN;
     for (ActivePosition s : seen.reversed()) {
       if (s.at() <= last.at() && has(s.executed(), executed, received)) {
-        window = s == last && s.fenced() ? 0 : Math.max(0, end - s.at());
+        // A view that came late says nothing of the time since it was made.
+        window = s == last && s.fenced() ? 0 : Math.max(1, end - s.at());
         break;
       }
     }

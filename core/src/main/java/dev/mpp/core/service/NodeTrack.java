@@ -66,6 +66,9 @@ public final class NodeTrack {
   /** What the journal has of that. */
   public String lackingTold = "";
 
+  /** Why its last opening failed, until one succeeds, or it is restarted or recovered. */
+  Cause notOpened = Cause.NONE;
+
   public final Comparison comparison;
 
   /** Its replication, while MPP manages that. */

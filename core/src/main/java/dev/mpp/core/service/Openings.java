@@ -4,13 +4,18 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.lease.LeaseEntry;
+import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerOutcome;
 import dev.mpp.core.model.Acknowledge;
+import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.Gap;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.pool.PoolCommand;
@@ -20,6 +25,7 @@ import dev.mpp.core.pool.PoolStep;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,6 +71,9 @@ public final class Openings {
 
   /** Until then another instance of this site may still finish a promotion that it began. */
   private long quietUntil = LeaseClock.NEVER;
+
+  /** The promotion that failed last, until it has {@linkplain #giveBack given the list back}. */
+  private @Nullable Promotion undone;
 
   /** Until when the lock was refreshed last. */
   private long heldUntil = LeaseClock.NEVER;
@@ -291,6 +300,7 @@ public final class Openings {
   /** Takes the promotion that the pool asked for one step further. */
   void promote(StepContext turn) {
     begin(turn);
+    giveBack(turn);
     Promotion p = promotion;
     if (p == null || turn.now() < quietUntil) {
       return;
@@ -326,6 +336,57 @@ public final class Openings {
     if (p.stage() == Promotion.Stage.FAILED) {
       t.fence.request("promotion failed: " + p.failure(), turn);
       t.fence.pursue(turn, state.ids);
+    }
+  }
+
+  /** So long the role is kept: after a promotion has failed, no other site could claim it. */
+  boolean owesList(long now) {
+    LeaseEntry g = state.entry();
+    return pauses(now + PAUSE / 2)
+        && state.service.rpoZero()
+        && g.alone().equals(Optional.of(state.self()))
+        && g.servedBy().filter(site -> !site.equals(state.self())).isPresent();
+  }
+
+  /**
+   * A promotion that failed has taken the site that served last off the list. That one is listed in
+   * this one's place, if a server there has executed all that the fenced one has (R20).
+   */
+  private void giveBack(StepContext turn) {
+    Promotion p = undone;
+    if (p == null || promotion != null || !owesList(turn.now())) {
+      undone = null;
+      return;
+    }
+    NodeTrack t = p.track;
+    boolean read = t.closedAt != LeaseClock.NEVER && t.askedAt >= t.closedAt;
+    if (!p.inSync
+        || p.executed().isEmpty()
+        || !state.evidence.wrote(t.address)
+        || (p.maybeWritable() && !read)) {
+      return;
+    }
+    GtidSet all = p.executed().get().and(t.known().executed());
+    SiteId site = state.entry().servedBy().orElseThrow();
+    for (Sighting s : state.servers(site, turn)) {
+      if (s.usable()
+          && s.answers()
+          && s.known().executed().contains(all)
+          && state.evidence.doubts(s).isEmpty()) {
+        undone = null;
+        String why = s.node() + " has all that " + t.address + " has, which could not be opened";
+        state.journal(turn, "in-sync", state.self(), state.entry().inSync(), Set.of(site), why);
+        turn.propose(
+            o ->
+                new LedgerCommand.SetInSyncSites(
+                    o,
+                    state.name(),
+                    p.epoch,
+                    Set.of(site),
+                    RelayLog.UNKNOWN,
+                    Optional.of(s.node())));
+        return;
+      }
     }
   }
 
@@ -383,6 +444,7 @@ public final class Openings {
     } else if (p != null && p.stage() == Promotion.Stage.DONE) {
       promoted(p, t, turn);
     } else if (!again && !state.isActive(e.node())) {
+      t.notOpened = e.ok() ? Cause.NONE : Cause.Kind.NOT_OPENED.of(e.detail());
       t.fence.request("un-fencing did not complete: " + e.detail(), turn);
     }
   }
@@ -411,6 +473,7 @@ public final class Openings {
 
   private void isActive(NodeTrack t, PoolEvent event, StepContext turn) {
     t.pollsSincePromoted = 0;
+    t.notOpened = Cause.NONE;
     t.channel.forget(); // the next time that it follows is a first attempt
     state.sync = state.sync.next();
     if (!state.hadActive()) {
@@ -428,6 +491,7 @@ public final class Openings {
     if (p.stage() == Promotion.Stage.FAILED) {
       failed(p.failure(), turn.now());
       lastFailed = true;
+      undone = p;
       state.journal(turn, "promotion", t.address, "FAILED", p.failure());
       state.step(new PoolEvent.PromotionFailed(t.address, p.failure()), turn);
       over(turn);

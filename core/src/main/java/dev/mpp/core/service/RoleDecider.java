@@ -280,6 +280,7 @@ public final class RoleDecider {
         now >= nextRelease
             && state.fences.noWriterPossible(now)
             && !state.sync.listIsUntrue()
+            && !state.openings.owesList(now)
             && (releases() || cannotServe(now));
     return due ? Optional.of(new Ask.Release(whyReleased(now))) : Optional.empty();
   }

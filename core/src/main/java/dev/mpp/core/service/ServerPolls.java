@@ -5,6 +5,7 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
+import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
@@ -266,7 +267,11 @@ final class ServerPolls {
   }
 
   private void polled(NodeAddress node, PollResult result, StepContext turn) {
-    state.track(node).cause = result.cause();
+    NodeTrack t = state.track(node);
+    if (t.trouble != null && t.trouble.gone()) {
+      t.notOpened = Cause.NONE;
+    }
+    t.cause = result instanceof PollResult.Healthy ? t.notOpened : result.cause();
     state.step(new PoolEvent.Polled(Map.of(node, result)), turn);
     boolean healthy =
         state.pool().node(node).map(n -> n.req() <= 0 || n.lastHealthy()).orElse(true);

@@ -8,6 +8,7 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.Management;
 import dev.mpp.core.model.Answer;
+import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeOverride;
@@ -141,6 +142,7 @@ public final class ServiceOrders {
     for (NodeTrack t : state.tracks()) {
       if (!trial && (node.isEmpty() || (accepted && node.get().equals(t.address)))) {
         t.channel.forget();
+        t.notOpened = Cause.NONE;
         if (node.isPresent()) {
           state.memory.recovered(t, e.copied(), turn); // for all of a pool nobody vouches at once
         }

@@ -45,7 +45,10 @@ import org.jspecify.annotations.Nullable;
 public final class SwitchoverController {
   private static final long RETRY = 700_000_000L;
 
-  /** Between two orders by policy: one that failed would interrupt the service again. */
+  /**
+   * Between two orders by policy: one that failed would interrupt the service again. It doubles
+   * with each failure, up to an hour.
+   */
   private static final long ORDER_RETRY = 60_000_000_000L;
 
   private static final String POLICY = "mpp";
@@ -87,6 +90,7 @@ public final class SwitchoverController {
   private long readySince = LeaseClock.NEVER;
   private long settledSince = LeaseClock.NEVER;
   private int ordered;
+  private int failures;
 
   public SwitchoverController(ServiceController state) {
     this.state = state;
@@ -460,7 +464,9 @@ public final class SwitchoverController {
     if (turn.now() < nextOrder) {
       return;
     }
-    nextOrder = turn.now() + ORDER_RETRY;
+    boolean failed = state.entry().settings().lastSwitchover().filter(o -> !o.done()).isPresent();
+    failures = failed ? Math.min(failures + 1, 6) : 0;
+    nextOrder = turn.now() + (ORDER_RETRY << failures);
     String name = "%s-%s-%d".formatted(state.self(), state.config.incarnation(), ++ordered);
     SwitchoverEntry move = new SwitchoverEntry(name, target, BUDGET, POLICY, why, Optional.empty());
     long epoch = state.entry().epoch();

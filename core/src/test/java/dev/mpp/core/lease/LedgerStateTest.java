@@ -252,6 +252,20 @@ class LedgerStateTest {
   }
 
   @Test
+  void theListGoesBackOnlyToTheSiteThatServedLastAndOnlyBeforeTheHolderServes() {
+    Optional<NodeAddress> writer = Optional.of(new NodeAddress("a", 3306));
+    accepted(new ConfirmActive(FROM_A, S, 1), S);
+    accepted(new Claim(FROM_B, S, 1, 1), S);
+    refused(new SetInSyncSites(FROM_B, S, 2, Set.of(A)), "must contain the holder");
+    accepted(new SetInSyncSites(FROM_B, S, 2, Set.of(A), RelayLog.UNKNOWN, writer), S);
+    assertTrue(state.entry(S).wroteLast(A) && !state.entry(S).wroteLast(B));
+    accepted(new ConfirmActive(FROM_B, S, 2), S);
+    refused(
+        new SetInSyncSites(FROM_B, S, 2, Set.of(A), RelayLog.UNKNOWN, writer),
+        "must contain the holder");
+  }
+
+  @Test
   void theInSyncSitesContainTheHolder() {
     refused(new SetInSyncSites(FROM_A, S, 1, Set.of(B)), "must contain the holder");
     refused(new SetInSyncSites(FROM_A, S, 1, Set.of()), "must contain the holder");

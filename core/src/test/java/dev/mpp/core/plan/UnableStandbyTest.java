@@ -58,6 +58,21 @@ final class UnableStandbyTest extends HandPlay {
     }
   }
 
+  @Test
+  void oneWhoseOpeningFailedIsAFaultUntilItIsRecovered() {
+    granted();
+    var opens = opening();
+    now += 600 * MS; // too slow to be tried once more
+    done(opens, false, FULL);
+    fenced(true);
+    pollAfter(100, stopped());
+    Fault fault = Fault.of(A, view(), false).getFirst();
+    assertEquals(List.of(Fault.What.CANNOT_WRITE, FULL), List.of(fault.what(), fault.detail()));
+    recover(NODE, false);
+    pollAfter(100, stopped());
+    assertTrue(Fault.of(A, view(), false).stream().noneMatch(f -> f.what() == fault.what()));
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void oneThatDoesNotReplicateIsNotSaidToCatchUp(boolean runs) {

@@ -16,10 +16,13 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.MakeWritable;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.Origin;
+import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.State;
 import dev.mpp.core.plan.Facts;
 import dev.mpp.core.plan.HandPlay;
+import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Nested;
@@ -28,6 +31,15 @@ import org.junit.jupiter.api.Test;
 /** B was ACTIVE and is lost; A takes over. What may be lost by that, and whether it is allowed. */
 final class DataAtRiskTest {
   private static final String UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
+
+  /** Its last view may come after its site has given the role up. */
+  @Test
+  void aPositionOfAnOpenServerNeverProvesThatNothingIsLost() {
+    GtidSet has = GtidSet.parse("0-1-5");
+    var last = new ActivePosition(HandPlay.B, HandPlay.NODE, has, 7, 0, false, 7);
+    assertFalse(
+        Evidence.risk(new ArrayDeque<>(List.of(last)), last, 7, has, Optional.empty()).nothing());
+  }
 
   abstract static class Play extends HandPlay {
     /** Under rpo: availability. */

@@ -348,13 +348,20 @@ final class SwitchoverFollower implements NodeControl.Watcher {
               + " mpp status");
     }
     seen = true;
-    if (!ended.get().done()) {
-      Optional<String> role = g.holder().map(h -> h + " has the role, epoch " + g.epoch());
-      return end(
-          source.isPresent() && source.equals(g.holder()) ? Result.ROLLED_BACK : Result.FAILED_OVER,
-          ended.get().reason() + "; " + role.orElse("nobody has the role at this moment"));
+    doneAt = doneAt == Long.MIN_VALUE ? nanos.getAsLong() : doneAt;
+    if (ended.get().done()) {
+      return acknowledged(snapshot, g);
     }
-    return acknowledged(snapshot, g);
+    if (!g.serving() && nanos.getAsLong() - doneAt < ACKNOWLEDGE) {
+      return Optional.empty(); // who serves next is what became of it
+    }
+    Optional<String> role = g.holder().map(h -> h + " has the role, epoch " + g.epoch());
+    return end(
+        source.isPresent() && source.equals(g.holder()) ? Result.ROLLED_BACK : Result.FAILED_OVER,
+        ended.get().reason()
+            + "; "
+            + role.orElse("nobody has the role at this moment")
+            + "; see mpp status");
   }
 
   private void phases(NodeSnapshot snapshot, LeaseEntry g, SwitchoverEntry move) {
@@ -380,7 +387,6 @@ final class SwitchoverFollower implements NodeControl.Watcher {
   }
 
   private Optional<SwitchoverEnd> acknowledged(NodeSnapshot snapshot, LeaseEntry g) {
-    doneAt = doneAt == Long.MIN_VALUE ? nanos.getAsLong() : doneAt;
     TreeSet<String> missing = new TreeSet<>();
     for (SiteView v : snapshot.present(snapshot.takenAt())) {
       if (v.roles().stream()

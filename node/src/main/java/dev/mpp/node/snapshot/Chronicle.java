@@ -492,7 +492,7 @@ public final class Chronicle {
     if (t.place != null) {
       faults(s, service, t.place.site(), now).stream()
           .findFirst()
-          .filter(f -> f.what().compareTo(Fault.What.RETURNS) < 0)
+          .filter(f -> f.what().compareTo(Fault.What.CATCHING_UP) < 0)
           .ifPresent(f -> t.cause = f.text(lasts(service.name(), f, now)));
     }
   }

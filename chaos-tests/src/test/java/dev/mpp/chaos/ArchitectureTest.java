@@ -49,7 +49,7 @@ class ArchitectureTest {
           "core", 19_769,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_671,
+          "node", 51_695,
           "deploy", 3_266,
           "chaos-tests", 18_334,
           "lab", 795,

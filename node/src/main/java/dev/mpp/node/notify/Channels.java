@@ -337,12 +337,21 @@ final class Channels implements AutoCloseable {
         require(smtp, smtp.auth(way, mail.login().user(), password.get().reveal()), "the login");
       }
       require(smtp, smtp.setSender(mail.from()), "the sender " + mail.from());
+      List<String> unknown = new ArrayList<>(); // they must not keep it from the others
       for (String to : mail.to()) {
-        require(smtp, smtp.addRecipient(to), "the recipient " + to);
+        if (!smtp.addRecipient(to)) {
+          unknown.add(to);
+          boolean others = unknown.size() < mail.to().size();
+          require(
+              smtp,
+              others && SMTPReply.isNegativePermanent(smtp.getReplyCode()),
+              "the recipient " + to);
+        }
       }
       require(smtp, smtp.sendShortMessageData(text(mail, m)), "the mail");
-      String taken = smtp.getReplyString();
+      String taken = (unknown.isEmpty() ? "" : "not for " + unknown + "; ") + smtp.getReplyString();
       try {
+        smtp.setSoTimeout(200);
         boolean unused = smtp.logout();
       } catch (IOException e) {
         // It has the mail, and must not get it again.

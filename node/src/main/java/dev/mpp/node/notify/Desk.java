@@ -80,9 +80,6 @@ final class Desk {
    */
   List<List<Notice>> due(
       List<Target> targets, NodeSnapshot snapshot, Map<SiteId, Set<String>> reachable, long now) {
-    if (snapshot.local().passive()) {
-      return targets.stream().map(t -> List.<Notice>of()).toList(); // the other instance tells
-    }
     SiteId self = snapshot.local().site();
     List<List<Notice>> changes = new ArrayList<>();
     for (List<Chronicle.Outage> outages : chronicle.outages()) {
@@ -110,7 +107,8 @@ final class Desk {
     Stream<Notice> states =
         lasting.stream()
             .filter(s -> wants(target, s.state().topic()))
-            .flatMap(s -> s.after(marks.of(name, s.state().topic().subject())).stream());
+            .flatMap(s -> s.after(marks.of(name, s.state().topic().subject())).stream())
+            .filter(n -> n.phase() == Notice.Phase.ENDS || !marks.fresh(name, n.subject(), now));
     Map<String, Notice> due = new LinkedHashMap<>();
     Map<String, Notice> untold = owed.computeIfAbsent(name, t -> new LinkedHashMap<>());
     untold
@@ -189,6 +187,9 @@ final class Desk {
     }
 
     boolean mine(Notice notice, String target, long now) {
+      if (snapshot.local().passive() && notice.service().isPresent()) {
+        return false; // the other instance tells
+      }
       SiteId self = snapshot.local().site();
       boolean ofLedger = notice.topic().event() != Event.SERVER_FAILED;
       List<SiteId> living =
@@ -222,6 +223,7 @@ final class Desk {
       return switch (topic.event()) {
         case NO_FAILOVER_TARGET -> Duration.ofMinutes(2); // a restart of the other MPP takes less
         case NO_QUORUM -> Duration.ofSeconds(20);
+        case DISK -> Duration.ofSeconds(wrong.isPresent() ? 0 : 10); // MPP may end of it
         default -> Duration.ofSeconds(10); // a failover takes less, beyond the lease
       };
     }
@@ -285,6 +287,8 @@ final class Desk {
   /** What cannot be judged from here is left out. */
   private List<Condition> conditions(NodeSnapshot snapshot, long now) {
     SiteId self = snapshot.local().site();
+    String instance = snapshot.local().instance();
+    String host = instance.isEmpty() ? self.name() : self + "." + instance;
     boolean quorum = snapshot.hasQuorum(now);
     boolean served = marks.of(NOBODY, "served/" + self) > 0; // a new deployment starts site by site
     String lost =
@@ -292,9 +296,9 @@ final class Desk {
     List<Condition> all = new ArrayList<>();
     all.add(
         new Condition(
-            own(self, "quorum", Event.NO_QUORUM, "mpp list site"),
-            served && !quorum ? Optional.of(self + lost) : Optional.empty(),
-            self + " hears a majority of sites again"));
+            own(self, "quorum/" + host, Event.NO_QUORUM, "mpp list site"),
+            served && !quorum ? Optional.of(host + lost) : Optional.empty(),
+            host + " hears a majority of sites again"));
     Set<ServiceName> released = new HashSet<>(); // their servers refuse MPP, as they were left
     for (NodeSnapshot.Service s : snapshot.services()) {
       if (quorum && s.entry().epoch() > 0 && !snapshot.observes(s)) {
@@ -311,14 +315,14 @@ final class Desk {
     all.addAll(removed(snapshot));
     all.add(
         new Condition(
-            own(self, "certificate", Event.CERTIFICATE, "mpp certs check /etc/mpp/tls"),
-            certificate.get().map(what -> self + ": " + what),
-            "the certificate of " + self + " is in order again"));
+            own(self, "certificate/" + host, Event.CERTIFICATE, "mpp certs check /etc/mpp/tls"),
+            certificate.get().map(what -> host + ": " + what),
+            "the certificate of " + host + " is in order again"));
     all.add(
         new Condition(
-            own(self, "disk", Event.DISK, "df -h; dmesg"),
-            disk.get().map(what -> self + ": " + what),
-            "the disk with MPP's data at " + self + " is in order again"));
+            own(self, "disk/" + host, Event.DISK, "df -h; dmesg"),
+            disk.get().map(what -> host + ": " + what),
+            "the disk with MPP's data at " + host + " is in order again"));
     return all;
   }
 
@@ -342,9 +346,9 @@ final class Desk {
     return all;
   }
 
-  /** What is this site's own affair. */
-  private static Topic own(SiteId self, String what, Event event, String look) {
-    return new Topic(what + "/" + self, event, Optional.empty(), List.of(self), look);
+  /** What is this process's own affair, whether it acts for its site or not. */
+  private static Topic own(SiteId self, String subject, Event event, String look) {
+    return new Topic(subject, event, Optional.empty(), List.of(self), look);
   }
 
   private List<Condition> service(NodeSnapshot snapshot, NodeSnapshot.Service service, long now) {

@@ -21,6 +21,9 @@ final class Marks {
 
   private static final int OF_TARGET = 10;
 
+  /** Keys of changes of roles, which are no states. */
+  private static final String ROLE = "\\S+ (server-)?role/.*";
+
   /** Messages with less than two minutes between them. */
   private record Burst(long last, int messages) {
     Burst and(Burst next) {
@@ -30,6 +33,9 @@ final class Marks {
 
   private final Map<String, Long> numbers = new HashMap<>();
   private final Map<String, Burst> messages = new HashMap<>();
+
+  /** Beginnings that were told here, of which no other site has said that it knows. */
+  private final Map<String, Long> unheard = new HashMap<>();
 
   /**
    * @param kept what {@link #text} said
@@ -54,11 +60,15 @@ final class Marks {
   synchronized void told(String target, Map<String, Long> subjects, long now) {
     Map<String, Long> marks = new HashMap<>();
     subjects.forEach((subject, number) -> marks.put(key(target, subject), number));
+    unheard.keySet().removeAll(marks.keySet());
     boolean unused = merge(marks, now);
+    marks.entrySet().removeIf(mark -> mark.getValue() % 2 == 0 || mark.getKey().matches(ROLE));
+    unheard.putAll(marks);
   }
 
   /**
-   * Another site's marks.
+   * Another site's marks. Its end may have been told before a beginning that it did not hear of:
+   * then that state is open still.
    *
    * @return whether any of them is news
    */
@@ -67,8 +77,10 @@ final class Marks {
     for (var other : others.entrySet()) {
       String key = other.getKey();
       Long known = numbers.get(key);
-      if (known == null ? numbers.size() < Deliveries.MOST : other.getValue() > known) {
-        numbers.put(key, other.getValue());
+      boolean meets = other.getValue() >= unheard.getOrDefault(key, Long.MAX_VALUE);
+      long number = meets && unheard.remove(key) != null ? other.getValue() | 1 : other.getValue();
+      if (known == null ? numbers.size() < Deliveries.MOST : number > known) {
+        numbers.put(key, number);
         news.add(key);
         news.add(key.substring(0, Math.max(0, key.indexOf(' '))));
       }
@@ -92,6 +104,12 @@ final class Marks {
     return burst == null || burst.messages() < most || now - burst.last() >= MINUTE;
   }
 
+  /** Whether the last message about it is so new that this site may not yet see what it says. */
+  synchronized boolean fresh(String target, String subject, long now) {
+    Burst burst = messages.get(key(target, subject));
+    return burst != null && now - burst.last() < MINUTE / 6;
+  }
+
   synchronized Map<String, Long> all() {
     return Map.copyOf(numbers);
   }
@@ -112,7 +130,7 @@ final class Marks {
   synchronized String text() {
     StringBuilder text = new StringBuilder();
     numbers.entrySet().stream()
-        .filter(mark -> !mark.getKey().matches("\\S+ (server-)?role/.*"))
+        .filter(mark -> !mark.getKey().matches(ROLE))
         .forEach(mark -> text.append(mark.getValue() + " " + mark.getKey() + "\n"));
     return text.toString();
   }

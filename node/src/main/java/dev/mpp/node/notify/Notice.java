@@ -184,8 +184,8 @@ record Notice(
     return deployment + "/" + subject() + "/" + number;
   }
 
-  /** The same for the beginning and the end of a state. */
+  /** The same for every beginning and end of a state: sites that were cut apart count apart. */
   String incident(String deployment) {
-    return deployment + "/" + subject() + "/" + (phase == Phase.ENDS ? number - 1 : number);
+    return phase == Phase.NEWS ? id(deployment) : deployment + "/" + subject();
   }
 }

@@ -450,7 +450,7 @@ public record ServiceVerdict(
     private String secondLoss() {
       LeaseEntry g = service.entry();
       Optional<NodeAddress> single = g.writer().filter(w -> !g.relayLog().known());
-      return "only %s has every confirmed write, and losing %s may lose some"
+      return "only %s has the newest writes, and losing %s may lose some"
           .formatted(
               g.inSync().iterator().next(), single.map(NodeAddress::host).orElse("that site"));
     }

@@ -340,7 +340,7 @@ final class CliTest extends AtBench {
   @Test
   void lostRedundancyIsSaid() {
     control.snapshot = Snapshots.alone(Snapshots.standard());
-    mpp("status").flat().says("; only site1 has every confirmed write");
+    mpp("status").flat().says("; only site1 has the newest writes");
   }
 
   @Test

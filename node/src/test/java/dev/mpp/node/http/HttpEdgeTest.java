@@ -314,7 +314,7 @@ final class HttpEdgeTest {
   @Test
   void lostRedundancyIsAWarningAndStillUp() throws Exception {
     CONTROL.snapshot = Snapshots.alone(Snapshots.standard());
-    health(200, "\"problems\":[]", "only site1 has every confirmed write");
+    health(200, "\"problems\":[]", "only site1 has the newest writes");
   }
 
   @Test

@@ -78,6 +78,7 @@ class DeskTest {
   private final Set<SiteId> blind = new HashSet<>();
 
   private boolean takes = true;
+  private boolean passive;
   private boolean serving = true;
   private int host = 2;
 
@@ -152,7 +153,9 @@ class DeskTest {
         new NodeSnapshot.Service(SERVICE, entry, leaseEnd, holding, validUntil, "", addresses);
     var ledger = new Agreement.Health("a", "FOLLOWER", 3, 1, "");
     long fresh = blind.contains(self) ? Long.MIN_VALUE : now;
-    return new NodeSnapshot(now, view(self), peers, List.of(service), ledger, fresh, true, 1);
+    SiteView own =
+        passive && self.equals(A) ? with(view(A), "instance", "two", "passive", true) : view(self);
+    return new NodeSnapshot(now, own, peers, List.of(service), ledger, fresh, true, 1);
   }
 
   private NodeSnapshot.Peer peer(SiteId self, SiteId s) {
@@ -296,6 +299,44 @@ class DeskTest {
     takes = true;
     pass(60);
     assertEquals(List.of("a down BEGINS", "a down ENDS"), events());
+  }
+
+  @Test
+  void aSiteThatWasCutOffEndsTheOutageThatItToldAfterTheOthersHadEndedIt() {
+    Marks apart = sites.get(A).marks;
+    apart.told("pager", Map.of("down/" + SERVICE, 1L), now);
+    sites.get(B).marks.told("pager", Map.of("down/" + SERVICE, 2L), now);
+    apart.merge(sites.get(B).marks.all(), now);
+    pass(30);
+    assertEquals(List.of("a down ENDS"), events());
+  }
+
+  @Test
+  void whoHearsOfAnEndBeforeHeSeesItBeginsNothing() {
+    serving = false;
+    pass(30);
+    sites.get(A).marks.merge(Map.of("pager down/" + SERVICE, 2L), now);
+    pass(2);
+    serving = true;
+    pass(30);
+    assertEquals(List.of("a down BEGINS"), events());
+  }
+
+  @Test
+  void aPassiveInstanceTellsOfItsOwnHostOnlyAndOfItsDiskAtOnce() {
+    passive = true;
+    Site a = sites.get(A);
+    a.desk =
+        new Desk(
+            a.marks, SITES, new Chronicle(_ -> {}), Optional::empty, () -> Optional.of("full"));
+    pass(1);
+    assertEquals(List.of("a: a.two: full"), headlines());
+    lost.addAll(Set.of(B, W));
+    serving = false;
+    pass(30);
+    blind.add(A);
+    pass(30);
+    assertEquals(List.of("a disk BEGINS", "a no-quorum BEGINS"), events());
   }
 
   @Test

@@ -93,7 +93,8 @@ final class MailServer implements AutoCloseable {
           say(out, "354 go on");
           data = true;
         }
-        case "QUIT" -> say(out, "221 bye");
+        case "RCPT" -> say(out, line.contains("gone@") ? "550 no such user" : "250 ok");
+        case "QUIT" -> {} // a client that waits for this sends the mail again
         default -> say(out, "250 ok");
       }
     }

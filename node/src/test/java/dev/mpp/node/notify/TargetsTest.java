@@ -167,7 +167,7 @@ class TargetsTest {
                   port: PORT
                   authority: AUTHORITY
                   from: mpp@example.com
-                  to: [dba@example.com, boss@example.com]
+                  to: [dba@example.com, gone@example.com, boss@example.com]
                   user: mpp
                   password-file: key
                 """

@@ -103,7 +103,7 @@ class ServiceVerdictTest {
   void whereNobodyHasToAcknowledgeASiteIsReadyWithoutBeingListed() {
     verdict(
         "OK  mysql.eraser.com writable at site1 (10.1.0.1); site2 ready to take over; only site1 has"
-            + " every confirmed write, and losing that site may lose some",
+            + " the newest writes, and losing that site may lose some",
         Snapshots.unlisted(well()));
   }
 
@@ -115,7 +115,7 @@ class ServiceVerdictTest {
         site2(well(), "eligible", false, "reason", "its pool is FAIL"));
     verdict(
         "DEGRADED mysql.eraser.com writable at site1 (10.1.0.1) without a standby; only site1 has"
-            + " every confirmed write, and losing that site may lose some",
+            + " the newest writes, and losing that site may lose some",
         Snapshots.alone(well()));
     NodeSnapshot s = well();
     Peer gone = new Peer(SITE3, true, false, Long.MIN_VALUE, -1, Optional.empty());

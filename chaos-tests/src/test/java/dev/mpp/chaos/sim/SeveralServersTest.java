@@ -370,6 +370,38 @@ final class SeveralServersTest {
     assertFalse(active.writable(), this::told);
   }
 
+  /** Its applier would wait for ever. */
+  @Test
+  void aFormerActiveThatFetchesWaitsForNoAcknowledgement() {
+    serves(1, 2, 1);
+    first.failsOpen = true;
+    world.sites[0].event(
+        new SiteEvent.OperatorActivate(service.name, Optional.of(first.address), "ann", ""));
+    within(10_000, () -> told().contains("before it is opened it fetches"));
+    within(10_000, active::connected);
+    assertFalse(active.semiSync, this::told);
+    within(10_000, active::writable);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void alsoWhenTheTargetDiesOrHangsAsItIsOpened(boolean dies) {
+    serves(Shape.plain(), 1);
+    SimServer target = at(1 - active.site).getFirst();
+    target.failsOpen = true;
+    moveTo(world.sites[target.site]);
+    for (int i = 0; !target.writable(); i++) {
+      assertTrue(i < 100_000, this::told);
+      world.time.runUntil(world.time.now() + MS / 10);
+    }
+    if (dies) {
+      world.faults.crash(target);
+    } else {
+      target.freeze();
+    }
+    within(15_000, active::writable);
+  }
+
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
   void theLostServerGoesOnWhenItsSuccessorCouldNotBeOpened(long seed) {

@@ -270,7 +270,7 @@ public record Fault(
       if (n.state() == State.FAILED_OFFLINE && n.cause().equals(Cause.NONE)) {
         return found(What.DOWN, brief(n.message()), start());
       }
-      if (n.state().failed() || n.cause().kind() == Cause.Kind.NOT_OPENED) {
+      if (n.state().failed() || n.notOpened()) {
         return because(n.cause());
       }
       if (n.state() == State.ACTIVE && silent) {

@@ -212,8 +212,14 @@ public record SiteView(
     public boolean ready() {
       return state == State.STANDBY
           && promotable()
+          && !notOpened()
           && facts.stream()
               .allMatch(f -> f.vitals().unable().isEmpty() && f.copying().doubts().isEmpty());
+    }
+
+    /** Whether its last opening failed: a failover tries it all the same, policy does not. */
+    public boolean notOpened() {
+      return cause.kind() == Cause.Kind.NOT_OPENED;
     }
 
     /** Whether it serves, though its site cannot poll it. */

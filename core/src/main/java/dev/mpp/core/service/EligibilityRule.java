@@ -248,7 +248,7 @@ public final class EligibilityRule {
           deaf
               ? "mpp mysql prepare " + node + "; it needs no restart"
               : "while a site of that list is ACTIVE: let this one catch up (mpp status); when it"
-                  + " is down: bring its server back"
+                  + " is down: bring its server back, or repair it"
                   + gone());
     } else if (candidate != null && !state.evidence.received(candidate)) {
       found.fails(

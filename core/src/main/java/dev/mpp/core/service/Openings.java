@@ -250,6 +250,9 @@ public final class Openings {
     NodeAddress donor = state.evidence.donor(f).orElse(null);
     if (donor != null && !(f.hasSource(donor) && f.replicates())) {
       fetches = true;
+      if (t.waits) {
+        state.replication.stopWaiting(t, turn);
+      }
       String why = "before it is opened it fetches " + gap.missing();
       state.replication.follow(t, donor, Acknowledge.NEVER, 0, why, turn);
     }

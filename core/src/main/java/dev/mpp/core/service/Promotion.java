@@ -150,6 +150,10 @@ public final class Promotion {
   private boolean joining;
   private boolean triedAgain;
   private long triedAt = LeaseClock.NEVER;
+
+  /** Who joined stays listed until a later poll shows that the server has outlived its opening. */
+  private long answersAfter = LeaseClock.NEVER;
+
   private String failure = "";
 
   /** Of a server that takes writes and goes on as ACTIVE. */
@@ -363,6 +367,7 @@ public final class Promotion {
     if (joined()) {
       // Its first commit may wait for the partner: first the ledger leaves that out.
       leave();
+      answersAfter = now;
       stage = Stage.STATE;
       firstState = 0;
       stateProposedAt = LeaseClock.NEVER;
@@ -394,7 +399,12 @@ public final class Promotion {
     if (stage == Stage.JOIN) {
       join(turn);
     }
-    if (stage == Stage.STATE && now >= stateProposedAt + STATE_RETRY) {
+    if (stage == Stage.STATE && track.askedAt < answersAfter) {
+      state.pollWithin(node(), 0, turn);
+      if (now - answersAfter >= WRITABLE_BUDGET) {
+        fail("it does not answer since it was told to open");
+      }
+    } else if (stage == Stage.STATE && now >= stateProposedAt + STATE_RETRY) {
       stateProposedAt = now;
       Set<SiteId> sites = new TreeSet<>(Set.of(self)); // who has every acknowledged write from here
       partner.ifPresent(sites::add);

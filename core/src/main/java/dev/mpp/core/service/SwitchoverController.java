@@ -45,10 +45,7 @@ import org.jspecify.annotations.Nullable;
 public final class SwitchoverController {
   private static final long RETRY = 700_000_000L;
 
-  /**
-   * Between two orders by policy: one that failed would interrupt the service again. It doubles
-   * with each failure, up to an hour.
-   */
+  /** Between two orders by policy: one that failed would interrupt the service again. */
   private static final long ORDER_RETRY = 60_000_000_000L;
 
   private static final String POLICY = "mpp";
@@ -90,7 +87,6 @@ public final class SwitchoverController {
   private long readySince = LeaseClock.NEVER;
   private long settledSince = LeaseClock.NEVER;
   private int ordered;
-  private int failures;
 
   public SwitchoverController(ServiceController state) {
     this.state = state;
@@ -444,6 +440,7 @@ public final class SwitchoverController {
     return state.siteOrders.of(site).isEmpty()
         && state
             .shown(site, turn)
+            .filter(p -> p.nodes().stream().noneMatch(NodeView::notOpened))
             .filter(p -> p.eligible() || (p.readyIfCalled() && state.sync.calls.would(site, turn)))
             .isPresent();
   }
@@ -464,9 +461,7 @@ public final class SwitchoverController {
     if (turn.now() < nextOrder) {
       return;
     }
-    boolean failed = state.entry().settings().lastSwitchover().filter(o -> !o.done()).isPresent();
-    failures = failed ? Math.min(failures + 1, 6) : 0;
-    nextOrder = turn.now() + (ORDER_RETRY << failures);
+    nextOrder = turn.now() + ORDER_RETRY;
     String name = "%s-%s-%d".formatted(state.self(), state.config.incarnation(), ++ordered);
     SwitchoverEntry move = new SwitchoverEntry(name, target, BUDGET, POLICY, why, Optional.empty());
     long epoch = state.entry().epoch();

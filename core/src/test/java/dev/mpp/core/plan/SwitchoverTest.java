@@ -531,6 +531,9 @@ final class SwitchoverTest extends HandPlay {
     opens(false);
     assertNo(SiteCommand.FenceNode.class);
     commit();
+    assertInSync(A, B); // until the server is seen to live
+    pollAfter(1, stopped());
+    commit();
     assertInSync(A);
     tick();
     switched(false);

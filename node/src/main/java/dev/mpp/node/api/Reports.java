@@ -441,12 +441,17 @@ record Reports(NodeControl control, NodeSnapshot snapshot, long now, long wallMi
           next.map(s -> unlisted.orElse(s.node().address() + " would take over inside " + s.site()))
               .orElse("no other server of " + plan.active().get() + " stands by");
     }
+    for (Standby s : standbys) {
+      why +=
+          s.node().notOpened() ? "; but the last opening of " + s.node().address() + " failed" : "";
+    }
     String verdict = works ? "a failover would work now: " : "a failover would NOT work now: ";
     boolean able =
         plan.sites().stream().noneMatch(s -> s.part() == Part.UNABLE || s.part() == Part.SILENT);
     boolean alike =
-        standbys.stream()
-            .allMatch(s -> s.node().state() == State.STANDBY && s.compared() && s.count() == 0);
+        standbys.stream().noneMatch(s -> s.node().notOpened())
+            && standbys.stream()
+                .allMatch(s -> s.node().state() == State.STANDBY && s.compared() && s.count() == 0);
     ServiceReadiness.Builder b =
         ServiceReadiness.newBuilder()
             .setService(name.name())

@@ -356,6 +356,35 @@ final class SeveralServersTest {
     assertEquals(Optional.of(active), writer(), this::told);
   }
 
+  /** A site that is drained would not take the role back: the other one must keep its chance. */
+  @Test
+  void aDrainEndsAtItsTargetOnceThatIsRepaired() {
+    serves(Shape.plain(), 1);
+    SimServer target = at(1 - active.site).getFirst();
+    target.staysShut = true;
+    drain();
+    pass(20_000);
+    target.staysShut = false;
+    within(10_000, target::writable);
+  }
+
+  @Test
+  void aDrainLeavesAServerAloneThatCouldNotBeOpenedUntilItIsRecovered() {
+    serves(Shape.plain(), 1);
+    SimServer target = at(1 - active.site).getFirst();
+    target.staysShut = true;
+    moveTo(world.sites[target.site]);
+    pass(10_000);
+    target.staysShut = false;
+    drain();
+    pass(30_000);
+    assertEquals(Optional.of(active), writer(), this::told);
+    world.sites[target.site].event(
+        new SiteEvent.OperatorRecover(
+            service.name, Optional.of(target.address), false, false, "ann", ""));
+    within(15_000, target::writable);
+  }
+
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
   void butNotWithoutWhatWasConfirmedInTheMomentForWhichItWasOpen(long seed) {
@@ -467,6 +496,11 @@ final class SeveralServersTest {
           return listed().filter(s -> s != first).isPresent();
         });
     assertEquals(List.of(listed().orElseThrow()), acknowledging());
+  }
+
+  private void drain() {
+    SimSite site = world.sites[active.site];
+    site.event(new SiteEvent.OperatorSite(site.id, Optional.of(SiteOrder.Mode.DRAIN), "ann", ""));
   }
 
   private void moveTo(SimSite target) {

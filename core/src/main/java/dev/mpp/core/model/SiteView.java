@@ -3,6 +3,7 @@ package dev.mpp.core.model;
 import dev.mpp.core.journal.JournalHead;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * What a site says of itself to its peers and to operators: pushed on every change and as a
@@ -164,6 +165,17 @@ public record SiteView(
       return eligible || kinds.equals(List.of(Guard.Kind.NOT_CALLED));
     }
 
+    /** Whether nothing keeps it from the role but its holder, and that it is not listed. */
+    public boolean readyIfListed() {
+      var pass =
+          Set.of(
+              Guard.Kind.LEASE_HELD,
+              Guard.Kind.MOVING,
+              Guard.Kind.NOT_IN_SYNC,
+              Guard.Kind.RECEIVER);
+      return guards.stream().map(Guard::kind).allMatch(pass::contains);
+    }
+
     /** Whether neither the pool's STATUS nor {@code mpp.yml} nor an override bars that server. */
     public boolean opens(NodeAddress server) {
       return status == Status.OK
@@ -212,7 +224,6 @@ public record SiteView(
     public boolean ready() {
       return state == State.STANDBY
           && promotable()
-          && !notOpened()
           && facts.stream()
               .allMatch(f -> f.vitals().unable().isEmpty() && f.copying().doubts().isEmpty());
     }

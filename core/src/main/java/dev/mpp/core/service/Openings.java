@@ -371,6 +371,9 @@ public final class Openings {
     }
     GtidSet all = p.executed().get().and(t.known().executed());
     SiteId site = state.entry().servedBy().orElseThrow();
+    if (state.shown(site, turn).filter(PoolView::readyIfListed).isEmpty()) {
+      return; // it would not claim, and this site could not any more
+    }
     for (Sighting s : state.servers(site, turn)) {
       if (s.usable()
           && s.answers()

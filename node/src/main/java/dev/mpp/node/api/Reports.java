@@ -441,22 +441,19 @@ record Reports(NodeControl control, NodeSnapshot snapshot, long now, long wallMi
           next.map(s -> unlisted.orElse(s.node().address() + " would take over inside " + s.site()))
               .orElse("no other server of " + plan.active().get() + " stands by");
     }
-    for (Standby s : standbys) {
-      why +=
-          s.node().notOpened() ? "; but the last opening of " + s.node().address() + " failed" : "";
-    }
+    Optional<Standby> shut = standbys.stream().filter(s -> s.node().notOpened()).findFirst();
+    why += shut.map(s -> "; the last opening of " + s.node().address() + " failed").orElse("");
     String verdict = works ? "a failover would work now: " : "a failover would NOT work now: ";
     boolean able =
         plan.sites().stream().noneMatch(s -> s.part() == Part.UNABLE || s.part() == Part.SILENT);
     boolean alike =
-        standbys.stream().noneMatch(s -> s.node().notOpened())
-            && standbys.stream()
-                .allMatch(s -> s.node().state() == State.STANDBY && s.compared() && s.count() == 0);
+        standbys.stream()
+            .allMatch(s -> s.node().state() == State.STANDBY && s.compared() && s.count() == 0);
     ServiceReadiness.Builder b =
         ServiceReadiness.newBuilder()
             .setService(name.name())
             .setWorks(works)
-            .setReady(works && able && alike)
+            .setReady(works && able && alike && shut.isEmpty())
             .setSentence((plan.active().isEmpty() ? "nobody is ACTIVE now: " : verdict) + why)
             .setActive(name(plan.active()));
     snapshot.activeServer(name, now).ifPresent(a -> b.setActiveServer(a.server().toString()));

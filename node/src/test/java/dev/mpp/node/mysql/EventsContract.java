@@ -3,11 +3,13 @@ package dev.mpp.node.mysql;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import dev.mpp.node.mysql.sql.SqlText;
 import dev.mpp.node.mysql.statements.Events;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
@@ -63,7 +65,7 @@ abstract class EventsContract extends RealPair {
 
   /** Before: enabled on the ACTIVE, as on a replica there. After: the other way round. */
   @Test
-  @Order(1)
+  @Order(0)
   void eventsRunOnWhoeverIsActive() throws Exception {
     first.run(
         "CREATE DEFINER = app@'%' EVENT app.tick ON SCHEDULE EVERY 1 SECOND DO"
@@ -125,6 +127,19 @@ abstract class EventsContract extends RealPair {
     two.startReplication();
   }
 
+  /** On MySQL they come before the flag, and clients write meanwhile. */
+  @Test
+  @Order(1)
+  void theTimeOfAFenceIncludesWhatTheEventsTook() throws Exception {
+    assumeFalse(mariaDb);
+    try (Connection backup = first.root()) {
+      Rows.query(backup, "FLUSH TABLES WITH READ LOCK");
+      one.facts();
+      assertTrue(one.fence().micros() >= 90_000);
+    }
+    one.open(4);
+  }
+
   @Test
   @Order(2)
   void aSourceThatPurgedWhatItsReplicaNeedsSaysSo() throws Exception {
@@ -150,7 +165,7 @@ abstract class EventsContract extends RealPair {
     two.facts();
     second.run("SET GLOBAL event_scheduler = OFF");
     two.hold();
-    two.fails(opening(4), "event_scheduler is off");
+    two.fails(opening(5), "event_scheduler is off");
     assertTrue(second.isReadOnly());
     two.dropDeadMan();
     second.run("SET GLOBAL event_scheduler = ON");

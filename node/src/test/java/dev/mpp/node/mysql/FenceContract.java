@@ -42,7 +42,6 @@ public abstract class FenceContract extends RealServers {
   private static final int READ_ONLY = 1290;
 
   private static final Duration FENCE_BUDGET = millis(1500);
-  private static final Duration SLACK = millis(100);
   protected ServerProcess db;
   Managed server;
   private long epoch;
@@ -250,7 +249,7 @@ public abstract class FenceContract extends RealServers {
         assertTrue(fence.detail().matches(".*root@\\S+ \\(session \\d+[,)].*"), fence.detail());
       } else {
         Done fence = server.fence(FENCE_BUDGET);
-        assertTrue(writers.lastAck() - start - fence.micros() * 1000 < SLACK.toNanos());
+        writers.assertStoppedBy(start, fence);
       }
     }
     server.fence(FENCE_BUDGET);
@@ -276,9 +275,7 @@ public abstract class FenceContract extends RealServers {
       Figures.note("fence with 20 writers and blockers, ms", fence.micros() / 1000);
       letPass(millis(500));
       assertEquals(at, db.logged(), "nothing was committed");
-      long late = writers.lastAck() - (start + fence.micros() * 1000);
-      Figures.note("last acknowledgement after FENCED, ms", late / 1_000_000);
-      assertTrue(late < SLACK.toNanos(), late / 1_000_000 + " ms late");
+      writers.assertStoppedBy(start, fence);
       assertEquals(0, writers.missingOn(db).size());
     }
     Done again = server.fence(seconds(1));
@@ -292,9 +289,7 @@ public abstract class FenceContract extends RealServers {
       long start = System.nanoTime();
       Done fence = server.fence(FENCE_BUDGET);
       Figures.note("fence with 20 writers, ms", fence.micros() / 1000.0);
-      Figures.note(
-          "last acknowledgement after FENCED, ms",
-          (writers.lastAck() - start - fence.micros() * 1000) / 1_000_000);
+      writers.assertStoppedBy(start, fence);
     }
   }
 

@@ -155,8 +155,7 @@ abstract class LoginBlockContract extends RealServers {
     try (Writers writers = Writers.of(() -> db.connect("boss", "boss"), 4)) {
       long start = System.nanoTime();
       Done fence = fence();
-      long late = writers.lastAck() - start - fence.micros() * 1000;
-      assertTrue(late < millis(100).toNanos(), late / 1_000_000 + " ms late");
+      writers.assertStoppedBy(start, fence);
       Figures.note("fence with four administrators, locked, ms", fence.micros() / 1000);
       assertEquals(0, writers.missingOn(db).size());
     }

@@ -1,6 +1,7 @@
 package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
@@ -80,6 +81,13 @@ public final class Writers implements AutoCloseable {
   /** {@code System.nanoTime} of the last acknowledgement a client saw. */
   long lastAck() {
     return lastAck.get();
+  }
+
+  /** No client heard of a commit more than 100 ms after the time that the fence reports. */
+  void assertStoppedBy(long start, MySqlServer.Done fence) {
+    long late = (lastAck() - start - fence.micros() * 1000) / 1_000_000;
+    Figures.note("last acknowledgement after FENCED, ms", late);
+    assertTrue(late < 100, late + " ms late");
   }
 
   /** How often a client lost its session or was refused a write. */

@@ -442,12 +442,13 @@ final class ControlledServer implements MySqlServer {
   }
 
   private Done fence(ServerCommand.Fence f, long deadline) {
+    long start = s.clock.getAsLong();
     s.fences.incrementAndGet();
     try {
       if (!s.readOnly) {
         events.beforeFlag(deadline);
       }
-      Done d = fence.fence(deadline, f.released());
+      Done d = fence.fence(start, deadline, f.released());
       boolean fenced = d.outcome() == Done.Outcome.FENCED;
       if (fenced) {
         d = Done.of(d.outcome(), d.micros(), d.detail() + fence.stopForeign(deadline));

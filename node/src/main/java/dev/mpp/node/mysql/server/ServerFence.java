@@ -86,10 +86,11 @@ final class ServerFence {
   }
 
   /**
+   * @param start when it was ordered: the time that it reports counts from then
    * @param released its site has given the role up: one refusal is enough
    */
-  synchronized Done fence(long deadline, boolean released) {
-    return new Attempt(deadline, released).run();
+  synchronized Done fence(long start, long deadline, boolean released) {
+    return new Attempt(start, deadline, released).run();
   }
 
   /** The flag's name for messages. */
@@ -149,7 +150,7 @@ final class ServerFence {
 
   /** One call of {@link #fence}. */
   private final class Attempt {
-    private final long start = s.clock.getAsLong();
+    private final long start;
     private final long deadline;
     private final boolean released;
     private final long doubtful = s.lock.unfencing();
@@ -169,15 +170,16 @@ final class ServerFence {
 
     private String passing = "";
 
-    Attempt(long deadline, boolean released) {
+    Attempt(long start, long deadline, boolean released) {
+      this.start = start;
       this.deadline = deadline;
       this.released = released;
     }
 
     Done run() {
+      long killFrom = s.clock.getAsLong() + BEFORE_KILLING;
       blocked = logins.beforeFlag(deadline);
       Future<?> set = set(deadline);
-      long killFrom = start + BEFORE_KILLING;
       Look last = null;
       while (true) {
         await(set, Math.min(killFrom, deadline - LAST_LOOK));

@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_793,
+          "core", 19_794,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_700,
+          "node", 51_706,
           "deploy", 3_266,
           "chaos-tests", 18_334,
           "lab", 795,

@@ -218,7 +218,8 @@ public final class EligibilityRule {
         found.fails(
             Guard.Kind.NOT_IN_SYNC,
             () -> candidate.address + " " + lacks(gap),
-            "bring the server back that was ACTIVE here, or the one that acknowledged its writes"
+            "bring %s back, which took the last writes, or the server that acknowledged them"
+                    .formatted(g.writer().map(Object::toString).orElse("the server"))
                 + gone());
       }
     }

@@ -63,8 +63,8 @@ public final class Nodes {
   /** A replica of the ledger that is older than that has lost quorum. */
   private static final long OLD_MILLIS = 3_000;
 
-  /** Held, or its level is lost: what gRPC logs with a stack trace is said in one line here. */
-  private static final Logger GRPC = Logger.getLogger("io.grpc");
+  /** Held, or its level is lost: what gRPC and Netty would log is said in one line here. */
+  private static final Logger LIBRARIES = Logger.getLogger("io");
 
   /** Where a node's operator API listens. */
   public record Address(String host, int port) {
@@ -390,7 +390,7 @@ public final class Nodes {
   }
 
   private ManagedChannel channel(Address address, EventLoopGroup loop) {
-    GRPC.setLevel(Level.OFF);
+    LIBRARIES.setLevel(Level.OFF);
     return NettyChannelBuilder.forAddress(address.host(), address.port(), credentials)
         .eventLoopGroup(loop)
         .channelType(NioSocketChannel.class)

@@ -340,11 +340,16 @@ public record NodeSnapshot(
         .noneMatch(s -> s.holding() || s.entry().heldBy(local.site(), local.incarnation()));
   }
 
-  /** What a site said of itself last, if that may be taken for the present. */
+  /**
+   * What a site said of itself last, if that may be taken for the present. Of two instances the one
+   * that acts speaks for it: the other one judges no server.
+   */
   Optional<SiteView> view(SiteId site, long now) {
-    return site.equals(local.site())
-        ? Optional.of(local)
-        : peer(site).filter(p -> p.fresh(now)).flatMap(Peer::view);
+    if (!site.equals(local.site())) {
+      return peer(site).filter(p -> p.fresh(now)).flatMap(Peer::view);
+    }
+    var other = twin.filter(t -> local.passive() && t.up()).flatMap(Twin::view);
+    return Optional.of(other.filter(v -> !v.passive()).orElse(local));
   }
 
   /**

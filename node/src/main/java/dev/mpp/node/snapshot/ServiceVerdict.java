@@ -392,7 +392,12 @@ public record ServiceVerdict(
           oneSite()
               ? ready.isEmpty() ? Optional.of(none) : unlisted.map(why -> none + ": " + why)
               : snapshot.nobodyElse(service, now);
-      String standby = nobody.isPresent() ? "without a standby" : ready + " ready to take over";
+      boolean shut =
+          service.addresses().stream()
+              .flatMap(at -> standbys(at.site()))
+              .anyMatch(NodeView::notOpened);
+      String would = shut ? " would be tried in a failover" : " ready to take over";
+      String standby = nobody.isPresent() ? "without a standby" : ready + would;
       if (order.isPresent()) {
         return degraded(serves + "; " + order.get().text() + more(faults, 0), order.get().remedy());
       }

@@ -17,6 +17,7 @@ import dev.mpp.core.model.ServerFacts.Commits;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.NodeView;
+import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.node.api.Snapshots;
@@ -408,6 +409,28 @@ class ServiceVerdictTest {
     verdict(
         "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 could not take writes (no space); writable at site1 (10.1.0.1) without a standby -> make room, or take away what keeps 10.1.0.2:3306 from writing",
         service(well(ACTIVE, full), "addresses", one));
+  }
+
+  @Test
+  void aNeighbourWhoseOpeningFailedIsNotCalledReady() {
+    var one = well().services().getFirst().addresses().subList(0, 1);
+    NodeView shut = with(STANDBY, "cause", Cause.Kind.NOT_OPENED.of("no procedure"));
+    verdict(
+        "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 could not take writes (no procedure); writable at site1 (10.1.0.1); 10.1.0.2 would be tried in a failover -> repair what it names, then mpp recover 10.1.0.2:3306",
+        service(well(ACTIVE, shut), "addresses", one));
+  }
+
+  @Test
+  void aPassiveInstanceGoesByWhatTheActingOneSays() {
+    NodeSnapshot s = ledger(well(STANDBY), "holder", Optional.of(SITE2));
+    s = site2(s, "nodes", List.of(ACTIVE));
+    PoolView pool = s.local().pools().getFirst();
+    SiteView acting = with(s.local(), "pools", List.of(with(pool, "eligible", true)));
+    SiteView own = with(acting, "passive", true, "pools", List.of(with(pool, "eligible", false)));
+    var twin = new NodeSnapshot.Twin(true, Snapshots.NOW, "", Optional.of(acting));
+    verdict(
+        "OK  mysql.eraser.com writable at site2 (10.1.0.1); site1 ready to take over",
+        with(s, "local", own, "twin", Optional.of(twin)));
   }
 
   /** Whatever keeps it that this class does not know of. */

@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_794,
+          "core", 19_836,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_706,
+          "node", 51_791,
           "deploy", 3_266,
-          "chaos-tests", 18_334,
+          "chaos-tests", 18_395,
           "lab", 795,
           "testkit", 555);
 

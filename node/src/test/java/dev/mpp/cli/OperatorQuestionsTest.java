@@ -209,7 +209,12 @@ public final class OperatorQuestionsTest extends AtBench {
           boolean up = hears.getOrDefault(name, Set.of()).contains(other);
           links.add(
               new LinkView(
-                  new SiteId(other), up, up ? 1_234 : -1, up ? 100 : 12_000, Optional.empty()));
+                  new SiteId(other),
+                  up,
+                  up ? 1_234 : -1,
+                  up ? 100 : 12_000,
+                  Optional.empty(),
+                  SiteView.Name.NONE));
         }
       }
       SiteView base =

@@ -14,8 +14,8 @@ import java.util.Set;
  * the committed log alone; it knows nothing of controllers, clocks or states.
  */
 final class SimChecker {
-  /** Between a poll and the moment at which another site hears of it, at most. */
-  private static final long ON_ITS_WAY = 10_000 * SimWorld.MS;
+  /** Between a poll and the view that tells of it, at most. */
+  private static final long ON_ITS_WAY = 2_000 * SimWorld.MS;
 
   /** What is known of one service. */
   private static final class Service {

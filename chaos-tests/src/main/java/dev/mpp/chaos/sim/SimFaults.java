@@ -62,6 +62,9 @@ final class SimFaults {
       kinds.addAll(several);
       kinds.addAll(several);
     }
+    if (world.shape.bound().isPresent()) {
+      kinds.add(this::viewsWait);
+    }
   }
 
   void strike() {
@@ -313,6 +316,33 @@ final class SimFaults {
             told("thaw node", s.id);
             s.thaw();
           }
+        });
+  }
+
+  /** A site sleeps and is cut off; it reads what came before when the ACTIVE one is long gone. */
+  private void viewsWait() {
+    SimServer active =
+        chance.of(world.services).servers.stream()
+            .filter(SimServer::writable)
+            .findAny()
+            .orElseGet(this::server);
+    SimSite lost = world.sites[active.site];
+    SimSite sleeper = world.sites[(lost.index + 1) % world.shape.data()];
+    told("freeze, then cut off", sleeper.id);
+    sleeper.freeze();
+    world.time.after(2_000 * MS, () -> both(lost.index, sleeper.index, true));
+    world.time.after(
+        18_000 * MS,
+        () -> {
+          told("isolate, and thaw the other one:", lost.id);
+          links(() -> world.net.isolate(lost.index, true));
+          sleeper.thaw();
+        });
+    world.time.after(
+        34_000 * MS,
+        () -> {
+          both(lost.index, sleeper.index, false);
+          links(() -> world.net.isolate(lost.index, false));
         });
   }
 

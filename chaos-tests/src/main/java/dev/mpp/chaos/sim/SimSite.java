@@ -533,11 +533,43 @@ final class SimSite {
       return;
     }
     long its = peer.run;
-    SiteEvent heard = new SiteEvent.PeerHeard(view);
+    SiteEvent heard =
+        new SiteEvent.PeerHeard(world.broken.is(Break.UNDATED_VIEWS) ? undated(view) : view);
     world.time.after(world.net.delay(index, peer.index), () -> peer.heard(this, its, heard));
     if (world.chance.oneIn(200)) {
       world.time.after(world.chance.ms(0, 3000), () -> peer.heard(this, its, heard));
     }
+  }
+
+  private static SiteView undated(SiteView v) {
+    List<SiteView.LinkView> links =
+        v.links().stream()
+            .map(
+                l ->
+                    new SiteView.LinkView(
+                        l.peer(),
+                        l.up(),
+                        l.rttMicros(),
+                        l.ageMillis(),
+                        l.journal(),
+                        SiteView.Name.NONE))
+            .toList();
+    return new SiteView(
+        v.site(),
+        v.incarnation(),
+        v.sequence(),
+        v.witness(),
+        v.version(),
+        v.configHash(),
+        v.reach(),
+        v.checkpoints(),
+        v.pools(),
+        links,
+        v.roles(),
+        v.replica(),
+        v.journal(),
+        v.instance(),
+        v.passive());
   }
 
   private void heard(SimSite from, long itsRun, SiteEvent view) {

@@ -221,7 +221,8 @@ final class FailoverForecastTest {
                         l.up() && l.ageMillis() >= 0 && l.ageMillis() < 3_000,
                         l.rttMicros(),
                         l.ageMillis(),
-                        Optional.empty()))
+                        Optional.empty(),
+                        SiteView.Name.NONE))
             .toList(),
         List.of(),
         Optional.empty(),

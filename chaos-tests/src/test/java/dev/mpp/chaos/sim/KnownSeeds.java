@@ -40,7 +40,7 @@ public final class KnownSeeds {
       case RESET_UNSEEN -> LongStream.of(53);
       case FILTER_FORGOTTEN -> LongStream.of(17);
       case DELAY_UNSEEN -> LongStream.of(61);
-      case DAMAGE_UNSEEN -> LongStream.of(1461);
+      case DAMAGE_UNSEEN -> LongStream.of(2201);
       case OLDER_UNSEEN -> LongStream.of(2245);
       case STRANGER_UNSEEN -> LongStream.of(37);
       case PENDING_FENCE_LEAKS -> LongStream.of(61);
@@ -70,7 +70,8 @@ public final class KnownSeeds {
       case UNLISTED_ACKNOWLEDGES -> LongStream.of(245);
       case RECEIVERS_GO_ON -> LongStream.of(136);
       case READ_BEFORE_STOP -> LongStream.of(41);
-      case NO_BOUND -> LongStream.of(158);
+      case NO_BOUND -> LongStream.of(172);
+      case UNDATED_VIEWS -> LongStream.of(1866);
       case EARLY_DNS -> LongStream.of(1);
       case LONG_TTL -> LongStream.of(11);
     };

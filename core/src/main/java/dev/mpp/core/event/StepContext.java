@@ -1,5 +1,6 @@
 package dev.mpp.core.event;
 
+import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.Origin;
 import dev.mpp.core.model.SiteId;
@@ -38,6 +39,23 @@ public final class StepContext {
   /** When this process made that view, NEVER if it did not, or too long ago. */
   public long madeAt(SiteView.Name view) {
     return views.applyAsLong(view);
+  }
+
+  /**
+   * The earliest instant at which the last view of another site was made: it may have waited in a
+   * socket while this process was suspended. NEVER when it is older than what is remembered. Of a
+   * site that names no view of this one, as older versions, it is when the view came.
+   */
+  public long sentAfter(PeerTrack peer, SiteId self) {
+    for (SiteView.LinkView l : peer.view().orElseThrow().links()) {
+      if (l.peer().equals(self) && !l.after().equals(SiteView.Name.NONE)) {
+        long made = madeAt(l.after());
+        return made == LeaseClock.NEVER
+            ? made
+            : Math.min(peer.heardAt(), made + l.ageMillis() * 1_000_000);
+      }
+    }
+    return peer.heardAt();
   }
 
   public long now() {

@@ -258,7 +258,13 @@ public record SiteView(
    * @param rttMicros of the last echo, -1 when unknown
    * @param ageMillis since the peer was last heard, -1 when never
    * @param journal the furthest end of the peer's journal that this process heard of
+   * @param after the newest view of the peer that had come, at least {@code ageMillis} ago
    */
   public record LinkView(
-      SiteId peer, boolean up, long rttMicros, long ageMillis, Optional<JournalHead> journal) {}
+      SiteId peer,
+      boolean up,
+      long rttMicros,
+      long ageMillis,
+      Optional<JournalHead> journal,
+      Name after) {}
 }

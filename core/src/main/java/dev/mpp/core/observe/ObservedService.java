@@ -500,7 +500,7 @@ public final class ObservedService {
     lost = false;
     primary = now;
     answeredAt = watch.now();
-    Evidence.add(had, now, false);
+    Evidence.add(had, now, now.at(), false);
   }
 
   /** The pool as its site judges it; empty of one that is not heard. */

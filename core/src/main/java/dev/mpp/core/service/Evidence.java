@@ -70,9 +70,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A server is <i>closed</i> when its fence was read back or nothing listens there; it starts
  * read-only. Of a server that is fenced and receives nothing the last sighting is all it ever had.
- * Times are those at which this process heard: the way of a view from site to site is not in them.
- * The former ACTIVE could write until its role was given up, or until its lease had lapsed as seen
- * from here, whichever this site goes by when it claims.
+ * What may be lost counts from when a view was sent ({@link StepContext#sentAfter}), not heard. The
+ * former ACTIVE could write until its role was given up, or until its lease had lapsed as seen from
+ * here, whichever this site goes by when it claims.
  */
 public final class Evidence {
   /** Of as many different sets: ten minutes of a busy server that is polled every second. */
@@ -214,7 +214,7 @@ public final class Evidence {
     ActivePosition last = seen.peekLast();
     // While the ledger is replayed it names writers of long ago.
     if (older == null && lease.learnt() && (last == null || !last.site().equals(site))) {
-      fenced(looks).ifPresent(s -> add(seen, s, true));
+      fenced(looks).ifPresent(s -> add(s, true, turn));
     }
     heard = last != null && looks.removeIf(s -> s.node().equals(last.node()));
     if (last != null
@@ -239,7 +239,7 @@ public final class Evidence {
         return false; // a late view of a former process: its numbers would seem to have gone back
       }
       watchNumbers(s, turn);
-      add(seen, s, false);
+      add(s, false, turn);
       stopped = LeaseClock.NEVER;
       if (own) {
         if (memory.of(s.node()).doubts().containsKey(Doubt.OLDER_COPY)) {
@@ -264,7 +264,7 @@ public final class Evidence {
     if (copy != null) {
       older = copy;
     } else if (same && readOnly && !(last.fenced() && s.follows())) {
-      add(seen, s, true);
+      add(s, true, turn);
     }
     return false;
   }
@@ -391,8 +391,14 @@ public final class Evidence {
     return kept.active()
         .map(
             had ->
-                new ActivePosition(s.site(), s.node(), had, never, kept.wallMillis(), false, never))
+                new ActivePosition(
+                    s.site(), s.node(), had, never, never, kept.wallMillis(), false, never))
         .orElse(null);
+  }
+
+  private void add(Sighting s, boolean fenced, StepContext turn) {
+    long since = turn.fresh(s.site()).map(p -> turn.sentAfter(p, state.self())).orElse(s.at());
+    add(seen, s, since, fenced);
   }
 
   /**
@@ -400,7 +406,7 @@ public final class Evidence {
    *
    * @param seen what it had before, the oldest first
    */
-  public static void add(Deque<ActivePosition> seen, Sighting s, boolean fenced) {
+  public static void add(Deque<ActivePosition> seen, Sighting s, long since, boolean fenced) {
     ActivePosition last = seen.peekLast();
     GtidSet executed = s.known().executed();
     if (last != null && executed instanceof MariaDbGtidSet m) {
@@ -417,7 +423,8 @@ public final class Evidence {
       quiet = before == LeaseClock.NEVER ? quiet : before;
     }
     seen.addLast(
-        new ActivePosition(s.site(), s.node(), executed, s.at(), s.wallMillis(), fenced, quiet));
+        new ActivePosition(
+            s.site(), s.node(), executed, s.at(), since, s.wallMillis(), fenced, quiet));
     if (seen.size() > KEPT) {
       seen.removeFirst();
     }
@@ -537,8 +544,7 @@ public final class Evidence {
     long window = DataAtRisk.UNKNOWN;
     for (ActivePosition s : seen.reversed()) {
       if (s.at() <= last.at() && has(s.executed(), executed, received)) {
-        // A view that came late says nothing of the time since it was made.
-        window = s == last && s.fenced() ? 0 : Math.max(1, end - s.at());
+        window = s == last && s.fenced() ? 0 : Math.max(1, s.before(end));
         break;
       }
     }
@@ -549,7 +555,7 @@ public final class Evidence {
         Optional.of(last),
         all ? Transactions.NONE : last.executed().beyond(most),
         window,
-        last.at() == LeaseClock.NEVER ? DataAtRisk.UNKNOWN : Math.max(0, end - last.at()),
+        last.before(end),
         "");
   }
 

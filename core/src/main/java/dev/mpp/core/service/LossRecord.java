@@ -130,10 +130,11 @@ public final class LossRecord {
     if (!(gap instanceof Gap.Unknown)) {
       former = null;
       atRisk = "";
+      // That is no proof that nothing was lost: it may have come back with other data.
       String text =
           gap instanceof Gap.Exactly lacking
               ? "; it has, and this server lacks: " + lacking.missing()
-              : ", and everything that it has is here: nothing was lost";
+              : ", and everything that it has is here";
       String who = "the former ACTIVE of before epoch " + epoch + " is back";
       state.journal(
           turn, KIND, f.node(), gap instanceof Gap.Exactly ? "errant" : "none", who + text);

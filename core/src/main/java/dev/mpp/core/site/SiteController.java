@@ -466,7 +466,7 @@ public final class SiteController {
     List<LinkView> links = new ArrayList<>(services.peers.size());
     for (PeerTrack p : services.peers.values()) {
       long age = p.heardAt() == LeaseClock.NEVER ? -1 : (now - p.heardAt()) / 1_000_000;
-      links.add(new LinkView(p.site, p.up(), p.rttMicros(), age, p.journal()));
+      links.add(new LinkView(p.site, p.up(), p.rttMicros(), age, p.journal(), p.heardBefore(now)));
     }
     return new SiteView(
         config.self(),

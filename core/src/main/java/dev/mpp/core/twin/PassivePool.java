@@ -110,7 +110,7 @@ public final class PassivePool {
         SiteId site = state.view().site();
         ActivePosition at =
             new ActivePosition(
-                site, n.address(), executed, turn.now(), n.lastWallMillis(), false, 0);
+                site, n.address(), executed, turn.now(), turn.now(), n.lastWallMillis(), false, 0);
         memory.active(at, false, turn);
       }
       boolean unused = memory.write(n.address(), turn);

@@ -90,7 +90,7 @@ final class FailoverPlanTest {
     for (SiteId other : ALL) {
       if (!other.equals(site)) {
         boolean up = !silent.contains(other) && !cuts.contains(Set.of(site, other));
-        links.add(new SiteView.LinkView(other, up, 100, 10, Optional.empty()));
+        links.add(new SiteView.LinkView(other, up, 100, 10, Optional.empty(), SiteView.Name.NONE));
       }
     }
     List<SiteView.PoolView> pools = advance.containsKey(site) ? List.of(pool(site)) : List.of();

@@ -22,7 +22,7 @@ final class LeadershipTest extends HandPlay {
     claim(b());
     viewOfB(false, State.STANDBY, replica().acknowledging());
     now += 1_300 * MS;
-    viewOfWitness(new SiteView.LinkView(B, true, 1000, 100, Optional.empty()));
+    viewOfWitness(new SiteView.LinkView(B, true, 1000, 100, Optional.empty(), SiteView.Name.NONE));
   }
 
   private Optional<SiteCommand> ledBy(SiteId leader) {

@@ -36,7 +36,7 @@ final class DataAtRiskTest {
   @Test
   void aPositionOfAnOpenServerNeverProvesThatNothingIsLost() {
     GtidSet has = GtidSet.parse("0-1-5");
-    var last = new ActivePosition(HandPlay.B, HandPlay.NODE, has, 7, 0, false, 7);
+    var last = new ActivePosition(HandPlay.B, HandPlay.NODE, has, 7, 7, 0, false, 7);
     assertFalse(
         Evidence.risk(new ArrayDeque<>(List.of(last)), last, 7, has, Optional.empty()).nothing());
   }

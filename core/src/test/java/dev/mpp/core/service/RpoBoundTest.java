@@ -30,6 +30,7 @@ final class RpoBoundTest {
             GtidSet.parse("0-1-500"),
             0,
             0,
+            0,
             false,
             0);
     Transactions set =

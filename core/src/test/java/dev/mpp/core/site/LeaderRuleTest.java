@@ -30,7 +30,8 @@ final class LeaderRuleTest {
   }
 
   private void heard(SiteId who, long atMillis, boolean up, long ageMillis) {
-    SiteView.LinkView link = new SiteView.LinkView(B, up, 1000, ageMillis, Optional.empty());
+    SiteView.LinkView link =
+        new SiteView.LinkView(B, up, 1000, ageMillis, Optional.empty(), SiteView.Name.NONE);
     SiteView view = Sites.view(who, ++views, List.of(), List.of(link));
     peers.computeIfAbsent(who, PeerTrack::new).heard(view, atMillis * MS);
   }

@@ -99,6 +99,7 @@ public final class ViewCodec {
     for (LinkView l : v.links()) {
       var link = b.addLinksBuilder().setPeer(l.peer().name()).setUp(l.up());
       link.setRttMicros(l.rttMicros()).setAgeMillis(l.ageMillis());
+      link.setAfterIncarnation(l.after().incarnation()).setAfterSequence(l.after().sequence());
       l.journal().ifPresent(j -> link.setJournal(encode(j)));
     }
     v.roles().forEach(r -> b.addRolesBuilder().setService(r.service().name()).setEpoch(r.epoch()));
@@ -408,8 +409,9 @@ public final class ViewCodec {
 
   private static LinkView decode(dev.mpp.proto.v1.LinkView l) {
     Optional<JournalHead> head = l.hasJournal() ? head(l.getJournal()) : Optional.empty();
+    var after = new SiteView.Name(l.getAfterIncarnation(), l.getAfterSequence());
     return new LinkView(
-        new SiteId(l.getPeer()), l.getUp(), l.getRttMicros(), l.getAgeMillis(), head);
+        new SiteId(l.getPeer()), l.getUp(), l.getRttMicros(), l.getAgeMillis(), head, after);
   }
 
   public static dev.mpp.proto.v1.ServerTraits encode(ServerTraits t) {

@@ -129,7 +129,9 @@ public final class Snapshots {
                 "",
                 List.of(),
                 Optional.empty())),
-        List.of(new SiteView.LinkView(new SiteId("site3"), false, -1, 12_400, Optional.empty())),
+        List.of(
+            new SiteView.LinkView(
+                new SiteId("site3"), false, -1, 12_400, Optional.empty(), SiteView.Name.NONE)),
         List.of(),
         Optional.empty(),
         Optional.empty(),

@@ -181,7 +181,10 @@ class DeskTest {
     var links =
         SITES.stream()
             .filter(s -> !s.equals(site))
-            .map(s -> new SiteView.LinkView(s, hears(site, s), 200, 0, Optional.empty()))
+            .map(
+                s ->
+                    new SiteView.LinkView(
+                        s, hears(site, s), 200, 0, Optional.empty(), SiteView.Name.NONE))
             .toList();
     SiteView bare =
         with(

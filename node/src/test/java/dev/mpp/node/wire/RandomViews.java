@@ -54,7 +54,8 @@ final class RandomViews {
                     random.nextBoolean(),
                     random.nextLong(),
                     random.nextLong(),
-                    perhaps(this::head))),
+                    perhaps(this::head),
+                    new SiteView.Name(text(), random.nextLong()))),
         some(
             () ->
                 new SiteView.RoleView(

@@ -63,6 +63,7 @@ public enum Break {
   HEARD_LATER(
       "R16", "a renewal that names a view of a site counts as newer than the site's last view"),
   NO_BOUND("R17", "sites take over whatever is lost by it, under rpo: bounded"),
+  UNDATED_VIEWS("R17", "a view counts as sent when it is read, however long it has waited"),
   SIBLINGS_ACKNOWLEDGE(
       "R19", "every server acknowledges, whatever MPP says, and nothing shows that"),
   UNLISTED_ACKNOWLEDGES(
@@ -148,6 +149,7 @@ public enum Break {
           EARLY_RELEASE,
           EARLY_DNS,
           NO_BOUND,
+          UNDATED_VIEWS,
           DENIED_IS_FENCED,
           LONG_TTL ->
           sites > 1;

@@ -123,6 +123,31 @@ class MariaDbCopyingTest extends CopyingContract {
     server.awaitFacts("none of two", f -> f.replicates() && f.copying().doubts().isEmpty());
   }
 
+  @Test
+  void whoReceivesWithoutStrictModeIsNamedAndWhoOnlyAppliesIsNot() throws Exception {
+    replica.run("SET GLOBAL gtid_strict_mode = OFF");
+    server.awaitFacts("a doubt", f -> !f.copying().by(Doubt.NOT_STRICT).isEmpty());
+    replica.run("STOP SLAVE IO_THREAD");
+    server.awaitFacts("none", f -> f.copying().doubts().isEmpty());
+  }
+
+  /** Whether its source has ended it long ago cannot be seen there. */
+  @Test
+  void whatIsPreparedAtItsStartIsNamedUntilItEnds() throws Exception {
+    source.run("XA START 'p'; INSERT INTO app.t (v) VALUES (1); XA END 'p'; XA PREPARE 'p'");
+    await("it has come", () -> !replica.rows("XA RECOVER").isEmpty());
+    assertEquals(Map.of(), server.copying().doubts());
+    replica.run("FLUSH LOCAL ENGINE LOGS");
+    String uptime = "VARIABLE_VALUE > 1 FROM information_schema.GLOBAL_STATUS";
+    await("starts differ", () -> replica.shows(uptime + " WHERE VARIABLE_NAME = 'UPTIME'"));
+    replica.restart();
+    assertEquals(1, replica.rows("XA RECOVER").size());
+    server.awaitFacts("a doubt", f -> f.copying().by(Doubt.PREPARED_AT_START).endsWith(": 'p'"));
+    replica.tell("START SLAVE");
+    source.run("XA COMMIT 'p'");
+    server.awaitFacts("none", f -> f.copying().doubts().isEmpty());
+  }
+
   private String note() {
     return server.poll() instanceof Poll.Answered a ? a.note() : "";
   }

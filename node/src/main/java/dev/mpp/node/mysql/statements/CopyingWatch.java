@@ -3,6 +3,7 @@ package dev.mpp.node.mysql.statements;
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts.Copying;
+import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.sql.Rows;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -90,6 +91,9 @@ public final class CopyingWatch {
   /** By the last poll: why its binary log does not get what it applies; empty when it does. */
   volatile String hole = "";
 
+  /** MariaDB's recovery does not bring XA transactions in line with its binary log. */
+  private final List<String> preparedAtStart = new ArrayList<>();
+
   private RelayLog relayLog = RelayLog.UNKNOWN;
   private boolean replica;
   private boolean connected;
@@ -118,7 +122,7 @@ public final class CopyingWatch {
   public static String variables(Dialect d) {
     String names =
         d.either(
-            "slave_exec_mode,slave_skip_errors,replicate_events_marked_for_skip,log_slave_updates",
+            "slave_exec_mode,slave_skip_errors,replicate_events_marked_for_skip,log_slave_updates,gtid_strict_mode",
             "replica_exec_mode,replica_skip_errors,binlog_error_action,gtid_mode");
     return Stream.of(
             (names + ",log_bin,binlog_format,sync_binlog," + FLUSH + "," + FORCED).split(",", -1))
@@ -128,14 +132,16 @@ public final class CopyingWatch {
 
   /** The session is new, so that the server may be: what needs a restart is read now. */
   void begin(Connection c, boolean looks) throws SQLException {
-    long before = started;
     // Both are of the statement's own time, so that no clock that was set changes it.
     String boot =
         "SELECT CAST(UNIX_TIMESTAMP() - VARIABLE_VALUE AS UNSIGNED) AS boot FROM %s.global_status WHERE VARIABLE_NAME = 'Uptime'"
             .formatted(dialect.either("information_schema", "performance_schema"));
-    started = Rows.number(Rows.row(c, boot), "boot");
-    if (started != before) {
+    long booted = Rows.number(Rows.row(c, boot), "boot");
+    if (booted != started) {
+      preparedAtStart.clear();
+      preparedAtStart.addAll(dialect.mariaDb() && !observed ? Fencing.prepared(c) : List.of());
       skips.begin();
+      started = booted;
     }
     Map<String, String> log = dialect.binaryLog(c, looks);
     logOff = log.isEmpty();
@@ -199,13 +205,24 @@ public final class CopyingWatch {
         dialect.mariaDb() && replica && !observed && new Channel(true, status).applies();
     String lacks = Rows.on(variables, "log_slave_updates") ? "" : "log_slave_updates=OFF";
     hole = !applies ? "" : logOff ? "it was off" : lacks;
+    boolean lax = applies && receives && !Rows.on(variables, "gtid_strict_mode");
     return new Copying(
             relayLog,
             lacks(variables, status),
             Rows.number(status, "SQL_Delay"),
             left,
             volatileBy(variables))
+        .and(Doubt.NOT_STRICT, lax ? "gtid_strict_mode=OFF" : "")
+        .and(Doubt.PREPARED_AT_START, replica ? prepared(c) : "")
         .and(Doubt.DAMAGED, forced ? setting(FORCED, Rows.text(variables, FORCED)) : "");
+  }
+
+  private String prepared(Connection c) throws SQLException {
+    if (!preparedAtStart.isEmpty()) {
+      preparedAtStart.retainAll(Set.copyOf(Fencing.prepared(c)));
+    }
+    String ids = PlainText.line(String.join(", ", preparedAtStart), LONGEST);
+    return ids.isEmpty() ? "" : "XA transactions prepared since its start: " + ids;
   }
 
   /** A managed server that is writable writes itself what its position says. */
@@ -213,6 +230,7 @@ public final class CopyingWatch {
     Channel channel = new Channel(dialect.mariaDb(), status);
     if (repaired.getAndSet(false)) {
       vouchedUntil = System.nanoTime() + RETRIED;
+      preparedAtStart.clear();
       // One that stands still may yet be made to skip what it stands at.
       if (channel.applies()) {
         skips.forget();

@@ -221,8 +221,13 @@ public record Fault(
     Optional<Fault> fault() {
       Optional<State> ordered = n.override().flatMap(o -> o.what().state());
       if (ordered.filter(State::failed).isPresent()) {
+        String why = n.override().get().reason();
         return needsOrder(
-            What.TAKEN_OUT, n.override().get().reason(), "when that is done: mpp server unset {}");
+            What.TAKEN_OUT,
+            why,
+            why.startsWith("mpp rejoin --copy")
+                ? "if that runs no more: mpp rejoin {} --copy --admin root"
+                : "when that is done: mpp server unset {}");
       }
       if (n.vouched()) { // where the server says itself why, that is what to mend
         String remedy =

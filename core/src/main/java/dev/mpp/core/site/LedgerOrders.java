@@ -239,7 +239,8 @@ final class LedgerOrders {
       answer = Answer.refused(name + " is changing hands: wait for its end (mpp status)");
     } else if (e.dryRun()) {
       answer =
-          Answer.begun(name + (e.act() ? " is managed" : " is released") + "; nothing is missing");
+          Answer.begun(
+              name + (e.act() ? " is managed" : " is released") + "; nothing is in the way");
     } else {
       answer = Answer.begun((e.act() ? "managing " : "releasing ") + name);
     }

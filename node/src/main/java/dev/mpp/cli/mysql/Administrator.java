@@ -62,6 +62,9 @@ final class Administrator {
 
   /** Where files have a password. */
   static String firstLine(Path file) throws IOException {
+    if (!Files.isReadable(file)) {
+      throw new IOException(file + " is missing, or may not be read");
+    }
     return Files.readString(file).lines().findFirst().orElse("");
   }
 

@@ -140,6 +140,11 @@ public final class InitCommand extends Subcommand {
           out + " is there already, and was not touched",
           "mpp init … --out OTHER-FILE, or with --force to overwrite it");
     }
+    try {
+      Credentials unused = administrator.credentials(terminal());
+    } catch (IOException e) {
+      return nothing(String.valueOf(e.getMessage()), "mpp init --help");
+    }
     Survey survey;
     try {
       List<NodeAddress> first = from.stream().map(NodeAddress::parse).toList();
@@ -149,7 +154,7 @@ public final class InitCommand extends Subcommand {
     } catch (IOException e) {
       return nothing(
           "no server could be looked at: " + e.getMessage(),
-          "the same again, when one of them answers this account");
+          "the same again, when one of them lets this account in from this host");
     }
     String text = survey.file(LocalDate.now().toString());
     if (!stream) {

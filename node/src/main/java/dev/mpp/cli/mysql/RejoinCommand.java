@@ -320,6 +320,7 @@ public final class RejoinCommand extends ServersCommand {
           String why = "has a new copy of the data";
           cli().order(Order.newBuilder().setUnsetServer(unset), why);
           cli().order(Order.newBuilder().setRecover(recover.setCopied(true)), why);
+          line("%s has a new copy of the data: nothing is left to do", d.address());
         }
         return status;
       }

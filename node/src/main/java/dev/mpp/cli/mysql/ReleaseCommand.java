@@ -153,7 +153,7 @@ public final class ReleaseCommand extends ServersCommand {
       }
       if (!server.follower()) {
         say("  in its configuration, section " + session.section() + ":");
-        Removal.inFiles(session.mariaDb(), session.writable()).forEach(l -> say("    " + l));
+        Removal.inFiles(session).forEach(l -> say("    " + l));
       }
     }
     out().flush();

@@ -18,7 +18,8 @@ final class Draft {
       """
 
       # What tells a site that it is cut off, and not the others gone. More of them are better
-      # (docs/configuration.md). OUTSIDE is the address of a DNS server beyond your own networks.
+      # (docs/configuration.md). OUTSIDE is the address of a DNS server beyond your own networks;
+      # without one, delete this block.
       checkpoints:
       """;
 

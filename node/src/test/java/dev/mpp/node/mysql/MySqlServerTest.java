@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mpp.core.model.ServerFacts.Access;
+import dev.mpp.node.mysql.admin.Removal;
+import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -41,6 +43,28 @@ class MySqlServerTest extends ServerContract {
       assertEquals("0 1", own.ask("SELECT CONCAT(@@read_only, ' ', @@super_read_only)"));
       manage(own).answering().fence();
       assertTrue(own.isFenced());
+    } finally {
+      own.run("RESET PERSIST");
+    }
+  }
+
+  @Test
+  void prepareTakesAwayWhatWouldOverrideTheConfiguration(@TempDir Path dir) throws Exception {
+    ServerProcess own = start(12);
+    String names =
+        "SELECT GROUP_CONCAT(VARIABLE_NAME ORDER BY VARIABLE_NAME) FROM performance_schema.persisted_variables";
+    Mpp mpp = new Mpp(dir, own, db);
+    try (Managed first = manage(own)) {
+      first.open(1);
+      own.run(
+          "SET PERSIST_ONLY sync_binlog = 0, read_only = 0, binlog_format = ROW, max_connections = 99");
+      mpp.check(own).says("by SET PERSIST", "RESET PERSIST sync_binlog");
+      mpp.prepare(own).says("RESET PERSIST IF EXISTS read_only", "sync_binlog=1");
+      assertEquals("binlog_format,max_connections", own.ask(names));
+      own.run("SET PERSIST_ONLY super_read_only = 1");
+      try (var session = ServerSession.staying(own.address(), ServerProcess.ROOT, BUDGET)) {
+        assertContains(Removal.inFiles(session).toString(), "RESET PERSIST super_read_only");
+      }
     } finally {
       own.run("RESET PERSIST");
     }

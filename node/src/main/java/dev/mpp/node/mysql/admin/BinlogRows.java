@@ -213,7 +213,10 @@ public final class BinlogRows {
       }
       default -> {
         if (!PASSED.contains(type)) {
-          barred(gtid + " is compressed, or has an event of type " + type);
+          barred(
+              gtid.isEmpty() || wanted.has(gtid)
+                  ? gtid + " is compressed, or has an event of type " + type
+                  : later());
         }
         gtid = type == 42 ? "" : gtid;
       }
@@ -230,9 +233,13 @@ public final class BinlogRows {
     }
   }
 
+  private String later() {
+    return "it has applied the ACTIVE's " + gtid + " since";
+  }
+
   private void rows(byte[] whole, byte[] body, int type) throws IOException {
     if (!wanted.has(gtid)) {
-      barred(gtid + " came later, and the ACTIVE has it");
+      barred(later());
       return;
     }
     ByteArrayInputStream in = new ByteArrayInputStream(body);

@@ -173,10 +173,10 @@ public record Removal(ServerSession server, List<String> statements) {
   /**
    * What the server's own configuration may still have for MPP, with what happens at its next
    * restart.
-   *
-   * @param primary whether it takes the writes
    */
-  public static List<String> inFiles(boolean mariaDb, boolean primary) {
+  public static List<String> inFiles(ServerSession server) throws IOException {
+    boolean mariaDb = server.mariaDb();
+    boolean primary = server.writable();
     String readOnly = mariaDb ? "read_only=1" : "super_read_only=1";
     String skip = mariaDb ? "skip-slave-start" : "skip-replica-start";
     List<String> lines = new ArrayList<>();
@@ -188,6 +188,13 @@ public record Removal(ServerSession server, List<String> statements) {
     if (mariaDb) {
       lines.add(
           "init-rpl-role=SLAVE: take it out, or a restart removes transactions that no replica acknowledged");
+    }
+    Map<String, String> persisted = server.ask(server.dialect()::persisted);
+    for (String name : List.of("super_read_only", "read_only", "skip_replica_start")) {
+      if (persisted.getOrDefault(name, "").matches("ON|1")
+          && (primary || name.startsWith("skip"))) {
+        lines.add(name + " was set with SET PERSIST, which does the same: RESET PERSIST " + name);
+      }
     }
     lines.add("event_scheduler=ON, the semi-synchronous settings and plugins: may stay");
     return List.copyOf(lines);

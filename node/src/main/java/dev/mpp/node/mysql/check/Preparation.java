@@ -2,6 +2,7 @@ package dev.mpp.node.mysql.check;
 
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.ServerCheck.ReplicationLogin;
+import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.mysql.sql.PrepareSql;
 import dev.mpp.node.mysql.sql.Privileges;
@@ -279,11 +280,22 @@ public final class Preparation {
         }
         set.add(new Step(s.set() + " /* was " + s.shown() + " */", s.set()));
       }
+      if (settings.overridden(s)) {
+        unpersist(s.name());
+      }
       boolean unusable = !s.right() && !s.live() && s.wrong() == Finding.Level.ERROR;
       lines.add(new Line(unusable ? When.RESTART : When.NEXT, s.line(), s.why()));
     }
+    if (Deeds.managed(c)) {
+      settings.startsOpenBy().forEach(this::unpersist);
+    }
     reconnect();
     settings.atManaged(wanted.semiSync()).forEach(l -> lines.add(new Line(When.MANAGED, l, "")));
+  }
+
+  private void unpersist(String name) {
+    String sql = "RESET PERSIST IF EXISTS " + name;
+    set.add(new Step(sql + " /* it overrides the configuration */", sql));
   }
 
   /** Whether the scheduler would run events of others; then that is {@link #undecided}. */

@@ -17,6 +17,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The settings that MPP relies on, what a server has of them, and as far as the server knows it
@@ -94,10 +95,6 @@ final class SettingCheck {
       LEFT JOIN performance_schema.variables_info i ON i.VARIABLE_NAME = v.VARIABLE_NAME\
       """;
 
-  private static final String PERSISTED =
-      "SELECT VARIABLE_NAME FROM performance_schema.persisted_variables WHERE VARIABLE_NAME IN"
-          + " ('read_only', 'super_read_only') AND VARIABLE_VALUE IN ('OFF', '0')";
-
   private static final String FLUSH = "innodb_flush_log_at_trx_commit=3";
 
   private final Checking server;
@@ -106,6 +103,7 @@ final class SettingCheck {
   private final boolean managed;
   private final boolean semiSync;
   private final Map<String, Map<String, String>> variables = new TreeMap<>();
+  private final Map<String, String> persisted;
   private final List<Setting> settings = new ArrayList<>();
 
   /**
@@ -123,9 +121,11 @@ final class SettingCheck {
       Level wrong,
       String why) {
     boolean right() {
-      return good.getFirst().isEmpty()
-          ? !value.isEmpty()
-          : good.stream().anyMatch(value::equalsIgnoreCase);
+      return takes(value);
+    }
+
+    boolean takes(String v) {
+      return good.getFirst().isEmpty() ? !v.isEmpty() : good.stream().anyMatch(v::equalsIgnoreCase);
     }
 
     String shown() {
@@ -143,6 +143,7 @@ final class SettingCheck {
     this.dialect = server.dialect();
     this.managed = Deeds.managed(c);
     this.semiSync = wanted.semiSync();
+    this.persisted = dialect.persisted(c);
     for (var row : Rows.list(c, dialect.either(MARIADB_VARIABLES, MYSQL_VARIABLES))) {
       variables.put(Rows.text(row, "name").toLowerCase(Locale.ROOT), row);
     }
@@ -232,7 +233,21 @@ final class SettingCheck {
   /** What is not in the configuration and belongs there now, as far as the server shows it. */
   List<Setting> missing() {
     return settings.stream()
-        .filter(s -> s.wrong() != Level.OK && !waits(s) && (!s.right() || setByHand(s)))
+        .filter(
+            s ->
+                s.wrong() != Level.OK && !waits(s) && (!s.right() || setByHand(s) || overridden(s)))
+        .toList();
+  }
+
+  /** Whether its next start brings a wrong value, whatever the configuration says. */
+  boolean overridden(Setting s) {
+    return persisted.containsKey(s.name()) && !s.takes(persisted.get(s.name()));
+  }
+
+  /** The names by which it would start writable or replicating, whatever the configuration says. */
+  List<String> startsOpenBy() {
+    return Stream.of("read_only", "super_read_only", "skip_replica_start")
+        .filter(name -> persisted.getOrDefault(name, "ON").matches("OFF|0"))
         .toList();
   }
 
@@ -277,6 +292,10 @@ final class SettingCheck {
           check, s.value(), s.line());
     } else if (s.wrong() == Level.OK) {
       server.say("OK %s | is %s; this service does not need it", check, s.value());
+    } else if (overridden(s)) {
+      server.say(
+          "%s %s | is %s at every start, by SET PERSIST: %s | RESET PERSIST %s, which mpp mysql prepare does, and %s in the configuration",
+          s.wrong(), check, persisted.get(s.name()), s.why(), s.name(), s.line());
     } else if (!s.right()) {
       String remedy =
           s.value().isEmpty() && s.name().startsWith("rpl_semi_sync")
@@ -300,11 +319,11 @@ final class SettingCheck {
    */
   private String bootsReadOnly() throws SQLException {
     String origin = origin(dialect.readOnly());
-    String persisted = dialect.mariaDb() ? "" : Rows.value(c, PERSISTED);
-    if (!persisted.isEmpty()) {
+    List<String> off = startsOpenBy().stream().filter(name -> name.endsWith("read_only")).toList();
+    if (!off.isEmpty()) {
       return (managed ? "ERROR" : "WARNING")
           + " READ_ONLY_AT_BOOT | SET PERSIST has switched a flag off, which overrides %s in the configuration: after a crash two sites could be writable | RESET PERSIST "
-          + persisted;
+          + off.getFirst();
     } else if (origin.equals("SQL")) {
       return "UNSEEN READ_ONLY_AT_BOOT | %s was set while the server ran, as MPP does; whether it boots read-only cannot be seen | make sure that the configuration has %1$s=1";
     } else if (value(dialect.readOnly()).equals("ON") && value("read_only").equals("ON")) {

@@ -39,6 +39,7 @@ final class StrayRepair {
   private final AtomicBoolean busy = new AtomicBoolean();
   private final AtomicReference<String> note = new AtomicReference<>("");
   private volatile String judged = "";
+  private volatile String denied = "";
 
   StrayRepair(ServerLinks s) {
     this.s = s;
@@ -62,7 +63,13 @@ final class StrayRepair {
       judged = stray.last();
       note.set(done);
     } catch (LinkException e) {
-      if (e.kind() == LinkException.Kind.SQL) {
+      if (ServerError.NO_PRIVILEGE.is(e.errorCode()) && !denied.equals(stray.last())) {
+        denied =
+            stray.last(); // a session keeps the privileges it began with: once more, in a new one
+        if (s.admin.idle()) {
+          s.admin.drop();
+        }
+      } else if (e.kind() == LinkException.Kind.SQL) {
         judged = stray.last(); // asked at every poll, it would refuse every time
         note.set(
             ServerError.NO_PRIVILEGE.is(e.errorCode())

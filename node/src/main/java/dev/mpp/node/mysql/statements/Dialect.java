@@ -7,6 +7,8 @@ import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -147,6 +149,20 @@ public record Dialect(String name, boolean mariaDb) {
     String plugin =
         "SELECT PLUGIN_STATUS AS status FROM information_schema.PLUGINS WHERE PLUGIN_NAME = 'clone'";
     return Rows.value(c, plugin).equals("ACTIVE");
+  }
+
+  /**
+   * What {@code SET PERSIST} has written, by name: at a start it overrides the configuration. Empty
+   * on MariaDB, and for an account that may not see it.
+   */
+  public Map<String, String> persisted(Connection c) throws SQLException {
+    String sql =
+        "SELECT VARIABLE_NAME AS name, VARIABLE_VALUE AS value FROM performance_schema.persisted_variables";
+    List<Map<String, String>> rows =
+        mariaDb ? List.of() : ServerError.DENIED.means(List.of(), () -> Rows.list(c, sql));
+    Map<String, String> all = new HashMap<>();
+    rows.forEach(row -> all.put(Rows.text(row, "name"), Rows.text(row, "value")));
+    return all;
   }
 
   /** The statement that starts receiver and applier, for people. */

@@ -295,7 +295,7 @@ final class SettingCheck {
     } else if (overridden(s)) {
       server.say(
           "%s %s | is %s at every start, by SET PERSIST: %s | RESET PERSIST %s, which mpp mysql prepare does, and %s in the configuration",
-          s.wrong(), check, persisted.get(s.name()), s.why(), s.name(), s.line());
+          s.wrong(), check, persisted.getOrDefault(s.name(), ""), s.why(), s.name(), s.line());
     } else if (!s.right()) {
       String remedy =
           s.value().isEmpty() && s.name().startsWith("rpl_semi_sync")

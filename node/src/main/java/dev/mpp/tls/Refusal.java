@@ -53,7 +53,7 @@ public final class Refusal {
         return Optional.of("it does not speak TLS");
       }
       if (t instanceof SSLException && t.getMessage() != null) {
-        return said(t.getMessage()).map(text -> text + root(cause));
+        return said(t.getMessage() + root(cause));
       }
     }
     return Optional.empty();
@@ -63,7 +63,7 @@ public final class Refusal {
   private static String root(Throwable cause) {
     Throwable t = causes(cause).getLast();
     String said = t.getMessage() == null ? "" : ": " + t.getMessage();
-    return t instanceof SSLException ? "" : " [" + t.getClass().getSimpleName() + said + "]";
+    return t instanceof SSLException ? "" : ": " + t.getClass().getSimpleName() + said;
   }
 
   private static Optional<String> said(String text) {
@@ -73,6 +73,10 @@ public final class Refusal {
     }
     if (lower.contains("unrecognized ssl message")) {
       return Optional.of("it does not speak TLS");
+    }
+    // Of all alerts these two are no refusal (RFC 8446, section 6.1).
+    if (lower.contains("user_canceled") || lower.contains("close_notify")) {
+      return Optional.empty();
     }
     if (lower.contains("alert")) {
       String alert = text.substring(Math.max(text.lastIndexOf(' '), text.lastIndexOf(':')) + 1);

@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_836,
+          "core", 19_861,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_791,
+          "node", 51_796,
           "deploy", 3_266,
-          "chaos-tests", 18_395,
+          "chaos-tests", 18_399,
           "lab", 795,
           "testkit", 555);
 

@@ -2,6 +2,7 @@ package dev.mpp.chaos.sim;
 
 import dev.mpp.chaos.sim.base.Chance;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.model.Doubt;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +19,9 @@ final class SimInjuries {
 
   /** A crash takes what is younger: that an ACTIVE server lacks it says nothing. */
   private static final long OLD_ENOUGH = 60_000 * MS;
+
+  private static final List<Doubt> DAMAGES =
+      List.of(Doubt.DAMAGED, Doubt.NOT_STRICT, Doubt.PREPARED_AT_START);
 
   private final SimWorld world;
   private final Chance chance;
@@ -45,7 +49,7 @@ final class SimInjuries {
             this::reset,
             this::filter,
             this::delay,
-            this::rescue,
+            this::damage,
             this::restore,
             this::stranger,
             this::revoke,
@@ -131,11 +135,14 @@ final class SimInjuries {
   }
 
   /** Not of the only copy. */
-  private void rescue(SimServer s) {
+  private void damage(SimServer s) {
     if (applies(s) && active(s.service).isPresent()) {
-      told("InnoDB's recovery is forced at", s);
-      s.rescue(true);
-      over(s, "it is forced no more at", () -> s.rescue(false));
+      Doubt shown = DAMAGES.get((int) (s.applied % DAMAGES.size()));
+      told("a row differs, and polls show " + shown + " at", s);
+      s.damage(shown);
+      if (shown != Doubt.PREPARED_AT_START) { // a setting; that one goes with the data
+        over(s, "they show it no more at", () -> s.damage(null));
+      }
     }
   }
 

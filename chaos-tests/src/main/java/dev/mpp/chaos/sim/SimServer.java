@@ -153,8 +153,8 @@ final class SimServer {
 
   private boolean filters;
 
-  /** It runs with a forced recovery of data that were damaged. */
-  private boolean rescued;
+  /** What its polls show of why a row of its data is not the source's. */
+  private @Nullable Doubt damage;
 
   /** It applies an hour late. */
   private boolean delayed;
@@ -320,17 +320,17 @@ final class SimServer {
   }
 
   /**
-   * A page of its data was damaged, and with it a row.
+   * After a crash one of its rows is not the source's.
    *
-   * @param on whether it is started with a forced recovery, or without one again
+   * @param shown by its polls from now on; null: it is started without that setting again
    */
-  void rescue(boolean on) {
+  void damage(@Nullable Doubt shown) {
     crash();
-    if (on && applied > 0) {
+    if (shown != null && applied > 0) {
       int opening = log.stintAt(applied - 1);
       passedOver.merge(opening, log.of(opening, applied) - 1, Math::min);
     }
-    rescued = on;
+    damage = shown;
     boot();
   }
 
@@ -474,7 +474,7 @@ final class SimServer {
     skipsNext = false;
     skipped = false;
     filters = false;
-    rescued = false;
+    damage = null;
     numbersTwice = false;
     latest = null;
     pretends = null;
@@ -1069,10 +1069,8 @@ final class SimServer {
                     logOff ? Copying.LOG_OFF : "",
                     "")
                 .and(
-                    Doubt.DAMAGED,
-                    rescued && !world.broken.is(Break.DAMAGE_UNSEEN)
-                        ? "innodb_force_recovery=1"
-                        : ""))
+                    damage == null ? Doubt.OTHER : damage,
+                    damage == null || world.broken.is(Break.DAMAGE_UNSEEN) ? "" : "an injury"))
         .with(
             diskHangs() && writable()
                 ? ServerFacts.Vitals.NONE.with(

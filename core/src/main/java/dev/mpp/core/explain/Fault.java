@@ -59,6 +59,9 @@ public record Fault(
     DRAINED("is drained", "has been drained"),
     IN_MAINTENANCE("is in maintenance", "has been in maintenance"),
     LACKS_ROWS("lacks rows of the ACTIVE server", "has lacked rows of the ACTIVE server"),
+    MAY_DIFFER(
+        "may have other rows than the ACTIVE server",
+        "may have had other rows than the ACTIVE one"),
     CANNOT_WRITE("could not take writes", "could not have taken writes"),
     UNPOLLED("cannot be polled, and serves", "could not be polled, and has served"),
     WAITS("waits for a replica with its commits", "has waited for a replica with its commits"),
@@ -267,7 +270,7 @@ public record Fault(
       if (stuck.isPresent() && n.cause().equals(Cause.NONE)) {
         return because(Cause.Kind.OTHER.of(stuck.get().error()));
       }
-      if (n.state().failed() && n.req() == 0) {
+      if (n.state().failed() && n.req() == 0 && (n.notOpened() || n.cause().equals(Cause.NONE))) {
         return needsOrder(
             What.RETURNS, "it answers, and is watched for a while", "at once: mpp recover {}");
       }
@@ -397,19 +400,30 @@ public record Fault(
             brief(f.vitals().unable()),
             "make room, or take away what keeps {} from writing");
       }
-      if (!f.copying().lacksRows().isEmpty()) {
-        return needsOrder(
-            What.LACKS_ROWS,
-            brief(f.copying().lacksRows()),
-            "undo a setting, if it names one; then mpp rejoin {} --copy --admin root, or, if you have compared its tables with the ACTIVE's, mpp recover {}");
-      }
-      if (f.copying().doubts().get(Doubt.HOLE_IN_LOG) instanceof String by) {
-        String remedy = Doubt.HOLE_IN_LOG.remedy().replace("for it", "{}");
-        return needsOrder(What.LOG_OFF, "it lacks writes that were applied: " + by, remedy);
-      }
-      return n.state() == State.UNKNOWN && n.req() >= 0
-          ? found(What.RETURNS, brief(n.message()), "")
-          : Optional.empty();
+      return f.copying().doubts().keySet().stream()
+          .flatMap(d -> doubted(d, f.copying()).stream())
+          .findFirst()
+          .or(
+              () ->
+                  n.state() == State.UNKNOWN && n.req() >= 0
+                      ? found(What.RETURNS, brief(n.message()), "")
+                      : Optional.empty());
+    }
+
+    /** Every doubt has a row. */
+    private Optional<Fault> doubted(Doubt d, ServerFacts.Copying c) {
+      String remedy = d.remedy().replace("for it", "{}");
+      return switch (d) {
+        case LEAVES_ROWS_OUT, LEFT_ROWS_OUT, NUMBERS_USED_TWICE, DAMAGED, OTHER ->
+            needsOrder(
+                What.LACKS_ROWS,
+                brief(c.lacksRows()),
+                "undo a setting, if it names one; then mpp rejoin {} --copy --admin root, or, if you have compared its tables with the ACTIVE's, mpp recover {}");
+        case HOLE_IN_LOG ->
+            needsOrder(What.LOG_OFF, "it lacks writes that were applied: " + c.by(d), remedy);
+        case NOT_STRICT, PREPARED_AT_START -> needsOrder(What.MAY_DIFFER, brief(c.by(d)), remedy);
+        case LATE_ON_PURPOSE, OLDER_COPY -> Optional.empty(); // a guard of its site tells
+      };
     }
   }
 }

@@ -86,7 +86,7 @@ record SettingRule(Weight weight, String why) {
         clients that get into one may be refused by the other
         auto_increment_increment innodb_autoinc_lock_mode: ids of new rows come in other steps
         binlog_format binlog_row_image binlog_row_metadata log_bin log_slave_updates \
-        log_replica_updates binlog_row_value_options expire_logs_days binlog_expire_logs_seconds: \
+        log_replica_updates binlog_row_value_options: \
         who follows it, or reads its binary log, gets less
         sync_binlog innodb_flush_log_at_trx_commit innodb_doublewrite: \
         a crash of its host loses what it committed
@@ -105,6 +105,9 @@ record SettingRule(Weight weight, String why) {
         optimizer_switch sort_buffer_size join_buffer_size optimizer_search_depth \
         innodb_stats_persistent use_stat_tables: queries may take another way and longer
         """);
+    rules(
+        Weight.DIFFERS,
+        "expire_logs_days binlog_expire_logs_seconds: who is away for longer than the shorter time needs a new copy");
   }
 
   private static void rules(Weight weight, String table) {

@@ -118,6 +118,22 @@ public final class NodeTrack {
   public long followCommand;
   public long followCommandAt = LeaseClock.NEVER;
 
+  /** What is the matter with it though its poll is well, as when no ACTIVE is there to compare. */
+  Cause standing() {
+    return !errant
+        ? notOpened
+        : lacking.isEmpty() ? Cause.Kind.REJOIN.of(diverged) : Cause.Kind.OWN_WRITES.of(lacking);
+  }
+
+  /** It is ACTIVE: what it lacked or had too much as a replica is over. */
+  void leads() {
+    pollsSincePromoted = 0;
+    notOpened = Cause.NONE;
+    errant = false;
+    lacking = diverged = purged = "";
+    channel.forget(); // the next time that it follows is a first attempt
+  }
+
   /** Whether it was told something about its replication that it has not answered yet. */
   boolean changing() {
     return followCommand != 0;

@@ -478,9 +478,7 @@ public final class Openings {
   }
 
   private void isActive(NodeTrack t, PoolEvent event, StepContext turn) {
-    t.pollsSincePromoted = 0;
-    t.notOpened = Cause.NONE;
-    t.channel.forget(); // the next time that it follows is a first attempt
+    t.leads();
     state.sync = state.sync.next();
     if (!state.hadActive()) {
       state.memory.overtaken(Optional.empty(), turn); // of a time before MPP let the servers go

@@ -271,7 +271,7 @@ final class ServerPolls {
     if (t.trouble != null && t.trouble.gone()) {
       t.notOpened = Cause.NONE;
     }
-    t.cause = result instanceof PollResult.Healthy ? t.notOpened : result.cause();
+    t.cause = result instanceof PollResult.Healthy ? t.standing() : result.cause();
     state.step(new PoolEvent.Polled(Map.of(node, result)), turn);
     boolean healthy =
         state.pool().node(node).map(n -> n.req() <= 0 || n.lastHealthy()).orElse(true);

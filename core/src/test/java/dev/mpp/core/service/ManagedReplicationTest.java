@@ -8,9 +8,15 @@ import static dev.mpp.core.plan.Facts.writable;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import dev.mpp.core.event.SiteCommand.FenceNode;
+import dev.mpp.core.event.SiteCommand.FenceRemote;
 import dev.mpp.core.event.SiteCommand.FollowSource;
+import dev.mpp.core.event.SiteCommand.MakeWritable;
+import dev.mpp.core.event.SiteCommand.Prepare;
 import dev.mpp.core.event.SiteCommand.StartReplication;
 import dev.mpp.core.event.SiteCommand.StopReplication;
+import dev.mpp.core.explain.Fault;
+import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.State;
 import dev.mpp.core.plan.Facts;
@@ -101,6 +107,33 @@ final class ManagedReplicationTest extends HandPlay {
     both("0-1-1000,0-7-3", errant);
     tick();
     assertEquals(NODE, first(FollowSource.class).source(), "the ACTIVE has them now");
+  }
+
+  @Test
+  void itsOwnWritesAreNamedWithoutAnActiveAndForgottenWhenItIsOne() {
+    start(HandPlay::managed, NODE);
+    otherSiteIsActive();
+    Facts errant = stopped("0-9-50,0-7-3").from(OTHER);
+    for (int i = 0; i < 30; i++) {
+      viewOfB(false, State.ACTIVE, writable("0-9-" + (50 + i)).noSource());
+      bRenews();
+      pollAfter(500, errant);
+    }
+    release(b());
+    viewOfB(false, State.FAILED_OFFLINE, stopped("0-9-80"));
+    repeat(8, () -> pollAfter(1_000, errant));
+    assertEquals(Fault.What.OWN_WRITES, Fault.of(A, view(), false).getFirst().what());
+
+    recover(NODE, false);
+    for (int i = 0; i < 60 && state() != State.ACTIVE; i++) {
+      renewed(200);
+      poll(errant);
+      List.of(FenceNode.class, FenceRemote.class, Prepare.class, MakeWritable.class)
+          .forEach(this::carryOut);
+    }
+    assertEquals(State.ACTIVE, state(), this::sentence);
+    poll(writable("0-9-50,0-7-3").noSource());
+    assertEquals(Cause.NONE, view().nodes().getFirst().cause());
   }
 
   @Test

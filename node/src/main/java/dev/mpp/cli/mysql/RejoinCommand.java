@@ -320,7 +320,7 @@ public final class RejoinCommand extends ServersCommand {
           String why = "has a new copy of the data";
           cli().order(Order.newBuilder().setUnsetServer(unset), why);
           cli().order(Order.newBuilder().setRecover(recover.setCopied(true)), why);
-          line("%s has a new copy of the data: nothing is left to do", d.address());
+          say("nothing is left to do");
         }
         return status;
       }
@@ -397,7 +397,7 @@ public final class RejoinCommand extends ServersCommand {
       String how = offered ? "" : ", in plain text: it has no TLS";
       say("configured to follow " + active.address() + how);
     }
-    return await(session, active.address());
+    return await(session, active.address(), copied);
   }
 
   /** Under replication: managed it may follow another server of its site. */
@@ -417,7 +417,7 @@ public final class RejoinCommand extends ServersCommand {
   }
 
   /** MPP starts it: only MPP knows whether the other site counts on what it has received. */
-  private int await(ServerSession session, NodeAddress active) throws IOException {
+  private int await(ServerSession session, NodeAddress active, boolean copied) throws IOException {
     long end = System.nanoTime() + Duration.ofSeconds(wait).toNanos();
     ReplicaSetup.Shown shown = ReplicaSetup.read(session);
     if (!shown.running()) {
@@ -428,9 +428,11 @@ public final class RejoinCommand extends ServersCommand {
       shown = ReplicaSetup.read(session);
     }
     if (shown.running()) {
-      line(
-          "%s follows %s. A failed server is taken back after the hold-down, or at once, at its own site: mpp recover %1$s",
-          session.address(), active);
+      String next =
+          copied
+              ? " with a new copy of the data"
+              : ". A failed server is taken back after the hold-down, or at once, at its own site: mpp recover %1$s";
+      line("%s follows %s" + next, session.address(), active);
       return 0;
     }
     String why = (shown.problem().isEmpty() ? "" : ": " + shown.problem()) + "; " + remedy(shown);

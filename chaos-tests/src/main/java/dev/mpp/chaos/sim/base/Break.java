@@ -29,7 +29,7 @@ public enum Break {
   FILTER_FORGOTTEN(
       "R18", "a site that is started anew has forgotten which of its servers left rows out"),
   DELAY_UNSEEN("A13", "nothing shows that a replica applies late on purpose"),
-  DAMAGE_UNSEEN("A13", "nothing shows that a server was started to rescue damaged data"),
+  DAMAGE_UNSEEN("A13", "nothing shows that a crash has left other rows in a server"),
   OLDER_UNSEEN("A13", "a restored backup says that it has what the server had before"),
   STRANGER_UNSEEN("A13", "nothing shows that a replica acknowledges which MPP does not know"),
   PENDING_FENCE_LEAKS("A6", "a server whose disk hangs confirms what is not on it"),

@@ -400,14 +400,12 @@ public record Fault(
             brief(f.vitals().unable()),
             "make room, or take away what keeps {} from writing");
       }
+      if (n.state() == State.UNKNOWN && n.req() >= 0) { // its facts may be of before a repair
+        return found(What.RETURNS, brief(n.message()), "");
+      }
       return f.copying().doubts().keySet().stream()
           .flatMap(d -> doubted(d, f.copying()).stream())
-          .findFirst()
-          .or(
-              () ->
-                  n.state() == State.UNKNOWN && n.req() >= 0
-                      ? found(What.RETURNS, brief(n.message()), "")
-                      : Optional.empty());
+          .findFirst();
     }
 
     /** Every doubt has a row. */

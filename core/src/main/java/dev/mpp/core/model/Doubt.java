@@ -17,8 +17,9 @@ import java.util.stream.Collectors;
  *                                                                         rows were left out
  * LEFT_ROWS_OUT       an earlier poll, or one of the replica it follows   mpp recover, or ACTIVE
  * NUMBERS_USED_TWICE  the ACTIVE has far fewer transactions than before,  mpp recover, or ACTIVE
- *                     or commits what its binary log does not get; its
- *                     site says so until every other one has heard
+ *                     commits what its binary log does not get, or is
+ *                     opened with writes that are out of order there;
+ *                     its site says so until every other one has heard
  * LATE_ON_PURPOSE     its poll: a delay is configured                     a poll without it
  * DAMAGED             its poll: InnoDB's recovery was forced              mpp recover, or ACTIVE
  * HOLE_IN_LOG         its poll: a MariaDB applies what it does not log,   mpp recover, or ACTIVE

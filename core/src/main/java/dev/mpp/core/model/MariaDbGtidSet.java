@@ -197,6 +197,16 @@ public record MariaDbGtidSet(Map<Stream, Long> last, List<GtidGap> gaps) impleme
         exact.stream().map(Range::toString).collect(Collectors.joining(",")), count);
   }
 
+  /**
+   * What it lacks and would never be sent: a replica goes on after its last transaction, and these
+   * lie before one that both have. That takes {@code gtid_strict_mode=OFF}.
+   */
+  public List<Range> neverSentTo(GtidSet replica) {
+    return rangesMissingFrom(replica).stream()
+        .filter(r -> r.to() <= commonWith(replica, r.stream().domain()))
+        .toList();
+  }
+
   /** The highest number in the domain of a transaction that both have, 0 when none is known. */
   private long commonWith(GtidSet other, long domain) {
     long highest = 0;

@@ -82,7 +82,9 @@ public final class EligibilityRule {
       found.fails(
           Guard.Kind.PROMOTION_FAILED,
           () -> "its last promotion failed: " + state.openings.failure(),
-          "it tries again within 3 s; if it fails again, fix what the sentence names");
+          state.openings.failure().contains("out-of-order")
+              ? "somebody wrote on that server. Start the former ACTIVE; if it stays away: SET GLOBAL gtid_strict_mode=OFF here, and ON again once this one is ACTIVE. Reset no replication"
+              : "it tries again within 3 s; if it fails again, fix what the sentence names");
     }
     if (state.candidates.goesOn().isPresent()) {
       return; // it goes on as it is: nothing else is asked of it

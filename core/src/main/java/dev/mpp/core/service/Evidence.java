@@ -132,6 +132,9 @@ public final class Evidence {
   /** The servers of a site as they were last looked at, if one of them took writes. */
   private @Nullable List<Sighting> writing;
 
+  /** What the server that is being opened here wrote among the former ACTIVE's transactions. */
+  private String between = "";
+
   /** Whether the server that was ACTIVE last is seen now. */
   private boolean heard;
 
@@ -286,7 +289,20 @@ public final class Evidence {
       doubtOthers(active, log + " was reset: numbers are used twice", turn);
     } else if (copying.isLogOff() || (state.service.rpoZero() && !unlogged.isEmpty())) {
       doubtOthers(active, log + " left writes out (" + unlogged.split(": ", -1)[0] + ")", turn);
+    } else if (!between.isEmpty() && active.site().equals(state.self())) {
+      doubtOthers(active, log + " has writes of its own, out of order: " + between, turn);
+      between = "";
     }
+  }
+
+  /** A server here has applied all that it received, and is opened next. */
+  void opens(NodeAddress node, GtidSet executed) {
+    ActivePosition last = seen.peekLast();
+    List<?> own =
+        last != null && !last.node().equals(node) && executed instanceof MariaDbGtidSet m
+            ? m.neverSentTo(last.executed())
+            : List.of();
+    between = own.isEmpty() ? "" : own.getFirst().toString();
   }
 
   private void doubtOthers(Sighting active, String by, StepContext turn) {

@@ -38,6 +38,7 @@ public final class LossRecord {
       return; // its nodes keep themselves in step
     }
     GtidSet executed = p.executed().orElse(null);
+    state.evidence.opens(p.node(), executed == null ? p.track.known().executed() : executed);
     DataAtRisk risk =
         executed == null
             ? state.risk(p.track, turn.now())

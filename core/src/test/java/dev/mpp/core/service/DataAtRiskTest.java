@@ -27,6 +27,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** B was ACTIVE and is lost; A takes over. What may be lost by that, and whether it is allowed. */
 final class DataAtRiskTest {
@@ -143,6 +145,19 @@ final class DataAtRiskTest {
       opened();
       assertContains(journal("promotion").getLast().reason(), "at risk: 9 transactions");
       assertContains(sentence(), "at risk since its promotion: 9 transactions");
+    }
+
+    /** Before its last one B has 0-2-95 in place of 0-1-95, and would go on after that. */
+    @ParameterizedTest
+    @CsvSource({"'0-1-95,0-2-100', true", "'0-1-101,0-2-100', false", "0-2-110, false"})
+    void whoWouldNeverBeSentAWriteOfTheNewActiveIsTold(String applied, boolean told) {
+      bServes("0-2-100", "0-2-94");
+      assertTrue(claims(7000, "0-2-94"));
+      promoted("0-2-94", applied);
+      opened();
+      repeat(2, () -> pollAfter(100, writable("0-1-1000111,0-2-110")));
+      var untold = view().nodes().getFirst().facts().orElseThrow().copying().untold();
+      assertEquals(told ? List.of(OTHER) : List.of(), untold);
     }
 
     @Test

@@ -63,10 +63,10 @@ public final class Cli implements Runnable {
     this.terminal = terminal;
   }
 
-  /** Gives an order in the name of whoever runs this program, and prints what came of it. */
+  /** Gives an order as a step of a command, in the name of whoever runs that; prints nothing. */
   public void order(Order.Builder order, String reason) {
     String user = System.getProperty("user.name", "");
-    Answers.give(terminal, nodes(), order.setReason(reason).setUser(user).build(), false);
+    Answers.give(nodes(), order.setReason(reason).setUser(user).build());
   }
 
   /** Where to write to. */

@@ -125,14 +125,19 @@ public final class MySqlPrepareCommand extends ServersCommand {
   @Mixin private NamedServers named = new NamedServers();
   @Mixin private Administrator administrator = new Administrator();
 
+  /** The last server was finished, and lets MPP's account in. */
+  private boolean enters;
+
   @Override
   int run() throws Unusable {
     int status = 0;
     List.of(hosts, replicas).forEach(given -> given.replaceAll(HostText::canonical));
     for (Server server : named.chosen(servers)) {
+      enters = false;
       status = Math.max(status, orElse(CliFailure.UNREACHABLE, () -> prepare(server)));
-      if (narrow && status != 0) {
-        return status; // what locks MPP out of one server must not reach the next
+      if (narrow && !enters) { // what locks MPP out of one server must not reach the next
+        say("no further server is touched");
+        return Math.max(status, CliFailure.REFUSED);
       }
     }
     return status;
@@ -155,6 +160,9 @@ public final class MySqlPrepareCommand extends ServersCommand {
       int rounds = 1;
       while (applied(plan) && narrow && rounds++ < ROUNDS) {
         plan = plan(server, session);
+        if (plan.steps().isEmpty()) {
+          break;
+        }
       }
     }
     lines(plan, session.section());
@@ -162,7 +170,8 @@ public final class MySqlPrepareCommand extends ServersCommand {
       say("  " + plan.advice());
     }
     int status = verdict(server, plan);
-    return entered(server) || !narrow ? status : CliFailure.REFUSED;
+    enters = entered(server);
+    return status;
   }
 
   private Preparation plan(Server server, ServerSession session) throws IOException {

@@ -260,7 +260,9 @@ public final class Chronicle {
       // A ledger that is read from its beginning has old changes of roles.
       if (snapshot.hasQuorum(now)) {
         for (Service s : snapshot.services()) {
-          if (!snapshot.observes(s)) {
+          if (snapshot.observes(s)) {
+            tracks.remove(s.name()); // or the time until it is managed again would be an outage
+          } else {
             lookAtRole(snapshot, s, now, wallMillis).ifPresent(o -> news.add(o.entry()));
           }
         }

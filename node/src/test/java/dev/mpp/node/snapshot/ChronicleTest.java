@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.lease.LeaseEntry;
+import dev.mpp.core.lease.Management;
 import dev.mpp.core.model.Gap;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
@@ -40,6 +42,7 @@ class ChronicleTest {
   private boolean heard = true;
   private boolean renews = true;
   private boolean quorum = true;
+  private Management.Mode mode = Management.Mode.MANAGED;
 
   private NodeView node(boolean first) {
     SiteId site = first ? SITE1 : SITE2;
@@ -64,14 +67,13 @@ class ChronicleTest {
     boolean own = active.equals(SITE1);
     Service v = s.services().getFirst();
     var entry = v.entry().change().epoch(epoch).holder(active, "run").servedBy(Optional.of(active));
+    LeaseEntry g = with(entry.build(), "settings", ServiceVerdictTest.managed(mode, "moving"));
     long end = renewed + 6_000 * MS;
     return new NodeSnapshot(
         now,
         s.local(),
         List.of(new Peer(SITE2, false, heard, lastWord, 9, Optional.of(view))),
-        List.of(
-            new Service(
-                v.name(), entry.build(), end, own, own ? end : Long.MIN_VALUE, "", v.addresses())),
+        List.of(new Service(v.name(), g, end, own, own ? end : Long.MIN_VALUE, "", v.addresses())),
         s.ledger(),
         quorum ? now : lastWord,
         false,
@@ -192,6 +194,19 @@ class ChronicleTest {
     assertTrue(journal.getLast().reason().startsWith("writable again at site2"), journal::toString);
     pass(10_000);
     assertEquals(3, journal.size(), "and nothing more");
+  }
+
+  @Test
+  void theTimeInWhichItWasReleasedIsNoOutage() {
+    pass(2_000);
+    dead = true;
+    pass(200);
+    mode = Management.Mode.OBSERVED;
+    pass(20_000);
+    dead = false;
+    mode = Management.Mode.MANAGED;
+    pass(500);
+    assertEquals(List.of(), journal);
   }
 
   /** Nobody takes over from a site that other sites hear. */

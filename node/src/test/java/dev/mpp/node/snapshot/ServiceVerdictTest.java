@@ -59,7 +59,7 @@ class ServiceVerdictTest {
     return service(s, "entry", with(s.services().getFirst().entry(), changes));
   }
 
-  private static OperatorSettings managed(Management.Mode mode, String reason) {
+  static OperatorSettings managed(Management.Mode mode, String reason) {
     Management m = new Management(mode, Optional.of(new SiteId("site1")), "ann", reason);
     return with(OperatorSettings.NONE, "management", Optional.of(m));
   }

@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_879,
+          "core", 19_888,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_805,
+          "node", 51_812,
           "deploy", 3_266,
           "chaos-tests", 18_399,
           "lab", 795,

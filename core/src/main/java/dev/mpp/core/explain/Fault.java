@@ -271,8 +271,9 @@ public record Fault(
         return because(Cause.Kind.OTHER.of(stuck.get().error()));
       }
       if (n.state().failed() && n.req() == 0 && (n.notOpened() || n.cause().equals(Cause.NONE))) {
-        return needsOrder(
-            What.RETURNS, "it answers, and is watched for a while", "at once: mpp recover {}");
+        String watched = "it answers, and is watched for a while";
+        return doubted() // which that order would end
+            .or(() -> needsOrder(What.RETURNS, watched, "at once: mpp recover {}"));
       }
       // One that is back keeps this state for some polls, in which its replication may fail.
       if (n.state() == State.FAILED_OFFLINE && n.cause().equals(Cause.NONE)) {
@@ -403,8 +404,12 @@ public record Fault(
       if (n.state() == State.UNKNOWN && n.req() >= 0) { // its facts may be of before a repair
         return found(What.RETURNS, brief(n.message()), "");
       }
-      return f.copying().doubts().keySet().stream()
-          .flatMap(d -> doubted(d, f.copying()).stream())
+      return doubted();
+    }
+
+    private Optional<Fault> doubted() {
+      return n.facts().map(ServerFacts::copying).stream()
+          .flatMap(c -> c.doubts().keySet().stream().flatMap(d -> doubted(d, c).stream()))
           .findFirst();
     }
 

@@ -25,7 +25,8 @@ import java.util.stream.Collectors;
  * HOLE_IN_LOG         its poll: a MariaDB applies what it does not log,   mpp recover, or ACTIVE
  *                     and a third server may follow it one day
  * NOT_STRICT          its poll: a MariaDB receives without strict mode    mpp recover, or ACTIVE
- * PREPARED_AT_START   XA RECOVER at a MariaDB that was started            they end, or mpp recover
+ * PREPARED_AT_START   XA RECOVER at a MariaDB that was started            the process that saw them
+ *                                                                         sees them end; mpp recover
  * OLDER_COPY          it lacks what it had itself as ACTIVE               it has that again, or
  *                                                                         another one is ACTIVE
  * </pre>
@@ -51,10 +52,10 @@ public enum Doubt {
       "mend that, wait until every other server runs and has caught up, then mpp recover for it"),
   NOT_STRICT(
       "has received with %s: it may keep transactions that its source lost in a crash",
-      "switch that ON, also in its configuration; if a server has crashed meanwhile, compare its tables with the ACTIVE's; then mpp recover for it"),
+      "have that ON, also in its configuration; if a server has crashed meanwhile, compare its tables with the ACTIVE's; then mpp recover for it"),
   PREPARED_AT_START(
       "has %s: a crash may have undone their commit or rollback",
-      "if XA RECOVER shows them at the ACTIVE, too, end them there; otherwise give it a new copy of the data (mpp rejoin --copy)"),
+      "never end them at the standby. If XA RECOVER shows them at the ACTIVE server, too, they end with those (if this stays, mpp recover for it); otherwise give it a new copy of the data (mpp rejoin --copy)"),
   LATE_ON_PURPOSE(
       "applies what it receives %s s late on purpose: a takeover would wait for it",
       "set its delay to 0"),
@@ -88,10 +89,7 @@ public enum Doubt {
 
   /** Whether no poll shows it any more once it arose. */
   public boolean lasts() {
-    return this != LEAVES_ROWS_OUT
-        && this != LATE_ON_PURPOSE
-        && this != PREPARED_AT_START
-        && this != OTHER;
+    return this != LEAVES_ROWS_OUT && this != LATE_ON_PURPOSE && this != OTHER;
   }
 
   /** Whether it is about what the server wrote itself, too, and not only about what it received. */

@@ -88,6 +88,7 @@ record SettingRule(Weight weight, String why) {
         binlog_format binlog_row_image binlog_row_metadata log_bin log_slave_updates \
         log_replica_updates binlog_row_value_options: \
         who follows it, or reads its binary log, gets less
+        gtid_strict_mode: without it a standby may keep what its source lost, and does not take over
         sync_binlog innodb_flush_log_at_trx_commit innodb_doublewrite: \
         a crash of its host loses what it committed
         """);

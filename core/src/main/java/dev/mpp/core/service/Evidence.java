@@ -86,8 +86,7 @@ public final class Evidence {
 
   private static final int FEW = 10;
 
-  private static final String UNTOLD =
-      "the site that wrote says so; its own had not heard, or has lost its notes";
+  private static final String UNTOLD = "it was not sent every write, says the ACTIVE's site";
 
   /**
    * From when a promotion here is due, to hear what is missing and to fetch it. After that the role

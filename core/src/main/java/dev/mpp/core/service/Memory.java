@@ -12,6 +12,7 @@ import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.Copying;
 import dev.mpp.core.model.ServiceName;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,6 +39,9 @@ public final class Memory {
   private final ServiceName service;
   private final Map<NodeAddress, Kept> all = new HashMap<>();
   private final Map<NodeAddress, Kept> onDisk = new HashMap<>();
+
+  /** Whose prepared transactions this process was shown: no other one knows when they end. */
+  private final Set<NodeAddress> prepared = new HashSet<>();
 
   /** When what the ACTIVE server had was noted last. */
   private long notedAt = LeaseClock.NEVER;
@@ -74,6 +78,11 @@ public final class Memory {
       return poll; // nearly always
     }
     Map<Doubt, String> lasting = replica ? lasting(before.doubts(), poll) : before.doubts();
+    if (now.doubts().containsKey(Doubt.PREPARED_AT_START)) {
+      prepared.add(node);
+    } else if (replica && prepared.remove(node)) {
+      lasting.remove(Doubt.PREPARED_AT_START);
+    }
     String harmless = harmless(before.harmless(), poll);
     all.put(node, before.with(lasting, harmless));
     Map<Doubt, String> doubts = new TreeMap<>(now.doubts());
@@ -155,7 +164,8 @@ public final class Memory {
    * @param copied it has a new copy: without one nobody vouches for what no poll has told yet
    */
   public void recovered(NodeTrack t, boolean copied, StepContext turn) {
-    boolean told = of(t.address).doubts().containsKey(Doubt.LEFT_ROWS_OUT);
+    Set<Doubt> has = of(t.address).doubts().keySet();
+    boolean told = has.contains(Doubt.LEFT_ROWS_OUT) || has.contains(Doubt.PREPARED_AT_START);
     if ((told || copied) && t.trouble == null) {
       turn.add(new SiteCommand.Repaired(service, t.address));
     }

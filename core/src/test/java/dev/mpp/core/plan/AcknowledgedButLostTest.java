@@ -17,6 +17,7 @@ import dev.mpp.core.event.SiteCommand.Remember;
 import dev.mpp.core.event.SiteCommand.Repaired;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteEvent.Remembered;
+import dev.mpp.core.explain.Fault;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerState;
 import dev.mpp.core.lease.Origin;
@@ -39,6 +40,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A replica acknowledged writes that are not, or may not be, in its data. */
 final class AcknowledgedButLostTest extends HandPlay {
@@ -266,6 +269,37 @@ final class AcknowledgedButLostTest extends HandPlay {
     recover(NODE, false);
     assertTrue(commands.contains(new Remember(S, NODE, Kept.NOTHING)), commands::toString);
     assertTrue(commands.contains(new Repaired(S, NODE)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void onlyWhoSawPreparedTransactionsSeesThemEnd(boolean restarted) {
+    standby(listed().doubted(Doubt.PREPARED_AT_START));
+    if (restarted) {
+      Kept kept = last(Remember.class).what();
+      start(NODE);
+      event(new Remembered(S, NODE, kept));
+    }
+    standby(listed());
+    assertEquals(restarted, doubted());
+    recover(NODE, false);
+    assertEquals(restarted, commands.contains(new Repaired(S, NODE)));
+    poll(listed());
+    assertFalse(doubted());
+  }
+
+  private boolean doubted() {
+    return !view().nodes().getFirst().facts().orElseThrow().copying().doubts().isEmpty();
+  }
+
+  @Test
+  void aReturningServerThatIsDoubtedIsNotToBeRecoveredAtOnce() {
+    standby(listed());
+    serves(b());
+    refused(NODE, 4);
+    repeat(12, () -> poll(listed().doubted(Doubt.NUMBERS_USED_TWICE)));
+    assertTrue(state().failed());
+    assertEquals(Fault.What.LACKS_ROWS, Fault.of(A, view(), false).getFirst().what());
   }
 
   @Test

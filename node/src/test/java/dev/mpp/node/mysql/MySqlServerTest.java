@@ -57,10 +57,10 @@ class MySqlServerTest extends ServerContract {
     try (Managed first = manage(own)) {
       first.open(1);
       own.run(
-          "SET PERSIST_ONLY sync_binlog = 0, read_only = 0, binlog_format = ROW, max_connections = 99");
+          "SET PERSIST_ONLY sync_binlog = 0, read_only = 0, binlog_format = ROW, max_connections = 99, enforce_gtid_consistency = 1");
       mpp.check(own).says("by SET PERSIST", "RESET PERSIST sync_binlog");
       mpp.prepare(own).says("RESET PERSIST IF EXISTS read_only", "sync_binlog=1");
-      assertEquals("binlog_format,max_connections", own.ask(names));
+      assertEquals("binlog_format,enforce_gtid_consistency,max_connections", own.ask(names));
       own.run("SET PERSIST_ONLY super_read_only = 1");
       try (var session = ServerSession.staying(own.address(), ServerProcess.ROOT, BUDGET)) {
         assertContains(Removal.inFiles(session).toString(), "RESET PERSIST super_read_only");

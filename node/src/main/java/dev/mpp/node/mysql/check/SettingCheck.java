@@ -241,7 +241,11 @@ final class SettingCheck {
 
   /** Whether its next start brings a wrong value, whatever the configuration says. */
   boolean overridden(Setting s) {
-    return persisted.containsKey(s.name()) && !s.takes(persisted.get(s.name()));
+    String v = persisted.get(s.name());
+    if (v != null && v.matches("\\d+") && s.good().getFirst().matches("\\D+")) {
+      return s.takes(v.equals("0") ? "ON" : "OFF"); // PERSIST_ONLY keeps a name's number as typed
+    }
+    return v != null && !s.takes(v);
   }
 
   /** The names by which it would start writable or replicating, whatever the configuration says. */

@@ -91,6 +91,9 @@ public final class CopyingWatch {
   /** By the last poll: why its binary log does not get what it applies; empty when it does. */
   volatile String hole = "";
 
+  /** Seconds; of a server that is up for longer, the process before this one has seen the start. */
+  private static final long JUST_STARTED = 300;
+
   /** MariaDB's recovery does not bring XA transactions in line with its binary log. */
   private final List<String> preparedAtStart = new ArrayList<>();
 
@@ -134,12 +137,14 @@ public final class CopyingWatch {
   void begin(Connection c, boolean looks) throws SQLException {
     // Both are of the statement's own time, so that no clock that was set changes it.
     String boot =
-        "SELECT CAST(UNIX_TIMESTAMP() - VARIABLE_VALUE AS UNSIGNED) AS boot FROM %s.global_status WHERE VARIABLE_NAME = 'Uptime'"
+        "SELECT CAST(UNIX_TIMESTAMP() - VARIABLE_VALUE AS UNSIGNED) AS boot, VARIABLE_VALUE AS up FROM %s.global_status WHERE VARIABLE_NAME = 'Uptime'"
             .formatted(dialect.either("information_schema", "performance_schema"));
-    long booted = Rows.number(Rows.row(c, boot), "boot");
+    Map<String, String> row = Rows.row(c, boot);
+    long booted = Rows.number(row, "boot");
     if (booted != started) {
+      boolean anew = dialect.mariaDb() && (started != 0 || Rows.number(row, "up") < JUST_STARTED);
       preparedAtStart.clear();
-      preparedAtStart.addAll(dialect.mariaDb() && !observed ? Fencing.prepared(c) : List.of());
+      preparedAtStart.addAll(anew && !observed ? Fencing.prepared(c) : List.of());
       skips.begin();
       started = booted;
     }

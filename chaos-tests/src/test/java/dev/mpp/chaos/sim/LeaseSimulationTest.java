@@ -100,6 +100,14 @@ final class LeaseSimulationTest {
     assertTrue(played.story().stream().anyMatch(l -> l.contains("what it received, which")));
   }
 
+  /** The first server of the target took writes for a moment, though its opening failed. */
+  @Test
+  void aHandOverToTheSecondServerOfASiteDoesNotSayThatNothingIsLost() {
+    var played = LeaseSimulation.run(new LeaseSimulation.Plan(5, 1, Broken.NOTHING), 527, true);
+    assertTrue(played.good(), played.violations() + " " + played.unhealed());
+    assertTrue(played.story().stream().anyMatch(l -> l.contains("was being opened")));
+  }
+
   /** Here it is left with MySQL's {@code read_only} alone. */
   @Test
   void anActiveServerThatSomebodyClosedIsOpenedWithoutAnOperator() throws InterruptedException {

@@ -309,7 +309,8 @@ public final class Promotion {
    * @param beyond why it is more than may be lost; empty when it is not
    */
   void weighed(DataAtRisk exact, Optional<String> beyond) {
-    risk = required.isPresent() ? DataAtRisk.handedOver(required.get()) : exact;
+    boolean since = exact.kind() == DataAtRisk.Case.OPENED; // another one, after the hand-over
+    risk = required.isPresent() && !since ? DataAtRisk.handedOver(required.get()) : exact;
     if (required.isEmpty() && stage != Stage.FAILED) {
       beyond.ifPresent(this::fail);
     }

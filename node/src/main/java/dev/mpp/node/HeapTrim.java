@@ -1,6 +1,6 @@
 package dev.mpp.node;
 
-import dev.mpp.node.poll.Rounds;
+import dev.mpp.rounds.Rounds;
 import java.time.Duration;
 
 /**

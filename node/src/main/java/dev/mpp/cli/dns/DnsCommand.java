@@ -208,7 +208,7 @@ public final class DnsCommand extends Subcommand {
       err().println("mpp dns: " + e.getMessage());
       return FAILED;
     } finally {
-      told.values().forEach(all -> all.forEach(ZoneNotify::end));
+      told.values().forEach(all -> all.forEach(ZoneNotify::close));
     }
   }
 
@@ -375,7 +375,7 @@ public final class DnsCommand extends Subcommand {
     Optional<DnsOutbound.KeySource> key = keyFile.map(f -> () -> key(f));
     var all =
         notify.stream().map(at -> new ZoneNotify(zone, HostPort.literal(at, 53), key)).toList();
-    all.forEach(Thread.ofVirtual().name("dns-notify")::start);
+    all.forEach(ZoneNotify::start);
     return all;
   }
 }

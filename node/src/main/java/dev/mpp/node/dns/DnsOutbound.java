@@ -62,7 +62,6 @@ public final class DnsOutbound implements AutoCloseable {
   private final List<ZoneNotify> notifies;
   private final List<PushWorker> pushes = new ArrayList<>();
   private final List<Teller> all = new ArrayList<>();
-  private final List<Thread> threads = new ArrayList<>();
 
   /**
    * Starts nothing yet.
@@ -100,13 +99,7 @@ public final class DnsOutbound implements AutoCloseable {
 
   /** Begins to tell. */
   public void start() {
-    for (Teller teller : all) {
-      // Signing computes: a carrier of virtual threads is none to take for that.
-      threads.add(
-          teller instanceof SecondaryZone
-              ? Thread.ofPlatform().daemon().name("dns-copy").start(teller)
-              : Thread.ofVirtual().name("dns-outbound").start(teller));
-    }
+    all.forEach(Teller::start);
   }
 
   private void announce(long serial) {
@@ -156,7 +149,6 @@ public final class DnsOutbound implements AutoCloseable {
   /** Ends the threads; a message on its way is not waited for. */
   @Override
   public void close() {
-    all.forEach(Teller::end);
-    threads.forEach(Thread::interrupt);
+    all.forEach(Teller::close);
   }
 }

@@ -84,6 +84,7 @@ final class PushWorker extends Teller {
       Supplier<@Nullable NodeSnapshot> snapshot,
       LongSupplier nanos,
       Consumer<Journal> journal) {
+    super(Thread.ofVirtual().name("dns-push"));
     this.rule = rule;
     this.target = target;
     this.key = key;

@@ -34,6 +34,8 @@ final class SecondaryZone extends Teller {
    * @param announce gets each new serial when secondaries can fetch it
    */
   SecondaryZone(Supplier<DnsTables> newest, TransferZones zones, LongConsumer announce) {
+    // Signing computes: a carrier of virtual threads is none to take for that.
+    super(Thread.ofPlatform().daemon().name("dns-copy"));
     this.newest = newest;
     this.zones = zones;
     this.announce = announce;

@@ -2,24 +2,26 @@ package dev.mpp.node.dns;
 
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.http.Samples;
+import dev.mpp.rounds.Rounds;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 
 /**
- * Tells other name servers of something, in steps on a thread of its own. News wakes it, and news
- * that comes together is one; an attempt that failed is repeated later and later.
+ * Tells other name servers of something, in steps on a thread of its own. An attempt that failed is
+ * repeated later and later.
  */
-abstract class Teller implements Runnable {
+abstract class Teller extends Rounds {
   /** Milliseconds of rest while there is nothing to do. */
   static final long IDLE = 60_000;
 
-  private final Semaphore news = new Semaphore(0);
   private final Map<Enum<?>, Long> counts = new ConcurrentHashMap<>();
-  private volatile boolean ended;
+
+  Teller(Thread.Builder thread) {
+    super(thread);
+  }
 
   /** Does what is due; returns the milliseconds until the next step, unless news comes before. */
   abstract long step();
@@ -27,28 +29,9 @@ abstract class Teller implements Runnable {
   /** What an operator has to know. From any thread. */
   abstract Optional<String> alarm();
 
-  /** Returns at once. */
-  final void wake() {
-    news.release();
-  }
-
-  /** Ends the thread after the step that is under way. */
-  public final void end() {
-    ended = true;
-    wake();
-  }
-
   @Override
-  public final void run() {
-    try {
-      while (!ended) {
-        if (news.tryAcquire(step(), TimeUnit.MILLISECONDS)) {
-          news.drainPermits();
-        }
-      }
-    } catch (InterruptedException e) {
-      // The process ends.
-    }
+  protected final Duration round() {
+    return Duration.ofMillis(step());
   }
 
   /**

@@ -52,6 +52,7 @@ public final class ZoneNotify extends Teller {
    * @param key that messages are signed with
    */
   public ZoneNotify(String zone, InetSocketAddress server, Optional<DnsOutbound.KeySource> key) {
+    super(Thread.ofVirtual().name("dns-notify"));
     this.zone = Name.fromConstantString(zone);
     this.server = server;
     this.key = key;

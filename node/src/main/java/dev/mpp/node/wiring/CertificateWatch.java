@@ -4,7 +4,7 @@ import dev.mpp.core.event.SiteCommand.Journal;
 import dev.mpp.node.config.HttpsConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.http.Samples;
-import dev.mpp.node.poll.Rounds;
+import dev.mpp.rounds.Rounds;
 import dev.mpp.tls.Identity;
 import dev.mpp.tls.ServerCertificate;
 import dev.mpp.tls.SiteTls;

@@ -1,4 +1,4 @@
-package dev.mpp.node.poll;
+package dev.mpp.rounds;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 

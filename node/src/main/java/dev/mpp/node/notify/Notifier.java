@@ -19,14 +19,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -203,10 +202,9 @@ public final class Notifier extends Rounds {
                   "there is no target " + name, "name one of " + String.join(", ", now.names())));
     }
     Message test = message(List.of(Notice.test(self, user, around.wallMillis().getAsLong())));
-    try (var each = Executors.newVirtualThreadPerTaskExecutor()) {
-      var begun = asked.stream().map(c -> CompletableFuture.supplyAsync(() -> test(c, test), each));
-      return begun.toList().stream().map(CompletableFuture::join).toList();
-    }
+    return asked.stream()
+        .gather(Gatherers.mapConcurrent(asked.size(), c -> test(c, test)))
+        .toList();
   }
 
   private Answer test(Courier courier, Message test) {

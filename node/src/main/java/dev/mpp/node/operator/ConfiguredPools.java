@@ -23,14 +23,11 @@ import dev.mpp.proto.v1.StoredNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
 import java.util.function.BiConsumer;
+import java.util.stream.Gatherers;
 
 /** The pools of {@code mpp.yml}, as operators ask about them. */
 record ConfiguredPools(MppConfig config) {
@@ -135,20 +132,10 @@ record ConfiguredPools(MppConfig config) {
    * host: each a sentence with its remedy. Changes nothing; blocks for some seconds at most.
    */
   static List<String> obstacles(ServiceConfig service) {
-    List<Callable<List<String>>> looks = new ArrayList<>();
-    service.servers().forEach(node -> looks.add(() -> look(node, service)));
-    List<String> all = new ArrayList<>();
-    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      for (var looked : threads.invokeAll(looks)) {
-        all.addAll(looked.get());
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      all.add("interrupted while looking at the servers");
-    } catch (ExecutionException e) {
-      throw new IllegalStateException(e.getCause());
-    }
-    return all;
+    return service.servers().stream()
+        .gather(Gatherers.mapConcurrent(Integer.MAX_VALUE, node -> look(node, service)))
+        .flatMap(List::stream)
+        .toList();
   }
 
   private static List<String> look(NodeAddress node, ServiceConfig service) {

@@ -9,12 +9,9 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import java.net.InetSocketAddress;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 
 /**
  * What a peer answered when it was asked for its configuration. Asked over a connection of its own:
@@ -28,16 +25,8 @@ public record PeerConfiguration(
     String peer, Optional<ExchangeConfig.Configuration> configuration, String problem) {
   private static final long SECONDS = 3;
 
-  static List<PeerConfiguration> ofAll(ExchangeConfig config, GrpcTransport transport) {
-    Function<ExchangeConfig.Peer, CompletableFuture<PeerConfiguration>> ask =
-        p ->
-            CompletableFuture.supplyAsync(
-                () -> of(p, config.deployment(), transport), Thread::startVirtualThread);
-    List<CompletableFuture<PeerConfiguration>> asked = config.peers().stream().map(ask).toList();
-    return asked.stream().map(CompletableFuture::join).toList();
-  }
-
-  private static PeerConfiguration of(
+  /** Blocks, for some seconds at each address of the peer. */
+  static PeerConfiguration of(
       ExchangeConfig.Peer peer, String deployment, GrpcTransport transport) {
     PeerRule rule = PeerRule.site(deployment, peer.site().name());
 

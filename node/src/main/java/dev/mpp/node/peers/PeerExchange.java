@@ -44,6 +44,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
+import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -218,7 +219,11 @@ public final class PeerExchange implements AutoCloseable {
 
   /** Asks every peer for its configuration; blocks, a few seconds at most. */
   public List<PeerConfiguration> configurations() {
-    return PeerConfiguration.ofAll(config, transport);
+    return config.peers().stream()
+        .gather(
+            Gatherers.mapConcurrent(
+                Integer.MAX_VALUE, p -> PeerConfiguration.of(p, config.deployment(), transport)))
+        .toList();
   }
 
   /** Stops listening and drops every stream; nothing is delivered after it returns. */

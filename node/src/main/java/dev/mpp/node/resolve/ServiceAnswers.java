@@ -8,10 +8,9 @@ import dev.mpp.proto.v1.NameServer;
 import dev.mpp.proto.v1.NameServers;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Name;
@@ -51,12 +50,10 @@ public final class ServiceAnswers implements Supplier<NameServers> {
     MppConfig present = config.get();
     List<Server> servers = present.dns().isPresent() ? DnsServers.of(present) : List.of();
     List<String> services = present.services().stream().map(s -> s.name().name()).toList();
-    List<CompletableFuture<NameServer>> asked = new ArrayList<>();
-    for (Server server : servers) {
-      asked.add(
-          CompletableFuture.supplyAsync(() -> ask(server, services), Thread::startVirtualThread));
-    }
-    List<NameServer> answers = asked.stream().map(CompletableFuture::join).toList();
+    List<NameServer> answers =
+        servers.stream()
+            .gather(Gatherers.mapConcurrent(Integer.MAX_VALUE, server -> ask(server, services)))
+            .toList();
     NameServers now = NameServers.newBuilder().addAllNameServers(answers).build();
     newest = now;
     askedAt = System.nanoTime();

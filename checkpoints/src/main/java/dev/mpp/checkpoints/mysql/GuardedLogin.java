@@ -72,18 +72,6 @@ public record GuardedLogin(String host, int port, ServerIdentity identity, Bound
             .certificate());
   }
 
-  /**
-   * Who signed the certificate of a server that shows what {@link #identity} demands: for programs
-   * that verify servers by authorities only. Nothing of ours is told.
-   *
-   * @param wire as for {@link #look}
-   * @return the last certificate that the server sends with its own; empty when it has no TLS
-   * @throws SQLException if it is another server, as {@link #open} does
-   */
-  public Optional<X509Certificate> authority(Socket wire) throws SQLException, IOException {
-    return Optional.ofNullable(knock(wire, this).authority());
-  }
-
   private static GuardedSocket knock(Socket wire, GuardedLogin login)
       throws SQLException, IOException {
     GuardedSocket socket = new GuardedSocket(wire, login.identity, login.bounds);

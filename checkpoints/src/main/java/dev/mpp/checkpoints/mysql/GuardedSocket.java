@@ -27,7 +27,6 @@ final class GuardedSocket extends Socket {
   private OutputStream out;
   private boolean layering;
   private volatile @Nullable X509Certificate certificate;
-  private volatile @Nullable X509Certificate authority;
   private volatile boolean proven;
 
   /**
@@ -56,11 +55,6 @@ final class GuardedSocket extends Socket {
     return certificate;
   }
 
-  /** The last one that the server has shown; its own when it has signed that itself. */
-  @Nullable X509Certificate authority() {
-    return authority;
-  }
-
   /**
    * Whether the password itself may be sent; without TLS it may not, but encrypted it may.
    *
@@ -87,7 +81,7 @@ final class GuardedSocket extends Socket {
     answers = answers.over(tls.getInputStream());
     out = new Questions(tls.getOutputStream());
     certificate = Tls.certificate(tls);
-    authority = Tls.authority(tls);
+
     proven =
         switch (identity) {
           case ServerIdentity.Plain _, ServerIdentity.Anybody _ -> false;

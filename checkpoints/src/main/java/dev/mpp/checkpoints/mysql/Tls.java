@@ -73,11 +73,6 @@ final class Tls {
     return (X509Certificate) tls.getSession().getPeerCertificates()[0];
   }
 
-  static X509Certificate authority(SSLSocket tls) throws SSLException {
-    Certificate[] chain = tls.getSession().getPeerCertificates();
-    return (X509Certificate) chain[chain.length - 1];
-  }
-
   private static SSLContext context(ServerIdentity identity) throws IOException {
     try {
       TrustManager[] trusted = {ANYBODY};

@@ -3,7 +3,6 @@ package dev.mpp.node.mysql.connection;
 import dev.mpp.checkpoints.mysql.Bounds;
 import dev.mpp.checkpoints.mysql.Fingerprint;
 import dev.mpp.checkpoints.mysql.GuardedLogin;
-import dev.mpp.checkpoints.mysql.ServerIdentity;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.sql.LinkException;
 import java.io.IOException;
@@ -43,35 +42,10 @@ public record ShownCertificate(String print, String subject, LocalDate until, bo
   /** The certificate itself; the same as {@link #of} otherwise. */
   public static Optional<X509Certificate> certificate(NodeAddress address, Duration timeout)
       throws IOException {
-    Question look =
-        (wire, bounds) -> GuardedLogin.look(wire, address.host(), address.port(), bounds);
-    return ask(address, timeout, look);
-  }
-
-  /**
-   * Who signed the certificate of the server that is meant.
-   *
-   * @param identity what it has to show
-   * @return empty when the server has no TLS
-   * @throws IOException if nobody answers or somebody else does; the message names the server
-   */
-  public static Optional<X509Certificate> authority(
-      NodeAddress address, ServerIdentity identity, Duration timeout) throws IOException {
-    Question signer =
-        (wire, bounds) ->
-            new GuardedLogin(address.host(), address.port(), identity, bounds).authority(wire);
-    return ask(address, timeout, signer);
-  }
-
-  private interface Question {
-    Optional<X509Certificate> ask(Socket wire, Bounds bounds) throws IOException, SQLException;
-  }
-
-  private static Optional<X509Certificate> ask(
-      NodeAddress address, Duration timeout, Question question) throws IOException {
     Duration limit = timeout.multipliedBy(2);
     try (Socket wire = new LoginProgress().dial(address, (int) timeout.toMillis())) {
-      return question.ask(wire, new Bounds(limit, limit, limit, SHARE));
+      Bounds bounds = new Bounds(limit, limit, limit, SHARE);
+      return GuardedLogin.look(wire, address.host(), address.port(), bounds);
     } catch (IOException | SQLException | RuntimeException e) {
       throw new IOException(address + ": " + LinkException.of(e).getMessage(), e);
     }

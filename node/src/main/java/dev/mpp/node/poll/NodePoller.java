@@ -80,6 +80,10 @@ public final class NodePoller implements AutoCloseable {
     return server.address();
   }
 
+  public ServiceName service() {
+    return service;
+  }
+
   /** Cycles that were skipped because the poll before was still running. */
   public long skipped() {
     return skipped;

@@ -7,7 +7,6 @@ import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.mysql.MySqlServer;
-import dev.mpp.node.mysql.account.DeadManTimings;
 import dev.mpp.node.mysql.account.FenceOptions;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.connection.LoginLimiter;
@@ -18,17 +17,14 @@ import dev.mpp.node.wiring.ServiceWiring;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 
 /**
  * The servers of this site while the node runs: each is controlled and polled for as long as the
@@ -43,7 +39,6 @@ public final class LocalServers implements AutoCloseable {
   private final LoginLimiter handshakes = LoginLimiter.perCore();
   private final Map<NodeAddress, MySqlServer> servers = new ConcurrentHashMap<>();
   private final Map<NodeAddress, NodePoller> pollers = new ConcurrentHashMap<>();
-  private final Map<NodeAddress, ServiceName> services = new HashMap<>();
 
   /** Of those that are polled. */
   private final Set<NodeAddress> polled = new HashSet<>();
@@ -63,31 +58,25 @@ public final class LocalServers implements AutoCloseable {
 
   /** One of this site, which is polled, fenced and opened. */
   private MySqlServer controlled(ServiceConfig service, NodeAddress server) {
-    ServerOptions plain = options(service, server, s -> s.heartbeat().interval());
-    ServerOptions options =
-        service
-            .replication()
-            .map(r -> plain.withReplication(ServiceWiring.replication(r)))
-            .orElse(plain);
+    ServerOptions options = options(service, server, true);
     return MySqlServers.switched(mysql, options, handshakes, !(observe || service.observe()));
   }
 
   /** One of another site, for as long as one order about it takes. */
   public MySqlServer remote(ServiceName name, NodeAddress server) {
     ServiceConfig service = Objects.requireNonNull(node.settings().services().get(name));
-    return mysql.open(options(service, server, _ -> Duration.ZERO), LoginLimiter.perCore());
+    return mysql.open(options(service, server, false), LoginLimiter.perCore());
   }
 
   /** In pair mode, one of the other site: looked at, and fenced before its role is taken. */
   public MySqlServer looked(ServiceConfig service, NodeAddress server) {
-    return mysql.open(options(service, server, _ -> Duration.ZERO), handshakes);
+    return mysql.open(options(service, server, false), handshakes);
   }
 
   /**
-   * @param beats the time between two heartbeats; zero for none
+   * @param own of this site: only those get heartbeats, and are told whom to follow
    */
-  private ServerOptions options(
-      ServiceConfig service, NodeAddress server, Function<ServiceConfig, Duration> beats) {
+  private ServerOptions options(ServiceConfig service, NodeAddress server, boolean own) {
     ServiceName name = service.name();
     var blocked = service.fence().blockAccounts().stream().map(FenceOptions.Account::parse);
     return new ServerOptions(
@@ -97,12 +86,13 @@ public final class LocalServers implements AutoCloseable {
         () -> {
           // As it is configured now; as given where it is not, or not yet.
           ServiceConfig now = node.settings().services().getOrDefault(name, service);
-          return new ServerOptions.Pace(now.poll().timeout(), beats.apply(now));
+          Duration beats = own ? now.heartbeat().interval() : Duration.ZERO;
+          return new ServerOptions.Pace(now.poll().timeout(), beats);
         },
-        new DeadManTimings(node.config().deadMan().timeout()),
+        node.config().deadMan().timeout(),
         node::nanos,
         new FenceOptions(blocked.toList(), service.fence().offlineMode()),
-        Optional.empty(),
+        service.replication().filter(_ -> own).map(ServiceWiring::replication),
         () -> node.settings().servers().getOrDefault(name, Set.of()));
   }
 
@@ -131,7 +121,8 @@ public final class LocalServers implements AutoCloseable {
     List<Answer.Refused> moved = new ArrayList<>();
     for (var wanted : in(config).entrySet()) {
       ServiceName next = wanted.getValue().name();
-      ServiceName now = services.getOrDefault(wanted.getKey(), next);
+      NodePoller poller = pollers.get(wanted.getKey());
+      ServiceName now = poller == null ? next : poller.service();
       if (!now.equals(next)) {
         String why =
             wanted.getKey()
@@ -166,7 +157,7 @@ public final class LocalServers implements AutoCloseable {
             new NodePoller(
                 name, server, every, spread, PollClock.system(), chance.split(), node::post));
         servers.put(address, server);
-        services.put(address, name);
+
         added.add(address);
       }
     }
@@ -196,7 +187,7 @@ public final class LocalServers implements AutoCloseable {
     poller.close();
     pollers.remove(address);
     polled.remove(address);
-    services.remove(address);
+
     MySqlServer server = servers.remove(address);
     if (server != null) {
       // A session that hangs may take its time.

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.node.mysql.MySqlServer.Done;
-import dev.mpp.node.mysql.account.DeadManTimings;
+import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.connection.Blockers;
 import dev.mpp.node.mysql.connection.Blockers.Kind;
@@ -476,7 +476,7 @@ public abstract class FenceContract extends RealServers {
     long after = System.nanoTime() - until;
     Figures.note("permitted time over -> read-only, ms", after / 1_000_000);
     assertTrue(after > 0, "fenced before its time");
-    Duration allowed = DeadManTimings.DEFAULT.lockTimeout().plus(DEAD_MAN_ACTS);
+    Duration allowed = ServerOptions.LOCK_TIMEOUT.plus(DEAD_MAN_ACTS);
     assertTrue(after < allowed.toNanos(), after / 1_000_000 + " ms");
     server.fails(opening(epoch), millis(300));
     assertTrue(db.isReadOnly());

@@ -113,7 +113,7 @@ class MariaDbCopyingTest extends CopyingContract {
                 o.service(),
                 o.credentials(),
                 o.pace(),
-                o.deadMan(),
+                o.lockTimeout(),
                 o.clock(),
                 o.fence(),
                 o.replication(),

@@ -12,6 +12,9 @@ import java.util.function.Supplier;
  *
  * @param service the service the server belongs to; names threads and the canary's row
  * @param pace asked each time, and may change while the server is controlled
+ * @param lockTimeout how long the server keeps MPP's lock when nobody refreshes it, in whole
+ *     seconds ({@code wait_timeout} of the lock's session). Its dead-man then closes it; the whole
+ *     time until that is done is in {@code LeaseTiming}
  * @param clock monotonic nanoseconds, {@code System::nanoTime} outside simulations
  * @param fence what a fence does beyond the flag
  * @param replication the account with which it follows a source that MPP gives it; empty where an
@@ -24,7 +27,7 @@ public record ServerOptions(
     String service,
     Credentials credentials,
     Supplier<Pace> pace,
-    DeadManTimings deadMan,
+    Duration lockTimeout,
     LongSupplier clock,
     FenceOptions fence,
     Optional<ReplicationAccount> replication,
@@ -49,6 +52,9 @@ public record ServerOptions(
 
   /** No poll may take longer. */
   public static final Duration LONGEST_POLL = Duration.ofMinutes(10);
+
+  /** The default of {@link #lockTimeout}. */
+  public static final Duration LOCK_TIMEOUT = Duration.ofSeconds(2);
 
   /** How connections are encrypted; the names follow the MySQL client's {@code --ssl-mode}. */
   public enum Tls {
@@ -81,7 +87,7 @@ public record ServerOptions(
         service,
         credentials,
         () -> pace,
-        DeadManTimings.DEFAULT,
+        LOCK_TIMEOUT,
         System::nanoTime,
         FenceOptions.NONE,
         Optional.empty(),
@@ -91,13 +97,21 @@ public record ServerOptions(
   public ServerOptions withHeartbeat(Duration every) {
     Pace next = new Pace(pollTimeout(), every);
     return new ServerOptions(
-        address, service, credentials, () -> next, deadMan, clock, fence, replication, members);
+        address, service, credentials, () -> next, lockTimeout, clock, fence, replication, members);
   }
 
   /** The same, with replication configured by MPP. */
   public ServerOptions withReplication(ReplicationAccount account) {
     return new ServerOptions(
-        address, service, credentials, pace, deadMan, clock, fence, Optional.of(account), members);
+        address,
+        service,
+        credentials,
+        pace,
+        lockTimeout,
+        clock,
+        fence,
+        Optional.of(account),
+        members);
   }
 
   /** All of the service at this moment, this one included. */

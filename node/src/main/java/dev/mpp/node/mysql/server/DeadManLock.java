@@ -1,6 +1,5 @@
 package dev.mpp.node.mysql.server;
 
-import dev.mpp.node.mysql.account.DeadManTimings;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.connection.Connector;
 import dev.mpp.node.mysql.connection.Session;
@@ -39,7 +38,7 @@ final class DeadManLock implements AutoCloseable {
 
   private final Connector connector;
   private final String manager;
-  private final DeadManTimings timings;
+  private final Duration lockTimeout;
   private final LongSupplier clock;
   private final long callNanos;
   private final Thread refresher;
@@ -61,9 +60,9 @@ final class DeadManLock implements AutoCloseable {
   DeadManLock(ServerOptions options, Connector connector) {
     this.connector = connector;
     this.manager = options.credentials().user();
-    this.timings = options.deadMan();
+    this.lockTimeout = options.lockTimeout();
     this.clock = options.clock();
-    this.callNanos = Math.min(options.pollTimeout().toNanos(), timings.lockTimeout().toNanos() / 2);
+    this.callNanos = Math.min(options.pollTimeout().toNanos(), lockTimeout.toNanos() / 2);
     this.refresher =
         Thread.ofPlatform().daemon().name(options.threadName("lock")).unstarted(this::run);
   }
@@ -212,20 +211,22 @@ final class DeadManLock implements AutoCloseable {
     turn.lock();
     try {
       if (!wanted || left() <= 0) {
-        if (-left() > timings.lockTimeout().toNanos()) {
+        if (-left() > lockTimeout.toNanos()) {
           drop("the permitted time is over");
         }
         return Duration.ofMillis(500).toNanos();
       }
+      // Five fit into the time-out, so that one lost packet costs nothing.
+      Duration refresh = lockTimeout.dividedBy(5);
       if (!locked) {
         acquire();
         changed.signalAll();
-        return (locked ? timings.refresh() : Duration.ofMillis(taking ? 5 : 50)).toNanos();
+        return (locked ? refresh : Duration.ofMillis(taking ? 5 : 50)).toNanos();
       }
       if (unfencing == 0) {
         refresh();
       }
-      return locked ? timings.refresh().toNanos() : 1;
+      return locked ? refresh.toNanos() : 1;
     } finally {
       turn.unlock();
     }
@@ -249,7 +250,7 @@ final class DeadManLock implements AutoCloseable {
     try {
       if (s == null) {
         // Connecting takes a small multiple of the poll time-out at worst.
-        s = connector.connect((int) timings.lockTimeout().toMillis(), this::limits);
+        s = connector.connect((int) lockTimeout.toMillis(), this::limits);
         session.set(s);
         if (closed || !wanted) {
           drop("given up");
@@ -267,7 +268,7 @@ final class DeadManLock implements AutoCloseable {
 
   private String limits(Dialect dialect) {
     return ", lock_wait_timeout = 1, innodb_lock_wait_timeout = 1, wait_timeout = "
-        + timings.lockTimeout().toSeconds()
+        + lockTimeout.toSeconds()
         // Of MySQL queries only; nothing else is sent that waits.
         + dialect.either(", max_statement_time = 1", ", max_execution_time = 1000");
   }

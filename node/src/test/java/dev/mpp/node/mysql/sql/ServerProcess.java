@@ -256,7 +256,7 @@ public abstract class ServerProcess implements AutoCloseable {
             o.service(),
             MANAGER,
             o.pace(),
-            o.deadMan(),
+            o.lockTimeout(),
             o.clock(),
             fence,
             o.replication(),

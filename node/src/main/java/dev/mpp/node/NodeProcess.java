@@ -303,9 +303,9 @@ final class NodeProcess implements AutoCloseable {
         };
     OperatorDesk desk =
         new OperatorDesk(
+            node,
             shell,
             store,
-            node::config,
             checkpoints,
             times,
             alarms,

@@ -3,10 +3,8 @@ package dev.mpp.node.loop;
 import dev.mpp.core.event.InstanceState;
 import dev.mpp.core.event.RepeatedEntries;
 import dev.mpp.core.event.SiteCommand;
-import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.lease.LedgerCommand;
-import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.Gap;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
@@ -27,7 +25,6 @@ import dev.mpp.rounds.Rounds;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -253,22 +250,13 @@ public final class Effects implements NodeLoop.Shell {
 
   // ---- the operators' side ------------------------------------------------------------------
 
-  public NodeSnapshot snapshot() {
-    return node.shown();
-  }
-
   /** What becomes of the application's events when the role moves, in a sentence each. */
   public List<String> events(ServiceName service) {
     return actuator.events(
-        snapshot().local().pool(service).stream()
+        node.shown().local().pool(service).stream()
             .flatMap(p -> p.nodes().stream())
             .map(SiteView.NodeView::address)
             .toList());
-  }
-
-  /** Hands an operator's order to the loop; completes with its answer. */
-  public CompletableFuture<List<Answer>> ask(SiteEvent order) {
-    return node.ask(order);
   }
 
   public static JournalEntry entry(dev.mpp.node.store.JournalEntry e) {

@@ -14,10 +14,10 @@ import dev.mpp.node.api.JournalCodec;
 import dev.mpp.node.api.control.Checkpoints;
 import dev.mpp.node.api.control.ConfigControl;
 import dev.mpp.node.api.control.NodeControl;
-import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.hook.RoleHooks;
 import dev.mpp.node.loop.Effects;
 import dev.mpp.node.loop.RoleTimes;
+import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.notify.Notifier;
 import dev.mpp.node.snapshot.Chronicle;
 import dev.mpp.node.snapshot.NodeSnapshot;
@@ -46,9 +46,9 @@ import java.util.stream.Stream;
  * @param otherAlarms beside those about the ledger's members
  */
 public record OperatorDesk(
+    RunningNode node,
     Effects shell,
     NodeStore store,
-    Supplier<MppConfig> config,
     Checkpoints checkpoints,
     RoleTimes roleTimes,
     Supplier<List<String>> otherAlarms,
@@ -71,18 +71,18 @@ public record OperatorDesk(
 
   @Override
   public NodeSnapshot snapshot() {
-    return shell.snapshot();
+    return node.shown();
   }
 
   @Override
   public CompletableFuture<List<Answer>> order(SiteEvent order) {
     return switch (order) {
-      case SiteEvent.DryRun dry -> ending.outlook(dry.order()).orElseGet(() -> shell.ask(dry));
+      case SiteEvent.DryRun dry -> ending.outlook(dry.order()).orElseGet(() -> node.ask(dry));
       case SiteEvent.OperatorRestart restart -> ending.order(restart);
       case SiteEvent.StandDown stop -> ending.stop();
-      case SiteEvent.OperatorOverride set -> shell.ask(set).thenCompose(this::onDisk);
-      case SiteEvent.OperatorLift lift -> shell.ask(lift).thenCompose(this::onDisk);
-      default -> shell.ask(order);
+      case SiteEvent.OperatorOverride set -> node.ask(set).thenCompose(this::onDisk);
+      case SiteEvent.OperatorLift lift -> node.ask(lift).thenCompose(this::onDisk);
+      default -> node.ask(order);
     };
   }
 
@@ -139,12 +139,12 @@ public record OperatorDesk(
 
   @Override
   public FailoverPlan.Setting failover(ServiceName service) {
-    return ServiceWiring.failover(config.get(), service);
+    return ServiceWiring.failover(node.config(), service);
   }
 
   @Override
   public List<String> unready(ServiceName service) {
-    return config.get().service(service).map(ConfiguredPools::obstacles).orElse(List.of());
+    return node.config().service(service).map(ConfiguredPools::obstacles).orElse(List.of());
   }
 
   @Override
@@ -160,7 +160,7 @@ public record OperatorDesk(
   @Override
   public PoolsReply pools() {
     try {
-      return new ConfiguredPools(config.get()).reply(store.nodes(), store.overrides());
+      return new ConfiguredPools(node.config()).reply(store.nodes(), store.overrides());
     } catch (StoreException e) {
       throw new IllegalStateException("the store cannot be read: " + e.getMessage(), e);
     }

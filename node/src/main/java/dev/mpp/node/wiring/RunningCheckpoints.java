@@ -5,6 +5,7 @@ import dev.mpp.checkpoints.Pacer;
 import dev.mpp.core.reach.CheckpointSpec;
 import dev.mpp.core.reach.Verdict;
 import dev.mpp.node.api.control.Checkpoints;
+import dev.mpp.proto.v1.CheckpointView;
 import dev.mpp.proto.v1.ListedCheckpoint;
 import dev.mpp.proto.v1.TestCheckpointReply;
 import java.util.List;
@@ -66,9 +67,12 @@ public final class RunningCheckpoints implements Checkpoints, AutoCloseable {
   }
 
   private static ListedCheckpoint listed(CheckpointSpec s) {
-    var profile = s.profile();
-    return Checkpoints.listed(
-        s.toString(), s.method().toString(), profile.timeout(), profile.interval());
+    return ListedCheckpoint.newBuilder()
+        .setView(CheckpointView.newBuilder().setSpec(s.toString()))
+        .setMethod(s.method().toString())
+        .setTimeoutMillis(s.profile().timeout().toMillis())
+        .setIntervalMillis(s.profile().interval().toMillis())
+        .build();
   }
 
   @Override

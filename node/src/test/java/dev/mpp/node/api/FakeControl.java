@@ -20,6 +20,7 @@ import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.snapshot.Chronicle;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.wire.GrpcTransport;
+import dev.mpp.proto.v1.CheckpointView;
 import dev.mpp.proto.v1.ConfiguredPool;
 import dev.mpp.proto.v1.JournalEntry;
 import dev.mpp.proto.v1.LedgerVoter;
@@ -153,8 +154,12 @@ public final class FakeControl implements NodeControl {
         return snapshot.local().checkpoints().stream()
             .map(
                 c ->
-                    Checkpoints.listed(
-                        c.spec(), "http", Duration.ofSeconds(4), Duration.ofSeconds(2)))
+                    ListedCheckpoint.newBuilder()
+                        .setView(CheckpointView.newBuilder().setSpec(c.spec()))
+                        .setMethod("http")
+                        .setTimeoutMillis(4_000)
+                        .setIntervalMillis(2_000)
+                        .build())
             .toList();
       }
 

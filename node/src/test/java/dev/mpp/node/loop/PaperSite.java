@@ -214,9 +214,9 @@ public final class PaperSite implements AutoCloseable {
     ledger.start();
     OperatorDesk desk =
         new OperatorDesk(
+            node,
             shell,
             store,
-            () -> config,
             new RunningCheckpoints(new CheckpointWiring(config), new SplittableRandom(7), r -> {}),
             times,
             List::of,
@@ -226,7 +226,7 @@ public final class PaperSite implements AutoCloseable {
                 ledger,
                 new PeerVersions(config::configHash, j -> {}),
                 Map.of(),
-                shell::snapshot,
+                node::shown,
                 j -> {}),
             new Shutdown(Duration.ZERO, false, store, "", loop::ask, s -> List.of(), status -> {}),
             Standby.Known.NOTHING,

@@ -1,9 +1,7 @@
 package dev.mpp.node.api.control;
 
-import dev.mpp.proto.v1.CheckpointView;
 import dev.mpp.proto.v1.ListedCheckpoint;
 import dev.mpp.proto.v1.TestCheckpointReply;
-import java.time.Duration;
 import java.util.List;
 
 /** A site's checkpoints, for operators. Results are in the snapshot. */
@@ -19,14 +17,4 @@ public interface Checkpoints {
    * @throws IllegalArgumentException saying what is wrong with it
    */
   TestCheckpointReply test(String spec);
-
-  /** One for {@link #list}. */
-  static ListedCheckpoint listed(String spec, String method, Duration timeout, Duration interval) {
-    return ListedCheckpoint.newBuilder()
-        .setView(CheckpointView.newBuilder().setSpec(spec))
-        .setMethod(method)
-        .setTimeoutMillis(timeout.toMillis())
-        .setIntervalMillis(interval.toMillis())
-        .build();
-  }
 }

@@ -1,7 +1,6 @@
 package dev.mpp.node;
 
 import dev.mpp.checkpoints.Probes;
-import dev.mpp.cli.mysql.UnprovenServers;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.NodeProcess.Start;
 import dev.mpp.node.config.MppConfig;
@@ -14,6 +13,7 @@ import dev.mpp.node.ledger.LedgerStartException;
 import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.operator.SystemdNotice;
 import dev.mpp.node.wiring.CertificateWatch;
+import dev.mpp.node.wiring.ConfiguredServers;
 import dev.mpp.tls.ServerCertificate;
 import dev.mpp.tls.SiteTls;
 import java.io.IOException;
@@ -194,7 +194,7 @@ record Daemon(
       return true; // it logs in nowhere
     }
     try {
-      UnprovenServers.in(config).forEach(w -> to.accept("warning: " + w));
+      ConfiguredServers.unproven(config).forEach(w -> to.accept("warning: " + w));
       return true;
     } catch (UncheckedIOException e) {
       complain(String.valueOf(e.getMessage()));

@@ -1,6 +1,7 @@
 package dev.mpp.cli.mysql;
 
 import dev.mpp.cli.terminal.Terminal;
+import dev.mpp.node.config.SecretSource;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import java.io.Console;
@@ -73,11 +74,7 @@ final class Administrator {
       return firstLine(file.get());
     }
     if (variable.isPresent()) {
-      String value = System.getenv(variable.get());
-      if (value == null) {
-        throw new IOException("environment variable " + variable.get() + " is not set");
-      }
-      return value;
+      return SecretSource.environment(variable.get());
     }
     Console console = System.console();
     if (console != null && console.isTerminal()) {

@@ -89,7 +89,7 @@ public final class MySqlCheckCommand extends ServersCommand {
         open(server.address(), administrator.orManager(server, terminal()))) {
       ServerCheck.Report report = ServerCheck.of(session, server.wanted());
       List<Finding> findings = new ArrayList<>(report.findings());
-      if (UnprovenServers.has(server)
+      if (server.unproven()
           && (!session.mariaDb() || !Addresses.loopback(server.address().host()))) {
         findings.add(UNPROVEN);
       }

@@ -5,10 +5,12 @@ import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.pool.RoleRule;
 import dev.mpp.node.config.MppConfig;
+import dev.mpp.node.config.MySqlConfig.MySqlTls;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.config.SiteConfig;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.config.read.ConfigReport;
+import dev.mpp.node.config.yaml.Addresses;
 import dev.mpp.node.config.yaml.ConfigException;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.Encryption;
@@ -67,6 +69,16 @@ public final class ConfiguredServers {
     /** Where the certificates that an administrator has accepted are kept. */
     public KnownServersFile known() {
       return new KnownServersFile(service.mysql().knownServers().path());
+    }
+
+    /**
+     * Whether anybody may answer at its address, and MPP would go on with him.
+     *
+     * @throws java.io.UncheckedIOException if the file of known servers cannot be read
+     */
+    public boolean unproven() {
+      MySqlTls tls = service.mysql().tls();
+      return !tls.verifies() && (tls == MySqlTls.DISABLED || known().of(address).isEmpty());
     }
 
     /** The account MPP gives to servers that follow another; empty where you configure that. */
@@ -137,6 +149,27 @@ public final class ConfiguredServers {
 
   public Duration timeout() {
     return Duration.ofSeconds(Math.max(1, seconds));
+  }
+
+  /**
+   * Of {@linkplain Server#unproven unproven} servers one sentence a service, with the remedy; none
+   * for servers on this host alone.
+   */
+  public static List<String> unproven(MppConfig config) {
+    List<String> all = new ArrayList<>();
+    for (ServiceConfig service : config.services()) {
+      String unproven =
+          service.servers().stream()
+              .filter(a -> !Addresses.loopback(a.host()) && new Server(a, service).unproven())
+              .map(NodeAddress::toString)
+              .collect(Collectors.joining(", "));
+      if (!unproven.isEmpty()) {
+        all.add(
+            "%s: nothing shows who answers at %s; run mpp mysql trust --all (it needs TLS there: ssl_cert, ssl_key), or have certificates verified (mysql.tls: verify-identity)"
+                .formatted(service.name().name(), unproven));
+      }
+    }
+    return all;
   }
 
   private static List<NodeAddress> every(ServiceConfig service) {

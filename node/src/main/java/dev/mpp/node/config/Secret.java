@@ -1,6 +1,8 @@
 package dev.mpp.node.config;
 
+import dev.mpp.access.PasswordSource;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * one can be read: a file that is just being replaced harms nobody. The value never appears in
  * {@link #toString}, a report or a log line. Thread-safe.
  */
-public final class Secret {
+public final class Secret implements PasswordSource {
   private static final long FIRST_PAUSE = Duration.ofSeconds(5).toNanos();
   private static final long LONGEST_PAUSE = Duration.ofMinutes(1).toNanos();
   private static final long REVIEW = Duration.ofMinutes(10).toNanos();
@@ -109,10 +111,21 @@ public final class Secret {
     }
   }
 
+  /** As {@link #reveal}, for a login to a server. */
+  @Override
+  public String get() {
+    try {
+      return reveal();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   /**
    * What a server may still have: the value before the last change that this process has seen, and
    * the configured previous one.
    */
+  @Override
   public List<String> older() {
     List<String> older = new ArrayList<>(Stream.ofNullable(former).toList());
     try {
@@ -130,6 +143,7 @@ public final class Secret {
    *
    * @return whether {@link #reveal} says another one
    */
+  @Override
   public boolean refused(String text) {
     reading.lock();
     try {
@@ -153,6 +167,7 @@ public final class Secret {
    *
    * @return why it cannot be read any more, naming the place; empty when it can
    */
+  @Override
   public String review() {
     reading.lock();
     try {
@@ -185,6 +200,7 @@ public final class Secret {
   }
 
   /** Where the value is kept. */
+  @Override
   public String origin() {
     return origin;
   }

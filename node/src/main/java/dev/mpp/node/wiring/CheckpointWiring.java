@@ -97,7 +97,6 @@ public final class CheckpointWiring {
         spec,
         Optional.ofNullable(config.profiles().get(spec.profileName()))
             .flatMap(CheckpointsConfig.Profile::password)
-            .map(ServiceWiring.KeptPassword::new)
             .map(kept -> new Logins(LoginPasswords.ofCheckpoint(kept, System::nanoTime))));
   }
 

@@ -18,18 +18,14 @@ import dev.mpp.node.config.LeaseConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.MySqlConfig;
 import dev.mpp.node.config.ProbeSpecs;
-import dev.mpp.node.config.Secret;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.config.SiteConfig;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.Encryption;
 import dev.mpp.node.mysql.account.KnownServersFile;
-import dev.mpp.node.mysql.account.PasswordSource;
 import dev.mpp.node.mysql.account.ReplicationAccount;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.store.NodeRecord;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -87,13 +83,12 @@ public final class ServiceWiring {
 
   /** MPP's own account on the servers of a service. */
   public static Credentials manager(MySqlConfig mysql) {
-    return new Credentials(mysql.user(), new KeptPassword(mysql.password()), encryption(mysql));
+    return new Credentials(mysql.user(), mysql.password(), encryption(mysql));
   }
 
   /** With which a server logs in at the one it follows. */
   public static ReplicationAccount replication(MySqlConfig.Replication r) {
-    return new ReplicationAccount(
-        new Credentials(r.user(), new KeptPassword(r.password())), r.tls());
+    return new ReplicationAccount(new Credentials(r.user(), r.password()), r.tls());
   }
 
   /** Of every session on those servers, an administrator's too. */
@@ -247,37 +242,5 @@ public final class ServiceWiring {
       slowest = Math.max(slowest, fastest.orElse(0));
     }
     return slowest;
-  }
-
-  /** A password kept where the configuration says, for logins to servers. */
-  record KeptPassword(Secret secret) implements PasswordSource {
-    @Override
-    public String get() {
-      try {
-        return secret.reveal();
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-    }
-
-    @Override
-    public List<String> older() {
-      return secret.older();
-    }
-
-    @Override
-    public boolean refused(String password) {
-      return secret.refused(password);
-    }
-
-    @Override
-    public String place() {
-      return secret.origin();
-    }
-
-    @Override
-    public String review() {
-      return secret.review();
-    }
   }
 }

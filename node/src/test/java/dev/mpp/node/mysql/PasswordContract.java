@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.access.PasswordSource;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.ServerFacts.Login;
 import dev.mpp.node.mysql.MySqlServer.Poll;
 import dev.mpp.node.mysql.account.Credentials;
-import dev.mpp.node.mysql.account.PasswordSource;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.util.List;

@@ -1,5 +1,7 @@
 package dev.mpp.node.mysql.account;
 
+import dev.mpp.access.PasswordSource;
+
 /**
  * The manager's account on the servers. The password is asked for at every connect, is handed to
  * the driver as a property and appears nowhere else: no URL, no message, no log, no thread name.

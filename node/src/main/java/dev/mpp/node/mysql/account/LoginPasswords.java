@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.account;
 
+import dev.mpp.access.PasswordSource;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

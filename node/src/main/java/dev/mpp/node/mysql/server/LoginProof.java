@@ -1,8 +1,8 @@
 package dev.mpp.node.mysql.server;
 
+import dev.mpp.access.PasswordSource;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.ServerFacts.Login;
-import dev.mpp.node.mysql.account.PasswordSource;
 import dev.mpp.node.mysql.connection.Connector;
 import dev.mpp.node.mysql.connection.Session;
 import dev.mpp.node.mysql.sql.CommitStates;
@@ -180,7 +180,7 @@ final class LoginProof {
             ? unreadable + "; MPP could not log in after a restart"
             : !proof.present()
                 ? "the server refuses the password of %s for %s and still takes the one before it: run mpp mysql rotate-password"
-                    .formatted(password.place(), s.manager())
+                    .formatted(password.origin(), s.manager())
                 : unknown
                     ? "after its next restart or FLUSH PRIVILEGES the server asks for the password itself, which MPP tells only to servers that it knows: run mpp mysql trust %s before"
                         .formatted(s.options.address())
@@ -217,7 +217,7 @@ final class LoginProof {
       case 4150 -> "run FLUSH PRIVILEGES there";
       default ->
           "put the password that %s has there into %s, or run mpp mysql rotate-password"
-              .formatted(user, s.options.credentials().password().place());
+              .formatted(user, s.options.credentials().password().origin());
     };
   }
 

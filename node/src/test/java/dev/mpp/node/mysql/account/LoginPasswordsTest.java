@@ -2,6 +2,7 @@ package dev.mpp.node.mysql.account;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.access.PasswordSource;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;

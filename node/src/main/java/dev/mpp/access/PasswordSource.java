@@ -1,4 +1,4 @@
-package dev.mpp.node.mysql.account;
+package dev.mpp.access;
 
 import java.util.List;
 import java.util.function.Supplier;
@@ -32,7 +32,7 @@ public interface PasswordSource extends Supplier<String> {
   }
 
   /** Where it is kept, for operators. */
-  default String place() {
+  default String origin() {
     return "mpp.yml";
   }
 

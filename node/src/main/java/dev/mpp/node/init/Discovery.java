@@ -6,7 +6,10 @@ import dev.mpp.node.config.yaml.Addresses;
 import dev.mpp.node.mysql.check.Portrait;
 import dev.mpp.node.mysql.check.ServerSession;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -67,7 +70,7 @@ final class Discovery implements AutoCloseable {
     if (HostText.isLiteral(best.host()) || Addresses.loopback(best.host())) {
       return;
     }
-    List<String> addresses = Hosts.resolve(best.host());
+    List<String> addresses = resolve(best.host());
     if (addresses.size() == 1) {
       member.names.add(new NodeAddress(addresses.getFirst(), best.port()));
     } else if (addresses.size() > 1) {
@@ -75,6 +78,18 @@ final class Discovery implements AutoCloseable {
           member,
           "WARNING NAME | its name has several addresses (%s): MPP would talk to one server now and to another one then | write the server's own address into the file",
           String.join(", ", addresses));
+    }
+  }
+
+  /** Empty when nobody knows the name here. May block. */
+  private static List<String> resolve(String host) {
+    try {
+      return Arrays.stream(InetAddress.getAllByName(host))
+          .map(InetAddress::getHostAddress)
+          .distinct()
+          .toList();
+    } catch (UnknownHostException e) {
+      return List.of();
     }
   }
 

@@ -1,8 +1,12 @@
 package dev.mpp.node.init;
 
+import dev.mpp.core.model.HostText;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.SiteId;
+import java.net.Inet4Address;
+import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -67,18 +71,28 @@ record Sites(Map<String, List<Member>> servers, boolean guessed) {
       said.stream()
           .filter(s -> s.has(m))
           .findFirst()
-          .ifPresent(s -> byNetwork.putIfAbsent(Hosts.network(m.host()), s.name()));
+          .ifPresent(s -> byNetwork.putIfAbsent(network(m.host()), s.name()));
     }
     boolean guessed = false;
     for (Member m : all) {
       var known = said.stream().filter(s -> s.has(m)).map(Said::name).findFirst();
       guessed |= known.isEmpty();
-      String network = Hosts.network(m.host());
+      String network = network(m.host());
       String name =
           known.orElseGet(() -> byNetwork.computeIfAbsent(network, _ -> free(servers, said)));
       servers.computeIfAbsent(name, n -> new ArrayList<>()).add(m);
     }
     return new Sites(servers, guessed);
+  }
+
+  /** Servers of one such network are taken to be at one site: a /24, or a /64 of IPv6. */
+  private static String network(String host) {
+    if (!HostText.isLiteral(host)) {
+      return host;
+    }
+    InetAddress address = InetAddress.ofLiteral(host);
+    int octets = address instanceof Inet4Address ? 3 : 8;
+    return Arrays.toString(Arrays.copyOf(address.getAddress(), octets));
   }
 
   /** {@code site1}, {@code site2} … without those that were given. */

@@ -1,5 +1,6 @@
 package dev.mpp.node.ledger;
 
+import dev.mpp.core.model.HostText;
 import dev.mpp.core.model.SiteId;
 
 /**
@@ -27,6 +28,6 @@ public record LedgerMember(SiteId site, String instance, String address, int por
 
   /** {@code host:port}, with brackets around an IPv6 literal. */
   public String endpoint() {
-    return (address.indexOf(':') >= 0 ? "[" + address + "]" : address) + ":" + port;
+    return HostText.bracketed(address) + ":" + port;
   }
 }

@@ -1,5 +1,6 @@
 package dev.mpp.node.resolve;
 
+import dev.mpp.core.model.HostText;
 import dev.mpp.node.config.DnsConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.SiteConfig;
@@ -30,8 +31,7 @@ public final class DnsServers {
 
     /** Address and port. */
     public String at() {
-      String host = address.getAddress().getHostAddress();
-      return (host.contains(":") ? "[" + host + "]" : host) + ":" + address.getPort();
+      return HostText.bracketed(address.getAddress().getHostAddress()) + ":" + address.getPort();
     }
   }
 

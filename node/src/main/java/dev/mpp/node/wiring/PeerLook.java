@@ -2,6 +2,7 @@ package dev.mpp.node.wiring;
 
 import dev.mpp.checkpoints.Probe;
 import dev.mpp.checkpoints.Probes;
+import dev.mpp.core.model.HostText;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -78,7 +79,7 @@ public final class PeerLook implements PairAgreement.Lookout, AutoCloseable {
   }
 
   private void connect(Kind kind, Optional<ServiceName> service, String host, int port) {
-    String shown = (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+    String shown = HostText.bracketed(host) + ":" + port;
     calm.put(new Target(kind, service, shown), () -> knock(host, port));
   }
 

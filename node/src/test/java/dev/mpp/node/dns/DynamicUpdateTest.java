@@ -1,5 +1,6 @@
 package dev.mpp.node.dns;
 
+import static dev.mpp.Texts.assertContains;
 import static dev.mpp.node.dns.Snapshots.NOW;
 import static dev.mpp.node.dns.Snapshots.S;
 import static dev.mpp.node.dns.Snapshots.SERVICE;
@@ -23,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -59,10 +61,17 @@ class DynamicUpdateTest {
   }
 
   @TempDir private Path dir;
+  @AutoClose private RealServer server;
   private final AtomicReference<NodeSnapshot> snapshot = new AtomicReference<>();
   private final List<SiteCommand.Journal> journal = new CopyOnWriteArrayList<>();
 
-  private static DynamicUpdate target(RealServer server, String name) {
+  /** That program runs, and site1 is ACTIVE in epoch 7. */
+  private void start(Program program) throws Exception {
+    server = program.start(dir);
+    snapshot.set(active(SITE1, 7).snapshot());
+  }
+
+  private DynamicUpdate target(String name) {
     return new DynamicUpdate(
         server.address,
         Name.fromConstantString(ZONE + "."),
@@ -71,10 +80,10 @@ class DynamicUpdateTest {
         PATIENCE);
   }
 
-  private PushWorker worker(RealServer server, String name, boolean withdraw, TSIG key) {
+  private PushWorker worker(String name, boolean withdraw, TSIG key) {
     return new PushWorker(
         new PushRule(SERVICE, 6 * S, withdraw),
-        target(server, name),
+        target(name),
         () -> key,
         snapshot::get,
         () -> NOW,
@@ -93,137 +102,127 @@ class DynamicUpdateTest {
   @ParameterizedTest
   @EnumSource
   void theActiveSiteIsPushedAndConfirmed(Program program) throws Exception {
-    try (RealServer server = program.start(dir)) {
-      snapshot.set(active(SITE1, 7).snapshot());
-      PushWorker one = worker(server, NAME, false, KEY);
-      settle(one);
-      assertEquals("5 198.51.100.1", server.says(NAME, Type.A));
-      assertEquals("5 \"mpp epoch=7 change=1 site=site1\"", server.says(MARK, Type.TXT));
-      assertTrue(one.line().contains("epoch 7, 198.51.100.1, confirmed 0 s ago"), one.line());
-      assertEquals(1, journal.size());
+    start(program);
+    PushWorker one = worker(NAME, false, KEY);
+    settle(one);
+    assertEquals("5 198.51.100.1", server.says(NAME, Type.A));
+    assertEquals("5 \"mpp epoch=7 change=1 site=site1\"", server.says(MARK, Type.TXT));
+    assertContains(one.line(), "epoch 7, 198.51.100.1, confirmed 0 s ago");
+    assertEquals(1, journal.size());
 
-      snapshot.set(active(SITE2, 8).snapshot());
-      settle(worker(server, NAME, false, KEY));
-      assertEquals("5 203.0.113.2", server.says(NAME, Type.A));
-      assertEquals("5 2001:db8:0:0:0:0:0:2", server.says(NAME, Type.AAAA));
-      assertEquals("5 \"mpp epoch=8 change=1 site=site2\"", server.says(MARK, Type.TXT));
+    snapshot.set(active(SITE2, 8).snapshot());
+    settle(worker(NAME, false, KEY));
+    assertEquals("5 203.0.113.2", server.says(NAME, Type.A));
+    assertEquals("5 2001:db8:0:0:0:0:0:2", server.says(NAME, Type.AAAA));
+    assertEquals("5 \"mpp epoch=8 change=1 site=site2\"", server.says(MARK, Type.TXT));
 
-      // The former holder, which has not noticed: it reads, and leaves it alone.
-      snapshot.set(active(SITE1, 7).snapshot());
-      PushWorker former = worker(server, NAME, false, KEY);
-      former.step();
-      assertEquals(1, former.count(PushWorker.Result.BLOCKED));
-      assertTrue(former.line().contains("newer than this site's 7"), former.line());
-      assertEquals("5 203.0.113.2", server.says(NAME, Type.A));
-    }
+    // The former holder, which has not noticed: it reads, and leaves it alone.
+    snapshot.set(active(SITE1, 7).snapshot());
+    PushWorker former = worker(NAME, false, KEY);
+    former.step();
+    assertEquals(1, former.count(PushWorker.Result.BLOCKED));
+    assertContains(former.line(), "newer than this site's 7");
+    assertEquals("5 203.0.113.2", server.says(NAME, Type.A));
   }
 
   /** The packet of a former holder, made and signed before the new one wrote, arrives after it. */
   @ParameterizedTest
   @EnumSource
   void aDelayedPacketOfAFormerHolderIsRefused(Program program) throws Exception {
-    try (RealServer server = program.start(dir)) {
-      snapshot.set(active(SITE1, 7).snapshot());
-      settle(worker(server, NAME, false, KEY));
-      DynamicUpdate target = target(server, NAME);
-      // It wants to move its own name, and another one where nobody wrote before.
-      PushPlan.Update stale =
-          new PushPlan.Update(
-              Optional.of(new EpochMark(7, 1, "site1")), new EpochMark(7, 2, "site1"));
-      Update delayed = target.message(stale, Set.of("198.51.100.66"));
-      PushPlan.Update first = new PushPlan.Update(Optional.empty(), new EpochMark(7, 1, "site1"));
-      Update delayedFirst = target.message(first, Set.of("198.51.100.66"));
+    start(program);
+    settle(worker(NAME, false, KEY));
+    DynamicUpdate target = target(NAME);
+    // It wants to move its own name, and another one where nobody wrote before.
+    PushPlan.Update stale =
+        new PushPlan.Update(
+            Optional.of(new EpochMark(7, 1, "site1")), new EpochMark(7, 2, "site1"));
+    Update delayed = target.message(stale, Set.of("198.51.100.66"));
+    PushPlan.Update first = new PushPlan.Update(Optional.empty(), new EpochMark(7, 1, "site1"));
+    Update delayedFirst = target.message(first, Set.of("198.51.100.66"));
 
-      snapshot.set(active(SITE2, 8).snapshot());
-      settle(worker(server, NAME, false, KEY));
+    snapshot.set(active(SITE2, 8).snapshot());
+    settle(worker(NAME, false, KEY));
 
-      for (Update late : List.of(delayed, delayedFirst)) {
-        Message answer =
-            new DnsClient(server.address, PATIENCE, Optional.of(KEY)).exchange(late, true);
-        int expected = late == delayed ? Rcode.NXRRSET : Rcode.YXRRSET;
-        assertEquals(Rcode.string(expected), Rcode.string(answer.getRcode()));
-      }
-      assertEquals("5 203.0.113.2", server.says(NAME, Type.A));
-      assertEquals("5 \"mpp epoch=8 change=1 site=site2\"", server.says(MARK, Type.TXT));
+    for (Update late : List.of(delayed, delayedFirst)) {
+      Message answer =
+          new DnsClient(server.address, PATIENCE, Optional.of(KEY)).exchange(late, true);
+      int expected = late == delayed ? Rcode.NXRRSET : Rcode.YXRRSET;
+      assertEquals(Rcode.string(expected), Rcode.string(answer.getRcode()));
     }
+    assertEquals("5 203.0.113.2", server.says(NAME, Type.A));
+    assertEquals("5 \"mpp epoch=8 change=1 site=site2\"", server.says(MARK, Type.TXT));
   }
 
   /** Nothing leaves this process once the lease has run out, whatever was wanted before. */
   @ParameterizedTest
   @EnumSource
   void aSiteThatFencesIsSilentOrWithdraws(Program program) throws Exception {
-    try (RealServer server = program.start(dir)) {
-      snapshot.set(active(SITE1, 7).snapshot());
-      settle(worker(server, NAME, true, KEY));
+    start(program);
+    settle(worker(NAME, true, KEY));
 
-      snapshot.set(active(SITE1, 7).leaseEnd(NOW).snapshot());
-      PushWorker lapsed = worker(server, NAME, true, KEY);
-      lapsed.step();
-      assertTrue(lapsed.line().contains("not this site's to say"), lapsed.line());
-      assertEquals("5 198.51.100.1", server.says(NAME, Type.A));
+    snapshot.set(active(SITE1, 7).leaseEnd(NOW).snapshot());
+    PushWorker lapsed = worker(NAME, true, KEY);
+    lapsed.step();
+    assertContains(lapsed.line(), "not this site's to say");
+    assertEquals("5 198.51.100.1", server.says(NAME, Type.A));
 
-      snapshot.set(active(SITE1, 7).pool(dev.mpp.core.model.Status.FAIL).snapshot());
-      PushWorker keeping = worker(server, NAME, false, KEY);
-      keeping.step();
-      assertEquals("5 198.51.100.1", server.says(NAME, Type.A));
-      settle(worker(server, NAME, true, KEY));
-      assertEquals("NOERROR", server.says(NAME, Type.A).replace("NXDOMAIN", "NOERROR"));
-      assertEquals("5 \"mpp epoch=7 change=2 site=none\"", server.says(MARK, Type.TXT));
-    }
+    snapshot.set(active(SITE1, 7).pool(dev.mpp.core.model.Status.FAIL).snapshot());
+    PushWorker keeping = worker(NAME, false, KEY);
+    keeping.step();
+    assertEquals("5 198.51.100.1", server.says(NAME, Type.A));
+    settle(worker(NAME, true, KEY));
+    assertEquals("NOERROR", server.says(NAME, Type.A).replace("NXDOMAIN", "NOERROR"));
+    assertEquals("5 \"mpp epoch=7 change=2 site=none\"", server.says(MARK, Type.TXT));
   }
 
   @ParameterizedTest
   @EnumSource
   void whatAnOperatorHasToPutRightIsTold(Program program) throws Exception {
-    try (RealServer server = program.start(dir)) {
-      snapshot.set(active(SITE1, 7).snapshot());
-      PushWorker alias = worker(server, "alias." + ZONE, false, KEY);
-      alias.step();
-      assertTrue(alias.line().contains("is a CNAME there"), alias.line());
-      TSIG wrong =
-          new TSIG(TSIG.HMAC_SHA256, "test.key.", "YW5vdGhlciBzZWNyZXQgb2YgYSB0ZXN0LCBsb25nLg==");
-      TSIG unknown = new TSIG(TSIG.HMAC_SHA256, "other.key.", RealServer.SECRET);
-      for (TSIG key : List.of(wrong, unknown)) {
-        PushWorker worker = worker(server, NAME, false, key);
-        worker.step();
-        assertEquals(1, worker.count(PushWorker.Result.FAILED));
-        assertTrue(worker.line().contains("not confirmed: the server answers"), worker.line());
-      }
-      PushPlan.Update update = new PushPlan.Update(Optional.empty(), new EpochMark(7, 1, "site1"));
-      DynamicUpdate elsewhere =
-          new DynamicUpdate(
-              server.address,
-              Name.fromConstantString("elsewhere.test."),
-              Name.fromConstantString("mysql.elsewhere.test."),
-              TTL,
-              PATIENCE);
-      assertThrows(IOException.class, () -> elsewhere.send(update, Set.of("192.0.2.1"), KEY, true));
-      assertFalse(journal.isEmpty());
+    start(program);
+    PushWorker alias = worker("alias." + ZONE, false, KEY);
+    alias.step();
+    assertContains(alias.line(), "is a CNAME there");
+    TSIG wrong =
+        new TSIG(TSIG.HMAC_SHA256, "test.key.", "YW5vdGhlciBzZWNyZXQgb2YgYSB0ZXN0LCBsb25nLg==");
+    TSIG unknown = new TSIG(TSIG.HMAC_SHA256, "other.key.", RealServer.SECRET);
+    for (TSIG key : List.of(wrong, unknown)) {
+      PushWorker worker = worker(NAME, false, key);
+      worker.step();
+      assertEquals(1, worker.count(PushWorker.Result.FAILED));
+      assertContains(worker.line(), "not confirmed: the server answers");
     }
+    PushPlan.Update update = new PushPlan.Update(Optional.empty(), new EpochMark(7, 1, "site1"));
+    DynamicUpdate elsewhere =
+        new DynamicUpdate(
+            server.address,
+            Name.fromConstantString("elsewhere.test."),
+            Name.fromConstantString("mysql.elsewhere.test."),
+            TTL,
+            PATIENCE);
+    assertThrows(IOException.class, () -> elsewhere.send(update, Set.of("192.0.2.1"), KEY, true));
+    assertFalse(journal.isEmpty());
   }
 
   /** Several writers of one epoch: the server takes one update at a time, and all come to rest. */
   @ParameterizedTest
   @EnumSource
   void anOvertakenUpdateIsMadeAnew(Program program) throws Exception {
-    try (RealServer server = program.start(dir)) {
-      snapshot.set(active(SITE1, 7).snapshot());
-      settle(worker(server, NAME, false, KEY));
-      DynamicUpdate target = target(server, NAME);
-      PushPlan.Observed seen = target.observe(KEY, true);
-      assertEquals(List.of("mpp epoch=7 change=1 site=site1"), seen.marks());
-      PushPlan plan =
-          PushPlan.of(
-              new PushPlan.Wanted(7, "site1", Set.of("198.51.100.3")), TTL, seen, Optional.empty());
-      PushPlan.Update update = assertInstanceOf(PushPlan.Update.class, plan);
-      assertEquals(
-          DynamicUpdate.Outcome.ACCEPTED, target.send(update, Set.of("198.51.100.3"), KEY, true));
-      assertEquals(
-          DynamicUpdate.Outcome.OVERTAKEN, target.send(update, Set.of("198.51.100.4"), KEY, true));
-      PushWorker worker = worker(server, NAME, false, KEY);
-      settle(worker);
-      assertEquals("5 198.51.100.1", server.says(NAME, Type.A));
-      assertEquals("5 \"mpp epoch=7 change=3 site=site1\"", server.says(MARK, Type.TXT));
-    }
+    start(program);
+    settle(worker(NAME, false, KEY));
+    DynamicUpdate target = target(NAME);
+    PushPlan.Observed seen = target.observe(KEY, true);
+    assertEquals(List.of("mpp epoch=7 change=1 site=site1"), seen.marks());
+    PushPlan plan =
+        PushPlan.of(
+            new PushPlan.Wanted(7, "site1", Set.of("198.51.100.3")), TTL, seen, Optional.empty());
+    PushPlan.Update update = assertInstanceOf(PushPlan.Update.class, plan);
+    assertEquals(
+        DynamicUpdate.Outcome.ACCEPTED, target.send(update, Set.of("198.51.100.3"), KEY, true));
+    assertEquals(
+        DynamicUpdate.Outcome.OVERTAKEN, target.send(update, Set.of("198.51.100.4"), KEY, true));
+    PushWorker worker = worker(NAME, false, KEY);
+    settle(worker);
+    assertEquals("5 198.51.100.1", server.says(NAME, Type.A));
+    assertEquals("5 \"mpp epoch=7 change=3 site=site1\"", server.says(MARK, Type.TXT));
   }
 }

@@ -3,17 +3,17 @@ package dev.mpp.node.dns;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mpp.checkpoints.dns.DnsClient;
+import dev.mpp.node.FreePorts;
 import java.io.IOException;
-import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -43,19 +43,6 @@ final class RealServer implements AutoCloseable {
     this.address = new InetSocketAddress(LOOPBACK, port);
   }
 
-  /** A port that UDP and TCP have free at present. */
-  static int freePort() throws IOException {
-    while (true) {
-      try (ServerSocket tcp = new ServerSocket(0, 1, LOOPBACK)) {
-        try (DatagramSocket udp = new DatagramSocket(tcp.getLocalPort(), LOOPBACK)) {
-          return udp.getLocalPort();
-        } catch (IOException e) {
-          // Taken for UDP: another one.
-        }
-      }
-    }
-  }
-
   private static String program(String name) {
     Optional<Path> found =
         Stream.of("/usr/sbin", "/usr/bin", "/usr/local/sbin", "/sbin")
@@ -66,7 +53,19 @@ final class RealServer implements AutoCloseable {
     return found.get().toString();
   }
 
-  private static RealServer start(Path dir, int port, List<String> command) throws IOException {
+  /**
+   * @param words separated by blanks; the file with the configuration follows them
+   */
+  private static RealServer start(Path dir, int port, String zone, String words, String config)
+      throws Exception {
+    List<String> command = new ArrayList<>(List.of(words.split(" ")));
+    command.set(0, program(command.getFirst()));
+    command.add(Files.writeString(dir.resolve("server.conf"), config).toString());
+    return start(dir, port, zone, command);
+  }
+
+  private static RealServer start(Path dir, int port, String zone, List<String> command)
+      throws Exception {
     Path log = dir.resolve("log");
     Process process =
         new ProcessBuilder(command)
@@ -74,11 +73,11 @@ final class RealServer implements AutoCloseable {
             .redirectErrorStream(true)
             .redirectOutput(log.toFile())
             .start();
-    return new RealServer(process, log, port);
+    return new RealServer(process, log, port).ready(zone);
   }
 
   /** Waits until the server answers anything at all. */
-  RealServer ready(String zone) throws Exception {
+  private RealServer ready(String zone) throws Exception {
     long deadline = System.nanoTime() + START.toNanos();
     while (true) {
       try {
@@ -108,14 +107,11 @@ final class RealServer implements AutoCloseable {
 
   /** A primary where the key may do what docs/applications.md lets it do. */
   static RealServer knotPrimary(Path dir, String zone) throws Exception {
-    String program = program("knotd");
-    int port = freePort();
+    int port = FreePorts.next();
     Files.writeString(dir.resolve("zone"), zoneFile(zone));
-    Path config =
-        Files.writeString(
-            dir.resolve("knot.conf"),
-            knot(dir, port)
-                + """
+    String config =
+        knot(dir, port)
+            + """
                 acl:
                   - id: update
                     address: 127.0.0.1
@@ -130,8 +126,8 @@ final class RealServer implements AutoCloseable {
                     file: zone
                     acl: update
                 """
-                    .formatted(zone, dir));
-    return start(dir, port, List.of(program, "-c", config.toString())).ready(zone);
+                .formatted(zone, dir);
+    return start(dir, port, zone, "knotd -c", config);
   }
 
   private static String knot(Path dir, int port) throws IOException {
@@ -158,13 +154,10 @@ final class RealServer implements AutoCloseable {
 
   static RealServer knotSecondary(Path dir, String zone, InetSocketAddress primary)
       throws Exception {
-    String program = program("knotd");
-    int port = freePort();
-    Path config =
-        Files.writeString(
-            dir.resolve("knot.conf"),
-            knot(dir, port)
-                + """
+    int port = FreePorts.next();
+    String config =
+        knot(dir, port)
+            + """
                 remote:
                   - id: primary
                     address: 127.0.0.1@%d
@@ -181,20 +174,17 @@ final class RealServer implements AutoCloseable {
                     master: primary
                     acl: notify
                 """
-                    .formatted(primary.getPort(), zone, dir));
-    return start(dir, port, List.of(program, "-c", config.toString())).ready(zone);
+                .formatted(primary.getPort(), zone, dir);
+    return start(dir, port, zone, "knotd -c", config);
   }
 
   /** A primary where the key may do what docs/applications.md lets it do. */
   static RealServer bindPrimary(Path dir, String zone) throws Exception {
-    String program = program("named");
-    int port = freePort();
+    int port = FreePorts.next();
     Files.writeString(dir.resolve("zone"), zoneFile(zone));
-    Path config =
-        Files.writeString(
-            dir.resolve("named.conf"),
-            bind(dir, port)
-                + """
+    String config =
+        bind(dir, port)
+            + """
                 zone "%1$s" {
                   type primary; file "zone";
                   update-policy {
@@ -203,8 +193,8 @@ final class RealServer implements AutoCloseable {
                   };
                 };
                 """
-                    .formatted(zone));
-    return start(dir, port, bindCommand(program, config)).ready(zone);
+                .formatted(zone);
+    return start(dir, port, zone, "named -g -n 1 -c", config);
   }
 
   /** A primary whose zone is in SQLite, as zones in its files take no updates. */
@@ -230,7 +220,7 @@ final class RealServer implements AutoCloseable {
           """
               .formatted(zone, SECRET));
     }
-    int port = freePort();
+    int port = FreePorts.next();
     Files.writeString(
         dir.resolve("pdns.conf"),
         """
@@ -243,11 +233,7 @@ final class RealServer implements AutoCloseable {
         security-poll-suffix=
         """
             .formatted(database, port, dir));
-    return start(dir, port, List.of(program, "--config-dir=" + dir)).ready(zone);
-  }
-
-  private static List<String> bindCommand(String program, Path config) {
-    return List.of(program, "-g", "-n", "1", "-c", config.toString());
+    return start(dir, port, zone, List.of(program, "--config-dir=" + dir));
   }
 
   private static String bind(Path dir, int port) {
@@ -265,13 +251,10 @@ final class RealServer implements AutoCloseable {
 
   static RealServer bindSecondary(Path dir, String zone, InetSocketAddress primary)
       throws Exception {
-    String program = program("named");
-    int port = freePort();
-    Path config =
-        Files.writeString(
-            dir.resolve("named.conf"),
-            bind(dir, port)
-                + """
+    int port = FreePorts.next();
+    String config =
+        bind(dir, port)
+            + """
                 zone "%s" {
                   type secondary; file "copy"; masterfile-format text;
                   primaries { 127.0.0.1 port %d key test.key; };
@@ -279,18 +262,15 @@ final class RealServer implements AutoCloseable {
                   min-refresh-time 1; min-retry-time 1;
                 };
                 """
-                    .formatted(zone, primary.getPort()));
-    return start(dir, port, bindCommand(program, config)).ready(zone);
+                .formatted(zone, primary.getPort());
+    return start(dir, port, zone, "named -g -n 1 -c", config);
   }
 
   static RealServer nsdSecondary(Path dir, String zone, InetSocketAddress primary)
       throws Exception {
-    String program = program("nsd");
-    int port = freePort();
-    Path config =
-        Files.writeString(
-            dir.resolve("nsd.conf"),
-            """
+    int port = FreePorts.next();
+    String config =
+        """
             server:
               ip-address: 127.0.0.1@%2$d
               server-count: 1
@@ -316,8 +296,8 @@ final class RealServer implements AutoCloseable {
               allow-notify: 127.0.0.1 test.key
               request-xfr: 127.0.0.1@%4$d test.key
             """
-                .formatted(dir, port, zone, primary.getPort(), SECRET));
-    return start(dir, port, List.of(program, "-d", "-c", config.toString())).ready(zone);
+            .formatted(dir, port, zone, primary.getPort(), SECRET);
+    return start(dir, port, zone, "nsd -d -c", config);
   }
 
   /**
@@ -328,15 +308,12 @@ final class RealServer implements AutoCloseable {
    */
   static RealServer unbound(Path dir, String zone, String ds, List<InetSocketAddress> authorities)
       throws Exception {
-    String program = program("unbound");
-    int port = freePort();
+    int port = FreePorts.next();
     StringBuilder stubs = new StringBuilder();
     authorities.forEach(
         a -> stubs.append("  stub-addr: 127.0.0.1@").append(a.getPort()).append('\n'));
-    Path config =
-        Files.writeString(
-            dir.resolve("unbound.conf"),
-            """
+    String config =
+        """
             server:
               interface: 127.0.0.1
               port: %d
@@ -361,8 +338,8 @@ final class RealServer implements AutoCloseable {
               name: "%s."
             %s
             """
-                .formatted(port, dir, ds, zone, stubs));
-    return start(dir, port, List.of(program, "-d", "-c", config.toString())).ready(zone);
+            .formatted(port, dir, ds, zone, stubs);
+    return start(dir, port, zone, "unbound -d -c", config);
   }
 
   private Message ask(String name, int type, Duration timeout) throws IOException {

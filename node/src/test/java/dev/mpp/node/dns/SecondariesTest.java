@@ -10,33 +10,19 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mpp.Opened;
 import dev.mpp.checkpoints.dns.DnsClient;
-import dev.mpp.dns.DnsResponder;
-import dev.mpp.dns.DnsResponderConfig;
 import dev.mpp.dns.answer.DnsCounters;
-import dev.mpp.dns.record.AccessList;
-import dev.mpp.dns.transfer.TransferRule;
-import dev.mpp.dns.transfer.TransferZones;
-import dev.mpp.dns.transfer.TsigKey;
-import dev.mpp.dns.zone.AnswerTable;
-import dev.mpp.dns.zone.ExtraRecords;
-import dev.mpp.dns.zone.StalePolicy;
-import dev.mpp.dns.zonefile.ZoneFile;
 import dev.mpp.dns.zonefile.ZoneFileException;
-import dev.mpp.node.snapshot.NodeSnapshot;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.opentest4j.TestAbortedException;
@@ -51,120 +37,33 @@ import org.xbill.DNS.ZoneTransferException;
 import org.xbill.DNS.ZoneTransferIn;
 
 /** The zone as dnsjava and real secondaries get it; the latter are skipped where not installed. */
-class SecondariesTest {
-  private static final String ZONE = "eraser.test";
-  private static final String NAME = "mysql.eraser.test";
+class SecondariesTest extends AtPrimary {
   private static final TSIG KEY = new TSIG(TSIG.HMAC_SHA256, "test.key.", RealServer.SECRET);
 
   private static final int HOSTS = 40;
 
-  enum Program {
-    KNOT,
-    NSD,
-    BIND;
-
-    RealServer start(Path dir, InetSocketAddress primary) throws Exception {
-      return switch (this) {
-        case KNOT -> RealServer.knotSecondary(dir, ZONE, primary);
-        case NSD -> RealServer.nsdSecondary(dir, ZONE, primary);
-        case BIND -> RealServer.bindSecondary(dir, ZONE, primary);
-      };
-    }
+  @BeforeEach
+  void zone() throws Exception {
+    tables = tables(HOSTS);
   }
 
-  /** Enough that what changes in a failover is less than the whole zone. */
-  private static ExtraRecords hosts(int count) {
+  /** With enough hosts that what changes in a failover is less than the whole zone. */
+  private static DnsTables tables(int hosts) throws ZoneFileException {
     StringBuilder text = new StringBuilder();
-    for (int i = 0; i < count; i++) {
+    for (int i = 0; i < hosts; i++) {
       text.append("h").append(i).append(" 300 A 192.0.2.").append(i).append('\n');
     }
-    try {
-      return ZoneFile.extra("hosts", text.toString(), ZONE + ".");
-    } catch (ZoneFileException e) {
-      throw new IllegalStateException(e);
-    }
-  }
-
-  @TempDir private Path dir;
-  private volatile DnsTables tables = tables(HOSTS);
-
-  private static DnsTables tables(int hosts) {
-    return new DnsTables(
-        new DnsTables.Settings(
-            ZONE,
-            2,
-            List.of(new DnsTables.NameServer("ns1.eraser.test", "192.0.2.1")),
-            6 * S,
-            StalePolicy.SERVFAIL,
-            "dba.eraser.test",
-            "ro",
-            10,
-            Map.of(),
-            List.of(),
-            hosts(hosts),
-            Optional.of(new DnsTables.Secondaries(6, 1000))));
-  }
-
-  private final TransferZones zones =
-      new TransferZones(
-          List.of(
-              new TransferRule(
-                  Optional.of(AccessList.loopback()), Optional.of(TsigKey.parse(RealServer.KEY)))),
-          List.of(),
-          4);
-  private final AtomicReference<AnswerTable> table = new AtomicReference<>(AnswerTable.empty());
-  private final AtomicReference<NodeSnapshot> snapshot = new AtomicReference<>();
-  private final AtomicLong clock = new AtomicLong(NOW);
-  private DnsResponder responder;
-
-  @BeforeEach
-  void start() throws Exception {
-    responder =
-        new DnsResponder(
-            DnsResponderConfig.listeningOn(List.of(new InetSocketAddress("127.0.0.1", 0))),
-            table::get,
-            clock::get,
-            () -> System.currentTimeMillis() / 1000,
-            zones);
-    responder.start();
-  }
-
-  @AfterEach
-  void stop() {
-    responder.close();
-  }
-
-  private DnsOutbound outbound(List<InetSocketAddress> told) {
-    return new DnsOutbound(
-        () -> tables,
-        Optional.of(zones),
-        told.stream()
-            .map(
-                a -> new DnsOutbound.Secondary(a, Optional.of(() -> TsigKey.parse(RealServer.KEY))))
-            .toList(),
-        List.of(),
-        snapshot::get,
-        clock::get,
-        j -> {});
-  }
-
-  /** As the loop does it. */
-  private void show(DnsOutbound outbound, Snapshots next) {
-    NodeSnapshot now = next.snapshot();
-    snapshot.set(now);
-    Runnable told = outbound.snapshot(now);
-    table.set(tables.table(now));
-    told.run();
+    return new DnsTables(settings(text.toString()));
   }
 
   private ZoneTransferIn transfer(long since) throws Exception {
     Name apex = Name.fromConstantString(ZONE + ".");
-    InetSocketAddress from = responder.addresses().getFirst();
+    InetSocketAddress from = address();
     ZoneTransferIn in =
         since < 0
             ? ZoneTransferIn.newAXFR(apex, from, KEY)
             : ZoneTransferIn.newIXFR(apex, since, false, from, KEY);
-    in.setTimeout(java.time.Duration.ofSeconds(20));
+    in.setTimeout(Duration.ofSeconds(20));
     in.run();
     return in;
   }
@@ -252,8 +151,7 @@ class SecondariesTest {
   private int soa() throws Exception {
     Name apex = Name.fromConstantString(ZONE + ".");
     Message query = Message.newQuery(Record.newRecord(apex, Type.SOA, DClass.IN));
-    return new DnsClient(
-            responder.addresses().getFirst(), java.time.Duration.ofSeconds(20), Optional.of(KEY))
+    return new DnsClient(address(), Duration.ofSeconds(20), Optional.of(KEY))
         .exchange(query, false)
         .getRcode();
   }
@@ -264,7 +162,7 @@ class SecondariesTest {
   void realSecondariesFollow(Program program) throws Exception {
     DnsOutbound first = outbound(List.of());
     show(first, active(SITE1, 7));
-    try (RealServer secondary = program.start(dir, responder.addresses().getFirst());
+    try (RealServer secondary = program.start(dir, address());
         DnsOutbound outbound = outbound(List.of(secondary.address))) {
       outbound.start();
       secondary.await(NAME, Type.A, "2 198.51.100.1");
@@ -289,11 +187,11 @@ class SecondariesTest {
   void secondariesThatHearOfNobodyExpire() throws Exception {
     show(outbound(List.of()), active(SITE1, 7));
     List<RealServer> running = new ArrayList<>();
-    try {
+    try (Opened opened = new Opened()) {
       for (Program program : Program.values()) {
         Path own = Files.createDirectory(dir.resolve(program.name()));
         try {
-          running.add(program.start(own, responder.addresses().getFirst()));
+          running.add(opened.add(program.start(own, address())));
         } catch (TestAbortedException e) {
           // Not installed: the others tell enough.
         }
@@ -305,10 +203,6 @@ class SecondariesTest {
       clock.set(NOW + 7 * S); // this site is cut off: it answers SOA and IXFR with SERVFAIL
       for (RealServer secondary : running) {
         secondary.await(NAME, Type.A, "SERVFAIL");
-      }
-    } finally {
-      for (RealServer secondary : running) {
-        secondary.close();
       }
     }
   }

@@ -1,7 +1,6 @@
 package dev.mpp.node.dns;
 
-import static dev.mpp.node.dns.Snapshots.NOW;
-import static dev.mpp.node.dns.Snapshots.S;
+import static dev.mpp.Records.with;
 import static dev.mpp.node.dns.Snapshots.SITE1;
 import static dev.mpp.node.dns.Snapshots.SITE2;
 import static dev.mpp.node.dns.Snapshots.active;
@@ -9,23 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.checkpoints.dns.DnsClient;
-import dev.mpp.core.lease.LeaseEntry;
-import dev.mpp.dns.DnsResponder;
-import dev.mpp.dns.DnsResponderConfig;
 import dev.mpp.dns.answer.DnsCounters;
 import dev.mpp.dns.dnssec.DnssecAlgorithm;
 import dev.mpp.dns.dnssec.KeyDirectory;
 import dev.mpp.dns.dnssec.SigningKey;
 import dev.mpp.dns.dnssec.SigningPolicy;
 import dev.mpp.dns.dnssec.ZoneSigner;
-import dev.mpp.dns.record.AccessList;
 import dev.mpp.dns.record.DnsName;
-import dev.mpp.dns.transfer.TransferRule;
-import dev.mpp.dns.transfer.TransferZones;
-import dev.mpp.dns.transfer.TsigKey;
-import dev.mpp.dns.zone.AnswerTable;
-import dev.mpp.dns.zone.StalePolicy;
-import dev.mpp.dns.zonefile.ZoneFile;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -33,14 +22,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.xbill.DNS.DClass;
@@ -54,9 +39,7 @@ import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
 /** unbound validates what real secondaries say of a signed zone; skipped where not installed. */
-class SignedSecondariesTest {
-  private static final String ZONE = "eraser.test";
-  private static final String NAME = "mysql.eraser.test";
+class SignedSecondariesTest extends AtPrimary {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   /** Everything that the sites answer. */
@@ -87,94 +70,26 @@ class SignedSecondariesTest {
           "zz.eraser.test A",
           "plain.eraser.test DS");
 
-  @TempDir private Path dir;
-  private final TransferZones zones =
-      new TransferZones(
-          List.of(
-              new TransferRule(
-                  Optional.of(AccessList.loopback()), Optional.of(TsigKey.parse(RealServer.KEY)))),
-          List.of(),
-          4);
-  private final AtomicReference<AnswerTable> table = new AtomicReference<>(AnswerTable.empty());
-  private final AtomicReference<NodeSnapshot> snapshot = new AtomicReference<>();
-  private DnsTables tables;
   private String ds = "";
-  private DnsResponder responder;
 
   @BeforeEach
-  void start() throws Exception {
+  void zone() throws Exception {
     DnsName zone = DnsName.of(ZONE + ".");
     KeyDirectory keys = new KeyDirectory(dir.resolve("keys"));
     SigningKey key =
         keys.next(zone, true, DnssecAlgorithm.ECDSAP256SHA256, seconds(), OptionalLong.empty(), 90);
     ds = key.dsText(SigningKey.Digest.SHA256);
-    tables =
-        new DnsTables(
-            new DnsTables.Settings(
-                ZONE,
-                2,
-                List.of(new DnsTables.NameServer("ns1.eraser.test", "192.0.2.1")),
-                6 * S,
-                StalePolicy.SERVFAIL,
-                "dba.eraser.test",
-                "ro",
-                10,
-                Map.of(),
-                List.of("192.0.2.0/24"), // not loopback: TXT is not for this test
-                ZoneFile.extra(
-                    "more",
-                    """
-                    www 300 A 192.0.2.80
-                    plain 300 NS ns.plain
-                    ns.plain 300 A 192.0.2.81
-                    safe 300 NS ns.elsewhere.test.
-                    safe 300 DS 77 13 2 00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff
-                    """,
-                    ZONE + "."),
-                Optional.of(new DnsTables.Secondaries(6, 1000))),
-            Optional.of(
-                ZoneSigner.open(
-                    keys, zone, SigningPolicy.DEFAULT, SignedSecondariesTest::seconds)));
-    responder =
-        new DnsResponder(
-            DnsResponderConfig.listeningOn(List.of(new InetSocketAddress("127.0.0.1", 0))),
-            table::get,
-            () -> NOW,
-            SignedSecondariesTest::seconds,
-            zones);
-    responder.start();
-  }
-
-  @AfterEach
-  void stop() {
-    responder.close();
-  }
-
-  private static long seconds() {
-    return System.currentTimeMillis() / 1000;
-  }
-
-  private DnsOutbound outbound(List<InetSocketAddress> told) {
-    return new DnsOutbound(
-        () -> tables,
-        Optional.of(zones),
-        told.stream()
-            .map(
-                a -> new DnsOutbound.Secondary(a, Optional.of(() -> TsigKey.parse(RealServer.KEY))))
-            .toList(),
-        List.of(),
-        snapshot::get,
-        () -> NOW,
-        j -> {});
-  }
-
-  /** As the loop does it. */
-  private void show(DnsOutbound outbound, Snapshots next) {
-    NodeSnapshot now = next.snapshot();
-    snapshot.set(now);
-    Runnable told = outbound.snapshot(now);
-    table.set(tables.table(now));
-    told.run();
+    String records =
+        """
+        www 300 A 192.0.2.80
+        plain 300 NS ns.plain
+        ns.plain 300 A 192.0.2.81
+        safe 300 NS ns.elsewhere.test.
+        safe 300 DS 77 13 2 00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff
+        """;
+    var readers = List.of("192.0.2.0/24"); // not loopback: TXT is not for this test
+    var signer = ZoneSigner.open(keys, zone, SigningPolicy.DEFAULT, AtPrimary::seconds);
+    tables = new DnsTables(with(settings(records), "stateReaders", readers), Optional.of(signer));
   }
 
   private static Message resolve(RealServer resolver, String question) throws IOException {
@@ -203,12 +118,12 @@ class SignedSecondariesTest {
   /** Positive answers, missing types, missing names and referrals, and again after a failover. */
   @ParameterizedTest
   @EnumSource
-  void aResolverProvesWhatSecondariesSay(SecondariesTest.Program program) throws Exception {
+  void aResolverProvesWhatSecondariesSay(Program program) throws Exception {
     DnsOutbound first = outbound(List.of());
     first.start();
     show(first, active(SITE1, 7));
     Path own = Files.createDirectory(dir.resolve("secondary"));
-    try (RealServer secondary = program.start(own, responder.addresses().getFirst());
+    try (RealServer secondary = program.start(own, address());
         DnsOutbound outbound = outbound(List.of(secondary.address))) {
       secondary.await(NAME, Type.A, "2 198.51.100.1");
       first.close();
@@ -256,21 +171,7 @@ class SignedSecondariesTest {
   }
 
   private static NodeSnapshot renewed(long times) {
-    NodeSnapshot now = active(SITE1, 7).snapshot();
-    NodeSnapshot.Service s = now.services().getFirst();
-    LeaseEntry g = s.entry();
-    LeaseEntry entry = g.change().renewal(times).build();
-    return new NodeSnapshot(
-        now.takenAt(),
-        now.local(),
-        List.of(),
-        List.of(
-            new NodeSnapshot.Service(
-                s.name(), entry, s.leaseEnd(), s.holding(), s.leaseEnd(), "", s.addresses())),
-        now.ledger(),
-        now.ledgerFreshAt(),
-        false,
-        0);
+    return active(SITE1, 7).renewed(times).snapshot();
   }
 
   /** A resolver that concludes from the copy's chain denies nothing that the sites answer. */
@@ -280,8 +181,8 @@ class SignedSecondariesTest {
       outbound.start();
       show(outbound, active(SITE2, 7));
       Path own = Files.createDirectory(dir.resolve("secondary"));
-      InetSocketAddress site = responder.addresses().getFirst();
-      try (RealServer secondary = SecondariesTest.Program.NSD.start(own, site)) {
+      InetSocketAddress site = address();
+      try (RealServer secondary = Program.NSD.start(own, site)) {
         secondary.await(NAME, Type.A, "2 203.0.113.2");
         try (RealServer resolver =
             RealServer.unbound(dir, ZONE, ds, List.of(secondary.address, site))) {

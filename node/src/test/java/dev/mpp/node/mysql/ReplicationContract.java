@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.TcpProxy;
 import dev.mpp.core.event.SiteCommand.SemiSync.Waiting;
 import dev.mpp.core.model.Acknowledge;
 import dev.mpp.core.model.RelayLog;
@@ -167,7 +168,7 @@ abstract class ReplicationContract extends RealPair {
   void nobodyWaitsForTheRestOfATransaction() throws Exception {
     one.open(1);
     first.run("CREATE TABLE app.wide (id INT PRIMARY KEY, v TEXT)");
-    DelayingProxy line = keep(new DelayingProxy(first.address().port()));
+    TcpProxy line = keep(new TcpProxy(first.address().port()));
     second.sourcePort(line.port());
     two.awaitAllOf(one);
     line.darkAfter(200_000);

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.TcpProxy;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.ServerFacts;
@@ -170,7 +171,7 @@ abstract class ServerContract extends RealServers {
   @ValueSource(booleans = {false, true})
   @Tag("nightly")
   void afterARestartTheDeadManCountsOnceItRan(boolean powerFailed) throws Exception {
-    DelayingProxy line = behindAProxy();
+    TcpProxy line = behindAProxy();
     await(seconds(10), "the dead-man runs", () -> facts().deadMan());
     if (mariaDb) {
       db.locally(SET_BACK);
@@ -201,7 +202,7 @@ abstract class ServerContract extends RealServers {
   @Test
   @Tag("nightly")
   void aTripwireThatEndedSilentlyIsReplaced() throws Exception {
-    DelayingProxy line = behindAProxy();
+    TcpProxy line = behindAProxy();
     db.run("SET GLOBAL read_only = 0");
     await(seconds(10), "the dead-man runs", () -> facts().deadMan());
     awaitTripwire();
@@ -212,8 +213,8 @@ abstract class ServerContract extends RealServers {
     db.run(db.setReadOnly());
   }
 
-  private DelayingProxy behindAProxy() throws Exception {
-    DelayingProxy line = keep(new DelayingProxy(db.address().port()));
+  private TcpProxy behindAProxy() throws Exception {
+    TcpProxy line = keep(new TcpProxy(db.address().port()));
     NodeAddress address = new NodeAddress("127.0.0.1", line.port());
     server.close();
     before = Long.parseLong(db.ask("SELECT CONNECTION_ID()"));

@@ -3,6 +3,7 @@ package dev.mpp.node.mysql;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.TcpProxy;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
@@ -22,7 +23,7 @@ class SlowPollTest extends RealServers {
 
   @Test
   void everyCycleIsEitherPolledOrCountedAsSkipped() throws Exception {
-    DelayingProxy proxy = keep(new DelayingProxy(start(61).address().port()));
+    TcpProxy proxy = keep(new TcpProxy(start(61).address().port()));
     NodeAddress address = new NodeAddress("127.0.0.1", proxy.port());
     Managed server = manage(ServerOptions.of(address, "orders", MANAGER, seconds(5))).answering();
     proxy.delay(millis(350));

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.TcpProxy;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -117,7 +118,7 @@ final class ExchangePeersTest {
   @Test
   void aBlackHoleIsNoticedAndLeftThroughAFreshConnection() throws Exception {
     try (ExchangeSite two = site("two", b, "one", 1);
-        StallingProxy proxy = new StallingProxy(b);
+        TcpProxy proxy = new TcpProxy(b);
         ExchangeSite one =
             new ExchangeSite("one", "test", 0, List.of(peer("two", proxy.address())))) {
       await("link", 5_000, () -> one.sees("two") && two.sees("one"));

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.Opened;
+import dev.mpp.TcpProxy;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerOutcome;
 import dev.mpp.core.model.SiteId;
@@ -19,7 +20,6 @@ import dev.mpp.node.FreePorts;
 import dev.mpp.node.ledger.LedgerStartException;
 import dev.mpp.node.ledger.PairStorage;
 import dev.mpp.node.mysql.Eventually;
-import dev.mpp.node.peers.StallingProxy;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,8 +44,8 @@ class PairAgreementTest {
   private final int portA = FreePorts.next();
   private final int portB = FreePorts.next();
   @AutoClose private final Opened opened = new Opened();
-  private final List<StallingProxy> toA = new ArrayList<>();
-  private final List<StallingProxy> toB = new ArrayList<>();
+  private final List<TcpProxy> toA = new ArrayList<>();
+  private final List<TcpProxy> toB = new ArrayList<>();
   private final List<PairSite> sites = new ArrayList<>();
   private PairSite a;
   private PairSite b;
@@ -53,19 +53,19 @@ class PairAgreementTest {
   @BeforeEach
   void ways() throws Exception {
     for (int i = 0; i < 2; i++) {
-      toA.add(opened.add(new StallingProxy(portA)));
-      toB.add(opened.add(new StallingProxy(portB)));
+      toA.add(opened.add(new TcpProxy(portA)));
+      toB.add(opened.add(new TcpProxy(portB)));
     }
   }
 
-  private List<StallingProxy> all() {
-    List<StallingProxy> all = new ArrayList<>(toA);
+  private List<TcpProxy> all() {
+    List<TcpProxy> all = new ArrayList<>(toA);
     all.addAll(toB);
     return all;
   }
 
-  private static List<InetSocketAddress> addresses(List<StallingProxy> proxies) {
-    return proxies.stream().map(StallingProxy::address).toList();
+  private static List<InetSocketAddress> addresses(List<TcpProxy> proxies) {
+    return proxies.stream().map(TcpProxy::address).toList();
   }
 
   private PairSite start(SiteId site, boolean bootstrap) {
@@ -136,7 +136,7 @@ class PairAgreementTest {
   void cutOffTheHolderGoesOnAloneAndTheyMeetAgain() throws Exception {
     bothBegin();
     get(a.claim());
-    all().forEach(StallingProxy::stall);
+    all().forEach(TcpProxy::stall);
     within(5, "a is alone", () -> !a.snapshot().acknowledged());
     long before = a.state().entry(SERVICE).renewal();
     assertInstanceOf(LedgerOutcome.Accepted.class, get(a.renew()));
@@ -152,7 +152,7 @@ class PairAgreementTest {
     a.agreement.reaches(Map.of());
     assertThrows(ExecutionException.class, () -> get(a.renew()), "without reach nothing goes on");
 
-    all().forEach(StallingProxy::heal);
+    all().forEach(TcpProxy::heal);
     within(10, "they met", () -> a.state().equals(b.state()) && b.snapshot().heard());
     assertEquals(List.of(), a.overlaps());
   }
@@ -163,7 +163,7 @@ class PairAgreementTest {
     get(a.claim());
     within(5, "b knows the holder", () -> b.holder().equals(Optional.of(A)));
     long epoch = a.state().entry(SERVICE).epoch();
-    all().forEach(StallingProxy::stall);
+    all().forEach(TcpProxy::stall);
     b.edge = false; // false evidence: a goes on
     within(
         30,
@@ -176,7 +176,7 @@ class PairAgreementTest {
         });
     assertTrue(b.state().entry(SERVICE).epoch() > epoch);
     get(a.renew());
-    all().forEach(StallingProxy::heal);
+    all().forEach(TcpProxy::heal);
     within(10, "a gives way", () -> a.holder().equals(Optional.of(B)));
     assertEquals(1, a.overlaps().size());
     assertTrue(a.overlaps().getFirst().fromAgo() > a.overlaps().getFirst().untilAgo());

@@ -1,6 +1,5 @@
 package dev.mpp.cli;
 
-import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.Snapshots;
 import org.junit.jupiter.api.AutoClose;

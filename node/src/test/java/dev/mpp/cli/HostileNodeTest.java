@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.core.text.PlainText;

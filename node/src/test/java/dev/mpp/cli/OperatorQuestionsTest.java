@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.journal.JournalReport;
 import dev.mpp.core.model.Guard;
@@ -26,8 +25,10 @@ import dev.mpp.core.pool.PollResult;
 import dev.mpp.core.service.NodeWarnings;
 import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.Snapshots;
+import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.io.StringWriter;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -315,12 +316,9 @@ public final class OperatorQuestionsTest extends AtBench {
     bench.shell().run(out, new StringWriter(), "journal -f " + options);
   }
 
-  private static void await(StringWriter out, long lines) throws InterruptedException {
-    long limit = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (out.toString().lines().count() < lines) {
-      assertTrue(System.nanoTime() < limit, () -> lines + " lines did not come:\n" + out);
-      Thread.sleep(20);
-    }
+  private static void await(StringWriter out, long lines) throws Exception {
+    Eventually.value(
+        Duration.ofSeconds(60), lines + " lines", out::toString, s -> s.lines().count() >= lines);
   }
 
   @Test
@@ -335,7 +333,7 @@ public final class OperatorQuestionsTest extends AtBench {
     bench.close();
     assertTrue(following.isAlive(), "it goes on asking");
     following.interrupt();
-    assertTrue(following.join(java.time.Duration.ofSeconds(30)), "it ends when it is told to");
+    assertTrue(following.join(Duration.ofSeconds(30)), "it ends when it is told to");
   }
 
   @Test

@@ -2,7 +2,6 @@ package dev.mpp.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.node.api.FakeControl;

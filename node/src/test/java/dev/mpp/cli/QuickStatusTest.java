@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.Programs;
-import dev.mpp.cli.OperatorBench.Result;
 import io.grpc.Server;
 import java.io.File;
 import java.io.IOException;

@@ -1,6 +1,5 @@
 package dev.mpp.cli;
 
-import dev.mpp.cli.OperatorBench.Result;
 import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.Iterator;

@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.access.Role;
 import dev.mpp.access.Token;
 import dev.mpp.access.TokenFile;
-import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.node.config.ConfigFixtures;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.Snapshots;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.cli.OperatorBench.Result;
+import dev.mpp.cli.Result;
 import dev.mpp.cli.Shell;
 import dev.mpp.tls.Certificates;
 import dev.mpp.tls.TlsFiles;

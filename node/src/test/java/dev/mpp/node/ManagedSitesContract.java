@@ -2,7 +2,7 @@ package dev.mpp.node;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.cli.OperatorBench.Result;
+import dev.mpp.cli.Result;
 import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.mysql.sql.ServerProcess;

@@ -4,7 +4,7 @@ import static dev.mpp.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.cli.OperatorBench.Result;
+import dev.mpp.cli.Result;
 import dev.mpp.node.mysql.MariaDbProcess;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Files;

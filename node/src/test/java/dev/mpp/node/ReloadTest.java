@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.cli.OperatorBench.Result;
+import dev.mpp.cli.Result;
 import dev.mpp.cli.Shell;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.Eventually;

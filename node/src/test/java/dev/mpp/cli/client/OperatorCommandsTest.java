@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.mpp.cli.AtBench;
-import dev.mpp.cli.OperatorBench.Result;
+import dev.mpp.cli.Result;
 import dev.mpp.cli.Screen;
 import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.core.event.SiteEvent;

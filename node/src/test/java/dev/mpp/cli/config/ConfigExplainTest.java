@@ -3,7 +3,7 @@ package dev.mpp.cli.config;
 import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.mpp.cli.OperatorBench.Result;
+import dev.mpp.cli.Result;
 import org.junit.jupiter.api.Test;
 
 /** {@code mpp config explain}, which asks nobody. */

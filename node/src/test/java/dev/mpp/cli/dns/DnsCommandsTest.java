@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.cli.Screen;
+import dev.mpp.cli.Result;
+import dev.mpp.cli.Shell;
+import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.resolve.HostPort;
 import java.io.StringWriter;
 import java.net.DatagramPacket;
@@ -15,10 +17,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.Arrays;
-import java.util.List;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -49,21 +50,17 @@ final class DnsCommandsTest {
 
   @TempDir private Path dir;
 
-  private record Result(int exit, String out, String err) {}
-
-  private static Result mpp(String... args) {
-    StringWriter out = new StringWriter();
-    StringWriter err = new StringWriter();
-    int exit = Screen.run(Screen.of(out, err), args);
-    return new Result(exit, out.toString(), err.toString());
+  private static Result dns(String line, Object... values) {
+    return Shell.of("dns").run(line, values);
   }
 
-  private static void eventually(String what, BooleanSupplier condition) throws Exception {
-    long deadline = System.nanoTime() + 30_000_000_000L;
-    while (!condition.getAsBoolean()) {
-      assertTrue(System.nanoTime() - deadline < 0, "never: " + what);
-      Thread.sleep(10);
-    }
+  /** {@code mpp dns check} of that configuration. */
+  private static Result check(Path config, String resolver) {
+    return dns("check --config %s --resolver %s", config, resolver);
+  }
+
+  private static void eventually(String what, Callable<Boolean> condition) throws Exception {
+    Eventually.within(Duration.ofSeconds(30), what, condition);
   }
 
   /** Runs until it is interrupted, as the process would by a signal. */
@@ -72,16 +69,9 @@ final class DnsCommandsTest {
     final StringWriter err = new StringWriter();
     final Thread thread;
 
-    Serving(Path zone, String... more) {
-      List<String> words =
-          new ArrayList<>(List.of("dns", "--zone", zone.toString(), "--listen", "127.0.0.1:0"));
-      words.addAll(List.of(more));
-      thread =
-          Thread.ofPlatform()
-              .start(
-                  () -> {
-                    var unused = Screen.run(Screen.of(out, err), words.toArray(String[]::new));
-                  });
+    Serving(Path zone, Object... more) {
+      Shell shell = Shell.of("dns", "--zone", zone.toString(), "--listen", "127.0.0.1:0");
+      thread = Thread.ofPlatform().start(() -> shell.run(out, err, "", more));
     }
 
     String address() throws Exception {
@@ -104,13 +94,10 @@ final class DnsCommandsTest {
     Path zone = Files.writeString(dir.resolve("example.zone"), ZONE);
     try (Serving serving = new Serving(zone)) {
       String server = serving.address();
-      Result good = mpp("dns", "query", "www.example.org", "--server", server);
-      assertEquals(0, good.exit(), good.err());
-      assertTrue(good.out().contains("NOERROR"), good.out());
-      assertTrue(good.out().contains("www.example.org.  60  A  192.0.2.1"), good.out());
-      Result none = mpp("dns", "query", "nope.example.org", "aaaa", "--server", server);
-      assertEquals(1, none.exit());
-      assertTrue(none.out().contains("NXDOMAIN") && none.out().contains("SOA"), none.out());
+      dns("query www.example.org --server %s", server)
+          .exits(0)
+          .says("NOERROR", "www.example.org.  60  A  192.0.2.1");
+      dns("query nope.example.org aaaa --server %s", server).exits(1).says("NXDOMAIN", "SOA");
 
       Path included = Files.writeString(dir.resolve("more.txt"), "www AAAA 2001:db8::1\n");
       Files.writeString(zone, ZONE + "$INCLUDE more.txt\n");
@@ -124,14 +111,14 @@ final class DnsCommandsTest {
           () -> serving.err.toString().contains("example.zone:7: A: Invalid address: 192.0.2.999"));
       eventually(
           "and what is served", () -> serving.err.toString().contains("from before are kept"));
-      assertEquals(0, mpp("dns", "query", "www.example.org", "--server", server).exit());
+      dns("query www.example.org --server %s", server).exits(0);
     }
   }
 
   private static void answers(String name, String address, String server) throws Exception {
     eventually(
         name + " has " + address,
-        () -> mpp("dns", "query", name, "AAAA", "--server", server).out().contains(address));
+        () -> dns("query %s AAAA --server %s", name, server).out().contains(address));
   }
 
   /** A secondary: told of the serial, it fetches the zone, and later the difference. */
@@ -149,8 +136,7 @@ final class DnsCommandsTest {
     try (DatagramSocket secondary = new DatagramSocket(0, InetAddress.ofLiteral("127.0.0.1"))) {
       secondary.setSoTimeout(60_000);
       String told = "127.0.0.1:" + secondary.getLocalPort();
-      try (Serving serving =
-          new Serving(zone, "--transfer-key", key.toString(), "--notify", told)) {
+      try (Serving serving = new Serving(zone, "--transfer-key", key, "--notify", told)) {
         InetSocketAddress server = HostPort.literal(serving.address(), 53);
         heard(secondary, tsig);
         ZoneTransferIn whole = ZoneTransferIn.newAXFR(apex, server, tsig);
@@ -191,40 +177,25 @@ final class DnsCommandsTest {
   @Test
   void checkingAFileEndsWithItsProblems() throws Exception {
     Path good = Files.writeString(dir.resolve("good.zone"), ZONE);
-    Result fine = mpp("dns", "--zone", good.toString(), "--check");
-    assertEquals(0, fine.exit(), fine.err());
-    assertTrue(fine.out().contains("example.org. can be served"), fine.out());
+    dns("--zone %s --check", good).exits(0).says("example.org. can be served");
     Path bad = Files.writeString(dir.resolve("bad.zone"), ZONE + "*.x A 192.0.2.1\nx MX y\n");
-    Result wrong = mpp("dns", "--zone", bad.toString(), "--check");
-    assertEquals(1, wrong.exit());
-    assertTrue(wrong.err().contains("bad.zone:8: MX: expected an integer"), wrong.err());
-    Result twice = mpp("dns", "--zone", good.toString(), "--zone", good.toString(), "--check");
-    assertEquals(1, twice.exit());
-    assertTrue(twice.err().contains("given twice"), twice.err());
+    dns("--zone %s --check", bad).exits(1).complains("bad.zone:8: MX: expected an integer");
+    dns("--zone %s --zone %s --check", good, good).exits(1).complains("given twice");
   }
 
   @Test
   void wrongUsageSaysWhatToWrite() throws Exception {
     Path good = Files.writeString(dir.resolve("good.zone"), ZONE);
-    Result none = mpp("dns");
-    assertEquals(2, none.exit());
-    assertTrue(none.err().contains("--zone FILE"), none.err());
-    Result named = mpp("dns", "--zone", good.toString(), "--listen", "localhost:53");
-    assertEquals(2, named.exit());
-    assertTrue(named.err().contains("is no IP address"), named.err());
-    Result nobody = mpp("dns", "--zone", good.toString(), "--notify", "192.0.2.1");
-    assertEquals(2, nobody.exit());
-    assertTrue(nobody.err().contains("add --allow-transfer or --transfer-key"), nobody.err());
-    Result keyless =
-        mpp("dns", "--zone", good.toString(), "--transfer-key", dir.resolve("no").toString());
-    assertEquals(2, keyless.exit());
-    assertTrue(keyless.err().contains("cannot be read"), keyless.err());
-    Result whom = mpp("dns", "query", "x.test");
-    assertEquals(2, whom.exit());
-    assertTrue(whom.err().contains("--server"), whom.err());
-    Result type = mpp("dns", "query", "x.test", "NOPE", "--server", "127.0.0.1:1");
-    assertEquals(2, type.exit());
-    assertTrue(type.err().contains("no record type"), type.err());
+    dns("").exits(2).complains("--zone FILE");
+    dns("--zone %s --listen localhost:53", good).exits(2).complains("is no IP address");
+    dns("--zone %s --notify 192.0.2.1", good)
+        .exits(2)
+        .complains("add --allow-transfer or --transfer-key");
+    dns("--zone %s --transfer-key %s", good, dir.resolve("no"))
+        .exits(2)
+        .complains("cannot be read");
+    dns("query x.test").exits(2).complains("--server");
+    dns("query x.test NOPE --server 127.0.0.1:1").exits(2).complains("no record type");
   }
 
   private Path config(String server) throws Exception {
@@ -253,19 +224,18 @@ final class DnsCommandsTest {
     Path zone = Files.writeString(dir.resolve("example.zone"), ZONE);
     try (Serving serving = new Serving(zone)) {
       String server = serving.address();
-      String file = config(server).toString();
-      Result good = mpp("dns", "check", "--config", file, "--resolver", "none");
-      assertEquals(0, good.exit(), good.out() + good.err());
-      assertTrue(good.out().contains("over TCP: authoritative for example.org."), good.out());
-      assertTrue(good.out().contains("www.example.org A: all say [192.0.2.1]"), good.out());
+      Path file = config(server);
+      check(file, "none")
+          .exits(0)
+          .says(
+              "over TCP: authoritative for example.org.", "www.example.org A: all say [192.0.2.1]");
 
       // The responder itself is no resolver that would know of another parent; it says the same.
-      Result delegated = mpp("dns", "check", "--config", file, "--resolver", server);
-      assertEquals(1, delegated.exit(), delegated.out());
-      assertTrue(delegated.out().contains("is delegated to [ns1.example.org.]"), delegated.out());
-      assertTrue(
-          delegated.out().contains("has the addresses [192.0.2.53], not 127.0.0.1"),
-          delegated.out());
+      check(file, server)
+          .exits(1)
+          .says(
+              "is delegated to [ns1.example.org.]",
+              "has the addresses [192.0.2.53], not 127.0.0.1");
 
       Path old =
           Files.writeString(dir.resolve("old.zone"), ZONE.replace("192.0.2.1\n", "192.0.2.9\n"));
@@ -273,48 +243,32 @@ final class DnsCommandsTest {
         String copies =
             "  secondaries: {servers: [{networks: [127.0.0.1], notify: [\"%s\", \"%s\"]}]}\n"
                 .formatted(server, stale.address());
-        Files.writeString(Path.of(file), copies, StandardOpenOption.APPEND);
-        Result behind = mpp("dns", "check", "--config", file, "--resolver", "none");
-        assertEquals(1, behind.exit(), behind.out() + behind.err());
-        assertTrue(behind.out().contains(server + " says [192.0.2.1]\n"), behind.out());
-        assertTrue(behind.out().contains("says [192.0.2.9], not [192.0.2.1]"), behind.out());
+        Files.writeString(file, copies, StandardOpenOption.APPEND);
+        check(file, "none")
+            .exits(1)
+            .says(server + " says [192.0.2.1]\n", "says [192.0.2.9], not [192.0.2.1]");
       }
     }
-    Result down = mpp("dns", "check", "--config", config("x:1").toString(), "--resolver", "none");
-    assertEquals(1, down.exit());
-    assertTrue(down.out().contains("WRONG  ns1.example.org 127.0.0.1:1 over TCP"), down.out());
+    check(config("x:1"), "none").exits(1).says("WRONG  ns1.example.org 127.0.0.1:1 over TCP");
   }
 
   @Test
   void aZoneIsSignedAndTheCheckFollowsTheChain() throws Exception {
     Path zone = Files.writeString(dir.resolve("example.zone"), ZONE);
-    String keys = dir.resolve("keys").toString();
-    Result made = mpp("dns", "keygen", "example.org", "--dir", keys);
-    assertEquals(0, made.exit(), made.err());
-    assertTrue(made.out().contains("signs at once"), made.out());
-    Result series =
-        mpp(
-            "dns",
-            "keygen",
-            "example.org",
-            "--dir",
-            keys,
-            "--zsk",
-            "--count",
-            "2",
-            "--every",
-            "30");
-    assertEquals(0, series.exit(), series.err());
+    Path keys = dir.resolve("keys");
+    dns("keygen example.org --dir %s", keys).exits(0).says("signs at once");
+    Result series = dns("keygen example.org --dir %s --zsk --count 2 --every 30", keys).exits(0);
     assertEquals(2, series.out().lines().count(), series.out());
-    Result shown = mpp("dns", "keys", "example.org", "--dir", keys);
-    assertTrue(shown.out().contains("published, signs DNSKEY, signs the zone, for DS"));
-    assertTrue(shown.out().contains("not in use now"), shown.out());
-    assertTrue(shown.out().contains("next key takes over"), shown.out());
-    Result ds = mpp("dns", "ds", "example.org", "--dir", keys);
+    dns("keys example.org --dir %s", keys)
+        .says(
+            "published, signs DNSKEY, signs the zone, for DS",
+            "not in use now",
+            "next key takes over");
+    Result ds = dns("ds example.org --dir %s", keys);
     assertTrue(
         ds.out().matches("(?s)example.org. IN DS \\d+ 13 2 [0-9A-F]{64}\n.* 13 4 [0-9A-F]{96}\n"),
         ds.out());
-    assertEquals(0, mpp("dns", "--zone", zone.toString(), "--dnssec", keys, "--check").exit());
+    dns("--zone %s --dnssec %s --check", zone, keys).exits(0);
     try (Serving serving = new Serving(zone, "--dnssec", keys, "--allow-transfer", "127.0.0.0/8")) {
       ZoneTransferIn copy =
           ZoneTransferIn.newAXFR(
@@ -332,11 +286,8 @@ final class DnsCommandsTest {
           Files.writeString(
               dir.resolve("signed.yml"),
               Files.readString(plain) + "  dnssec: {keys: keys, validity: 3d}\n");
-      Result good = mpp("dns", "check", "--config", signed.toString(), "--resolver", "none");
-      assertEquals(0, good.exit(), good.out() + good.err());
-      assertTrue(good.out().contains("signatures are valid, the first to expire"), good.out());
-      Result parent = mpp("dns", "check", "--config", signed.toString(), "--resolver", server);
-      assertTrue(parent.out().contains("no DS at the parent yet"), parent.out());
+      check(signed, "none").exits(0).says("signatures are valid, the first to expire");
+      check(signed, server).says("no DS at the parent yet");
       theParentsDs(signed, ds.out(), "2 of 2 point to a key that is published");
       theParentsDs(
           signed,
@@ -348,9 +299,7 @@ final class DnsCommandsTest {
           Files.writeString(
               dir.resolve("unsigned.yml"),
               Files.readString(config(serving.address())) + "  dnssec: {keys: keys}\n");
-      Result unsigned = mpp("dns", "check", "--config", signed.toString(), "--resolver", "none");
-      assertEquals(1, unsigned.exit(), unsigned.out());
-      assertTrue(unsigned.out().contains("no DNSKEY"), unsigned.out());
+      check(signed, "none").exits(1).says("no DNSKEY");
     }
   }
 
@@ -368,35 +317,26 @@ final class DnsCommandsTest {
             """
                 + ds);
     try (Serving parent = new Serving(zone)) {
-      Result checked =
-          mpp("dns", "check", "--config", config.toString(), "--resolver", parent.address());
-      assertTrue(checked.out().contains(told), checked.out());
+      check(config, parent.address()).says(told);
     }
   }
 
   @Test
   void keysThatCannotBeUsedAreRefused() throws Exception {
     Path zone = Files.writeString(dir.resolve("example.zone"), ZONE);
-    String keys = dir.resolve("keys").toString();
-    Result none = mpp("dns", "--zone", zone.toString(), "--dnssec", keys, "--check");
-    assertEquals(1, none.exit());
-    assertTrue(none.err().contains("no such directory"), none.err());
-    Result early = mpp("dns", "keygen", "example.org", "--dir", keys, "--zsk");
-    assertEquals(1, early.exit());
-    assertTrue(early.err().contains("make that first"), early.err());
-    Result algorithm = mpp("dns", "keygen", "example.org", "--dir", keys, "--algorithm", "rsasha1");
-    assertEquals(2, algorithm.exit());
-    assertTrue(algorithm.err().contains("ecdsap256sha256 or ed25519"), algorithm.err());
-    assertEquals(0, mpp("dns", "keygen", "example.org", "--dir", keys).exit());
-    Result retire = mpp("dns", "retire", "example.org", "--dir", keys, "--key", "1");
-    assertEquals(1, retire.exit());
-    try (var files = Files.list(dir.resolve("keys"))) {
+    Path keys = dir.resolve("keys");
+    dns("--zone %s --dnssec %s --check", zone, keys).exits(1).complains("no such directory");
+    dns("keygen example.org --dir %s --zsk", keys).exits(1).complains("make that first");
+    dns("keygen example.org --dir %s --algorithm rsasha1", keys)
+        .exits(2)
+        .complains("ecdsap256sha256 or ed25519");
+    dns("keygen example.org --dir %s", keys).exits(0);
+    dns("retire example.org --dir %s --key 1", keys).exits(1);
+    try (var files = Files.list(keys)) {
       for (Path file : files.toList()) {
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
       }
     }
-    Result open = mpp("dns", "--zone", zone.toString(), "--dnssec", keys, "--check");
-    assertEquals(1, open.exit());
-    assertTrue(open.err().contains("chmod 600"), open.err());
+    dns("--zone %s --dnssec %s --check", zone, keys).exits(1).complains("chmod 600");
   }
 }

@@ -6,7 +6,7 @@ import static dev.mpp.Texts.flat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.cli.AtBench;
-import dev.mpp.cli.OperatorBench.Result;
+import dev.mpp.cli.Result;
 import dev.mpp.cli.Shell;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.node.api.FakeControl;

@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.mpp.cli.AtBench;
-import dev.mpp.cli.OperatorBench.Result;
 import dev.mpp.cli.OperatorQuestionsTest;
+import dev.mpp.cli.Result;
 import dev.mpp.core.model.State;
 import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.ledger.Agreement;

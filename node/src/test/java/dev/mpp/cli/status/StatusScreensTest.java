@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
-import dev.mpp.cli.OperatorBench;
-import dev.mpp.cli.OperatorBench.Result;
+import dev.mpp.cli.AtBench;
 import dev.mpp.cli.Recorded;
+import dev.mpp.cli.Result;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -22,37 +22,22 @@ import dev.mpp.node.snapshot.NodeSnapshot.Service;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** What {@code mpp status} prints for a service that is well, degraded and down. */
-final class StatusScreensTest {
-  private OperatorBench bench;
-
-  @BeforeEach
-  void start() throws Exception {
-    bench = new OperatorBench();
-  }
-
-  @AfterEach
-  void stop() {
-    bench.close();
-  }
-
+final class StatusScreensTest extends AtBench {
   /** Two sites and a witness that hear each other, and nothing to complain of. */
   private static NodeSnapshot well() {
     NodeSnapshot s =
         Snapshots.snapshot(
             List.of(
-                Snapshots.node(Snapshots.P1, NodeType.PRIMARY, 0, Status.OK, State.ACTIVE, ""),
+                Snapshots.healthy(Snapshots.P1, State.ACTIVE),
                 Snapshots.node(Snapshots.S1, NodeType.SECONDARY, 0, Status.OK, State.STANDBY, "")),
             true);
     SiteView second =
         Snapshots.site(
             "site2",
-            List.of(
-                Snapshots.node(Snapshots.P2, NodeType.PRIMARY, 0, Status.OK, State.STANDBY, "")),
+            List.of(Snapshots.healthy(Snapshots.P2, State.STANDBY)),
             Status.OK,
             true,
             "ready to take over with 10.2.0.1:3306");
@@ -80,11 +65,9 @@ final class StatusScreensTest {
     return with(v, "checkpoints", v.checkpoints().subList(0, 1), "links", List.of());
   }
 
-  private Result status(NodeSnapshot snapshot, String... options) {
-    bench.control.snapshot = snapshot;
-    List<String> words = new ArrayList<>(List.of("status"));
-    words.addAll(List.of(options));
-    return bench.mpp(words.toArray(String[]::new));
+  private Result status(NodeSnapshot snapshot, Object... options) {
+    control.snapshot = snapshot;
+    return mpp("status", options);
   }
 
   private void recorded(String name, int exit, Result result) throws Exception {

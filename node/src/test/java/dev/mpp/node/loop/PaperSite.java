@@ -1,6 +1,6 @@
 package dev.mpp.node.loop;
 
-import dev.mpp.cli.OperatorBench.Result;
+import dev.mpp.cli.Result;
 import dev.mpp.cli.Shell;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteSettings;

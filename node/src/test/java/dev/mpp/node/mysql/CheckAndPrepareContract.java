@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.cli.Result;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
@@ -36,10 +37,10 @@ abstract class CheckAndPrepareContract extends RealServers {
   abstract void spoil(ServerProcess db) throws SQLException;
 
   /** What the check has to say of {@link #spoil}. */
-  abstract void namesWhatWasSpoilt(Mpp.Result checked);
+  abstract void namesWhatWasSpoilt(Result checked);
 
   /** Of the prepared server, checked with the manager's account. */
-  abstract void hasOnlyItsUsualFindings(Mpp.Result checked) throws SQLException;
+  abstract void hasOnlyItsUsualFindings(Result checked) throws SQLException;
 
   @BeforeAll
   void start(@TempDir Path shared) throws Exception {
@@ -49,7 +50,7 @@ abstract class CheckAndPrepareContract extends RealServers {
   }
 
   /** Only the level and the check of each line that is not as it should be. */
-  static List<String> wrong(Mpp.Result result) {
+  static List<String> wrong(Result result) {
     return result
         .out()
         .lines()
@@ -60,7 +61,7 @@ abstract class CheckAndPrepareContract extends RealServers {
         .toList();
   }
 
-  static void finds(Mpp.Result checked, String level, String... checks) {
+  static void finds(Result checked, String level, String... checks) {
     for (String check : checks) {
       assertTrue(wrong(checked).contains(level + " " + check), check + " in\n" + checked.out());
     }
@@ -77,7 +78,7 @@ abstract class CheckAndPrepareContract extends RealServers {
     // MySQL's scheduler sleeps while the server is read-only.
     await("the event has run", () -> !mariaDb || !prepared.deadManRan().isEmpty());
     String before = prepared.logged();
-    Mpp.Result result = mpp.run("mysql", "check", prepared.name()).exits(0);
+    Result result = mpp.run("mysql", "check", prepared.name()).exits(0);
     assertTrue(result.out().startsWith(prepared + " (mysql.eraser.test, "), result.out());
     hasOnlyItsUsualFindings(result);
     assertUntouched(prepared, before);
@@ -94,7 +95,7 @@ abstract class CheckAndPrepareContract extends RealServers {
     db.run("SET GLOBAL event_scheduler = OFF, GLOBAL sync_binlog = 0");
     try (Connection intruder = db.app()) {
       Rows.query(intruder, "SELECT GET_LOCK('mpp_lease', 10)");
-      Mpp.Result broken = own.check(db).exits(1).says("of app@127.0.0.1:", "'batch'@'%'");
+      Result broken = own.check(db).exits(1).says("of app@127.0.0.1:", "'batch'@'%'");
       finds(broken, "ERROR", "EVENT_SCHEDULER", "SYNC_BINLOG", "MANAGER", "DEAD_MAN");
       finds(broken, "ERROR", "FENCE_ACCOUNT", "LOCK", "SOURCE");
       finds(broken, "WARNING", "BYPASS");
@@ -105,7 +106,7 @@ abstract class CheckAndPrepareContract extends RealServers {
 
     own.prepare(db).exits(0).says("before and after");
     own.prepare(db).says("nothing to do");
-    Mpp.Result now = own.check(db).exits(0);
+    Result now = own.check(db).exits(0);
     if (mariaDb) {
       now.says("UNSEEN   SYNC_BINLOG  is 1 since");
     }
@@ -159,7 +160,7 @@ abstract class CheckAndPrepareContract extends RealServers {
             .formatted(either("BINLOG MONITOR, SLAVE MONITOR", "REPLICATION CLIENT")));
     Mpp own = new Mpp(dir, db, bare);
     String[] check = {"mysql", "check", db.name(), "--admin", "dba"};
-    Mpp.Result blind = own.typing("\n", check).neverSays("there is no event");
+    Result blind = own.typing("\n", check).neverSays("there is no event");
     finds(blind, "UNSEEN", "PROCEDURES");
     finds(blind, "WARNING", "SOURCES"); // what it sees is still said
 
@@ -218,7 +219,7 @@ abstract class CheckAndPrepareContract extends RealServers {
   @Test
   void aBareServerIsPreparedOnceAndNothingIsLogged() throws Exception {
     String before = bare.logged();
-    Mpp.Result dry = mpp.prepare(bare, "--dry-run").exits(0).neverSays("secret");
+    Result dry = mpp.prepare(bare, "--dry-run").exits(0).neverSays("secret");
     dry.says(either("CREATE OR REPLACE", "CREATE") + " DEFINER = 'mppfence'@'localhost' EVENT");
     dry.says(either("IDENTIFIED", "IDENTIFIED WITH caching_sha2_password") + " BY '***'");
     dry.says("\nDO BEGIN\n"); // a comment ends with its line

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.cli.Result;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeType;
@@ -193,7 +194,7 @@ abstract class DivergenceContract extends RealPair {
         .says(lost)
         .complains("--out " + file + " --admin root");
     assertFalse(Files.exists(file), "a file without them is worse than none");
-    Mpp.Result listed = mpp.asRoot("errant", node, "--out", file.toString()).exits(1);
+    Result listed = mpp.asRoot("errant", node, "--out", file.toString()).exits(1);
     assertEquals("", listed.err());
     listed.says("2 written to");
     String text = Files.readString(file);
@@ -267,7 +268,7 @@ abstract class DivergenceContract extends RealPair {
     assertFalse(Files.exists(mpp.file("discarded.sql")));
     assertEquals(lost, errant(), "nothing was done");
 
-    Mpp.Result done = whileMppRuns(asRootWithoutQuestions(discard())).exits(0).says("taken back");
+    Result done = whileMppRuns(asRootWithoutQuestions(discard())).exits(0).says("taken back");
     assertTrue(done.out().matches("(?s).*compared with .*: \\d\\d of the rows, all the same.*"));
     assertContains(
         Files.readString(mpp.file("discarded.sql")),
@@ -313,7 +314,7 @@ abstract class DivergenceContract extends RealPair {
     List<Managed> managed = List.of(three, one, four);
     for (ServerProcess server : all) {
       Path file = mpp.file(server.address().port() + ".sql");
-      Mpp.Result done = rejoin(server, file, managed).neverSays("copy");
+      Result done = rejoin(server, file, managed).neverSays("copy");
       String said = done.out() + done.err();
       assertContains(said, "they are taken back");
       assertTrue(Files.readString(file).contains("DELETE FROM `app`.`locks` (id=2, v=0)"));
@@ -334,8 +335,7 @@ abstract class DivergenceContract extends RealPair {
     assertEquals(3, second.count("app.locks WHERE v = 0"));
   }
 
-  private Mpp.Result rejoin(ServerProcess server, Path out, List<Managed> managed)
-      throws Exception {
+  private Result rejoin(ServerProcess server, Path out, List<Managed> managed) throws Exception {
     return whileMppRuns(managed, asRootWithoutQuestions(discard(server, out)));
   }
 
@@ -404,7 +404,7 @@ abstract class DivergenceContract extends RealPair {
       mpp.run(rejoin).exits(1).says(WHY_A_COPY).complains("run this again with --copy");
       first.run("SET GLOBAL max_allowed_packet = 67108864");
       String[] again = Mpp.with(rejoin, "--copy");
-      FutureTask<Mpp.Result> overtaken = new FutureTask<>(() -> mpp.run(again));
+      FutureTask<Result> overtaken = new FutureTask<>(() -> mpp.run(again));
       try (Connection reader = first.root()) {
         Rows.query(
             reader, "SET sql_log_bin = 0; CREATE DATABASE waits; CREATE TABLE waits.t (v INT)");
@@ -485,13 +485,13 @@ abstract class DivergenceContract extends RealPair {
         words, "--yes", "--admin", "root", "--admin-password-file", mpp.file("root").toString());
   }
 
-  private Mpp.Result whileMppRuns(String... words) throws Exception {
+  private Result whileMppRuns(String... words) throws Exception {
     return whileMppRuns(List.of(one), words);
   }
 
   /** It closes a server that it finds writable, and starts its replication, every 2 s. */
-  private Mpp.Result whileMppRuns(List<Managed> servers, String... words) throws Exception {
-    FutureTask<Mpp.Result> command = new FutureTask<>(() -> mpp.run(words));
+  private Result whileMppRuns(List<Managed> servers, String... words) throws Exception {
+    FutureTask<Result> command = new FutureTask<>(() -> mpp.run(words));
     Thread.startVirtualThread(command);
     while (!command.isDone()) {
       if (!first.isAlive()) {

@@ -32,7 +32,7 @@ public final class Eventually {
   }
 
   /** Looks until it sees what is wanted, and returns that; a failure shows what it saw last. */
-  static <T> T value(Duration limit, String what, Callable<T> look, Predicate<T> wanted)
+  public static <T> T value(Duration limit, String what, Callable<T> look, Predicate<T> wanted)
       throws Exception {
     AtomicReference<T> last = new AtomicReference<>();
     try {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.cli.Result;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.admin.Follower;
 import dev.mpp.node.mysql.sql.ServerProcess;
@@ -120,7 +121,7 @@ abstract class FollowerContract extends RealServers {
                 + " information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'mpp'"));
     assertEquals("N", w.ask("SELECT Super_priv FROM mysql.user WHERE User = 'mppfence'"));
     mpp.prepare(w).says("nothing to do");
-    for (Mpp.Result checked : List.of(mpp.run("mysql", "check", w.name()), mpp.check(w))) {
+    for (Result checked : List.of(mpp.run("mysql", "check", w.name()), mpp.check(w))) {
       checked.says(": 1 error, 0 warnings", "ERROR    ACKNOWLEDGES");
     }
   }

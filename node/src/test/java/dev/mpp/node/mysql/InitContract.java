@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.mpp.cli.Result;
+import dev.mpp.cli.Shell;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
@@ -119,18 +121,18 @@ abstract class InitContract extends RealServers {
   /**
    * @param options with blanks between them
    */
-  Mpp.Result init(String options) {
+  Result init(String options) {
     return as("looker", options);
   }
 
-  Mpp.Result as(String account, String options) {
+  Result as(String account, String options) {
     List<String> all = new ArrayList<>(List.of(("init --accept-new " + options).split(" ")));
     all.addAll(
         List.of("--admin", account, "--admin-password-file", dir.resolve(account).toString()));
     if (!all.contains("--out")) {
       all.addAll(List.of("--out", file.toString()));
     }
-    return Mpp.order(all).neverSays(SECRET);
+    return new Shell(all, "", false).run("").neverSays(SECRET);
   }
 
   /** Every problem is a question, and the answers are all it takes. */
@@ -177,7 +179,7 @@ abstract class InitContract extends RealServers {
       s.run("SET GLOBAL log_output = 'TABLE'; SET GLOBAL general_log = 1");
     }
     List<String> before = List.of(state(primary), state(replica));
-    Mpp.Result r = init(sites);
+    Result r = init(sites);
     assertEquals(before, List.of(state(primary), state(replica)));
     for (ServerProcess s : servers) {
       s.run("SET GLOBAL general_log = 0");
@@ -198,9 +200,9 @@ abstract class InitContract extends RealServers {
     init("--from " + primary + " --force").exits(0);
     assertEquals("site1" + servers, pools(filledIn()));
 
-    Mpp.Result stream = init("--from " + primary + " --out -");
+    Result stream = init("--from " + primary + " --out -");
     assertEquals(Files.readString(file), stream.out());
-    Mpp.Result json = init("--from " + primary + " --force --json");
+    Result json = init("--from " + primary + " --force --json");
     JsonNode found = new ObjectMapper().readTree(json.out()).get("found");
     assertEquals(2, found.get("servers").size(), json.out());
     assertTrue(found.get("servers").get(0).get("primary").asBoolean(), json.out());
@@ -279,7 +281,7 @@ abstract class InitContract extends RealServers {
   @Test
   void positionalReplicationGetsGtidsByTheStepsThatAreNamed() throws Exception {
     chain(2, false);
-    Mpp.Result r =
+    Result r =
         init("--from " + primary).exits(1).says("GTID  " + replica + ": it replicates by file");
     try (var writer = writing(primary, 0)) {
       String position = "";
@@ -324,8 +326,7 @@ abstract class InitContract extends RealServers {
     primary.run("CREATE TABLE app.old (a INT) ENGINE=MyISAM; CREATE TABLE app.bare (a INT)");
     spoil(replica);
     replica.run("SET GLOBAL read_only = 0");
-    Mpp.Result r =
-        init("--from " + primary + " --from " + replica + " --service a.example").exits(1);
+    Result r = init("--from " + primary + " --from " + replica + " --service a.example").exits(1);
     r.says(
         "SERVER_ID  " + primary,
         "SERVER_ID  " + replica,

@@ -2,13 +2,14 @@ package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.cli.Result;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.sql.SQLException;
 import java.util.List;
 
 class MariaDbCheckAndPrepareTest extends CheckAndPrepareContract {
   @Override
-  void hasOnlyItsUsualFindings(Mpp.Result checked) throws SQLException {
+  void hasOnlyItsUsualFindings(Result checked) throws SQLException {
     checked.says(
         """
         %s (mysql.eraser.test, %s): 0 errors, 5 warnings, 5 unseen, 19 right
@@ -47,7 +48,7 @@ class MariaDbCheckAndPrepareTest extends CheckAndPrepareContract {
   }
 
   @Override
-  void namesWhatWasSpoilt(Mpp.Result checked) {
+  void namesWhatWasSpoilt(Result checked) {
     finds(checked, "ERROR", "GTID_STRICT_MODE", "PREPARED");
     finds(checked, "WARNING", "SKIPPED", "DEFINERS");
     checked.says("may: app.passes", "lacks PROCESS ON *.*", "SLAVESIDE_DISABLED");

@@ -3,6 +3,7 @@ package dev.mpp.node.mysql;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import dev.mpp.cli.Result;
 import dev.mpp.node.mysql.admin.ReplicaSetup;
 import dev.mpp.node.mysql.check.ServerSession;
 import java.nio.file.Files;
@@ -47,7 +48,7 @@ class MariaDbDivergenceTest extends DivergenceContract {
     await("it is refused", this::withoutTls);
     one.stopReplication();
     Thread mppStartsIt = mppStartsIt();
-    Mpp.Result rejoined = mpp.run("rejoin", first.name());
+    Result rejoined = mpp.run("rejoin", first.name());
     mppStartsIt.interrupt();
     mppStartsIt.join();
     rejoined.exits(0).says("in plain text: it has no TLS");

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.cli.Result;
 import dev.mpp.core.model.Acknowledge;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerFacts;
@@ -44,7 +45,7 @@ class MariaDbJumpTest extends RealPair {
   void configuration(@TempDir Path dir) throws Exception {
     try (ServerProcess server = start(1);
         ServerProcess other = start(2)) {
-      Mpp.Result printed = new Mpp(dir, server, other).prepare(server);
+      Result printed = new Mpp(dir, server, other).prepare(server);
       options =
           printed
               .out()

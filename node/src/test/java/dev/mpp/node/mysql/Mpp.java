@@ -1,11 +1,9 @@
 package dev.mpp.node.mysql;
 
 import static java.util.stream.Collectors.joining;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.cli.Screen;
+import dev.mpp.cli.Result;
+import dev.mpp.cli.Shell;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.io.IOException;
@@ -23,35 +21,6 @@ public final class Mpp {
 
   private final Path dir;
   private final Path config;
-
-  /** What a command did. */
-  public record Result(int exit, String out, String err) {
-    Result exits(int status) {
-      assertEquals(status, exit, out + err);
-      return this;
-    }
-
-    Result says(String... parts) {
-      return that(out, parts);
-    }
-
-    Result complains(String... parts) {
-      return that(err, parts);
-    }
-
-    private Result that(String stream, String... parts) {
-      for (String part : parts) {
-        assertTrue(stream.contains(part), () -> "no '" + part + "' in:\n" + out + err);
-      }
-      return this;
-    }
-
-    /** On neither stream. */
-    Result neverSays(String text) {
-      assertFalse((out + err).contains(text), () -> "'" + text + "' in:\n" + out + err);
-      return this;
-    }
-  }
 
   public Mpp(Path dir, ServerProcess first, ServerProcess second) throws Exception {
     this(dir, "", first.address(), second.address());
@@ -105,18 +74,8 @@ public final class Mpp {
    * @param out grows while the command runs
    */
   public Result typing(String input, StringWriter out, String... args) {
-    return execute(input, out, List.of(with(args, "--config", config.toString())));
-  }
-
-  /** An order to a node, which takes no configuration. */
-  public static Result order(List<String> args) {
-    return execute("", new StringWriter(), args);
-  }
-
-  private static Result execute(String input, StringWriter out, List<String> args) {
-    StringWriter err = new StringWriter();
-    int exit = Screen.run(Screen.typing(out, err, input), args.toArray(String[]::new));
-    return new Result(exit, out.toString(), err.toString());
+    Shell shell = Shell.of(args).typing(input);
+    return shell.run(out, new StringWriter(), "--config %s", config);
   }
 
   /** As root, whose password is empty. */

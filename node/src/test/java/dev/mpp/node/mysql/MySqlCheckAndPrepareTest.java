@@ -3,6 +3,7 @@ package dev.mpp.node.mysql;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import dev.mpp.cli.Result;
 import dev.mpp.node.mysql.MySqlServer.Poll;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.Test;
 @WithMySql
 class MySqlCheckAndPrepareTest extends CheckAndPrepareContract {
   @Override
-  void hasOnlyItsUsualFindings(Mpp.Result checked) {
+  void hasOnlyItsUsualFindings(Result checked) {
     assertEquals(
         List.of(
             "UNSEEN BYPASS",
@@ -51,7 +52,7 @@ class MySqlCheckAndPrepareTest extends CheckAndPrepareContract {
   }
 
   @Override
-  void namesWhatWasSpoilt(Mpp.Result checked) {
+  void namesWhatWasSpoilt(Result checked) {
     finds(checked, "ERROR", "RPL_SEMI_SYNC_REPLICA_ENABLED", "PROCEDURES", "APPLIER_ACCOUNT");
     finds(checked, "WARNING", "CONNECT_RETRY", "RETRY_COUNT");
     checked.says("lacks CONNECTION ADMIN ON *.*", "not the one of this version");
@@ -190,11 +191,11 @@ class MySqlCheckAndPrepareTest extends CheckAndPrepareContract {
                 }
               }
             });
-    Mpp.Result first = own.prepare(other);
+    Result first = own.prepare(other);
     await("MPP closed it", other::isFenced);
     done.set(true);
     closing.join();
-    Mpp.Result last = first;
+    Result last = first;
     if (first.exit() != 0) {
       // A fence may also end the administrator's session, and that is said.
       first.complains(other.name());

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import dev.mpp.cli.Result;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.node.mysql.account.Credentials;
@@ -130,7 +131,7 @@ class MySqlDivergenceTest extends DivergenceContract {
     mpp.asRoot(Mpp.with(discard(), "--copy", "--yes"))
         .exits(1)
         .complains("mpp mysql prepare --all loads it");
-    Mpp.Result prepared = mpp.prepare(first);
+    Result prepared = mpp.prepare(first);
     assertEquals(
         "ACTIVE",
         first.ask(

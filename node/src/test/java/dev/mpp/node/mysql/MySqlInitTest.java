@@ -2,6 +2,7 @@ package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.cli.Result;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Files;
@@ -49,7 +50,7 @@ class MySqlInitTest extends InitContract {
   void withoutTlsItSaysHowAndThenWorks() throws Exception {
     tls = false;
     chain(2, true);
-    Mpp.Result refused = init("--from " + primary).exits(2);
+    Result refused = init("--from " + primary).exits(2);
     Matcher remedy = Pattern.compile("run mpp init with (--[a-z-]+)").matcher(refused.err());
     assertTrue(remedy.find(), refused.err());
     init("--from " + primary + " " + remedy.group(1)).exits(0).says("replica of " + primary);

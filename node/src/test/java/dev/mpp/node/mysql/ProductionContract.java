@@ -2,6 +2,7 @@ package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.mpp.cli.Result;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Path;
@@ -61,8 +62,8 @@ abstract class ProductionContract extends RealServers {
     }
   }
 
-  private Mpp.Result prepare(ServerProcess server) {
-    Mpp.Result result = mpp.prepare(server);
+  private Result prepare(ServerProcess server) {
+    Result result = mpp.prepare(server);
     String last = result.out().lines().toList().getLast();
     assertEquals(
         result.exit() == 0, last.endsWith("is ready for MPP; no restart is needed"), result.out());

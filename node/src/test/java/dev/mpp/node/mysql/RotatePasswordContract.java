@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.cli.Result;
 import dev.mpp.node.config.PasswordFile;
 import dev.mpp.node.mysql.admin.PasswordChange;
 import dev.mpp.node.mysql.check.ServerSession;
@@ -54,7 +55,7 @@ abstract class RotatePasswordContract extends RealServers {
     return Files.readString(file).lines().findFirst().orElseThrow();
   }
 
-  private Mpp.Result rotate(int exit, String... more) {
+  private Result rotate(int exit, String... more) {
     String[] command = {"mysql", "rotate-password"};
     return mpp.asRoot(Mpp.with(command, more)).exits(exit).neverSays(OLD);
   }
@@ -68,7 +69,7 @@ abstract class RotatePasswordContract extends RealServers {
     rotate(0, "--dry-run").says("ALTER USER 'mpp'@'%'");
     assertEquals(OLD, present());
 
-    Mpp.Result result = rotate(0);
+    Result result = rotate(0);
     String made = present();
     assertNotEquals(OLD, made);
     result.neverSays(made).says("--finish");

@@ -3,6 +3,7 @@ package dev.mpp.node.mysql;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.cli.Result;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.account.Encryption;
 import dev.mpp.node.mysql.account.KnownServers;
@@ -43,7 +44,7 @@ abstract class ServerIdentityContract extends RealServers {
         tls, Optional.empty(), false, Optional.of(files.authority()), KnownServers.NONE);
   }
 
-  private Mpp.Result trust(Mpp mpp, String typed, ServerProcess db) {
+  private Result trust(Mpp mpp, String typed, ServerProcess db) {
     return mpp.typing(typed, "mysql", "trust", db.name());
   }
 

@@ -8,7 +8,7 @@ import static dev.mpp.node.loop.PaperSite.S;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.cli.OperatorBench.Result;
+import dev.mpp.cli.Result;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.State;

@@ -30,7 +30,7 @@ class MySqlHandStartedTest {
     try (MySqlProcess primary = MySqlProcess.start(1);
         MySqlProcess secondary = MySqlProcess.start(2)) {
       String errant = diverge(secondary);
-      follow(secondary, primary);
+      secondary.replicateFrom(primary);
       secondary.run("START REPLICA");
       try (PaperSite site = PaperSite.of(dir, POLL, primary, secondary)) {
         site.within(
@@ -52,14 +52,6 @@ class MySqlHandStartedTest {
         "DO GET_LOCK('mpp_lease', 1); SET GLOBAL super_read_only = 0;"
             + " UPDATE app.locks SET v = 7 WHERE id = 1; SET GLOBAL super_read_only = 1");
     return server.ask(EXECUTED);
-  }
-
-  private static void follow(MySqlProcess server, MySqlProcess source) throws Exception {
-    server.run(
-        "CHANGE REPLICATION SOURCE TO SOURCE_HOST='127.0.0.1', SOURCE_PORT="
-            + source.address().port()
-            + ", SOURCE_USER='repl', SOURCE_PASSWORD='repl', SOURCE_AUTO_POSITION=1,"
-            + " SOURCE_CONNECT_RETRY=1, GET_SOURCE_PUBLIC_KEY=1");
   }
 
   private static void foundAndStopped(PaperSite site, MySqlProcess server, String errant)

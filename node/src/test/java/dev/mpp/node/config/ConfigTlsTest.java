@@ -72,15 +72,10 @@ final class ConfigTlsTest {
     var https = ConfigFixtures.config(dir, with(TLS + "\nhttps: {}")).https().orElseThrow();
     assertEquals(7443, https.port());
     assertEquals(ConfigFixtures.config(dir, with(TLS)).tls().orElseThrow().key(), https.key());
-    String alone = minimal() + "\nhttps: {port: 7480}";
-    var problems =
-        assertThrows(ConfigException.class, () -> ConfigFixtures.load(dir, alone)).problems();
-    assertEquals(2, problems.size(), problems::toString);
-    ConfigException taken =
-        assertThrows(
-            ConfigException.class,
-            () -> ConfigFixtures.load(dir, with(TLS + "\nhttps: {port: 7480}")));
-    assertContains(taken.problems().toString(), "https and http listen on one port");
+    List<String> alone = problems(minimal() + "\nhttps: {port: 7480}");
+    assertEquals(2, alone.size(), alone::toString);
+    List<String> taken = problems(with(TLS + "\nhttps: {port: 7480}"));
+    assertContains(taken.toString(), "https and http listen on one port");
   }
 
   /** The documentation's example, and what may be wrong with it. */

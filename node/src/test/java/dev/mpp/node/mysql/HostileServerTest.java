@@ -1,11 +1,15 @@
 package dev.mpp.node.mysql;
 
+import static dev.mpp.Texts.assertContains;
+import static dev.mpp.Texts.assertLacks;
+import static dev.mpp.Texts.assertStartsWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.Opened;
 import dev.mpp.checkpoints.mysql.Bounds;
 import dev.mpp.checkpoints.mysql.GuardedLogin;
 import dev.mpp.checkpoints.mysql.ServerIdentity;
@@ -38,6 +42,7 @@ import java.util.Properties;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -59,10 +64,20 @@ class HostileServerTest {
 
   @TempDir private static Path directory;
   private static TlsFiles certificate;
+  @AutoClose private final Opened opened = new Opened();
 
   @BeforeAll
   static void sign() {
     certificate = new Certificates(directory, "tests").site("nobody");
+  }
+
+  private HostileServer server(Until stage, Harm harm) throws Exception {
+    return opened.add(new HostileServer(certificate, stage, harm));
+  }
+
+  private MySqlServer managed(HostileServer server) {
+    return opened.add(
+        MySqlServers.open(ServerOptions.of(server.address(), "orders", MANAGER, STEP)));
   }
 
   /** Logs in as the command line does; what it says has to name the server. */
@@ -86,8 +101,8 @@ class HostileServerTest {
               }
             });
     String message = String.valueOf(e.getMessage());
-    assertTrue(message.startsWith(server.address().toString()), message);
-    assertFalse(message.contains("heap space") || message.contains("array size"), message);
+    assertStartsWith(message, server.address().toString());
+    assertLacks(message, "heap space", "array size");
     assertFalse(server.heard(SECRET), message);
     return message;
   }
@@ -126,23 +141,17 @@ class HostileServerTest {
         "caching_sha2_password",
       })
   void noPluginGetsThePassword(String name) throws Exception {
-    try (HostileServer server = new HostileServer(certificate, Until.LOGIN, plugin(name))) {
-      refused(server);
-    }
+    refused(server(Until.LOGIN, plugin(name)));
   }
 
   @Test
   void whoIsNotKnownIsNotToldThePassword() throws Exception {
-    try (HostileServer server =
-            new HostileServer(certificate, Until.LOGIN, HostileServerTest::asksForThePassword);
-        MySqlServer there =
-            MySqlServers.open(ServerOptions.of(server.address(), "orders", MANAGER, STEP))) {
-      String message = refused(server);
-      assertTrue(message.contains("mpp mysql trust " + server.address()), message);
-      var f = assertInstanceOf(Poll.ConnectFailed.class, there.poll());
-      assertEquals(PollTrouble.UNPROVEN, f.trouble(), f.error());
-      assertFalse(server.heard(SECRET));
-    }
+    HostileServer server = server(Until.LOGIN, HostileServerTest::asksForThePassword);
+    MySqlServer there = managed(server);
+    assertContains(refused(server), "mpp mysql trust " + server.address());
+    var f = assertInstanceOf(Poll.ConnectFailed.class, there.poll());
+    assertEquals(PollTrouble.UNPROVEN, f.trouble(), f.error());
+    assertFalse(server.heard(SECRET));
   }
 
   /** And who asks for the key's encryption instead gives his own key. */
@@ -155,11 +164,9 @@ class HostileServerTest {
             true,
             Optional.empty(),
             KnownServers.NONE);
-    try (HostileServer server =
-        new HostileServer(certificate, Until.LOGIN, HostileServerTest::asksForThePassword)) {
-      refused(server, MANAGER.with(asks));
-      assertEquals(2, server.packets(), "TLS, the login, and no question for a key");
-    }
+    HostileServer server = server(Until.LOGIN, HostileServerTest::asksForThePassword);
+    refused(server, MANAGER.with(asks));
+    assertEquals(2, server.packets(), "TLS, the login, and no question for a key");
   }
 
   @ParameterizedTest
@@ -177,9 +184,7 @@ class HostileServerTest {
               client.send(bytes);
             }
           };
-      try (HostileServer server = new HostileServer(certificate, stage, garbage)) {
-        refused(server);
-      }
+      refused(server(stage, garbage));
     }
   }
 
@@ -207,14 +212,11 @@ class HostileServerTest {
   @Test
   @Tag("nightly")
   void pollsOfRowsWithoutEnd() throws Exception {
-    try (HostileServer server =
-            new HostileServer(certificate, Until.POLL, HostileServerTest::rowsWithoutEnd);
-        MySqlServer there =
-            MySqlServers.open(ServerOptions.of(server.address(), "orders", MANAGER, STEP))) {
-      for (int i = 0; i < 2; i++) {
-        String error = assertInstanceOf(Poll.ConnectFailed.class, there.poll()).error();
-        assertTrue(error.contains("memory") || error.contains("in time"), error);
-      }
+    HostileServer server = server(Until.POLL, HostileServerTest::rowsWithoutEnd);
+    MySqlServer there = managed(server);
+    for (int i = 0; i < 2; i++) {
+      String error = assertInstanceOf(Poll.ConnectFailed.class, there.poll()).error();
+      assertTrue(error.contains("memory") || error.contains("in time"), error);
     }
   }
 
@@ -243,36 +245,32 @@ class HostileServerTest {
     int share = (int) Math.max(4, Runtime.getRuntime().maxMemory() >> 25);
     int memory = (int) (Runtime.getRuntime().maxMemory() / share);
     Bounds bounds = new Bounds(STEP, STEP, STEP, share);
-    try (HostileServer large =
-        new HostileServer(certificate, Until.POLL, client -> client.value(memory / 4))) {
-      String message = assertThrows(SQLException.class, () -> asked(large, bounds)).toString();
-      assertTrue(message.contains("MB of memory"), message);
-    }
+    HostileServer large = server(Until.POLL, client -> client.value(memory / 4));
+    String message = assertThrows(SQLException.class, () -> asked(large, bounds)).toString();
+    assertTrue(message.contains("MB of memory"), message);
     Harm longest =
         client -> {
           client.value(memory / 9);
           client.read(); // until it hangs up
         };
     List<Connection> open = new ArrayList<>();
-    try (HostileServer server = new HostileServer(certificate, Until.POLL, longest);
-        HostileServer honest =
-            new HostileServer(certificate, Until.POLL, client -> client.value(100))) {
-      SQLException refused =
-          assertThrows(
-              SQLException.class,
-              () -> {
-                for (int i = 0; i <= share; i++) {
-                  open.add(asked(server, bounds));
-                }
-              });
-      assertTrue(String.valueOf(root(refused).getMessage()).contains("together"), open::toString);
-      assertTrue(open.size() >= share / 5 && open.size() <= share / 3, open.size() + " at once");
-      asked(honest, bounds).close();
-      for (Connection c : open) {
-        c.abort(Runnable::run);
-      }
-      asked(server, bounds).abort(Runnable::run);
+    HostileServer server = server(Until.POLL, longest);
+    HostileServer honest = server(Until.POLL, client -> client.value(100));
+    SQLException refused =
+        assertThrows(
+            SQLException.class,
+            () -> {
+              for (int i = 0; i <= share; i++) {
+                open.add(asked(server, bounds));
+              }
+            });
+    assertTrue(String.valueOf(root(refused).getMessage()).contains("together"), open::toString);
+    assertTrue(open.size() >= share / 5 && open.size() <= share / 3, open.size() + " at once");
+    asked(honest, bounds).close();
+    for (Connection c : open) {
+      c.abort(Runnable::run);
     }
+    asked(server, bounds).abort(Runnable::run);
   }
 
   /** Still open, and its answer still held. */
@@ -327,10 +325,9 @@ class HostileServerTest {
           }
         };
     Bounds bounds = new Bounds(STEP, Duration.ofMillis(200), Duration.ofMinutes(1), 16);
-    try (HostileServer server = new HostileServer(certificate, Until.POLL, slow)) {
-      SQLException e = assertThrows(SQLException.class, () -> asked(server, bounds));
-      assertEquals("its packet did not end within 0.2 s", root(e).getMessage());
-    }
+    HostileServer server = server(Until.POLL, slow);
+    SQLException e = assertThrows(SQLException.class, () -> asked(server, bounds));
+    assertEquals("its packet did not end within 0.2 s", root(e).getMessage());
   }
 
   private static Throwable root(Throwable t) {
@@ -342,30 +339,22 @@ class HostileServerTest {
   void aKnownServerHasTls() throws Exception {
     Credentials account =
         MANAGER.with(ServerProcess.knowing(address -> Set.of("whatever it showed before")));
-    try (HostileServer server =
-        new HostileServer(
-            certificate,
+    HostileServer server =
+        server(
             Until.GREETING,
             client -> {
               client.greet(false);
               client.read();
-            })) {
-      assertTrue(refused(server, account).contains("TLS failed"));
-      assertEquals(0, server.packets());
-    }
+            });
+    assertTrue(refused(server, account).contains("TLS failed"));
+    assertEquals(0, server.packets());
   }
 
-  private static void inTime(Until stage, Harm harm) throws Exception {
-    try (HostileServer server = new HostileServer(certificate, stage, harm)) {
-      String message = refused(server, MANAGER, SHORT);
-      assertTrue(message.contains("in time"), message);
-    }
+  private void inTime(Until stage, Harm harm) throws Exception {
+    assertContains(refused(server(stage, harm), MANAGER, SHORT), "in time");
   }
 
-  private static void says(Until stage, Harm harm, String what) throws Exception {
-    try (HostileServer server = new HostileServer(certificate, stage, harm)) {
-      String message = refused(server);
-      assertTrue(message.contains(what), message);
-    }
+  private void says(Until stage, Harm harm, String what) throws Exception {
+    assertContains(refused(server(stage, harm)), what);
   }
 }

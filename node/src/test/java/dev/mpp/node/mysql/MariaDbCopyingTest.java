@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql;
 
+import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -14,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /** With MariaDB. */
@@ -106,18 +108,8 @@ class MariaDbCopyingTest extends CopyingContract {
     ServerOptions o =
         ServerOptions.of(replica.address(), "orders", ServerProcess.MANAGER, seconds(1));
     var all = Set.of(source.address(), replica.address(), NodeAddress.parse("10.0.0.3:3306"));
-    Managed ofThree =
-        manage(
-            new ServerOptions(
-                o.address(),
-                o.service(),
-                o.credentials(),
-                o.pace(),
-                o.lockTimeout(),
-                o.clock(),
-                o.fence(),
-                o.replication(),
-                () -> all));
+    Supplier<Set<NodeAddress>> members = () -> all;
+    Managed ofThree = manage(with(o, "members", members));
     ofThree.awaitFacts(
         "a doubt", f -> f.copying().by(Doubt.HOLE_IN_LOG).equals("log_slave_updates=OFF"));
     server.awaitFacts("none of two", f -> f.replicates() && f.copying().doubts().isEmpty());

@@ -72,7 +72,7 @@ final class ServerHistoryTest {
     List<SiteView.NodeView> servers =
         IntStream.range(1, 300)
             .mapToObj(port -> new NodeAddress("10.1.0.1", port))
-            .map(a -> Snapshots.node(a, NodeType.PRIMARY, 0, Status.OK, State.ACTIVE, ""))
+            .map(a -> Snapshots.healthy(a, State.ACTIVE))
             .toList();
     AtomicBoolean ended = new AtomicBoolean();
     CountDownLatch reading = new CountDownLatch(8);

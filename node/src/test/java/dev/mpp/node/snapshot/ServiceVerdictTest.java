@@ -33,8 +33,7 @@ class ServiceVerdictTest {
       "DOWN mysql.eraser.com no primary found; MPP only observes and changes nothing" + LOOK;
   private static final SiteId SITE2 = new SiteId("site2");
   private static final SiteId SITE3 = new SiteId("site3");
-  private static final NodeView ACTIVE =
-      Snapshots.node(Snapshots.P1, NodeType.PRIMARY, 0, Status.OK, State.ACTIVE, "");
+  private static final NodeView ACTIVE = Snapshots.healthy(Snapshots.P1, State.ACTIVE);
   private static final NodeView STANDBY =
       Snapshots.node(Snapshots.S1, NodeType.SECONDARY, 0, Status.OK, State.STANDBY, "");
 

@@ -1,5 +1,7 @@
 package dev.mpp.node.ledger.ratis;
 
+import static dev.mpp.Records.with;
+
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.mpp.core.lease.LedgerCommand;
@@ -144,21 +146,16 @@ public final class RatisCluster implements AutoCloseable {
   }
 
   private LedgerConfig config(SiteId site, boolean bootstrap, boolean join) {
-    LedgerConfig c =
-        RatisCluster.config("test", site, members, directory.resolve(site.name()), bootstrap);
+    LedgerMember own = members.get(sites().indexOf(site));
+    var timings = with(LedgerConfig.Timings.DEFAULT, "propose", propose, "lease", lease);
     return new LedgerConfig(
-        c.deployment(),
-        c.own(),
-        c.members(),
-        c.storage(),
-        c.bootstrap(),
+        "test",
+        own,
+        members,
+        storage(site),
+        bootstrap,
         join,
-        new LedgerConfig.Timings(
-            c.timings().electionMin(),
-            c.timings().electionMax(),
-            propose,
-            c.timings().preferLeadership(),
-            lease),
+        timings,
         snapshotEvery,
         Optional.ofNullable(tls.get(site)),
         () -> pools);

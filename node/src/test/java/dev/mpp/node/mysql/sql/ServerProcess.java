@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.sql;
 
+import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.checkpoints.mysql.Fingerprint;
@@ -250,17 +251,7 @@ public abstract class ServerProcess implements AutoCloseable {
 
   public MySqlServer manage(Duration pollTimeout, FenceOptions fence) {
     ServerOptions o = ServerOptions.of(address(), "orders", MANAGER, pollTimeout);
-    return MySqlServers.open(
-        new ServerOptions(
-            o.address(),
-            o.service(),
-            MANAGER,
-            o.pace(),
-            o.lockTimeout(),
-            o.clock(),
-            fence,
-            o.replication(),
-            o.members()));
+    return MySqlServers.open(with(o, "fence", fence));
   }
 
   public MySqlServer manage(Duration pollTimeout, Duration heartbeat) {

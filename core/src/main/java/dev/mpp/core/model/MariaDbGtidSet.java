@@ -200,8 +200,21 @@ public record MariaDbGtidSet(Map<Stream, Long> last, List<GtidGap> gaps) impleme
   /**
    * What it lacks and would never be sent: a replica goes on after its last transaction, and these
    * lie before one that both have. That takes {@code gtid_strict_mode=OFF}.
+   *
+   * @param former the replica as it was seen last while it took the writes: what is here of its own
+   *     later ones it has, too, unless a server was opened in between
    */
-  public List<Range> neverSentTo(GtidSet replica) {
+  public List<Range> neverSentTo(MariaDbGtidSet former) {
+    Map<Stream, Long> has = new TreeMap<>(former.last);
+    former.last.forEach(
+        (stream, seen) -> {
+          boolean newest = seen == former.commonWith(former, stream.domain());
+          if (newest
+              && gaps.stream().noneMatch(g -> g.domain() == stream.domain() && g.next() > seen)) {
+            has.merge(stream, last.getOrDefault(stream, 0L), Math::max);
+          }
+        });
+    GtidSet replica = new MariaDbGtidSet(has, former.gaps);
     return rangesMissingFrom(replica).stream()
         .filter(r -> r.to() <= commonWith(replica, r.stream().domain()))
         .toList();

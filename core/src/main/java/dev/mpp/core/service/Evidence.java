@@ -298,8 +298,11 @@ public final class Evidence {
   void opens(NodeAddress node, GtidSet executed) {
     ActivePosition last = seen.peekLast();
     List<?> own =
-        last != null && !last.node().equals(node) && executed instanceof MariaDbGtidSet m
-            ? m.neverSentTo(last.executed())
+        last != null
+                && !last.node().equals(node)
+                && executed instanceof MariaDbGtidSet m
+                && last.executed() instanceof MariaDbGtidSet former
+            ? m.neverSentTo(former)
             : List.of();
     between = own.isEmpty() ? "" : own.getFirst().toString();
   }

@@ -149,7 +149,13 @@ final class DataAtRiskTest {
 
     /** Before its last one B has 0-2-95 in place of 0-1-95, and would go on after that. */
     @ParameterizedTest
-    @CsvSource({"'0-1-95,0-2-100', true", "'0-1-101,0-2-100', false", "0-2-110, false"})
+    @CsvSource({
+      "'0-1-95,0-2-100', true",
+      "'0-1-101,0-2-100', false",
+      "0-2-110, false",
+      "'0-1-105,0-2-110', true", // written after B was seen last
+      "'0-1-111,0-2-110', false"
+    })
     void whoWouldNeverBeSentAWriteOfTheNewActiveIsTold(String applied, boolean told) {
       bServes("0-2-100", "0-2-94");
       assertTrue(claims(7000, "0-2-94"));

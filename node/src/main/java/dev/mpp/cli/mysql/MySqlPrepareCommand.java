@@ -126,21 +126,21 @@ public final class MySqlPrepareCommand extends ServersCommand {
   @Mixin private Administrator administrator = new Administrator();
 
   /** The last server was finished, and lets MPP's account in. */
-  private boolean enters;
+  private boolean enters = true;
 
   @Override
   int run() throws Unusable {
     int status = 0;
     List.of(hosts, replicas).forEach(given -> given.replaceAll(HostText::canonical));
     for (Server server : named.chosen(servers)) {
+      if (narrow && !enters) { // what locks MPP out of one server must not reach the next
+        say(server.address() + " and any further server are not touched");
+        break;
+      }
       enters = false;
       status = Math.max(status, orElse(CliFailure.UNREACHABLE, () -> prepare(server)));
-      if (narrow && !enters) { // what locks MPP out of one server must not reach the next
-        say("no further server is touched");
-        return Math.max(status, CliFailure.REFUSED);
-      }
     }
-    return status;
+    return narrow && !enters ? Math.max(status, CliFailure.REFUSED) : status;
   }
 
   private int prepare(Server server) throws IOException {

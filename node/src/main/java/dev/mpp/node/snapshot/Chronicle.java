@@ -134,7 +134,7 @@ public final class Chronicle {
     /** What it cost the clients. */
     public String cost() {
       String unknown = "what was lost says: mpp --node " + to.site() + " journal";
-      String loss = planned() ? "nothing lost" : lost.map(Gap::words).orElse(unknown);
+      String loss = lost.map(Gap::words).orElse(unknown);
       return lasted.isEmpty()
           ? loss
           : (planned() ? "at most " : "") // mpp switchover measures it; this is from poll to poll
@@ -153,7 +153,7 @@ public final class Chronicle {
           text(),
           by.orElse(""),
           lasted.orElse(0),
-          planned() ? Optional.of(Gap.NOTHING) : lost);
+          lost);
     }
   }
 
@@ -510,14 +510,15 @@ public final class Chronicle {
     SwitchoverEntry move = t.move;
     // Of any other server only its own site knows what it had.
     boolean whole =
-        planned
-            || before.server().equals(here.server())
+        before.server().equals(here.server())
             || here.server().filter(t.listed::isOf).isPresent()
             || (t.listed.server().isEmpty() && !before.site().equals(here.site()));
     String cause = t.cause.isEmpty() ? says(s, service, before.site()) : t.cause;
     boolean seen = t.writableAt != Long.MIN_VALUE;
     Optional<Gap> nothing =
-        Optional.of(Gap.NOTHING).filter(g -> whole && t.inSync.contains(here.site()));
+        Optional.of(Gap.NOTHING).filter(g -> planned || (whole && t.inSync.contains(here.site())));
+    // What was weighed here before another site took over is of an opening that failed.
+    Optional<Gap> weighed = t.lost.filter(g -> here.site().equals(s.local().site()));
     Outage outage =
         new Outage(
             service.name(),
@@ -527,7 +528,7 @@ public final class Chronicle {
             planned ? Optional.of(move == null ? "an operator" : move.by()) : Optional.empty(),
             s.local().site(),
             seen ? OptionalLong.of(now - t.writableAt) : OptionalLong.empty(),
-            t.lost.or(() -> nothing),
+            weighed.or(() -> nothing),
             now,
             wallMillis);
     t.outages.addLast(outage);

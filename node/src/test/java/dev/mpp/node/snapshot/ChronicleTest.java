@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.Management;
+import dev.mpp.core.lease.OperatorSettings;
+import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.Gap;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
@@ -42,7 +44,7 @@ class ChronicleTest {
   private boolean heard = true;
   private boolean renews = true;
   private boolean quorum = true;
-  private Management.Mode mode = Management.Mode.MANAGED;
+  private OperatorSettings settings = OperatorSettings.NONE;
 
   private NodeView node(boolean first) {
     SiteId site = first ? SITE1 : SITE2;
@@ -67,7 +69,7 @@ class ChronicleTest {
     boolean own = active.equals(SITE1);
     Service v = s.services().getFirst();
     var entry = v.entry().change().epoch(epoch).holder(active, "run").servedBy(Optional.of(active));
-    LeaseEntry g = with(entry.build(), "settings", ServiceVerdictTest.managed(mode, "moving"));
+    LeaseEntry g = with(entry.build(), "settings", settings);
     long end = renewed + 6_000 * MS;
     return new NodeSnapshot(
         now,
@@ -117,6 +119,35 @@ class ChronicleTest {
                 "site2's database has been down for 5 s (connection refused); writable at site1"
                     + " (10.1.0.1) without a standby; taken over 4 s ago after 1."),
         verdict());
+  }
+
+  private void weighed(Gap lost) {
+    String name = Snapshots.SERVICE.name();
+    chronicle.journalled(
+        new SiteCommand.Journal(name, "at-risk", "", "", "", 8, "", "", 0, Optional.of(lost)));
+  }
+
+  @Test
+  void aSwitchoverTellsWhatItsTargetHasWeighed() {
+    pass(2_000);
+    weighed(new Gap.Unknown("another server was being opened"));
+    var done = new SwitchoverEntry.Outcome("1", SITE1, true, "");
+    settings = with(settings, "lastSwitchover", Optional.of(done));
+    active = SITE1;
+    pass(1_000);
+    assertEquals(Chronicle.MOVED, journal.getFirst().kind());
+    assertTrue(verdict().endsWith("is not known: another server was being opened"), verdict());
+  }
+
+  @Test
+  void whatAnOpeningThatFailedHereWouldHaveLostIsNotToldOfAnotherSite() {
+    pass(2_000);
+    dead = true;
+    pass(2_000);
+    weighed(new Gap.Unknown("it lags"));
+    dead = false;
+    pass(1_000);
+    assertEquals(Optional.of(Gap.NOTHING), chronicle.last(Snapshots.SERVICE).orElseThrow().lost());
   }
 
   @Test
@@ -201,10 +232,10 @@ class ChronicleTest {
     pass(2_000);
     dead = true;
     pass(200);
-    mode = Management.Mode.OBSERVED;
+    settings = ServiceVerdictTest.managed(Management.Mode.OBSERVED, "moving");
     pass(20_000);
     dead = false;
-    mode = Management.Mode.MANAGED;
+    settings = ServiceVerdictTest.managed(Management.Mode.MANAGED, "moving");
     pass(500);
     assertEquals(List.of(), journal);
   }

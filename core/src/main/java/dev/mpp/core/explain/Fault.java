@@ -162,9 +162,10 @@ public record Fault(
     all.sort(Comparator.comparing(Fault::what));
     boolean hurt = all.stream().anyMatch(f -> f.what.compareTo(What.UNGUARDED) < 0);
     if (!serves && !pool.eligible() && !hurt) {
+      boolean none = all.size() == pool.nodes().size(); // of its servers could be listed
       // From the first guard the others follow.
       pool.guards().stream()
-          .filter(g -> !NO_FAULT.contains(g.kind()))
+          .filter(g -> !NO_FAULT.contains(g.kind()) && !(none && g.kind() == Kind.NOT_IN_SYNC))
           .findFirst()
           .ifPresent(g -> all.add(unable(site, pool, g)));
     }

@@ -76,17 +76,6 @@ public final class AnswerEngine {
     this.cookies = cookies.orElse(null);
   }
 
-  /** As the other, for a client at the unspecified address. */
-  public boolean answer(
-      byte[] packet,
-      int length,
-      AnswerTable table,
-      long nowNanos,
-      Transport transport,
-      Response out) {
-    return answer(packet, length, new Client(), table, nowNanos, transport, out);
-  }
-
   /**
    * Answers one packet.
    *

@@ -145,14 +145,13 @@ public final class MySqlPrepareCommand extends ServersCommand {
 
   private int prepare(Server server) throws IOException {
     try (ServerSession session = open(server)) {
-      Preparation first = plan(server, session);
-      say(server.address() + " (" + session.version() + ")");
-      return orElse(CliFailure.REFUSED, () -> prepare(server, session, first));
+      return orElse(CliFailure.REFUSED, () -> prepare(server, session));
     }
   }
 
-  private int prepare(Server server, ServerSession session, Preparation first) throws IOException {
-    Preparation plan = first;
+  private int prepare(Server server, ServerSession session) throws IOException {
+    Preparation plan = plan(server, session);
+    say(server.address() + " (" + session.version() + ")");
     if (dry) {
       print(plan);
     } else {

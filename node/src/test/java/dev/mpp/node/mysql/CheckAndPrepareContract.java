@@ -306,6 +306,12 @@ abstract class CheckAndPrepareContract extends RealServers {
     assertEquals(0, db.count(privileges + " AND PRIVILEGE_TYPE LIKE 'REPLICATION_SLAVE_ADMIN'"));
     isManaged(db, 3);
     mpp.prepare(db, "--narrow").says("nothing to do");
+
+    // Only a server that was not finished keeps it from the next one.
+    mpp.prepare(db, "127.0.0.1:1", "--narrow").exits(3).says("nothing to do");
+    mpp.prepare(db, "127.0.0.1:1", "--narrow", "--manager-host", "192.0.2.1")
+        .exits(1)
+        .says("127.0.0.1:1 and any further server are not touched");
   }
 
   /** Opened and fenced, by a manager that logs in anew. */

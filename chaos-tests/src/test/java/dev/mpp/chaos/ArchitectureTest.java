@@ -49,7 +49,7 @@ class ArchitectureTest {
           "core", 19_903,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_811,
+          "node", 51_704,
           "deploy", 3_266,
           "chaos-tests", 18_399,
           "lab", 795,

@@ -5,7 +5,6 @@ import dev.mpp.chaos.sim.base.Broken;
 import dev.mpp.chaos.sim.base.Chance;
 import dev.mpp.chaos.sim.base.Decided;
 import dev.mpp.chaos.sim.base.Shape;
-import dev.mpp.core.event.SiteEvent;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -13,7 +12,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +31,17 @@ public final class LeaseSimulation {
   /** Makes another source of chance of a seed. */
   private static final long REPLICATION = 0x5EED_0000_0000L;
 
-  private LeaseSimulation() {}
+  private final SimWorld world;
+  private final Chance chance;
+  private final SimFaults faults;
+  private final SimOrders orders;
+
+  private LeaseSimulation(SimWorld world) {
+    this.world = world;
+    this.chance = world.chance;
+    this.faults = world.faults;
+    this.orders = new SimOrders(world);
+  }
 
   /**
    * What to simulate.
@@ -97,14 +105,22 @@ public final class LeaseSimulation {
     Shape shape = Shape.of(plan.sites(), siblings, chance, own, plan.broken());
     SimWorld world =
         new SimWorld(shape, chance, plan.broken(), telling ? story : null, skipping, decided);
+    return new LeaseSimulation(world).play(seed, plan.minutes(), siblings, own, story);
+  }
+
+  /**
+   * @param own chance that leaves the order of the world's as it is
+   */
+  private Result play(long seed, int minutes, boolean siblings, Chance own, List<String> story) {
+    Shape shape = world.shape;
+    Break bug = world.broken.bug();
     world.tell("seed " + seed + ": " + shape);
     world.relaxes = seed % 16 == 6 && siblings && shape.rpoZero() && !shape.pair() && bug == null;
     world.typists = seed % 16 == 0 && bug == null;
     SimFirstDay.begin(world, seed);
     long begin = world.time.now();
-    pass(world, START);
-    boolean reloads =
-        seed % 4 == 2 && shape.nodes() > 1 && world.pair == null && plan.broken().bug() == null;
+    world.pass(START);
+    boolean reloads = seed % 4 == 2 && shape.nodes() > 1 && world.pair == null && bug == null;
     boolean large = seed % 16 == 7 && bug == null;
     boolean shut = seed % 16 == 3 && bug == null;
     if (large || shut || (seed % 4 == 1 && (bug == null || bug.ofInjuries()))) {
@@ -112,19 +128,18 @@ public final class LeaseSimulation {
     }
     SimPair pair = world.pair;
     if (pair != null && !shape.rpoZero() && own.oneIn(4)) {
-      new SimPairFaults(world, world.faults, pair).inTurn();
-      pass(world, SimPairFaults.IN_TURN);
+      new SimPairFaults(world, faults, pair).inTurn();
+      world.pass(SimPairFaults.IN_TURN);
     }
-    long quietSince = storms(world, plan.minutes() * MINUTE, reloads);
-    List<String> unhealed =
-        world.checker.violations().isEmpty() ? settle(world, quietSince) : List.<String>of();
-    if (unhealed.isEmpty() && safe(world) && shape.rpoZero() && shape.members() > 2) {
+    long quietSince = storms(minutes * MINUTE, reloads);
+    List<String> unhealed = safe() ? settle(quietSince) : List.of();
+    if (unhealed.isEmpty() && safe() && shape.rpoZero() && shape.members() > 2) {
       if (seed % 8 == 3) {
-        unhealed = burnt(world);
+        unhealed = burnt();
       } else if (world.injuries != null) {
-        relied(world, world.injuries);
+        relied(world.injuries);
       }
-    } else if (unhealed.isEmpty() && safe(world) && shape.rpoZero() && shape.pair()) {
+    } else if (unhealed.isEmpty() && safe() && shape.rpoZero() && shape.pair()) {
       SimInjuries injuries = world.injuries;
       if (injuries != null) {
         injuries.active(world.services.getFirst()).ifPresent(injuries::strangerInPartition);
@@ -141,11 +156,7 @@ public final class LeaseSimulation {
         story);
   }
 
-  private static void pass(SimWorld world, long duration) {
-    world.time.runUntil(world.time.now() + duration);
-  }
-
-  private static boolean safe(SimWorld world) {
+  private boolean safe() {
     return world.checker.violations().isEmpty();
   }
 
@@ -155,16 +166,13 @@ public final class LeaseSimulation {
    * @param reloads whether servers are added to pools and removed meanwhile
    * @return when the last one struck
    */
-  private static long storms(SimWorld world, long duration, boolean reloads) {
-    Chance chance = world.chance;
-    SimFaults faults = world.faults;
-    SimOrders orders = new SimOrders(world);
+  private long storms(long duration, boolean reloads) {
     SimInjuries injuries = world.injuries;
     long last = world.time.now();
     long end = last + duration;
-    while (world.time.now() < end && safe(world)) {
+    while (world.time.now() < end && safe()) {
       int strikes = 1 + chance.below(12);
-      for (int i = 0; i < strikes && world.time.now() < end && safe(world); i++) {
+      for (int i = 0; i < strikes && world.time.now() < end && safe(); i++) {
         faults.strike();
         if (chance.oneIn(3)) {
           orders.random();
@@ -181,21 +189,19 @@ public final class LeaseSimulation {
           world.time.after(chance.ms(0, 9_000), faults::type);
         }
         last = world.time.now();
-        pass(world, chance.oneIn(4) ? chance.ms(0, 500) : chance.ms(0, 9_000));
+        world.pass(chance.oneIn(4) ? chance.ms(0, 500) : chance.ms(0, 9_000));
       }
-      pass(world, Math.min(chance.ms(5_000, 180_000), Math.max(0, end - world.time.now())));
+      world.pass(Math.min(chance.ms(5_000, 180_000), Math.max(0, end - world.time.now())));
     }
     return last;
   }
 
-  private static List<String> settle(SimWorld world, long quietSince) {
-    SimFaults faults = world.faults;
-    SimOrders orders = new SimOrders(world);
+  private List<String> settle(long quietSince) {
     // Every fault ends by itself, and the operator of a pair keeps his word.
     long over = quietSince + (world.pair == null ? 35_000 : 75_000) * MS;
-    pass(world, Math.max(0, over - world.time.now()));
+    world.pass(Math.max(0, over - world.time.now()));
     for (int i = 0; i < 80 && world.keptDown(); i++) {
-      pass(world, 1_000 * MS);
+      world.pass(1_000 * MS);
     }
     faults.heal();
     // An order may be lost as any proposal may: whoever gave it looks, and gives it again.
@@ -206,14 +212,14 @@ public final class LeaseSimulation {
     for (int i = 1; i <= 5 && injuries != null; i++) {
       world.time.after(i * 10_000 * MS, () -> world.services.forEach(injuries::repair));
     }
-    pass(world, 13_000 * MS);
+    world.pass(13_000 * MS);
     long end = world.time.now() + SETTLE;
     long patience = world.time.now() + SETTLE / 2;
-    while (world.time.now() < end && safe(world) && !unhealed(world).isEmpty()) {
+    while (world.time.now() < end && safe() && !unhealed().isEmpty()) {
       if (world.time.now() >= patience) {
         if (world.typists
             && world.time.now() < patience + 5_000 * MS
-            && unserved(world).stream().anyMatch(s -> world.ledger.entry(s.name).serving())) {
+            && unserved().stream().anyMatch(s -> world.ledger.entry(s.name).serving())) {
           break; // closed by hand: that takes no operator
         }
         if (injuries != null) {
@@ -223,28 +229,27 @@ public final class LeaseSimulation {
         // And so is a loss beyond the bound, once the servers were looked at again; and whether to
         // go on when the server that was opened last lacks rows.
         boolean bound = world.shape.bound().isPresent();
-        if (bound || unserved(world).stream().anyMatch(s -> lastIsDoubted(world, s))) {
-          world.time.after(
-              3_000 * MS, () -> giveUp(world, null, s -> bound || lastIsDoubted(world, s)));
+        if (bound || unserved().stream().anyMatch(s -> lastIsDoubted(s))) {
+          world.time.after(3_000 * MS, () -> giveUp(null, s -> bound || lastIsDoubted(s)));
         }
         // And so is which of several servers the application uses.
         world.time.after(2_000 * MS, () -> SimFirstDay.ask(world));
       }
-      pass(world, 5_000 * MS);
+      world.pass(5_000 * MS);
     }
-    List<String> bad = unhealed(world);
+    List<String> bad = unhealed();
     if (bad.isEmpty()) {
-      bad = restless(world);
+      bad = restless();
     }
-    if (bad.isEmpty() && !unlisted(world).isEmpty()) {
+    if (bad.isEmpty() && !unlisted().isEmpty()) {
       if (injuries != null) {
         world.services.forEach(injuries::repair);
       }
-      pass(world, 10_000 * MS);
-      bad = unlisted(world);
+      world.pass(10_000 * MS);
+      bad = unlisted();
     }
     if (bad.isEmpty() && world.shape.members() > 2) {
-      bad = restarted(world);
+      bad = restarted();
     }
     for (String line : bad) {
       world.tell("NOT HEALED: " + line);
@@ -252,34 +257,34 @@ public final class LeaseSimulation {
     return bad;
   }
 
-  private static List<String> unhealed(SimWorld world) {
+  private List<String> unhealed() {
     List<String> bad = new ArrayList<>();
     for (SimService s : world.services) {
       long writable = s.servers.stream().filter(SimServer::writable).count();
       boolean serving = world.ledger.entry(s.name).serving();
       if (writable != 1 || !serving) {
-        bad.add(s.name + ": " + writable + " servers are writable" + said(world, s));
+        bad.add(s.name + ": " + writable + " servers are writable" + said(s));
       }
     }
     return bad;
   }
 
-  private static String said(SimWorld world, SimService s) {
-    return Stream.of(world.sites)
-        .filter(site -> site.has(s) && site.running)
+  private String said(SimService s) {
+    return world.sitesWith(s).stream()
+        .filter(site -> site.running)
         .map(site -> "; " + site.id + " says: " + site.sentence(s))
         .collect(Collectors.joining());
   }
 
   /** One ACTIVE that does not stay is no service: it may move once more, to where it belongs. */
-  private static List<String> restless(SimWorld world) {
-    List<Long> before = epochs(world);
-    pass(world, STAYS);
-    for (int i = 0; i < 2 && !unhealed(world).isEmpty(); i++) {
-      pass(world, 2_000 * MS); // in the middle of that move
+  private List<String> restless() {
+    List<Long> before = epochs();
+    world.pass(STAYS);
+    for (int i = 0; i < 2 && !unhealed().isEmpty(); i++) {
+      world.pass(2_000 * MS); // in the middle of that move
     }
-    List<String> bad = unhealed(world);
-    List<Long> after = epochs(world);
+    List<String> bad = unhealed();
+    List<Long> after = epochs();
     for (int i = 0; i < after.size() && bad.isEmpty(); i++) {
       if (after.get(i) > before.get(i) + 1) {
         return List.of("the role moves though nothing is wrong: epochs " + before + ", " + after);
@@ -289,10 +294,10 @@ public final class LeaseSimulation {
   }
 
   /** A site that follows, but is not called in sync, could not take over: a failover less. */
-  private static List<String> unlisted(SimWorld world) {
+  private List<String> unlisted() {
     return world.services.stream()
         .filter(s -> world.shape.rpoZero() && world.ledger.entry(s.name).inSync().size() < 2)
-        .filter(s -> world.shape.data() > 1 || unnamed(world, s))
+        .filter(s -> world.shape.data() > 1 || unnamed(s))
         .filter(
             s ->
                 s.servers.stream()
@@ -302,7 +307,7 @@ public final class LeaseSimulation {
   }
 
   /** Of a site that is alone, whose pool has a server that could acknowledge. */
-  private static boolean unnamed(SimWorld world, SimService s) {
+  private boolean unnamed(SimService s) {
     return !world.ledger.entry(s.name).relayLog().known()
         && world.sites[0].pool(s.name).stream().filter(n -> !world.isForReports(n)).count() > 1;
   }
@@ -311,7 +316,7 @@ public final class LeaseSimulation {
    * An ACTIVE site is lost for good, and the servers of the others have lost what they had received
    * and not applied: only an operator can give that up.
    */
-  private static List<String> burnt(SimWorld world) {
+  private List<String> burnt() {
     SimSite lost = null;
     for (SimSite site : world.sites) {
       lost = world.services.stream().anyMatch(site::active) ? site : lost;
@@ -322,31 +327,29 @@ public final class LeaseSimulation {
     world.tell("BURNT DOWN " + lost.id);
     lost.keptDown = true;
     lost.kill(true);
-    for (SimService s : world.services) {
-      for (SimServer server : s.servers) {
-        world.faults.crash(server);
-        if (server.site != lost.index) {
-          world.time.after(2_000 * MS, () -> world.faults.boot(server));
-        }
+    for (SimServer server : world.servers()) {
+      faults.crash(server);
+      if (server.site != lost.index) {
+        world.time.after(2_000 * MS, () -> faults.boot(server));
       }
     }
-    pass(world, 30_000 * MS);
-    giveUp(world, lost, _ -> true);
-    pass(world, 3_000 * MS);
-    if (!unserved(world).isEmpty()) {
-      new SimOrders(world).recoverAll(); // as the refusal says
-      pass(world, 3_000 * MS);
-      giveUp(world, lost, _ -> true);
+    world.pass(30_000 * MS);
+    giveUp(lost, _ -> true);
+    world.pass(3_000 * MS);
+    if (!unserved().isEmpty()) {
+      orders.recoverAll(); // as the refusal says
+      world.pass(3_000 * MS);
+      giveUp(lost, _ -> true);
     }
-    pass(world, 20_000 * MS);
+    world.pass(20_000 * MS);
     List<String> bad =
-        unserved(world).stream()
+        unserved().stream()
             .map(s -> s.name + ": nobody takes writes, although an operator gave the lost ones up")
             .toList();
     // It was not lost after all, and has what was given up: nobody's writes may be mixed with it.
     lost.keptDown = false;
-    world.faults.heal();
-    pass(world, 40_000 * MS);
+    faults.heal();
+    world.pass(40_000 * MS);
     return bad;
   }
 
@@ -354,90 +357,76 @@ public final class LeaseSimulation {
    * Whom the ledger lists, and who said that it is ready, takes over by itself when the ACTIVE site
    * is lost for good.
    */
-  private static void relied(SimWorld world, SimInjuries injuries) {
-    SimService service = world.chance.of(world.services);
-    SimServer active =
-        service.servers.stream().filter(SimServer::writable).findFirst().orElse(null);
+  private void relied(SimInjuries injuries) {
+    SimService service = chance.of(world.services);
+    SimServer active = service.writer().orElse(null);
     if (active == null) {
       return;
     }
-    boolean able = injuries.last(active) && ready(world, service, active);
+    boolean able = injuries.last(active) && ready(service, active);
     boolean listed = world.ledger.entry(service.name).inSync().size() > 1;
     SimSite lost = world.sites[active.site];
     world.tell("LOST " + lost.id);
     lost.keptDown = true;
     lost.kill(true);
     if (!active.diskHangs()) {
-      world.services.forEach(
-          s -> s.servers.stream().filter(o -> o.site == lost.index).forEach(world.faults::crash));
+      world.serversAt(lost).forEach(faults::crash);
     }
-    pass(world, 45_000 * MS);
-    if (able && listed && service.servers.stream().noneMatch(SimServer::writable)) {
-      world.checker.leftAlone(service, said(world, service), world.time.now());
+    world.pass(45_000 * MS);
+    if (able && listed && service.writer().isEmpty()) {
+      world.checker.leftAlone(service, said(service), world.time.now());
     }
   }
 
-  private static boolean ready(SimWorld world, SimService service, SimServer active) {
-    for (SimSite site : world.sites) {
-      if (site.index != active.site
-          && site.has(service)
-          && site.sentence(service).contains("ready to take over with")) {
-        return true;
-      }
-    }
-    return false;
+  private boolean ready(SimService service, SimServer active) {
+    return world.sitesWith(service).stream()
+        .filter(site -> site.index != active.site)
+        .anyMatch(site -> site.sentence(service).contains("ready to take over with"));
   }
 
-  private static boolean lastIsDoubted(SimWorld world, SimService service) {
+  private boolean lastIsDoubted(SimService service) {
     SimServer last = Collections.max(service.servers, Comparator.comparing(SimServer::openedAt));
     return last.lacksRows() && world.sites[last.site].doubts(last.address);
   }
 
-  private static List<SimService> unserved(SimWorld world) {
-    return world.services.stream()
-        .filter(s -> s.servers.stream().noneMatch(SimServer::writable))
-        .toList();
+  private List<SimService> unserved() {
+    return world.services.stream().filter(s -> s.writer().isEmpty()).toList();
   }
 
   /** At one site that is there. */
-  private static void giveUp(SimWorld world, @Nullable SimSite lost, Predicate<SimService> which) {
-    for (SimService s : unserved(world).stream().filter(which).toList()) {
-      boolean given = false;
-      for (SimSite site : world.sites) {
-        if (site != lost && site.has(s) && !given) {
-          site.accepted = false;
-          site.event(new SiteEvent.OperatorTakeover(s.name, "ann", "the other site burnt down"));
-          if (site.accepted) {
-            given = true;
-            world.checker.givenUp(s.index, site.index);
-          }
+  private void giveUp(@Nullable SimSite lost, Predicate<SimService> which) {
+    for (SimService s : unserved().stream().filter(which).toList()) {
+      for (SimSite site : world.sitesWith(s)) {
+        if (site != lost && site.takesOver(s.name, "the other site burnt down")) {
+          world.checker.givenUp(s.index, site.index);
+          break;
         }
       }
     }
   }
 
   /** A restart that was planned and is over in time costs nobody anything. */
-  private static List<String> restarted(SimWorld world) {
+  private List<String> restarted() {
     List<String> bad = new ArrayList<>();
     for (SimSite site : world.sites) {
       if (world.services.stream().anyMatch(site::active)) {
-        List<SimServer> writable = writable(world);
+        List<SimServer> writable = writable();
         long openings = world.checker.openings();
         long run = site.run;
-        List<Object> moves = moves(world);
+        List<Object> moves = moves();
         for (int i = 0; i < 5 && site.run == run; i++) {
-          site.restart().order(10_000 * MS, world.chance.ms(300, 8_000), false);
-          pass(world, 2_000 * MS);
+          site.restart.order(10_000 * MS, chance.ms(300, 8_000), false);
+          world.pass(2_000 * MS);
         }
-        pass(world, 12_000 * MS);
-        if (!moves.equals(moves(world))) {
+        world.pass(12_000 * MS);
+        if (!moves.equals(moves())) {
           continue; // ACTIVE went home or away from a drained site meanwhile, by a switchover
         }
         if (site.run == run) {
           bad.add(site.id + " could not be restarted without giving its roles up");
         } else if (writable.size() == world.services.size() // not while one was on its way home
             && home(writable)
-            && (openings != world.checker.openings() || !writable.equals(writable(world)))) {
+            && (openings != world.checker.openings() || !writable.equals(writable()))) {
           bad.add("a planned restart of " + site.id + " interrupted the service");
         } else if (world.services.stream().anyMatch(s -> world.ledger.entry(s.name).grace() > 0)) {
           bad.add("the grace of a restart of " + site.id + " does not end");
@@ -448,7 +437,7 @@ public final class LeaseSimulation {
   }
 
   /** The switchovers that the ledger knows: what begins or ends changes them. */
-  private static List<Object> moves(SimWorld world) {
+  private List<Object> moves() {
     return world.services.stream()
         .map(s -> world.ledger.entry(s.name))
         .<Object>map(g -> List.of(g.switchover(), g.settings().lastSwitchover()))
@@ -466,14 +455,11 @@ public final class LeaseSimulation {
                     == one);
   }
 
-  private static List<SimServer> writable(SimWorld world) {
-    return world.services.stream()
-        .flatMap(s -> s.servers.stream())
-        .filter(SimServer::writable)
-        .toList();
+  private List<SimServer> writable() {
+    return world.servers().stream().filter(SimServer::writable).toList();
   }
 
-  private static List<Long> epochs(SimWorld world) {
+  private List<Long> epochs() {
     return world.services.stream().map(s -> world.checker.epoch(s.index)).toList();
   }
 }

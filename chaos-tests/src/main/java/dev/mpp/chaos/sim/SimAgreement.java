@@ -26,23 +26,25 @@ sealed interface SimAgreement permits SimLedger, SimPair {
   void boot(SimSite site, boolean emptyDisk);
 
   /** Its controller has begun. */
-  void booted(SimSite site);
+  default void booted(SimSite site) {}
 
   /** It is about to be suspended. */
-  void freezing(SimSite site);
+  default void freezing(SimSite site) {}
 
   /** It was resumed, before it handles what came meanwhile. */
-  void thawed(SimSite site);
+  default void thawed(SimSite site) {}
 
   /** Links or members changed. */
-  void changed();
+  default void changed() {}
 
   /** The member asks to lead. */
-  void prefer(SimSite site);
+  default void prefer(SimSite site) {}
 
   /** The leader gives way to another member. */
-  void giveWay(SimSite from, SiteId to);
+  default void giveWay(SimSite from, SiteId to) {}
 
   /** Whom the member takes for the leader; empty where nobody leads. */
-  Optional<SiteId> leaderFor(int member);
+  default Optional<SiteId> leaderFor(int member) {
+    return Optional.empty();
+  }
 }

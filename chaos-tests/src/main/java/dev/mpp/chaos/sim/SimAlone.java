@@ -4,6 +4,7 @@ import dev.mpp.chaos.sim.base.Break;
 import dev.mpp.chaos.sim.base.Broken;
 import dev.mpp.chaos.sim.base.Chance;
 import dev.mpp.chaos.sim.base.Decided;
+import dev.mpp.chaos.sim.base.Timeline;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteSettings;
@@ -29,8 +30,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.PriorityQueue;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,8 +56,6 @@ final class SimAlone {
 
   /** After which nothing of an earlier fault is under way any more. */
   private static final long CALM = 30_000 * MS;
-
-  private record Due(long at, long order, int life, Runnable what) {}
 
   /** What is true of a server, whatever anybody believes. */
   private static final class Server {
@@ -99,9 +100,10 @@ final class SimAlone {
   private final List<Server> servers = new ArrayList<>();
   private final PoolConfig whole;
   private PoolConfig pool;
-  private final PriorityQueue<Due> queue =
-      new PriorityQueue<>(
-          (x, y) -> x.at != y.at ? Long.compare(x.at, y.at) : Long.compare(x.order, y.order));
+
+  /** What is under way; it is looked at once in each step. */
+  private final Timeline time = new Timeline(0);
+
   private final List<String> violations = new ArrayList<>();
   private LedgerState ledger = LedgerState.EMPTY;
   private @Nullable SiteController controller;
@@ -114,7 +116,6 @@ final class SimAlone {
   /** Counts the processes: what one left under way tells the next one nothing. */
   private int life;
 
-  private long order;
   private long openings;
   private long steps;
   private long now;
@@ -171,12 +172,7 @@ final class SimAlone {
     while (now < end && violations.isEmpty()) {
       now += STEP;
       steps++;
-      while (!queue.isEmpty() && queue.peek().at() <= now) {
-        Due due = queue.remove();
-        if (due.life() < 0 || due.life() == life) {
-          due.what().run();
-        }
-      }
+      time.runUntil(now);
       for (Server s : servers) {
         lock(s);
         deadMan(s);
@@ -189,11 +185,22 @@ final class SimAlone {
     }
   }
 
-  /**
-   * @param anyway also when this process is gone by then: it is under way to a server
-   */
-  private void later(long least, long most, boolean anyway, Runnable what) {
-    queue.add(new Due(now + chance.ms(least, most), order++, anyway ? -1 : life, what));
+  /** Also when this process is gone by then. */
+  private void later(long least, long most, Runnable what) {
+    time.at(now + chance.ms(least, most), what);
+  }
+
+  /** To this process only. */
+  private void reply(long most, Runnable what) {
+    int its = life;
+    later(
+        1,
+        most,
+        () -> {
+          if (life == its) {
+            what.run();
+          }
+        });
   }
 
   private void event(SiteEvent e) {
@@ -276,15 +283,9 @@ final class SimAlone {
 
   private void perform(SiteCommand command) {
     switch (command) {
-      case SiteCommand.Propose p -> later(1, 40, false, () -> commit(p.command()));
+      case SiteCommand.Propose p -> reply(40, () -> commit(p.command()));
       case SiteCommand.FenceNode f -> fence(f);
-      case SiteCommand.Prepare p ->
-          at(
-              p.node(),
-              s -> s.source = null,
-              ok ->
-                  new SiteEvent.PrepareDone(
-                      SERVICE, p.node(), p.commandId(), ok, Optional.of(DATA), ""));
+      case SiteCommand.Prepare p -> prepare(p);
       case SiteCommand.MakeWritable w -> makeWritable(w);
       case SiteCommand.StopReceiver r -> {} // nobody acknowledges
       case SiteCommand.StopReplication r -> change(r.node(), r.commandId(), s -> s.source = null);
@@ -313,112 +314,109 @@ final class SimAlone {
     event(new SiteEvent.LedgerApplied(command, applied.outcome(), ledger));
   }
 
-  private interface Act {
-    void on(Server server);
-  }
-
-  private interface Answer {
-    SiteEvent of(boolean ok);
-  }
-
-  private void at(NodeAddress node, Act act, Answer answer) {
-    Server s = server(node);
-    later(
-        2,
-        200,
-        true,
+  /**
+   * A statement goes to a server, and its answer comes back.
+   *
+   * @param way milliseconds there at most
+   * @param failure milliseconds at most until a failure is known
+   * @param effect says whether it succeeded
+   */
+  private void send(
+      NodeAddress node,
+      long way,
+      long failure,
+      Predicate<Server> effect,
+      Consumer<Boolean> answer) {
+    Runnable arrives =
         () -> {
+          boolean ok = effect.test(server(node));
+          reply(ok ? 50 : failure, () -> answer.accept(ok));
+        };
+    later(2, way, arrives);
+  }
+
+  /** One that succeeds wherever it arrives. */
+  private void send(NodeAddress node, Consumer<Server> act, Function<Boolean, SiteEvent> answer) {
+    Predicate<Server> effect =
+        s -> {
           boolean ok = s.up && !s.cut;
           if (ok) {
-            act.on(s);
+            act.accept(s);
           }
-          later(1, ok ? 50 : 1000, false, () -> event(answer.of(ok)));
-        });
+          return ok;
+        };
+    send(node, 200, 1000, effect, ok -> event(answer.apply(ok)));
   }
 
-  private void change(NodeAddress node, long id, Act act) {
-    at(node, act, ok -> new SiteEvent.ChangeDone(SERVICE, node, id, ok, ""));
+  private void change(NodeAddress node, long id, Consumer<Server> act) {
+    send(node, act, ok -> new SiteEvent.ChangeDone(SERVICE, node, id, ok, ""));
+  }
+
+  private void prepare(SiteCommand.Prepare p) {
+    send(
+        p.node(),
+        s -> s.source = null,
+        ok ->
+            new SiteEvent.PrepareDone(SERVICE, p.node(), p.commandId(), ok, Optional.of(DATA), ""));
   }
 
   /** What it is told is on the process's disk before, beside what it was told until then. */
   private void leaveOpen(SiteCommand.LeaveOpen l) {
     var entry = new SiteEvent.LeftOpenBefore(SERVICE, l.node(), l.followers());
     told.add(entry);
-    Server s = server(l.node());
-    later(
-        2,
-        200,
-        true,
-        () -> {
+    Predicate<Server> effect =
+        s -> {
           boolean done = s.open() && !s.cut && s.lockUntil > now;
           if (done) {
             s.followers = l.followers();
             s.asked = Long.MIN_VALUE;
           }
-          later(
-              1,
-              50,
-              false,
-              () -> {
-                if (done) {
-                  told.clear();
-                  told.add(entry);
-                }
-                event(new SiteEvent.ChangeDone(SERVICE, l.node(), l.commandId(), done, ""));
-              });
-        });
+          return done;
+        };
+    Consumer<Boolean> answer =
+        done -> {
+          if (done) {
+            told.clear();
+            told.add(entry);
+          }
+          event(new SiteEvent.ChangeDone(SERVICE, l.node(), l.commandId(), done, ""));
+        };
+    send(l.node(), 200, 50, effect, answer);
   }
 
   private void fence(SiteCommand.FenceNode f) {
-    Server s = server(f.node());
-    later(
-        2,
-        100,
-        true,
-        () -> {
-          boolean safe = !s.cut; // where nothing listens it is refused
-          if (s.up && safe) {
+    Predicate<Server> effect =
+        s -> {
+          if (s.up && !s.cut) {
             closed(s, "a fence");
           }
-          later(
-              1,
-              safe ? 50 : 1500,
-              false,
-              () ->
-                  event(
-                      new SiteEvent.FenceDone(
-                          SERVICE,
-                          f.node(),
-                          f.commandId(),
-                          safe,
-                          !safe ? "FAILED" : s.up ? "FENCED" : "DOWN",
-                          1,
-                          "")));
-        });
+          return !s.cut; // where nothing listens it is refused
+        };
+    Consumer<Boolean> answer =
+        safe -> {
+          String outcome = !safe ? "FAILED" : server(f.node()).up ? "FENCED" : "DOWN";
+          event(new SiteEvent.FenceDone(SERVICE, f.node(), f.commandId(), safe, outcome, 1, ""));
+        };
+    send(f.node(), 100, 1500, effect, answer);
   }
 
   private void makeWritable(SiteCommand.MakeWritable w) {
-    Server s = server(w.node());
     long until = now + w.budget();
-    later(
-        2,
-        300,
-        true,
-        () -> {
-          boolean done = s.up && !s.cut && s.lockUntil > now && now < until;
-          if (done) {
-            s.readOnly = false;
-            s.followers = null;
-            s.source = null;
-            openings++;
-            tell(s.address + " is open");
-          }
-          later(
-              1,
-              50,
-              false,
-              () -> event(new SiteEvent.WritableDone(SERVICE, w.node(), w.commandId(), done, "")));
-        });
+    Consumer<Boolean> answer =
+        done -> event(new SiteEvent.WritableDone(SERVICE, w.node(), w.commandId(), done, ""));
+    send(w.node(), 300, 50, s -> opens(s, until), answer);
+  }
+
+  private boolean opens(Server s, long until) {
+    if (!s.up || s.cut || s.lockUntil <= now || now >= until) {
+      return false;
+    }
+    s.readOnly = false;
+    s.followers = null;
+    s.source = null;
+    openings++;
+    tell(s.address + " is open");
+    return true;
   }
 
   private void poll(Server s) {
@@ -429,30 +427,21 @@ final class SimAlone {
     }
     Server from = s.source;
     boolean said = broken.is(Break.HASTY_ALONE); // that it has stopped, whatever it does
-    Optional<ServerFacts.Replication> replication =
-        from == null
-            ? Optional.empty()
-            : Optional.of(
-                new ServerFacts.Replication(
-                    from.address.toString(),
-                    !said,
-                    !said && s.receivesFrom(from),
-                    true,
-                    "",
-                    OptionalLong.of(0),
-                    DATA));
-    event(
-        new SiteEvent.NodeAnswered(
-            SERVICE,
-            s.address,
-            new ServerFacts("11.4", s.readOnly, DATA, replication, ServerFacts.SemiSync.OFF, true),
-            now,
-            0));
+    Optional<ServerFacts.Replication> replication = Optional.empty();
+    if (from != null) {
+      boolean receives = !said && s.receivesFrom(from);
+      replication =
+          Optional.of(
+              new ServerFacts.Replication(
+                  from.address.toString(), !said, receives, true, "", OptionalLong.of(0), DATA));
+    }
+    var facts =
+        new ServerFacts("11.4", s.readOnly, DATA, replication, ServerFacts.SemiSync.OFF, true);
+    event(new SiteEvent.NodeAnswered(SERVICE, s.address, facts, now, 0));
   }
 
   private Server server(NodeAddress node) {
-    return Objects.requireNonNull(
-        servers.stream().filter(s -> s.address.equals(node)).findFirst().orElse(null));
+    return servers.stream().filter(s -> s.address.equals(node)).findFirst().orElseThrow();
   }
 
   // ---- the servers --------------------------------------------------------------------------
@@ -472,32 +461,25 @@ final class SimAlone {
     List<NodeAddress> followers = s.followers;
     if (followers == null) {
       closes(s, "it has no manager");
-    } else if (!followers.isEmpty() && now - s.asked >= 5000 * MS || s.asked == Long.MIN_VALUE) {
-      if (followers.isEmpty()) {
-        return;
-      }
+    } else if (!followers.isEmpty() && (s.asked == Long.MIN_VALUE || now - s.asked >= 5000 * MS)) {
       // Sessions are ended, and who receives comes back some time within the next 2 s.
       s.busyUntil = now + 2000 * MS;
       later(
           0,
           2000,
-          true,
           () -> {
             boolean answered =
                 followers.stream().map(this::server).anyMatch(f -> f.receivesFrom(s));
-            queue.add(
-                new Due(
-                    s.busyUntil,
-                    order++,
-                    -1,
-                    () -> {
-                      if (answered) {
-                        s.asked = now;
-                      } else if (s.open() && s.lockUntil <= now) {
-                        closes(s, "nobody receives from it");
-                      }
-                    }));
+            time.at(s.busyUntil, () -> asked(s, answered));
           });
+    }
+  }
+
+  private void asked(Server s, boolean answered) {
+    if (answered) {
+      s.asked = now;
+    } else if (s.open() && s.lockUntil <= now) {
+      closes(s, "nobody receives from it");
     }
   }
 
@@ -506,7 +488,6 @@ final class SimAlone {
     later(
         0,
         1000,
-        true,
         () -> {
           if (s.open() && s.lockUntil <= now) {
             closed(s, why);

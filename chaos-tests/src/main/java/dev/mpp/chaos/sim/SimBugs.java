@@ -99,7 +99,7 @@ final class SimBugs {
     }
     if (broken.is(Break.HEARD_LATER) && c instanceof LedgerCommand.Renew r) {
       LedgerCommand.Heard last =
-          new LedgerCommand.Heard(site.id, site.incarnation(), site.lastView());
+          new LedgerCommand.Heard(site.id, site.incarnation(), site.lastView);
       c = new LedgerCommand.Renew(r.origin(), r.held(), List.of(last));
     }
     LedgerState after = e.after();

@@ -4,8 +4,11 @@ import dev.mpp.chaos.sim.base.Break;
 import dev.mpp.chaos.sim.base.Chance;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /** What goes wrong, at random: storms of faults that overlap, each of which ends by itself. */
 final class SimFaults {
@@ -86,32 +89,18 @@ final class SimFaults {
     return chance.oneIn(4) ? chance.ms(100, 2_000) : chance.ms(500, 15_000);
   }
 
-  private SimSite site() {
+  SimSite site() {
     return world.sites[chance.below(world.sites.length)];
   }
 
   private SimServer server() {
-    List<SimServer> of = chance.of(world.services).servers;
-    if (chance.oneIn(2)) {
-      for (SimServer s : of) {
-        if (s.writable()) {
-          return s;
-        }
-      }
-    }
-    return chance.of(of);
+    SimService service = chance.of(world.services);
+    Optional<SimServer> writer = chance.oneIn(2) ? service.writer() : Optional.empty();
+    return writer.orElseGet(() -> chance.of(service.servers));
   }
 
-  private void tell(String what) {
-    if (world.telling()) {
-      world.tell("FAULT " + what);
-    }
-  }
-
-  private void told(String what, Object about) {
-    if (world.telling()) {
-      world.tell("FAULT " + what + " " + about);
-    }
+  void told(String what, Object about) {
+    world.tell("FAULT " + what + " " + about);
   }
 
   // ---- servers ------------------------------------------------------------------------------
@@ -119,20 +108,22 @@ final class SimFaults {
   private void killServer() {
     SimServer s = server();
     told("kill server", s.address);
-    crash(s);
-    world.time.after(duration(), () -> boot(s));
+    crashFor(s, this::duration);
   }
 
   void crash(SimServer s) {
     s.crash();
-    SimSite owner = world.sites[s.site];
-    owner.hands().lock(s.address).serverLost();
+    s.lockLost();
     if (chance.oneIn(2)) {
       // The tripwire.
-      owner.pollers.stream()
-          .filter(p -> p.address().equals(s.address))
-          .forEach(p -> p.within(chance.ms(5, 60)));
+      world.sites[s.site].poller(s.address).ifPresent(p -> p.within(chance.ms(5, 60)));
     }
+  }
+
+  /** How long is drawn once it is down. */
+  void crashFor(SimServer s, LongSupplier time) {
+    crash(s);
+    world.time.after(time.getAsLong(), () -> boot(s));
   }
 
   void boot(SimServer s) {
@@ -165,7 +156,7 @@ final class SimFaults {
     if (s.frozen) {
       told("thaw server", s.address);
       s.thaw();
-      world.sites[s.site].hands().lock(s.address).serverLost();
+      s.lockLost();
     }
   }
 
@@ -173,8 +164,7 @@ final class SimFaults {
     SimServer quick = server();
     SimServer other = server();
     told("restart quickly", quick.address);
-    crash(quick);
-    world.time.after(chance.ms(400, 900), () -> boot(quick));
+    crashFor(quick, () -> chance.ms(400, 900));
     world.time.after(
         chance.ms(0, 2500),
         () -> {
@@ -276,16 +266,12 @@ final class SimFaults {
 
   /** Whether its disk alone tells that rows are missing at one of its servers. */
   private boolean remembers(SimSite site) {
-    return world.services.stream()
-        .flatMap(s -> s.servers.stream())
-        .anyMatch(s -> s.site == site.index && s.lacksRows());
+    return world.serversAt(site).stream().anyMatch(SimServer::lacksRows);
   }
 
   private boolean everybodyElseVotes(SimSite s) {
-    for (SimSite o : world.sites) {
-      if (o != s && !o.voter()) {
-        return false;
-      }
+    if (Stream.of(world.sites).anyMatch(o -> o != s && !o.voter())) {
+      return false;
     }
     return world.pair == null
         ? world.sites.length > 1
@@ -302,7 +288,7 @@ final class SimFaults {
     }
     boolean ends = chance.oneIn(2);
     told(ends ? "SIGTERM for node" : "planned restart of node", s.id);
-    s.restart().order(chance.ms(2_000, 20_000), duration(), ends);
+    s.restart.order(chance.ms(2_000, 20_000), duration(), ends);
   }
 
   private void freezeNode() {
@@ -321,16 +307,13 @@ final class SimFaults {
 
   /** A site sleeps and is cut off; it reads what came before when the ACTIVE one is long gone. */
   private void viewsWait() {
-    SimServer active =
-        chance.of(world.services).servers.stream()
-            .filter(SimServer::writable)
-            .findAny()
-            .orElseGet(this::server);
+    SimServer active = chance.of(world.services).writer().orElseGet(this::server);
     SimSite lost = world.sites[active.site];
     SimSite sleeper = world.sites[(lost.index + 1) % world.shape.data()];
     told("freeze, then cut off", sleeper.id);
     sleeper.freeze();
-    world.time.after(2_000 * MS, () -> both(lost.index, sleeper.index, true));
+    world.time.after(
+        2_000 * MS, () -> links(() -> world.net.sever(lost.index, sleeper.index, true)));
     world.time.after(
         18_000 * MS,
         () -> {
@@ -341,7 +324,7 @@ final class SimFaults {
     world.time.after(
         34_000 * MS,
         () -> {
-          both(lost.index, sleeper.index, false);
+          links(() -> world.net.sever(lost.index, sleeper.index, false));
           links(() -> world.net.isolate(lost.index, false));
         });
   }
@@ -354,31 +337,17 @@ final class SimFaults {
   private void blackOut(SimSite s) {
     told("power lost at", s.id);
     s.kill(true);
-    everyServer(
-        server -> {
-          if (server.site == s.index) {
-            crash(server);
-            world.time.after(duration(), () -> boot(server));
-          }
-        });
+    world.serversAt(s).forEach(server -> crashFor(server, this::duration));
     world.time.after(duration(), () -> restart(s));
   }
 
   private void killEverything() {
-    tell("kill everything");
+    world.tell("FAULT kill everything");
     for (SimSite s : world.sites) {
       s.kill(chance.oneIn(2));
       world.time.after(chance.ms(500, 4000), () -> restart(s));
     }
-    everyServer(
-        s -> {
-          crash(s);
-          world.time.after(chance.ms(500, 4000), () -> boot(s));
-        });
-  }
-
-  private void everyServer(Consumer<SimServer> action) {
-    world.services.forEach(s -> s.servers.forEach(action));
+    world.servers().forEach(s -> crashFor(s, () -> chance.ms(500, 4000)));
   }
 
   // ---- links --------------------------------------------------------------------------------
@@ -401,42 +370,26 @@ final class SimFaults {
         });
   }
 
+  /** A change of links is made now, and taken back some seconds later. */
+  private void forAWhile(Consumer<Boolean> change) {
+    links(() -> change.accept(true));
+    world.time.after(duration(), () -> links(() -> change.accept(false)));
+  }
+
   private void cut() {
     SimSite a = site();
     SimSite b = site();
     told("cut " + a.id + " -", b.id);
-    both(a.index, b.index, true);
-    world.time.after(duration(), () -> both(a.index, b.index, false));
-  }
-
-  private void both(int a, int b, boolean on) {
-    links(
-        () -> {
-          world.net.cut(a, b, on);
-          world.net.cut(b, a, on);
-        });
+    forAWhile(on -> world.net.sever(a.index, b.index, on));
   }
 
   private void oneWay() {
-    int a = site().index;
-    int b = site().index;
+    SimSite a = site();
+    SimSite b = site();
     boolean everybody = chance.oneIn(2);
-    told(
-        "deaf: nothing arrives from " + world.sites[a].id + " at",
-        everybody ? "anybody" : world.sites[b].id);
-    oneWay(a, b, everybody, true);
-    world.time.after(duration(), () -> oneWay(a, b, everybody, false));
-  }
-
-  private void oneWay(int a, int b, boolean everybody, boolean on) {
-    links(
-        () -> {
-          for (int to = 0; to < world.sites.length; to++) {
-            if (everybody || to == b) {
-              world.net.cut(a, to, on);
-            }
-          }
-        });
+    told("deaf: nothing arrives from " + a.id + " at", everybody ? "anybody" : b.id);
+    List<SimSite> deaf = everybody ? List.of(world.sites) : List.of(b);
+    forAWhile(on -> deaf.forEach(to -> world.net.cut(a.index, to.index, on)));
   }
 
   private void flap() {
@@ -444,27 +397,16 @@ final class SimFaults {
     boolean alone = chance.oneIn(2);
     SimSite b = site();
     told("flapping link of", a.id);
-    flap(a, alone ? null : b, 2 + chance.below(10));
+    Consumer<Boolean> change =
+        alone ? on -> world.net.isolate(a.index, on) : on -> world.net.sever(a.index, b.index, on);
+    flap(change, 2 * (2 + chance.below(10)));
   }
 
-  private void flap(SimSite a, @org.jspecify.annotations.Nullable SimSite b, int times) {
-    if (times == 0) {
-      return;
-    }
-    flapped(a, b, true);
-    world.time.after(
-        chance.ms(50, 2500),
-        () -> {
-          flapped(a, b, false);
-          world.time.after(chance.ms(50, 2500), () -> flap(a, b, times - 1));
-        });
-  }
-
-  private void flapped(SimSite a, @org.jspecify.annotations.Nullable SimSite b, boolean on) {
-    if (b == null) {
-      links(() -> world.net.isolate(a.index, on));
-    } else {
-      both(a.index, b.index, on);
+  /** Off and on in turn. */
+  private void flap(Consumer<Boolean> change, int changes) {
+    if (changes > 0) {
+      links(() -> change.accept(changes % 2 == 0));
+      world.time.after(chance.ms(50, 2500), () -> flap(change, changes - 1));
     }
   }
 
@@ -501,7 +443,7 @@ final class SimFaults {
 
   /** Whatever still ends by itself does so within a minute; everything else now. */
   void heal() {
-    tell("HEAL");
+    world.tell("FAULT HEAL");
     world.calm = true;
     for (SimSite s : world.sites) {
       s.applyLag = 0;
@@ -511,12 +453,11 @@ final class SimFaults {
         s.boot(false, false);
       }
     }
-    everyServer(
-        s -> {
-          thaw(s);
-          boot(s);
-          s.stranger(false);
-        });
+    for (SimServer s : world.servers()) {
+      thaw(s);
+      boot(s);
+      s.stranger(false);
+    }
     world.ledger.changed();
   }
 }

@@ -47,13 +47,15 @@ final class SimFirstDay {
   /** Of those that are still in a pool. */
   private static void choose(SimWorld world, SimService service) {
     List<SimServer> pools =
-        service.servers.stream().filter(s -> world.sites[s.site].polls(s.address)).toList();
+        service.servers.stream()
+            .filter(s -> world.sites[s.site].poller(s.address).isPresent())
+            .toList();
     SimServer most = pools.getFirst();
     for (SimServer s : pools) {
       long more = s.executed().advance() - most.executed().advance();
       most = more > 0 || (more == 0 && most.lacksRows() && !s.lacksRows()) ? s : most;
     }
-    if (service.servers.stream().anyMatch(SimServer::writable)) {
+    if (service.writer().isPresent()) {
       return;
     }
     if (world.isForReports(most.address)) { // it is never opened: the others fetch what it has
@@ -103,8 +105,7 @@ final class SimFirstDay {
   /** It boots read-only, as its configuration was changed for MPP, and goes down once more. */
   private void restart(SimServer primary) {
     world.tell("FIRST DAY " + primary.address + " is restarted");
-    world.faults.crash(primary);
-    world.time.after(chance.ms(200, 5_000), () -> world.faults.boot(primary));
+    world.faults.crashFor(primary, () -> chance.ms(200, 5_000));
     world.time.after(chance.ms(6_000, 20_000), () -> world.faults.crash(primary));
     world.time.after(chance.ms(21_000, 80_000), () -> world.faults.boot(primary));
   }
@@ -112,11 +113,7 @@ final class SimFirstDay {
   /** Its password is wrong, or nobody has made MPP's account there. */
   private void deny(SimServer s) {
     world.tell("FIRST DAY " + s.address + " denies access");
-    SimPoller poller =
-        world.sites[s.site].pollers.stream()
-            .filter(p -> p.address().equals(s.address))
-            .findFirst()
-            .orElseThrow();
+    SimPoller poller = world.sites[s.site].poller(s.address).orElseThrow();
     poller.denied(true);
     world.time.after(
         chance.ms(500, 40_000),

@@ -6,6 +6,7 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.Gap;
+import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import java.util.LinkedHashMap;
@@ -54,92 +55,50 @@ final class SimHands {
    */
   boolean perform(SiteCommand command) {
     switch (command) {
-      case SiteCommand.Propose p -> {
-        propose(p.command());
-        return false;
-      }
-      case SiteCommand.PollWithin p -> {
-        poll(p);
-        return false;
-      }
-      case SiteCommand.HoldDeadMan h -> {
-        lock(h.node()).holdUntil(h.until());
-        return false;
-      }
-      case SiteCommand.TakeDeadMan t -> {
-        lock(t.node()).holdUntil(t.until());
-        return false;
-      }
+      case SiteCommand.Propose p -> propose(p.command());
+      case SiteCommand.PollWithin p ->
+          site.poller(p.node()).ifPresent(poller -> poller.within(site.clock.span(p.delay())));
+      case SiteCommand.HoldDeadMan h -> lock(h.node()).holdUntil(h.until());
+      case SiteCommand.TakeDeadMan t -> lock(t.node()).holdUntil(t.until());
       case SiteCommand.DropDeadMan d -> lock(d.node()).drop();
       case SiteCommand.Tolerate t -> tolerate(t);
-      case SiteCommand.End e -> site.restart().ends(e.kept());
-      case SiteCommand.Stay s -> site.restart().stays();
+      case SiteCommand.End e -> site.restart.ends(e.kept());
+      case SiteCommand.Stay s -> site.restart.stays();
       case SiteCommand.FenceNode f -> {
         if (world.broken.is(Break.EARLY_RELEASE)) {
           site.releaseNow(f.service());
         }
-        fence(f.service(), f.node(), f.commandId(), f.budget());
+        fence(f.node(), f.commandId(), f.budget());
       }
       case SiteCommand.FenceRemote f -> fenceRemote(f);
       case SiteCommand.Prepare p -> prepare(p);
       case SiteCommand.MakeWritable w -> makeWritable(w);
       case SiteCommand.AdoptServer a -> adopt(a);
-      case SiteCommand.SetReadOnly r ->
-          change(r.service(), r.node(), r.commandId(), SimServer::fence);
+      case SiteCommand.SetReadOnly r -> change(r.node(), r.commandId(), SimServer::fence);
       case SiteCommand.StartReplication r ->
           change(
-              r.service(),
-              r.node(),
-              r.commandId(),
-              s -> s.start(r.acknowledges(), () -> world.follow(site, s)));
-      case SiteCommand.StopReceiver r ->
-          change(r.service(), r.node(), r.commandId(), SimServer::calledToStop);
-      case SiteCommand.StopReplication r ->
-          change(
-              r.service(),
-              r.node(),
-              r.commandId(),
-              s -> {
-                if (world.shape.managed()) {
-                  s.stopReplication();
-                } else {
-                  s.stopReceiver();
-                }
-              });
+              r.node(), r.commandId(), s -> s.start(r.acknowledges(), () -> world.follow(site, s)));
+      case SiteCommand.StopReceiver r -> change(r.node(), r.commandId(), SimServer::calledToStop);
+      case SiteCommand.StopReplication r -> {
+        Consumer<SimServer> stop =
+            world.shape.managed() ? SimServer::stopReplication : SimServer::stopReceiver;
+        change(r.node(), r.commandId(), stop);
+      }
       case SiteCommand.LeaveOpen l -> leaveOpen(l);
       case SiteCommand.FollowSource r ->
           change(
-              r.service(),
               r.node(),
               r.commandId(),
               s -> s.start(r.acknowledges(), () -> s.follow(world.server(r.source()))));
       case SiteCommand.SemiSync c ->
-          change(c.service(), c.node(), c.commandId(), s -> s.waitForReplicas(c.what()));
+          change(c.node(), c.commandId(), s -> s.waitForReplicas(c.what()));
       case SiteCommand.PreferLeadership p -> world.ledger.prefer(site);
       case SiteCommand.YieldLeadership y -> world.ledger.giveWay(site, y.to());
-      case SiteCommand.Journal j -> {
-        j.lost()
-            .ifPresent(
-                gap ->
-                    world.checker.atRisk(
-                        world.server(NodeAddress.parse(j.subject())).service.index,
-                        gap instanceof Gap.Nothing));
-        if (world.telling()) {
-          world.tell(
-              "%s %s %s %s %s %s"
-                  .formatted(site.id, j.kind(), j.subject(), j.from(), j.to(), j.reason()));
-        }
-      }
+      case SiteCommand.Journal j -> journal(j);
+      case SiteCommand.Remember r -> site.remember(r);
+      case SiteCommand.ReleaseServer r -> change(r.node(), r.commandId(), SimServer::release);
       case SiteCommand.KeepOverride _, SiteCommand.Repaired _ -> {}
-      case SiteCommand.Remember r -> {
-        site.remember(r);
-        return false;
-      }
-      case SiteCommand.Show s -> {}
-      case SiteCommand.Manage m -> {}
-      case SiteCommand.ReleaseServer r ->
-          change(r.service(), r.node(), r.commandId(), SimServer::release);
-      case SiteCommand.FenceHook h -> {}
+      case SiteCommand.Show _, SiteCommand.Manage _, SiteCommand.FenceHook _ -> {}
       case SiteCommand.Reaches r -> {
         if (world.pair != null) {
           world.pair.side(site).reaches(r.seenAt());
@@ -152,30 +111,36 @@ final class SimHands {
       }
       case SiteCommand.Answered a -> {
         site.accepted = a.answers().stream().allMatch(Answer::accepted);
-        if (world.telling()) {
-          world.tell(site.id + " answers: " + Answer.lines(a.answers()));
-        }
+        world.tell(site.id + " answers: " + Answer.lines(a.answers()));
       }
     }
-    return true;
+    return !(command instanceof SiteCommand.Propose
+        || command instanceof SiteCommand.PollWithin
+        || command instanceof SiteCommand.HoldDeadMan
+        || command instanceof SiteCommand.TakeDeadMan
+        || command instanceof SiteCommand.Remember);
+  }
+
+  private void journal(SiteCommand.Journal j) {
+    if (j.lost().isPresent()) {
+      SimService service = world.server(NodeAddress.parse(j.subject())).service;
+      world.checker.atRisk(service.index, j.lost().get() instanceof Gap.Nothing);
+    }
+    if (world.telling()) {
+      world.tell(
+          "%s %s %s %s %s %s"
+              .formatted(site.id, j.kind(), j.subject(), j.from(), j.to(), j.reason()));
+    }
   }
 
   private void propose(LedgerCommand command) {
     world.bugs.proposed(site, command);
     if (world.broken.is(Break.PAIR_LETS_GO)
         && command instanceof LedgerCommand.SetInSyncSites list
-        && site.pollers.stream().noneMatch(p -> world.server(p.address()).up)) {
+        && site.pollers.stream().noneMatch(p -> world.server(p.address).up)) {
       site.releaseNow(list.service());
     } else {
       world.ledger.propose(site, command);
-    }
-  }
-
-  private void poll(SiteCommand.PollWithin p) {
-    for (SimPoller poller : site.pollers) {
-      if (poller.address().equals(p.node())) {
-        poller.within(site.clock().span(p.delay()));
-      }
     }
   }
 
@@ -214,104 +179,90 @@ final class SimHands {
   }
 
   private void reply(long delay, boolean ok, Consumer<Boolean> answer) {
-    long run = site.run;
-    world.time.after(
-        delay,
-        () -> {
-          if (site.run == run) {
-            answer.accept(ok);
-          }
-        });
+    site.after(delay, () -> answer.accept(ok));
   }
 
-  private void change(
-      ServiceName service, NodeAddress node, long commandId, Consumer<SimServer> effect) {
-    statement(
-        node,
-        CHANGE,
+  /** The session that holds the lock may have to be made first; until the deadline at most. */
+  private void onceLocked(NodeAddress node, long deadline, long run, Runnable statement) {
+    if (site.run == run && !lock(node).held() && site.now() < deadline) {
+      world.time.after(world.chance.ms(10, 40), () -> onceLocked(node, deadline, run, statement));
+    } else {
+      statement.run();
+    }
+  }
+
+  private ServiceName service(NodeAddress node) {
+    return world.server(node).service.name;
+  }
+
+  /** The answer to a change, with what is said when it failed. */
+  private Consumer<Boolean> changed(NodeAddress node, long id, String whyNot) {
+    return ok ->
+        site.event(new SiteEvent.ChangeDone(service(node), node, id, ok, ok ? "" : whyNot));
+  }
+
+  private void change(NodeAddress node, long id, Consumer<SimServer> effect) {
+    Predicate<SimServer> succeeds =
         s -> {
           effect.accept(s);
           return true;
-        },
-        ok ->
-            site.event(
-                new SiteEvent.ChangeDone(service, node, commandId, ok, ok ? "" : "no answer")));
+        };
+    statement(node, CHANGE, succeeds, changed(node, id, "no answer"));
   }
 
   private void prepare(SiteCommand.Prepare p) {
-    statement(
-        p.node(),
-        p.budget(),
+    Predicate<SimServer> applies =
         s -> {
           s.stopReceiver();
-          if (fails()) {
-            return false;
-          }
-          return s.applyAll();
-        },
-        ok ->
-            world.time.after(
-                world.chance.ms(0, 150),
-                () ->
-                    site.event(
-                        new SiteEvent.PrepareDone(
-                            p.service(),
-                            p.node(),
-                            p.commandId(),
-                            ok,
-                            ok ? Optional.of(world.server(p.node()).executed()) : Optional.empty(),
-                            ok ? "" : "the applier is slow",
-                            "",
-                            !ok && world.server(p.node()).busy()
-                                ? "applies what it received"
-                                : ""))));
+          return !fails() && s.applyAll();
+        };
+    Consumer<Boolean> answer =
+        ok -> world.time.after(world.chance.ms(0, 150), () -> prepared(p, ok));
+    statement(p.node(), p.budget(), applies, answer);
+  }
+
+  private void prepared(SiteCommand.Prepare p, boolean ok) {
+    SimServer s = world.server(p.node());
+    Optional<GtidSet> has = ok ? Optional.of(s.executed()) : Optional.empty();
+    String whyNot = ok ? "" : "the applier is slow";
+    String busy = !ok && s.busy() ? "applies what it received" : "";
+    site.event(
+        new SiteEvent.PrepareDone(p.service(), p.node(), p.commandId(), ok, has, whyNot, "", busy));
   }
 
   /** Conditional on the lock that this process holds, and on being in time. */
   private void makeWritable(SiteCommand.MakeWritable w) {
     long deadline = Math.min(site.now() + w.budget(), lock(w.node()).until());
-    long late =
-        world.broken.is(Break.UNCONDITIONAL_OPEN) && world.chance.oneIn(2)
-            ? world.chance.ms(0, 12_000)
-            : 0;
+    Runnable open =
+        () -> statement(w.node(), w.budget(), s -> opens(s, w, deadline), ok -> opened(w, ok));
     long run = site.run;
-    world.time.after(late, () -> makeWritable(w, deadline, run));
+    if (world.broken.is(Break.UNCONDITIONAL_OPEN)) {
+      world.time.after(world.chance.oneIn(2) ? world.chance.ms(0, 12_000) : 0, open);
+    } else {
+      world.time.after(0, () -> onceLocked(w.node(), deadline, run, open));
+    }
   }
 
-  /** The session that holds the lock may have to be made first. */
-  private void makeWritable(SiteCommand.MakeWritable w, long deadline, long run) {
-    boolean careless = world.broken.is(Break.UNCONDITIONAL_OPEN);
-    SimLock lock = lock(w.node());
-    if (site.run == run && !careless && !lock.held() && site.now() < deadline) {
-      world.time.after(world.chance.ms(10, 40), () -> makeWritable(w, deadline, run));
-      return;
+  private boolean opens(SimServer s, SiteCommand.MakeWritable w, long deadline) {
+    boolean may =
+        lock(w.node()).held() && site.now() < deadline && !s.fencePending && !s.diskHangs();
+    if (s.staysShut || !(may || world.broken.is(Break.UNCONDITIONAL_OPEN))) {
+      return false;
     }
-    statement(
-        w.node(),
-        w.budget(),
-        s -> {
-          if (!careless
-              && !(lock.held() && site.now() < deadline && !s.fencePending && !s.diskHangs())) {
-            return false;
-          }
-          if (s.staysShut) {
-            return false;
-          }
-          if (w.commandId() % LATE_JUMP == 0 && !world.calm) {
-            s.jump(w.epoch());
-            return false;
-          }
-          s.open(w.epoch());
-          return !s.failsOpen;
-        },
-        ok -> {
-          if (ok && world.broken.is(Break.EARLY_DNS)) {
-            world.published(site, w.service(), w.epoch());
-          }
-          site.event(
-              new SiteEvent.WritableDone(
-                  w.service(), w.node(), w.commandId(), ok, ok ? "" : "no lock"));
-        });
+    if (w.commandId() % LATE_JUMP == 0 && !world.calm) {
+      s.jump(w.epoch());
+      return false;
+    }
+    s.open(w.epoch());
+    return !s.failsOpen;
+  }
+
+  private void opened(SiteCommand.MakeWritable w, boolean ok) {
+    if (ok && world.broken.is(Break.EARLY_DNS)) {
+      world.published(site, w.service(), w.epoch());
+    }
+    String whyNot = ok ? "" : "no lock";
+    site.event(new SiteEvent.WritableDone(w.service(), w.node(), w.commandId(), ok, whyNot));
   }
 
   /** On the process's disk first, beside what the server was told until then. */
@@ -332,24 +283,11 @@ final class SimHands {
 
   /** A server that takes writes already: its dead-man is armed while the lock is held. */
   private void adopt(SiteCommand.AdoptServer a) {
-    long deadline = Math.min(site.now() + a.budget(), lock(a.node()).until());
-    adopt(a, deadline, site.run);
-  }
-
-  private void adopt(SiteCommand.AdoptServer a, long deadline, long run) {
     SimLock lock = lock(a.node());
-    if (site.run == run && !lock.held() && site.now() < deadline) {
-      world.time.after(world.chance.ms(10, 40), () -> adopt(a, deadline, run));
-      return;
-    }
-    statement(
-        a.node(),
-        a.budget(),
-        s -> lock.held() && site.now() < deadline && s.adopt(a.epoch()),
-        ok ->
-            site.event(
-                new SiteEvent.ChangeDone(
-                    a.service(), a.node(), a.commandId(), ok, ok ? "" : "no lock")));
+    long deadline = Math.min(site.now() + a.budget(), lock.until());
+    Predicate<SimServer> adopts = s -> lock.held() && site.now() < deadline && s.adopt(a.epoch());
+    var answer = changed(a.node(), a.commandId(), "no lock");
+    onceLocked(a.node(), deadline, site.run, () -> statement(a.node(), a.budget(), adopts, answer));
   }
 
   /**
@@ -361,48 +299,35 @@ final class SimHands {
     long lasts = Math.max(0, t.until() - site.now());
     long until =
         lasts == 0 ? Long.MIN_VALUE : world.time.now() + world.server(t.node()).span(lasts) + more;
-    tolerate(t, until, site.now() + CHANGE, site.run);
-  }
-
-  private void tolerate(SiteCommand.Tolerate t, long until, long deadline, long run) {
-    SimLock lock = lock(t.node());
-    if (site.run == run && !lock.held() && site.now() < deadline) {
-      world.time.after(world.chance.ms(10, 40), () -> tolerate(t, until, deadline, run));
-      return;
-    }
-    statement(
-        t.node(),
-        CHANGE,
+    Predicate<SimServer> tolerates =
         s -> {
-          if (!lock.held()) {
-            return false;
+          boolean held = lock(t.node()).held();
+          if (held) {
+            s.tolerate(until);
           }
-          s.tolerate(until);
-          return true;
-        },
-        ok ->
-            site.event(
-                new SiteEvent.ChangeDone(
-                    t.service(), t.node(), t.commandId(), ok, ok ? "" : "no lock")));
+          return held;
+        };
+    var answer = changed(t.node(), t.commandId(), "no lock");
+    Runnable send = () -> statement(t.node(), CHANGE, tolerates, answer);
+    onceLocked(t.node(), site.now() + CHANGE, site.run, send);
   }
 
   // ---- fences -------------------------------------------------------------------------------
 
   private void fenceRemote(SiteCommand.FenceRemote f) {
-    long there = world.net.delay(site.index, world.server(f.node()).site);
     int other = world.server(f.node()).site;
     world.time.after(
-        there,
+        world.net.delay(site.index, other),
         () -> {
           if (world.net.link(site.index, other)) {
-            fence(f.service(), f.node(), f.commandId(), f.budget());
+            fence(f.node(), f.commandId(), f.budget());
           } else {
-            reply(f.budget(), false, ok -> fenceDone(f.service(), f.node(), f.commandId(), false));
+            site.after(f.budget(), () -> fenceDone(f.node(), f.commandId(), false));
           }
         });
   }
 
-  private void fence(ServiceName service, NodeAddress node, long commandId, long budget) {
+  private void fence(NodeAddress node, long commandId, long budget) {
     SimServer s = world.server(node);
     long takes =
         world.shape.slowFences() && !world.calm && world.chance.oneIn(3)
@@ -411,7 +336,7 @@ final class SimHands {
     long boot = s.boots;
     boolean back = s.site == site.index || world.net.link(s.site, site.index);
     if (world.broken.is(Break.FALSE_FENCE) && s.answers()) {
-      reply(takes, back, ok -> fenceDone(service, node, commandId, ok));
+      reply(takes, back, ok -> fenceDone(node, commandId, ok));
       world.time.after(takes + world.chance.ms(500, 4000), () -> carryOut(s, boot));
       return;
     }
@@ -426,10 +351,7 @@ final class SimHands {
         back,
         ok ->
             fenceDone(
-                service,
-                node,
-                commandId,
-                ok && (!s.up || s.answers() && s.boots == boot && s.readOnly)));
+                node, commandId, ok && (!s.up || s.answers() && s.boots == boot && s.readOnly)));
   }
 
   private static void carryOut(SimServer s, long boot) {
@@ -438,8 +360,8 @@ final class SimHands {
     }
   }
 
-  private void fenceDone(ServiceName service, NodeAddress node, long commandId, boolean safe) {
+  private void fenceDone(NodeAddress node, long commandId, boolean safe) {
     String outcome = safe ? "FENCED" : "FAILED";
-    site.event(new SiteEvent.FenceDone(service, node, commandId, safe, outcome, 1000, "sim"));
+    site.event(new SiteEvent.FenceDone(service(node), node, commandId, safe, outcome, 1000, "sim"));
   }
 }

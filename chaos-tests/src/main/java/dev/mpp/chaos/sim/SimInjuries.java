@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /**
  * What people and disks do to servers that are well otherwise. Where rows are missing afterwards an
@@ -51,13 +50,13 @@ final class SimInjuries {
             this::delay,
             this::damage,
             this::restore,
-            this::stranger,
+            atActive(this::stranger),
             this::revoke,
             this::restartReplication);
     kinds =
         large
-            ? List.of(this::largeTransaction)
-            : shut ? List.of(this::shut) : List.of(own.of(all), own.of(all), own.of(all));
+            ? List.of(atActive(this::largeTransaction))
+            : shut ? List.of(atActive(this::shut)) : List.of(own.of(all), own.of(all), own.of(all));
   }
 
   void strike() {
@@ -77,6 +76,11 @@ final class SimInjuries {
         .findFirst();
   }
 
+  /** It hits the ACTIVE server of the chosen one's service, if there is one. */
+  private Consumer<SimServer> atActive(Consumer<SimServer> injury) {
+    return any -> active(any.service).ifPresent(injury);
+  }
+
   private void hangDisk(SimServer s) {
     if (world.mayHang() && s.answers()) {
       told("the disk hangs of", s);
@@ -94,36 +98,33 @@ final class SimInjuries {
   /** Or it is off for a while. Assumption A13: its site sees it, and reaches the ledger. */
   private void reset(SimServer any) {
     pass(1_000); // the fault before it shows
-    active(any.service)
-        .filter(
-            active -> world.ledger.view(world.sites[active.site]).entry(any.service.name).serving())
-        .filter(
-            active ->
-                Stream.of(world.sites)
-                    .allMatch(
-                        site ->
-                            !site.has(any.service)
-                                || (site.alive() && world.net.both(site.index, active.site))))
-        .ifPresent(
-            active -> {
-              boolean off = chance.oneIn(2);
-              SimSite away = world.sites[chance.of(any.service.servers).site];
-              if (away.index != active.site && world.calm) {
-                away.kill(false);
-                pass(10_000);
-                world.time.after(20_000 * MS, () -> world.faults.restart(away));
-              }
-              told(off ? "the binary log is off at" : "RESET MASTER at", active);
-              active.resetLog(off);
-              resets.put(any.service, active);
-              world.sites[active.site].pollers.forEach(poller -> poller.within(0));
-              pass(2_000);
-              if (off) {
-                world.faults.crash(active);
-                world.faults.boot(active);
-              }
-              pass(away.running ? 0 : 20_000);
-            });
+    SimServer active = active(any.service).filter(this::heardByAll).orElse(null);
+    if (active == null) {
+      return;
+    }
+    boolean off = chance.oneIn(2);
+    SimSite away = world.sites[chance.of(any.service.servers).site];
+    if (away.index != active.site && world.calm) {
+      away.kill(false);
+      pass(10_000);
+      world.time.after(20_000 * MS, () -> world.faults.restart(away));
+    }
+    told(off ? "the binary log is off at" : "RESET MASTER at", active);
+    active.resetLog(off);
+    resets.put(any.service, active);
+    world.sites[active.site].pollers.forEach(poller -> poller.within(0));
+    pass(2_000);
+    if (off) {
+      world.faults.crash(active);
+      world.faults.boot(active);
+    }
+    pass(away.running ? 0 : 20_000);
+  }
+
+  private boolean heardByAll(SimServer active) {
+    return world.ledger.view(world.sites[active.site]).entry(active.service.name).serving()
+        && world.sitesWith(active.service).stream()
+            .allMatch(site -> site.alive() && world.net.both(site.index, active.site));
   }
 
   private void filter(SimServer s) {
@@ -168,36 +169,26 @@ final class SimInjuries {
   }
 
   /** Every other time the ACTIVE server dies while the others apply it, and is back before them. */
-  private void largeTransaction(SimServer any) {
-    SimServer active = active(any.service).orElse(null);
-    if (active == null) {
-      return;
-    }
+  private void largeTransaction(SimServer active) {
     told("a transaction that takes long to apply is written at", active);
-    any.service.servers.stream()
+    active.service.servers.stream()
         .filter(SimInjuries::applies)
         .forEach(s -> s.largeTransaction(chance.ms(5_000, 60_000)));
     if (chance.oneIn(2)) {
       pass(500);
-      world.faults.crash(active);
-      world.time.after(chance.ms(1_000, 15_000), () -> world.faults.boot(active));
+      world.faults.crashFor(active, () -> chance.ms(1_000, 15_000));
     }
   }
 
   /** The ACTIVE server is lost for a moment, while no other one can be opened. */
-  private void shut(SimServer any) {
-    SimServer active = active(any.service).orElse(null);
-    if (active == null) {
-      return;
-    }
+  private void shut(SimServer active) {
     told("no server can be opened but", active);
-    for (SimServer s : any.service.servers) {
+    for (SimServer s : active.service.servers) {
       s.staysShut = s != active && chance.oneIn(2);
       s.failsOpen = s != active;
       world.time.after(chance.ms(5_000, 30_000), () -> s.staysShut = s.failsOpen = false);
     }
-    world.faults.crash(active);
-    world.time.after(chance.ms(500, 8_000), () -> world.faults.boot(active));
+    world.faults.crashFor(active, () -> chance.ms(500, 8_000));
   }
 
   /** Of the ACTIVE server, or of a standby: its data are those of a while ago. */
@@ -211,25 +202,22 @@ final class SimInjuries {
     if (s.up && (s != active || world.sites[s.site].knows(s, OLD_ENOUGH + 10_000 * MS))) {
       told("a backup is restored at", s);
       s.restore(age / world.shape.writeEvery());
-      world.sites[s.site].hands().lock(s.address).serverLost();
+      s.lockLost();
     }
   }
 
-  private void stranger(SimServer any) {
-    active(any.service)
-        .ifPresent(
-            s -> {
-              told("a replica that MPP does not know acknowledges to", s);
-              s.stranger(true);
-              world.time.after(chance.ms(1_000, 90_000), () -> s.stranger(false));
-            });
+  private void stranger(SimServer s) {
+    told("a replica that MPP does not know acknowledges to", s);
+    s.stranger(true);
+    world.time.after(chance.ms(1_000, 90_000), () -> s.stranger(false));
   }
 
   private void revoke(SimServer s) {
     told("MPP's rights are revoked at", s);
     SimSite site = world.sites[s.site];
-    site.denied(s.address, true);
-    world.time.after(chance.ms(500, 30_000), () -> site.denied(s.address, false));
+    Consumer<Boolean> deny = on -> site.poller(s.address).ifPresent(p -> p.denied(on));
+    deny.accept(true);
+    world.time.after(chance.ms(500, 30_000), () -> deny.accept(false));
   }
 
   private void restartReplication(SimServer s) {
@@ -260,7 +248,7 @@ final class SimInjuries {
         return active.writable();
       }
       case 2 -> {
-        stranger(active);
+        active(active.service).ifPresent(this::stranger);
         pass(5_000);
         world.net.trouble(active.site, 6_000, 0);
         pass(2_000);
@@ -296,22 +284,18 @@ final class SimInjuries {
   }
 
   private void pass(long millis) {
-    world.time.runUntil(world.time.now() + millis * MS);
+    world.pass(millis * MS);
   }
 
   /** What its process had not noted yet, or lost with its disk, somebody looks for himself. */
   void restarted(SimSite site) {
-    world.services.forEach(
-        s ->
-            s.servers.stream()
-                .filter(o -> o.site == site.index && !site.doubts(o.address))
-                .forEach(SimServer::bringBack));
+    world.serversAt(site).stream()
+        .filter(s -> !site.doubts(s.address))
+        .forEach(SimServer::bringBack);
   }
 
   private void told(String what, SimServer server) {
-    if (world.telling()) {
-      world.tell("INJURY " + what + " " + server.address);
-    }
+    world.tell("INJURY " + what + " " + server.address);
   }
 
   /**
@@ -320,7 +304,7 @@ final class SimInjuries {
    */
   void decide(SimService service) {
     SimServer reset = resets.get(service);
-    if (reset != null && reset.up && service.servers.stream().noneMatch(SimServer::writable)) {
+    if (reset != null && reset.up && service.writer().isEmpty()) {
       reset.takeOver();
     }
   }
@@ -336,7 +320,7 @@ final class SimInjuries {
     Optional<SimServer> active = active(service);
     for (SimServer s : service.servers) {
       s.delay(false);
-      if (service.servers.stream().noneMatch(SimServer::writable)) {
+      if (service.writer().isEmpty()) {
         s.bringBack();
       }
       SimSite site = world.sites[s.site];

@@ -10,6 +10,7 @@ import dev.mpp.core.model.SiteId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * What a correct Raft may do to a proposal, and no more: lose it before it is committed, commit it
@@ -86,15 +87,6 @@ final class SimLedger implements SimAgreement {
     site.applied = emptyDisk ? 0 : Math.max(0, site.applied - world.chance.below(40));
     site.caughtUp &= !emptyDisk || site.inert;
   }
-
-  @Override
-  public void booted(SimSite site) {}
-
-  @Override
-  public void freezing(SimSite site) {}
-
-  @Override
-  public void thawed(SimSite site) {}
 
   @Override
   public void propose(SimSite from, LedgerCommand command) {
@@ -179,21 +171,17 @@ final class SimLedger implements SimAgreement {
   private void deliver(SimSite site) {
     if (site.running && !site.delivering && leader != NOBODY && !site.inert) {
       site.delivering = true;
-      long run = site.run;
-      long delay = world.net.delay(leader, site.index) + site.applyLag;
-      world.time.after(delay, () -> delivered(site, run));
+      site.after(world.net.delay(leader, site.index) + site.applyLag, () -> delivered(site));
     }
   }
 
-  private void delivered(SimSite site, long run) {
-    if (site.run != run) {
-      return;
-    }
+  private void delivered(SimSite site) {
     site.delivering = false;
     if (site.frozen || leader == NOBODY || !world.net.both(leader, site.index)) {
       return; // when it thaws or the link heals
     }
     site.beforeApplying();
+    long run = site.run;
     int end = log.size();
     while (site.applied < end && site.run == run) {
       site.apply(log.get(site.applied++));
@@ -226,24 +214,17 @@ final class SimLedger implements SimAgreement {
       flush(false);
       return;
     }
-    List<Integer> able = new ArrayList<>();
-    for (SimSite s : world.sites) {
-      if (s.voter() && leads(s.index)) {
-        able.add(s.index);
-      }
-    }
+    List<SimSite> able = Stream.of(world.sites).filter(s -> s.voter() && leads(s.index)).toList();
     if (able.isEmpty()) {
       return; // whatever changes that, looks again
     }
-    lead(world.chance.of(able));
+    lead(world.chance.of(able).index);
   }
 
   private void lead(int next) {
     leader = next;
     term++;
-    if (world.telling()) {
-      world.tell(world.sites[next].id + " leads the ledger in term " + term);
-    }
+    world.tell(world.sites[next].id + " leads the ledger in term " + term);
     flush(true);
     changed();
   }

@@ -49,15 +49,11 @@ final class SimLock {
   private void acquire(long delay) {
     if (!acquiring) {
       acquiring = true;
-      long run = site.run;
-      world.time.after(delay, () -> acquireNow(run));
+      site.after(delay, this::acquireNow);
     }
   }
 
-  private void acquireNow(long run) {
-    if (site.run != run) {
-      return;
-    }
+  private void acquireNow() {
     acquiring = false;
     if (refreshing || site.frozen || !permitted()) {
       return;
@@ -67,6 +63,10 @@ final class SimLock {
       return;
     }
     session = world.nextSession();
+    refresh();
+  }
+
+  private void refresh() {
     refreshing = true;
     since = world.time.now();
     server.lock(session, Long.MAX_VALUE);
@@ -76,7 +76,7 @@ final class SimLock {
   private void lapseAt() {
     long mine = session;
     world.time.at(
-        site.clock().when(until),
+        site.clock.when(until),
         () -> {
           if (refreshing && mine == session) {
             if (permitted()) {
@@ -130,10 +130,7 @@ final class SimLock {
       return;
     }
     if (server.answers() && server.lockedBy(session)) {
-      refreshing = true;
-      since = world.time.now();
-      server.lock(session, Long.MAX_VALUE);
-      lapseAt();
+      refresh();
     } else {
       acquire(world.chance.ms(1, 60));
     }

@@ -38,7 +38,7 @@ final class SimOrders {
     SimService service = chance.of(world.services);
     SimServer server = chance.of(service.servers);
     SimSite owner = world.sites[server.site];
-    SimSite any = world.sites[chance.below(world.sites.length)];
+    SimSite any = world.faults.site();
     switch (chance.below(14)) {
       case 0 -> pause(any, service, true);
       case 1 -> pause(any, service, false);
@@ -64,14 +64,7 @@ final class SimOrders {
         told("end the switchover of " + service.name + " at " + any.id);
         any.event(new SiteEvent.OperatorCancelSwitchover(service.name, "ann", ""));
       }
-      case 9 ->
-          order(
-              any,
-              owner.id,
-              chance.oneIn(2)
-                  ? Optional.empty()
-                  : Optional.of(
-                      chance.oneIn(2) ? SiteOrder.Mode.DRAIN : SiteOrder.Mode.MAINTENANCE));
+      case 9 -> order(any, owner.id, chance.oneIn(2) ? Optional.empty() : Optional.of(mode()));
       case 10 -> prefer(any, service, chance.oneIn(3) ? Optional.empty() : Optional.of(owner.id));
       default -> {
         NodeOverride what = chance.of(OVERRIDES);
@@ -81,6 +74,10 @@ final class SimOrders {
                 service.name, server.address, what, chance.ms(0, 20_000), 0, "ann", ""));
       }
     }
+  }
+
+  private SiteOrder.Mode mode() {
+    return world.chance.oneIn(2) ? SiteOrder.Mode.DRAIN : SiteOrder.Mode.MAINTENANCE;
   }
 
   /**
@@ -99,8 +96,8 @@ final class SimOrders {
     List<NodeAddress> pool = List.copyOf(all.subList(0, 1 + chance.below(all.size())));
     told("the pool of " + owner.id + " becomes " + pool);
     Map<SimSite, Long> later = new LinkedHashMap<>();
-    for (SimSite other : world.sites) {
-      if (other != owner && other.has(service)) {
+    for (SimSite other : world.sitesWith(service)) {
+      if (other != owner) {
         later.put(other, chance.ms(0, 60_000));
       }
     }
@@ -132,17 +129,11 @@ final class SimOrders {
 
   private void rpo(SimSite site, SimService service, boolean zero, Runnable then) {
     told("rpo: " + (zero ? "zero" : "availability") + " for " + service.name + " at " + site.id);
-    site.reload(
-        service.name,
-        s -> world.service(s.name(), s.pools(), site.pool(s.name()), zero),
-        true,
-        then);
+    site.reload(service.name, s -> world.service(s.name(), s.pools(), site.id, zero), true, then);
   }
 
   private void told(String what) {
-    if (world.telling()) {
-      world.tell("ORDER " + what);
-    }
+    world.tell("ORDER " + what);
   }
 
   private void switchover(SimSite site, SimService service, SimSite target) {
@@ -185,11 +176,7 @@ final class SimOrders {
   void recoverAll() {
     for (SimService service : world.services) {
       if (world.ledger.entry(service.name).paused().isPresent()) {
-        for (SimSite site : world.sites) {
-          if (site.has(service)) {
-            pause(site, service, false);
-          }
-        }
+        world.sitesWith(service).forEach(site -> pause(site, service, false));
       }
       for (SimServer s : service.servers.stream().filter(s -> !s.lacksRows()).toList()) {
         told("recover " + s.address);
@@ -206,11 +193,9 @@ final class SimOrders {
       for (SimServer s : service.servers) {
         lift(world.sites[s.site], service, s);
       }
-      for (SimSite s : world.sites) {
-        if (s.has(service)) {
-          pause(s, service, false);
-          prefer(s, service, Optional.empty());
-        }
+      for (SimSite s : world.sitesWith(service)) {
+        pause(s, service, false);
+        prefer(s, service, Optional.empty());
       }
     }
     for (SimSite about : world.sites) {

@@ -6,7 +6,6 @@ import dev.mpp.core.model.CheckpointClass;
 import dev.mpp.core.model.Ladder;
 import dev.mpp.core.site.CheckpointBoard;
 import java.util.List;
-import java.util.function.IntFunction;
 
 /**
  * The world as two sites see it: an uplink each, over which a site reaches its external checkpoint,
@@ -19,7 +18,7 @@ final class SimOutlook {
   private static final Ladder LADDER = Ladder.DEFAULT;
 
   private final SimWorld world;
-  private final IntFunction<SimPairSide> sides;
+  private final SimPair pair;
   private final int[] lost = new int[2];
   private final int[] dark = new int[2];
   private int divided;
@@ -29,9 +28,9 @@ final class SimOutlook {
 
   private final boolean[] probing = new boolean[2];
 
-  SimOutlook(SimWorld world, IntFunction<SimPairSide> sides) {
+  SimOutlook(SimWorld world, SimPair pair) {
     this.world = world;
-    this.sides = sides;
+    this.pair = pair;
   }
 
   CheckpointBoard board() {
@@ -83,7 +82,7 @@ final class SimOutlook {
   private void turned(int site, boolean saw) {
     SimSite s = world.sites[site];
     if (saw && !sees(site) && s.alive()) {
-      sides.apply(site).blinded();
+      pair.side(s).blinded();
     }
     changed(site);
   }
@@ -110,32 +109,21 @@ final class SimOutlook {
   private void changed(int site) {
     if (!probing[site]) {
       probing[site] = true;
-      long run = world.sites[site].run;
-      world.time.after(
-          (long) (world.chance.unit() * world.shape.probeEvery()),
-          () -> probe(world.sites[site], run));
+      SimSite s = world.sites[site];
+      s.after((long) (world.chance.unit() * world.shape.probeEvery()), () -> probe(s));
     }
   }
 
-  private void probe(SimSite site, long run) {
-    if (site.run != run) {
-      return;
-    }
+  private void probe(SimSite site) {
     boolean ok = sees(site.index) || world.broken.is(Break.PAIR_NO_REACH);
-    long startedAt = site.now();
+
     long takes = ok ? world.chance.ms(1, 60) : world.shape.probeTimeout();
-    world.time.after(
-        takes,
-        () -> {
-          if (site.run == run) {
-            site.event(
-                new SiteEvent.CheckpointResult(EXTERNAL, ok, ok ? "" : "no answer", startedAt, 0));
-          }
-        });
+    var result = new SiteEvent.CheckpointResult(EXTERNAL, ok, ok ? "" : "no answer", site.now(), 0);
+    site.after(takes, () -> site.event(result));
     if (ok) {
       probing[site.index] = false;
     } else {
-      world.time.after(takes + world.shape.probeEvery(), () -> probe(site, run));
+      site.after(takes + world.shape.probeEvery(), () -> probe(site));
     }
   }
 }

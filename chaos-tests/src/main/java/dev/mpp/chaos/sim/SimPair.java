@@ -11,11 +11,13 @@ import dev.mpp.core.pair.PairOutput;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The production ledger of two sites, one on each, and what the judges are told of it. */
+/**
+ * The production ledger of two sites, one on each, and what the judges are told of it. Nobody
+ * leads: each register has its owner.
+ */
 final class SimPair implements SimAgreement {
   private final SimWorld world;
   final SimOutlook outlook;
@@ -25,17 +27,13 @@ final class SimPair implements SimAgreement {
 
   SimPair(SimWorld world) {
     this.world = world;
-    this.outlook = new SimOutlook(world, this::side);
+    this.outlook = new SimOutlook(world, this);
     sides[0] = new SimPairSide(world, this, 0);
     sides[1] = new SimPairSide(world, this, 1);
   }
 
   SimPairSide side(SimSite site) {
     return sides[site.index];
-  }
-
-  SimPairSide side(int site) {
-    return sides[site];
   }
 
   SimPairSide other(SimPairSide side) {
@@ -77,21 +75,6 @@ final class SimPair implements SimAgreement {
   public void thawed(SimSite site) {
     side(site).thawed();
     outlook.look(site);
-  }
-
-  @Override
-  public void changed() {}
-
-  /** Nobody leads: each register has its owner. */
-  @Override
-  public void prefer(SimSite site) {}
-
-  @Override
-  public void giveWay(SimSite from, SiteId to) {}
-
-  @Override
-  public Optional<SiteId> leaderFor(int member) {
-    return Optional.empty();
   }
 
   // ---- what the judges are told -------------------------------------------------------------
@@ -199,6 +182,6 @@ final class SimPair implements SimAgreement {
   }
 
   private int priority(SiteId site) {
-    return java.util.Objects.requireNonNull(world.members().get(site)).priority();
+    return java.util.Objects.requireNonNull(world.members.get(site)).priority();
   }
 }

@@ -2,9 +2,9 @@ package dev.mpp.chaos.sim;
 
 import dev.mpp.chaos.sim.base.Break;
 import dev.mpp.chaos.sim.base.Chance;
-import dev.mpp.core.event.SiteEvent;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * What goes wrong between two sites without a witness: ways and uplinks one by one and together,
@@ -54,22 +54,12 @@ final class SimPairFaults {
     return chance.oneIn(3) ? chance.ms(500, 8_000) : chance.ms(8_000, 45_000);
   }
 
-  private void told(String what, Object about) {
-    if (world.telling()) {
-      world.tell("FAULT " + what + " " + about);
-    }
-  }
-
-  private SimSite site() {
-    return world.sites[chance.below(2)];
-  }
-
   private SimSite other(SimSite s) {
     return world.sites[1 - s.index];
   }
 
   /** From now until then. */
-  private void during(long duration, java.util.function.Consumer<Boolean> change) {
+  private void during(long duration, Consumer<Boolean> change) {
     faults.links(() -> change.accept(true));
     world.time.after(duration, () -> faults.links(() -> change.accept(false)));
   }
@@ -78,7 +68,8 @@ final class SimPairFaults {
     int way = chance.below(world.net.ways());
     boolean whole = chance.oneIn(2);
     int from = chance.below(2);
-    told("way " + way + " is cut" + (whole ? "" : " from"), whole ? "" : world.sites[from].id);
+    faults.told(
+        "way " + way + " is cut" + (whole ? "" : " from"), whole ? "" : world.sites[from].id);
     during(
         duration(),
         on -> {
@@ -93,7 +84,7 @@ final class SimPairFaults {
   private void cutAll() {
     long duration = duration();
     int rejects = (int) (duration % 2);
-    told("every way is cut", rejects == 0 ? "" : "by a firewall that refuses");
+    faults.told("every way is cut", rejects == 0 ? "" : "by a firewall that refuses");
     during(
         duration,
         on -> {
@@ -103,14 +94,14 @@ final class SimPairFaults {
   }
 
   private void loseWorld() {
-    SimSite s = site();
-    told("uplink lost at", s.id);
+    SimSite s = faults.site();
+    faults.told("uplink lost at", s.id);
     during(duration(), on -> pair.outlook.lose(s.index, on));
   }
 
   private void isolate() {
-    SimSite s = site();
-    told("every way and the uplink lost at", s.id);
+    SimSite s = faults.site();
+    faults.told("every way and the uplink lost at", s.id);
     long wayFirst = chance.oneIn(2) ? chance.ms(0, 8_000) : 0;
     long duration = duration();
     during(duration + wayFirst, on -> world.net.isolate(0, on));
@@ -118,7 +109,7 @@ final class SimPairFaults {
   }
 
   private void divide() {
-    told("the sites lost each other, and nothing else", "");
+    faults.told("the sites lost each other, and nothing else", "");
     during(
         duration(),
         on -> {
@@ -129,8 +120,8 @@ final class SimPairFaults {
 
   /** Machines, router and all. */
   private void blackOut() {
-    SimSite s = site();
-    told("power lost for long at", s.id);
+    SimSite s = faults.site();
+    faults.told("power lost for long at", s.id);
     long duration = duration();
     powerOff(s, duration);
     world.time.after(duration + chance.ms(0, 3_000), () -> faults.restart(s));
@@ -139,21 +130,16 @@ final class SimPairFaults {
   private void powerOff(SimSite s, long duration) {
     s.kill(true);
     during(duration, on -> pair.outlook.darken(s.index, on));
-    for (SimService service : world.services) {
-      for (SimServer server : service.servers) {
-        if (server.site == s.index) {
-          faults.crash(server);
-          world.time.after(duration + chance.ms(0, 3_000), () -> faults.boot(server));
-        }
-      }
+    for (SimServer server : world.serversAt(s)) {
+      faults.crashFor(server, () -> duration + chance.ms(0, 3_000));
     }
   }
 
   /** Process or host; its server goes on until its dead-man acts. */
   private void deadForLong() {
-    SimSite s = site();
+    SimSite s = faults.site();
     boolean silently = chance.oneIn(2);
-    told(silently ? "host of node lost for long" : "node killed for long", s.id);
+    faults.told(silently ? "host of node lost for long" : "node killed for long", s.id);
     s.kill(silently);
     world.time.after(duration(), () -> faults.restart(s));
   }
@@ -165,7 +151,7 @@ final class SimPairFaults {
   void inTurn() {
     SimSite first = world.sites[world.sites[1].holdsRole(world.services.getFirst().name) ? 1 : 0];
     SimSite second = other(first);
-    told("alone in turn:", second.id + ", " + first.id);
+    faults.told("alone in turn:", second.id + ", " + first.id);
     during(IN_TURN - 8_000 * MS, on -> world.net.isolate(0, on));
     world.time.after(
         chance.ms(25_000, 30_000),
@@ -176,16 +162,12 @@ final class SimPairFaults {
     world.time.after(
         56_000 * MS,
         () -> {
-          servers(second, faults::crash);
-          world.time.after(30_000 * MS, () -> servers(second, faults::boot));
+          world.serversAt(second).forEach(faults::crash);
+          world.time.after(30_000 * MS, () -> world.serversAt(second).forEach(faults::boot));
         });
     world.time.after(
         60_000 * MS,
         () -> during(IN_TURN - 76_000 * MS, on -> pair.outlook.lose(second.index, on)));
-  }
-
-  private void servers(SimSite site, java.util.function.Consumer<SimServer> what) {
-    world.services.forEach(s -> s.servers.stream().filter(o -> o.site == site.index).forEach(what));
   }
 
   // ---- operators ----------------------------------------------------------------------------
@@ -195,17 +177,17 @@ final class SimPairFaults {
    * and lets the other one take over.
    */
   private void operator() {
-    SimSite gone = site();
+    SimSite gone = faults.site();
     boolean careless = world.broken.is(Break.PAIR_FALSE_WORD);
     long duration = duration();
     during(duration + 20_000 * MS, on -> world.net.isolate(0, on));
     if (!careless) {
       gone.keptDown = true;
       if (chance.oneIn(2)) {
-        told("site burnt down:", gone.id);
+        faults.told("site burnt down:", gone.id);
         powerOff(gone, duration);
       } else {
-        told("node killed, and its ways are cut:", gone.id);
+        faults.told("node killed, and its ways are cut:", gone.id);
         gone.kill(chance.oneIn(2));
       }
       world.time.after(duration, () -> faults.restart(gone));
@@ -217,19 +199,16 @@ final class SimPairFaults {
     SimSite here = other(gone);
     boolean down =
         !gone.running
-            && world.services.stream()
-                .flatMap(s -> s.servers.stream())
+            && world.servers().stream()
                 .noneMatch(s -> (s.site == gone.index || !s.closable()) && s.up && !s.readOnly);
     if ((!down && !careless) || here.frozen) {
       gone.keptDown = false; // it is not down for good, or nobody answers: no order
       return;
     }
     for (SimService s : world.services) {
-      told("takeover --force of " + s.name + " ordered at", here.id);
-      here.accepted = false;
-      here.event(new SiteEvent.OperatorTakeover(s.name, "ann", ""));
-      if (world.pair != null && here.accepted) {
-        world.pair.side(here).vouched(s.name);
+      faults.told("takeover --force of " + s.name + " ordered at", here.id);
+      if (here.takesOver(s.name, "")) {
+        pair.side(here).vouched(s.name);
       }
     }
     watch(gone, here, world.time.now() + VOUCHED, false);

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** What the shell of one site does around its half of the pair's ledger. */
@@ -61,6 +62,11 @@ final class SimPairSide {
     return world.sites[1 - index];
   }
 
+  /** Its process has been started once. */
+  private PairLedger ledger() {
+    return Objects.requireNonNull(ledger);
+  }
+
   LedgerState view() {
     PairLedger l = ledger;
     return l == null ? LedgerState.EMPTY : l.view();
@@ -72,7 +78,6 @@ final class SimPairSide {
     if (emptyDisk) {
       disk = PairStored.EMPTY;
     }
-    ledger = null;
     proposedAt.clear();
     forcedUntil.clear();
     met = false;
@@ -86,8 +91,7 @@ final class SimPairSide {
 
   private void start() {
     targets = targets();
-    Set<ServiceName> services = new HashSet<>();
-    world.services.forEach(s -> services.add(s.name));
+    Set<ServiceName> services = new HashSet<>(site().names);
     boolean zero = world.shape.rpoZero() && !world.broken.is(Break.PAIR_DESERTS);
     long sight = pair.outlook.detection();
     long detection = world.broken.is(Break.PAIR_HASTY) ? 0 : sight;
@@ -101,7 +105,7 @@ final class SimPairSide {
                 services,
                 zero ? services : Set.of(),
                 targets,
-                PairTiming.of(site().timing(), detection, sight, pair.outlook.glance())),
+                PairTiming.of(site().timing, detection, sight, pair.outlook.glance())),
             disk,
             site().now());
   }
@@ -133,11 +137,10 @@ final class SimPairSide {
     if (pair.outlook.sees(index)) {
       blinded();
     }
-    PairLedger l = ledger;
     long last = turn(site().now()) - TICK;
-    if (l != null && last > handledAt) {
+    if (last > handledAt) {
       handledAt = last;
-      l.on(new PairInput.Tick(), last).forEach(this::perform);
+      ledger().on(new PairInput.Tick(), last).forEach(this::perform);
     }
   }
 
@@ -150,14 +153,12 @@ final class SimPairSide {
 
   void propose(LedgerCommand command) {
     proposedAt.put(command.origin().sequence(), world.time.now());
-    later(new PairInput.Propose(command));
+    later(() -> new PairInput.Propose(command));
   }
 
   void reaches(Map<ServiceName, Long> seenAt) {
     seen = seenAt;
-    inAt = Math.max(inAt, world.time.now() + world.chance.ms(0, 2));
-    long run = site().run;
-    world.time.at(inAt, () -> in(new PairInput.Reaches(fresh(seenAt)), run));
+    later(() -> new PairInput.Reaches(fresh(seenAt)));
   }
 
   /** Probes that say nothing new are not played: while the world is seen the last is recent. */
@@ -167,8 +168,7 @@ final class SimPairSide {
       return seenAt;
     }
     Map<ServiceName, Long> fresh = new HashMap<>();
-    (blind ? site().services() : seenAt.keySet())
-        .forEach(s -> fresh.put(s, PairInput.Reaches.ALWAYS));
+    (blind ? site().names : seenAt.keySet()).forEach(s -> fresh.put(s, PairInput.Reaches.ALWAYS));
     return fresh;
   }
 
@@ -191,7 +191,7 @@ final class SimPairSide {
 
   void force(ServiceName service, String by, String reason) {
     vouched(service);
-    later(new PairInput.Force(service, by, reason));
+    later(() -> new PairInput.Force(service, by, reason));
   }
 
   boolean forces(ServiceName service) {
@@ -203,33 +203,20 @@ final class SimPairSide {
   }
 
   /** From the controller's thread to the ledger's: in order. */
-  private void later(PairInput input) {
+  private void later(Supplier<PairInput> input) {
     inAt = Math.max(inAt, world.time.now() + world.chance.ms(0, 2));
-    long run = site().run;
-    world.time.at(inAt, () -> in(input, run));
+    site().at(inAt, () -> in(input.get()));
   }
 
   private void in(PairInput input) {
-    in(input, site().run);
-  }
-
-  private void in(PairInput input, long run) {
-    if (site().running && site().run == run) {
-      site().whenAwake(() -> handle(input));
+    if (site().running) {
+      site().whenAwake(() -> handle(input, site().now()));
     }
-  }
-
-  private void handle(PairInput input) {
-    handle(input, site().now());
   }
 
   private void handle(PairInput input, long now) {
-    PairLedger l = ledger;
-    if (l == null) {
-      return;
-    }
     handledAt = now;
-    l.on(input, handledAt).forEach(this::perform);
+    ledger().on(input, now).forEach(this::perform);
     schedule();
   }
 
@@ -241,27 +228,21 @@ final class SimPairSide {
   }
 
   private void schedule() {
-    PairLedger l = ledger;
-    if (l == null) {
-      return;
-    }
     long now = site().now();
-    long due = world.skipping ? Math.max(l.dueAt(now), now + 1) : now + 1;
+    long due = world.skipping ? Math.max(ledger().dueAt(now), now + 1) : now + 1;
     long next = turn(due);
     if (next < tickAt || tickAt <= now) {
       tickAt = next;
-      long run = site().run;
-      world.time.at(site().clock().when(next), () -> tick(next, run));
+      site().at(site().clock.when(next), () -> tick(next));
     }
   }
 
-  private void tick(long mine, long run) {
-    PairLedger l = ledger;
-    if (l == null || site().run != run || tickAt != mine || site().frozen) {
+  private void tick(long mine) {
+    if (tickAt != mine || site().frozen) {
       return;
     }
     tickAt = Long.MAX_VALUE;
-    if (!world.skipping || mine >= l.dueAt(mine)) {
+    if (!world.skipping || mine >= ledger().dueAt(mine)) {
       handle(new PairInput.Tick(), mine);
     } else {
       schedule();
@@ -317,19 +298,14 @@ final class SimPairSide {
   /** On disk a moment before the process knows. */
   private void persist(PairOutput.Persist p) {
     long takes = world.chance.oneIn(20) && !world.calm ? world.chance.ms(30, 600) : 5 * MS;
-    long run = site().run;
     boolean forgotten = world.broken.is(Break.PAIR_OLD_DISK) && world.chance.oneIn(2);
-    world.time.after(
-        takes + world.chance.ms(0, 10),
+    Runnable written =
         () -> {
-          if (site().run == run) {
-            if (!forgotten) {
-              disk = p.stored();
-            }
-            site().caughtUp = p.stored().met();
-            world.time.after(world.chance.ms(0, 5), () -> in(new PairInput.Persisted(), run));
-          }
-        });
+          disk = forgotten ? disk : p.stored();
+          site().caughtUp = p.stored().met();
+          site().after(world.chance.ms(0, 5), () -> in(new PairInput.Persisted()));
+        };
+    site().after(takes + world.chance.ms(0, 10), written);
   }
 
   private void applied(PairOutput.Applied a) {
@@ -340,42 +316,31 @@ final class SimPairSide {
 
   /** To the controller: in order, and late when the site is slow. */
   private void tell(SiteEvent event) {
-    long at = Math.max(outAt, world.time.now() + site().applyLag);
-    long run = site().run;
-    outAt = at;
-    world.time.at(
-        at,
+    outAt = Math.max(outAt, world.time.now() + site().applyLag);
+    Runnable told =
         () -> {
-          if (site().run == run) {
-            site().event(event);
-            site().whenAwake(site()::answers);
-          }
-        });
+          site().event(event);
+          site().whenAwake(site()::answers);
+        };
+    site().at(outAt, told);
   }
 
   // ---- looks --------------------------------------------------------------------------------
 
   private void look(boolean fence) {
-    long run = site().run;
     long startedAt = site().now();
-    world.time.after(
-        world.chance.ms(1, 60),
-        () -> {
-          if (site().run == run) {
-            Map<Target, Target.Answer> answers = new HashMap<>();
-            boolean silent = false;
-            for (Target t : targets) {
-              if (fence || t.kind() != Target.Kind.MYSQL) {
-                Target.Answer a = look(t, fence);
-                answers.put(t, a);
-                silent |= a == Target.Answer.SILENT;
-              }
-            }
-            world.time.after(
-                silent ? LOOK : world.chance.ms(0, 60),
-                () -> in(new PairInput.Looked(startedAt, answers), run));
-          }
-        });
+    site().after(world.chance.ms(1, 60), () -> lookAtAll(fence, startedAt));
+  }
+
+  private void lookAtAll(boolean fence, long startedAt) {
+    Map<Target, Target.Answer> answers = new HashMap<>();
+    for (Target t : targets) {
+      if (fence || t.kind() != Target.Kind.MYSQL) {
+        answers.put(t, look(t, fence));
+      }
+    }
+    long takes = answers.containsValue(Target.Answer.SILENT) ? LOOK : world.chance.ms(0, 60);
+    site().after(takes, () -> in(new PairInput.Looked(startedAt, answers)));
   }
 
   private Target.Answer look(Target t, boolean fence) {

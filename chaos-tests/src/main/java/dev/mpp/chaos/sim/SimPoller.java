@@ -2,10 +2,10 @@ package dev.mpp.chaos.sim;
 
 import dev.mpp.chaos.sim.base.Break;
 import dev.mpp.core.event.SiteEvent;
-import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.ServiceName;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -16,8 +16,8 @@ final class SimPoller {
 
   private final SimWorld world;
   private final SimSite site;
-  private final NodeAddress address;
-  private final SiteSettings.Service service;
+  final NodeAddress address;
+  private final ServiceName service;
   private @Nullable ServerFacts last;
 
   /** The last answer with a connection to its source, or as the source. */
@@ -29,15 +29,11 @@ final class SimPoller {
   /** True time of the next poll. */
   private long dueAt = Long.MAX_VALUE;
 
-  SimPoller(SimWorld world, SimSite site, NodeAddress address, SiteSettings.Service service) {
+  SimPoller(SimWorld world, SimSite site, NodeAddress address, ServiceName service) {
     this.world = world;
     this.site = site;
     this.address = address;
     this.service = service;
-  }
-
-  NodeAddress address() {
-    return address;
   }
 
   /** The server answers, and does not let MPP in. */
@@ -57,18 +53,17 @@ final class SimPoller {
     long at = world.time.now() + delay;
     if (at < dueAt) {
       dueAt = at;
-      long run = site.run;
       if (!asking) {
-        world.time.at(at, () -> ask(run, at));
+        site.at(at, () -> ask(at));
       }
     }
   }
 
-  private void ask(long run, long due) {
-    if (site.run != run || asking || due != dueAt || site.frozen) {
-      if (site.run == run && site.frozen && due == dueAt) {
-        dueAt = Long.MAX_VALUE; // asked again when it wakes
-      }
+  private void ask(long due) {
+    if (site.frozen && due == dueAt) {
+      dueAt = Long.MAX_VALUE; // asked again when it wakes
+    }
+    if (site.frozen || asking || due != dueAt) {
       return;
     }
     dueAt = Long.MAX_VALUE;
@@ -96,10 +91,10 @@ final class SimPoller {
       ServerFacts then = world.broken.is(Break.READ_BEFORE_STOP) ? connected : null;
       ServerFacts told =
           then == null || facts == then || !then.readOnly() ? facts : at(then, facts);
-      answer = new SiteEvent.NodeAnswered(service.name(), address, told, site.now(), 0);
+      answer = new SiteEvent.NodeAnswered(service, address, told, site.now(), 0);
     }
     boolean changed = news;
-    world.time.after(delay, () -> done(run, answer, changed));
+    site.after(delay, () -> done(answer, changed));
   }
 
   /** As it is now, at the position that it had before. */
@@ -121,9 +116,9 @@ final class SimPoller {
   private SiteEvent denied(SimServer s) {
     last = null;
     return world.broken.is(Break.DENIED_IS_FENCED)
-        ? new SiteEvent.NodeAnswered(service.name(), address, s.nothingKnown(), site.now(), 0)
+        ? new SiteEvent.NodeAnswered(service, address, s.nothingKnown(), site.now(), 0)
         : new SiteEvent.NodeUnreachable(
-            service.name(), address, PollTrouble.AUTHENTICATION, "access denied", 0);
+            service, address, PollTrouble.AUTHENTICATION, "access denied", 0);
   }
 
   private static boolean same(ServerFacts a, ServerFacts b) {
@@ -139,13 +134,10 @@ final class SimPoller {
 
   private SiteEvent unreachable(String error, boolean refused) {
     last = null;
-    return new SiteEvent.NodeUnreachable(service.name(), address, error, refused, 0);
+    return new SiteEvent.NodeUnreachable(service, address, error, refused, 0);
   }
 
-  private void done(long run, SiteEvent answer, boolean news) {
-    if (site.run != run) {
-      return;
-    }
+  private void done(SiteEvent answer, boolean news) {
     if (news) {
       site.viewChanged();
     }
@@ -153,7 +145,7 @@ final class SimPoller {
     asking = false;
     if (dueAt != Long.MAX_VALUE) {
       long due = dueAt;
-      world.time.at(due, () -> ask(run, due));
+      site.at(due, () -> ask(due));
     }
   }
 }

@@ -43,16 +43,7 @@ final class SimRestart {
     asked = true;
     this.grace = grace;
     away = lasts;
-    long run = site.run;
-    world.time.after(
-        STAND_DOWN,
-        () -> {
-          if (ends) {
-            site.whenAwake(() -> gone(run));
-          } else if (site.run == run) {
-            asked = false;
-          }
-        });
+    site.after(STAND_DOWN, ends ? () -> site.whenAwake(this::gone) : this::stays);
     site.event(new SiteEvent.OperatorRestart(grace, ends, "ann", ""));
   }
 
@@ -70,26 +61,21 @@ final class SimRestart {
         roles.put(h.service(), LeftRole.of(h.epoch(), grace, p.config(), p.nodes()));
       }
     }
-    long run = site.run;
-    world.time.after(
-        world.chance.ms(0, 300),
-        () ->
-            site.whenAwake(
-                () -> {
-                  if (site.run == run) {
-                    left = roles;
-                    gone(run);
-                  }
-                }));
+    Runnable written =
+        () -> {
+          if (site.running) {
+            left = roles;
+            gone();
+          }
+        };
+    site.after(world.chance.ms(0, 300), () -> site.whenAwake(written));
   }
 
-  private void gone(long run) {
-    if (site.run != run || !site.running) {
+  private void gone() {
+    if (!site.running) {
       return;
     }
-    if (world.telling()) {
-      world.tell(site.id + " ends for a restart and leaves " + left.keySet());
-    }
+    world.tell(site.id + " ends for a restart and leaves " + left.keySet());
     site.kill(false);
     world.time.after(away, () -> world.faults.restart(site));
   }

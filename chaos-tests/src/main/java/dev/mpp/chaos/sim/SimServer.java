@@ -12,7 +12,11 @@ import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.ServerFacts.Commits;
 import dev.mpp.core.model.ServerFacts.Copying;
+import dev.mpp.core.model.ServerFacts.Replication;
+import dev.mpp.core.model.ServerFacts.SemiSync;
+import dev.mpp.core.model.ServerFacts.Vitals;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -574,9 +578,7 @@ final class SimServer {
 
   private void deadMan(long boot) {
     if (boot == boots && writable()) {
-      if (world.telling()) {
-        world.tell("dead-man fences " + address);
-      }
+      world.tell("dead-man fences " + address);
       fence();
     } else if (frozen) {
       armEvent(world.time.now());
@@ -617,7 +619,12 @@ final class SimServer {
 
   void killLock() {
     lock(lockSession, world.time.now());
-    world.sites[site].hands().lock(address).serverLost();
+    lockLost();
+  }
+
+  /** Its site has to take the lock anew. */
+  void lockLost() {
+    world.sites[site].hands.lock(address).serverLost();
   }
 
   /** Clients write from here on. */
@@ -853,7 +860,7 @@ final class SimServer {
   private String refused() {
     SimServer s = source;
     return s != null && reaches(s) && !s.serves(log)
-        ? ServerFacts.Replication.DIVERGED + "the requested position is not in its binary log"
+        ? Replication.DIVERGED + "the requested position is not in its binary log"
         : "";
   }
 
@@ -1022,8 +1029,7 @@ final class SimServer {
 
   /** What somebody believes who takes a server that lets nobody in for one that is fenced. */
   ServerFacts nothingKnown() {
-    return new ServerFacts(
-        "sim", true, GtidSet.parse(""), Optional.empty(), ServerFacts.SemiSync.OFF, true);
+    return new ServerFacts("sim", true, GtidSet.parse(""), Optional.empty(), SemiSync.OFF, true);
   }
 
   /** Assumption A13: a stranger shows as one too many, also when another one left as it came. */
@@ -1036,49 +1042,41 @@ final class SimServer {
 
   ServerFacts facts() {
     service.settle();
-    long waiting = writable() && semiSync ? log.total() - acked : 0;
-    return new ServerFacts(
-            "sim",
-            readOnly && !ajar,
-            executed(),
-            Optional.of(
-                new ServerFacts.Replication(
-                    source == null ? "" : source.name,
-                    receiverStarted && !goesOn,
-                    receiverConnected && !goesOn,
-                    applierRunning,
-                    refused(),
-                    OptionalLong.of(0),
-                    log.gtids(log.total()))),
-            new ServerFacts.SemiSync(
-                semiSync,
-                clients(),
-                waiting > 0 ? 1 : 0,
-                semiSync,
-                acknowledges && !hides(),
-                0,
-                "",
-                (acknowledges && !hides()) || session != null),
-            true)
+    var replication = Optional.of(replication());
+    return new ServerFacts("sim", readOnly && !ajar, executed(), replication, waiting(), true)
         .refusing(readOnly)
-        .with(
-            new Copying(
-                    relayLog(),
-                    leavesOut(),
-                    delayed && !world.broken.is(Break.DELAY_UNSEEN) ? 3_600 : 0,
-                    logOff ? Copying.LOG_OFF : "",
-                    "")
-                .and(
-                    damage == null ? Doubt.OTHER : damage,
-                    damage == null || world.broken.is(Break.DAMAGE_UNSEEN) ? "" : "an injury"))
-        .with(
-            diskHangs() && writable()
-                ? ServerFacts.Vitals.NONE.with(
-                    new ServerFacts.Commits(
-                        ServerFacts.Commits.Outcome.STALLED,
-                        (world.time.now() - diskHangsSince) / MS,
-                        "its disk does not write",
-                        diskHangsUntil / MS % 2 == 0)) // every other one is full
-                : ServerFacts.Vitals.NONE);
+        .with(copying())
+        .with(vitals());
+  }
+
+  private Replication replication() {
+    String from = source == null ? "" : source.name;
+    boolean started = receiverStarted && !goesOn;
+    boolean runs = receiverConnected && !goesOn;
+    GtidSet has = log.gtids(log.total());
+    return new Replication(from, started, runs, applierRunning, refused(), OptionalLong.of(0), has);
+  }
+
+  private SemiSync waiting() {
+    int waits = writable() && semiSync && log.total() > acked ? 1 : 0;
+    boolean says = acknowledges && !hides();
+    return new SemiSync(semiSync, clients(), waits, semiSync, says, 0, "", says || session != null);
+  }
+
+  private Copying copying() {
+    int late = delayed && !world.broken.is(Break.DELAY_UNSEEN) ? 3_600 : 0;
+    boolean shows = damage != null && !world.broken.is(Break.DAMAGE_UNSEEN);
+    return new Copying(relayLog(), leavesOut(), late, logOff ? Copying.LOG_OFF : "", "")
+        .and(damage == null ? Doubt.OTHER : damage, shows ? "an injury" : "");
+  }
+
+  private Vitals vitals() {
+    if (!diskHangs() || !writable()) {
+      return Vitals.NONE;
+    }
+    long millis = (world.time.now() - diskHangsSince) / MS;
+    boolean full = diskHangsUntil / MS % 2 == 0; // every other one is full
+    return Vitals.NONE.with(
+        new Commits(Commits.Outcome.STALLED, millis, "its disk does not write", full));
   }
 }

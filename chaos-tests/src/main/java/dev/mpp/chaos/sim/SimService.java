@@ -1,14 +1,23 @@
 package dev.mpp.chaos.sim;
 
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.model.SiteId;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
 /** One service's servers, and what happens between them while nobody looks. */
 final class SimService {
   final ServiceName name;
   final int index;
   final List<SimServer> servers = new ArrayList<>();
+
+  /** As every site is configured at first. */
+  final Map<SiteId, List<NodeAddress>> pools = new LinkedHashMap<>();
+
   private final SimWorld world;
   private long settledAt;
 
@@ -37,6 +46,11 @@ final class SimService {
       s.replicate();
     }
     servers.forEach(SimServer::strangerAcknowledges);
+  }
+
+  /** The first server that takes writes. */
+  Optional<SimServer> writer() {
+    return servers.stream().filter(SimServer::writable).findFirst();
   }
 
   /** A server may be writable now, or may not be any more. */

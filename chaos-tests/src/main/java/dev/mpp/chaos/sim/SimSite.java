@@ -19,12 +19,13 @@ import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
-import dev.mpp.core.pool.PoolConfig;
+import dev.mpp.core.model.SiteView.LinkView;
+import dev.mpp.core.model.SiteView.Name;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.site.SiteController;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -56,11 +57,15 @@ final class SimSite {
   /** A voter that only votes: nothing it is told can matter, so it is told nothing. */
   final boolean inert;
 
-  final List<SimPoller> pollers = new ArrayList<>();
+  List<SimPoller> pollers = List.of();
 
   /** Of a site that is alone: what its servers were told, by its disk. */
   final Set<SiteEvent.LeftOpenBefore> leftOpen = new LinkedHashSet<>();
 
+  final LeaseTiming timing;
+  final SimHands hands;
+  final SimRestart restart;
+  SimClock clock;
   boolean running;
 
   /** Whether the last order was. */
@@ -85,16 +90,21 @@ final class SimSite {
 
   long run;
 
+  /** Number of the newest view that it sent. */
+  long lastView;
+
   private final SimWorld world;
   private final boolean witness;
-  private final LeaseTiming timing;
+
   private List<SiteSettings.Service> services;
-  private final List<ServiceName> names;
+
+  /** Those with a pool here. */
+  final List<ServiceName> names;
+
   private final List<ServiceName> observed;
-  private final SimHands hands;
-  private final SimRestart restart;
+
   private final ArrayDeque<Runnable> mailbox = new ArrayDeque<>();
-  private SimClock clock;
+
   private long bootedAt;
   private @Nullable SiteController controller;
   private Map<ServiceName, PoolState> persisted = Map.of();
@@ -110,46 +120,31 @@ final class SimSite {
   private final Runnable alarm = this::ring;
   private long viewAt;
   private boolean viewChanged;
-  private long lastView;
+
   private long frozenAt;
   private long relaxedAt = Long.MIN_VALUE;
   private final boolean[] linkTold;
   private @Nullable LedgerState fork;
 
-  SimSite(
-      SimWorld world,
-      SiteId id,
-      int index,
-      boolean witness,
-      LeaseTiming timing,
-      List<SiteSettings.Service> services,
-      List<ServiceName> observed) {
+  SimSite(SimWorld world, SiteId id, int index) {
     this.world = world;
     this.id = id;
     this.index = index;
-    this.witness = witness;
-    this.timing = timing;
-    this.services = services;
-    this.names = services.stream().map(SiteSettings.Service::name).toList();
-    this.observed = observed;
+    this.witness = index >= world.shape.data();
+    this.timing = world.bugs.timing(world.shape.timing(), index);
+    List<ServiceName> all = world.services.stream().map(s -> s.name).toList();
+    this.names = witness ? List.of() : all;
+    this.observed = witness && world.shape.observing() ? all : List.of();
+    this.services =
+        names.stream()
+            .map(name -> world.service(name, world.service(name).pools, id, world.shape.rpoZero()))
+            .toList();
     this.inert = services.isEmpty() && observed.isEmpty();
     this.clock = world.clock();
     this.linkTold = new boolean[world.shape.members()];
     this.hands = new SimHands(world, this);
     this.restart = new SimRestart(world, this);
     poll(services);
-  }
-
-  SimHands hands() {
-    return hands;
-  }
-
-  SimRestart restart() {
-    return restart;
-  }
-
-  SimClock clock() {
-    return clock;
   }
 
   /**
@@ -171,24 +166,24 @@ final class SimSite {
     return world.broken.is(Break.NO_INCARNATION) ? "one" : "run" + run;
   }
 
-  /** Number of the newest view that it sent. */
-  long lastView() {
-    return lastView;
-  }
-
-  LeaseTiming timing() {
-    return timing;
-  }
-
-  /** Those with a pool here. */
-  Set<ServiceName> services() {
-    Set<ServiceName> names = new HashSet<>();
-    services.forEach(s -> names.add(s.name()));
-    return names;
-  }
-
   boolean alive() {
     return running && !frozen;
+  }
+
+  /** Then, unless this process has ended: what one left under way tells the next one nothing. */
+  void at(long instant, Runnable action) {
+    long its = run;
+    world.time.at(
+        instant,
+        () -> {
+          if (run == its) {
+            action.run();
+          }
+        });
+  }
+
+  void after(long delay, Runnable action) {
+    at(world.time.now() + delay, action);
   }
 
   /** An empty disk has no vote until it has everything. */
@@ -206,7 +201,7 @@ final class SimSite {
     mailbox.clear();
     delivering = false;
     fork = null;
-    java.util.Arrays.fill(linkTold, false);
+    Arrays.fill(linkTold, false);
     wakeAt = Long.MAX_VALUE;
     hostLost = false;
     if (emptyDisk) {
@@ -241,7 +236,7 @@ final class SimSite {
       event(new SiteEvent.Tick()); // tells the ledger how far it reaches
     }
     if (!world.skipping) {
-      idle(run);
+      idle();
     }
   }
 
@@ -253,7 +248,7 @@ final class SimSite {
         "sim",
         "",
         timing,
-        world.members(),
+        world.members,
         with,
         observed,
         Optional.empty(),
@@ -273,7 +268,7 @@ final class SimSite {
       UnaryOperator<SiteSettings.Service> file,
       boolean insists,
       Runnable then) {
-    List<SimPoller> before = List.copyOf(pollers);
+    List<SimPoller> before = pollers;
     accepted = false;
     if (alive()) {
       List<SiteSettings.Service> next =
@@ -284,8 +279,7 @@ final class SimSite {
       services = accepted ? next : services;
     }
     if (!accepted) {
-      pollers.clear();
-      pollers.addAll(before);
+      pollers = before;
       if (!alive() || insists) {
         world.time.after(5_000 * MS, () -> reload(service, file, insists, then));
       }
@@ -308,40 +302,32 @@ final class SimSite {
     return services.stream().filter(s -> s.name().equals(service)).findFirst().orElseThrow();
   }
 
-  /** That server lets MPP in no more, or again. */
-  void denied(NodeAddress server, boolean on) {
-    pollers.stream().filter(p -> p.address().equals(server)).forEach(p -> p.denied(on));
-  }
-
   /** Whether this process has polled that server as the ACTIVE one for so long. */
   boolean knows(SimServer active, long lasts) {
     long now = world.time.now();
     return alive() && now - bootedAt >= lasts && now - active.openedAt() >= lasts;
   }
 
-  boolean polls(NodeAddress server) {
-    return pollers.stream().anyMatch(p -> p.address().equals(server));
+  /** Empty when the server is not in a pool of its own. */
+  Optional<SimPoller> poller(NodeAddress server) {
+    return pollers.stream().filter(p -> p.address.equals(server)).findFirst();
   }
 
   SiteSettings.Service with(SiteSettings.Service s, SiteId of, List<NodeAddress> pool) {
     Map<SiteId, List<NodeAddress>> pools = new LinkedHashMap<>(s.pools());
     pools.put(of, pool);
-    return world.service(s.name(), pools, Objects.requireNonNull(pools.get(id)), s.rpoZero());
+    return world.service(s.name(), pools, id, s.rpoZero());
   }
 
   /** Polls exactly the servers of the services. */
   private void poll(List<SiteSettings.Service> of) {
-    List<SimPoller> before = List.copyOf(pollers);
-    pollers.clear();
+    List<SimPoller> next = new ArrayList<>();
     for (SiteSettings.Service s : of) {
-      for (PoolConfig.Member n : s.pool().nodes()) {
-        pollers.add(
-            before.stream()
-                .filter(p -> p.address().equals(n.address()))
-                .findFirst()
-                .orElseGet(() -> new SimPoller(world, this, n.address(), s)));
+      for (NodeAddress node : s.pool().addresses()) {
+        next.add(poller(node).orElseGet(() -> new SimPoller(world, this, node, s.name())));
       }
     }
+    pollers = next;
   }
 
   /**
@@ -421,6 +407,13 @@ final class SimSite {
     whenAwake(() -> handle(event));
   }
 
+  /** An operator orders it; says whether that was accepted. */
+  boolean takesOver(ServiceName service, String reason) {
+    accepted = false;
+    event(new SiteEvent.OperatorTakeover(service, "ann", reason));
+    return accepted;
+  }
+
   /** Now, or once it was resumed. */
   void whenAwake(Runnable action) {
     if (!frozen) {
@@ -479,14 +472,12 @@ final class SimSite {
   }
 
   /** A tick of those that are left out; it must change nothing. */
-  private void idle(long its) {
-    if (run == its) {
-      SiteController b = controller;
-      if (b != null && alive() && now() < b.dueAt() - SWEEP) {
-        b.on(new SiteEvent.Tick(), now()).forEach(hands::perform);
-      }
-      world.time.after(TICK, () -> idle(its));
+  private void idle() {
+    SiteController b = controller;
+    if (b != null && alive() && now() < b.dueAt() - SWEEP) {
+      b.on(new SiteEvent.Tick(), now()).forEach(hands::perform);
     }
+    after(TICK, this::idle);
   }
 
   private void wake() {
@@ -532,28 +523,22 @@ final class SimSite {
     if (world.net.loses(index, peer.index)) {
       return;
     }
-    long its = peer.run;
+
     SiteEvent heard =
         new SiteEvent.PeerHeard(world.broken.is(Break.UNDATED_VIEWS) ? undated(view) : view);
-    world.time.after(world.net.delay(index, peer.index), () -> peer.heard(this, its, heard));
+    peer.after(world.net.delay(index, peer.index), () -> peer.heard(this, heard));
     if (world.chance.oneIn(200)) {
-      world.time.after(world.chance.ms(0, 3000), () -> peer.heard(this, its, heard));
+      peer.after(world.chance.ms(0, 3000), () -> peer.heard(this, heard));
     }
   }
 
-  private static SiteView undated(SiteView v) {
-    List<SiteView.LinkView> links =
-        v.links().stream()
-            .map(
-                l ->
-                    new SiteView.LinkView(
-                        l.peer(),
-                        l.up(),
-                        l.rttMicros(),
-                        l.ageMillis(),
-                        l.journal(),
-                        SiteView.Name.NONE))
-            .toList();
+  private static SiteView undated(SiteView view) {
+    return withLinks(
+        view,
+        l -> new LinkView(l.peer(), l.up(), l.rttMicros(), l.ageMillis(), l.journal(), Name.NONE));
+  }
+
+  static SiteView withLinks(SiteView v, UnaryOperator<LinkView> change) {
     return new SiteView(
         v.site(),
         v.incarnation(),
@@ -564,7 +549,7 @@ final class SimSite {
         v.reach(),
         v.checkpoints(),
         v.pools(),
-        links,
+        v.links().stream().map(change).toList(),
         v.roles(),
         v.replica(),
         v.journal(),
@@ -572,16 +557,15 @@ final class SimSite {
         v.passive());
   }
 
-  private void heard(SimSite from, long itsRun, SiteEvent view) {
-    if (run != itsRun) {
-      return;
-    }
+  private void heard(SimSite from, SiteEvent view) {
     if (!linkTold[from.index]) {
       linkTold[from.index] = true;
       event(new SiteEvent.PeerLink(from.id, true, 1000));
     }
     event(view);
-    world.heard(this);
+    if (world.pair != null) { // its ledger hears of the peer on every way
+      whenAwake(world.pair.side(this)::heard);
+    }
   }
 
   // ---- the ledger ---------------------------------------------------------------------------
@@ -611,11 +595,10 @@ final class SimSite {
     LedgerState before = fork == null ? world.ledger.view(this) : fork;
     LedgerState.Applied done = before.apply(command);
     fork = done.state();
-    long mine = run;
-    world.time.after(
+    after(
         world.chance.ms(2, 20),
         () -> {
-          if (run == mine && fork != null) {
+          if (fork != null) {
             event(new SiteEvent.LedgerApplied(command, done.outcome(), done.state()));
           }
         });
@@ -659,16 +642,7 @@ final class SimSite {
 
   boolean active(SimService s) {
     SiteController b = controller;
-    return running && b != null && holds(s.name) && b.pool(s.name).active().isPresent();
-  }
-
-  private boolean holds(ServiceName name) {
-    for (SiteSettings.Service s : services) {
-      if (s.name().equals(name)) {
-        return true;
-      }
-    }
-    return false;
+    return running && b != null && has(s) && b.pool(s.name).active().isPresent();
   }
 
   /** Whether its process holds the lease now. */
@@ -678,7 +652,7 @@ final class SimSite {
   }
 
   boolean has(SimService s) {
-    return holds(s.name);
+    return names.contains(s.name);
   }
 
   String sentence(SimService s) {

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class SimWorld {
   static final long MS = 1_000_000L;
 
-  final Timeline time = new Timeline();
+  final Timeline time = new Timeline(1_000 * MS);
   final Chance chance;
   final Shape shape;
   final Broken broken;
@@ -53,8 +53,8 @@ final class SimWorld {
 
   final List<SimService> services = new ArrayList<>();
   private final @Nullable List<String> story;
-  private final Map<SiteId, SiteSettings.Member> members = new LinkedHashMap<>();
-  private final Map<NodeAddress, SimServer> servers = new HashMap<>();
+  final Map<SiteId, SiteSettings.Member> members = new LinkedHashMap<>();
+  private final Map<NodeAddress, SimServer> servers = new LinkedHashMap<>();
   private final Map<SiteId, Integer> indexes = new HashMap<>();
   private int stints;
 
@@ -105,55 +105,20 @@ final class SimWorld {
       members.put(id, new SiteSettings.Member(witness, 100 - 10 * chance.below(3)));
       indexes.put(id, i);
     }
-    List<List<SiteSettings.Service>> pools = services();
     List<SiteId> ids = List.copyOf(members.keySet());
-    for (int i = 0; i < sites.length; i++) {
-      boolean witness = i >= shape.data();
-      sites[i] =
-          new SimSite(
-              this,
-              ids.get(i),
-              i,
-              witness,
-              bugs.timing(shape.timing(), i),
-              pools.get(i),
-              witness && shape.observing()
-                  ? services.stream().map(s -> s.name).toList()
-                  : List.of());
+    for (int k = 0; k < shape.services(); k++) {
+      SimService service = new SimService(this, new ServiceName("db" + k + ".eraser.test"), k);
+      services.add(service);
+      for (int i = 0; i < shape.data(); i++) {
+        service.pools.put(ids.get(i), pool(service, i));
+      }
     }
+    Arrays.setAll(sites, i -> new SimSite(this, ids.get(i), i));
     checker = new SimChecker(services.size(), Arrays.asList(sites), shape);
     faults = new SimFaults(this);
     for (SimSite s : sites) {
       s.boot(true, false);
     }
-  }
-
-  /** For every member the services with a pool there. */
-  private List<List<SiteSettings.Service>> services() {
-    List<List<SiteSettings.Service>> bySite = new ArrayList<>();
-    for (int i = 0; i < sites.length; i++) {
-      bySite.add(new ArrayList<>());
-    }
-    List<SiteId> ids = List.copyOf(members.keySet());
-    for (int k = 0; k < shape.services(); k++) {
-      SimService service = new SimService(this, new ServiceName("db" + k + ".eraser.test"), k);
-      services.add(service);
-      Map<SiteId, List<NodeAddress>> pools = new LinkedHashMap<>();
-      for (int i = 0; i < shape.data(); i++) {
-        pools.put(ids.get(i), pool(service, i));
-      }
-      for (int i = 0; i < shape.data(); i++) {
-        bySite
-            .get(i)
-            .add(
-                service(
-                    service.name,
-                    pools,
-                    Objects.requireNonNull(pools.get(ids.get(i))),
-                    shape.rpoZero()));
-      }
-    }
-    return bySite;
   }
 
   private List<NodeAddress> pool(SimService service, int site) {
@@ -183,12 +148,13 @@ final class SimWorld {
   }
 
   /**
-   * @param own servers of the site whose settings these are, the PRIMARY first
+   * @param pools each with its PRIMARY first
+   * @param site whose settings these are
    */
   SiteSettings.Service service(
-      ServiceName name, Map<SiteId, List<NodeAddress>> pools, List<NodeAddress> own, boolean zero) {
+      ServiceName name, Map<SiteId, List<NodeAddress>> pools, SiteId site, boolean zero) {
     List<PoolConfig.Member> nodes = new ArrayList<>();
-    for (NodeAddress a : own) {
+    for (NodeAddress a : Objects.requireNonNull(pools.get(site))) {
       NodeType type =
           nodes.isEmpty()
               ? NodeType.PRIMARY
@@ -212,6 +178,10 @@ final class SimWorld {
   }
 
   // ---- what belongs to nobody ---------------------------------------------------------------
+
+  void pass(long duration) {
+    time.runUntil(time.now() + duration);
+  }
 
   boolean telling() {
     return story != null;
@@ -237,21 +207,25 @@ final class SimWorld {
     return ++sessions;
   }
 
-  Map<SiteId, SiteSettings.Member> members() {
-    return members;
-  }
-
   SimServer server(NodeAddress address) {
     return Objects.requireNonNull(servers.get(address));
   }
 
+  /** Of all services. */
+  List<SimServer> servers() {
+    return List.copyOf(servers.values());
+  }
+
+  List<SimSite> sitesWith(SimService service) {
+    return Arrays.stream(sites).filter(site -> site.has(service)).toList();
+  }
+
+  List<SimServer> serversAt(SimSite site) {
+    return servers.values().stream().filter(s -> s.site == site.index).toList();
+  }
+
   SimService service(ServiceName name) {
-    for (SimService s : services) {
-      if (s.name.equals(name)) {
-        return s;
-      }
-    }
-    throw new IllegalArgumentException("no service " + name);
+    return services.stream().filter(s -> s.name.equals(name)).findFirst().orElseThrow();
   }
 
   int index(SiteId site) {
@@ -297,49 +271,38 @@ final class SimWorld {
     return Arrays.stream(sites).anyMatch(s -> s.keptDown);
   }
 
-  /** A pair's ledger hears of the peer on every way. */
-  void heard(SimSite site) {
-    if (pair != null) {
-      SimPairSide side = pair.side(site);
-      site.whenAwake(side::heard);
-    }
-  }
-
   // ---- what the checker is told -------------------------------------------------------------
 
   void committed(SimLedger.Entry e) {
-    if (!(e.outcome() instanceof LedgerOutcome.Accepted)) {
+    if (!(e.outcome() instanceof LedgerOutcome.Accepted accepted)) {
       return;
     }
     SimSite by = sites[e.proposer()];
     long now = time.now();
+    long leaseEnd = leaseEnd(by, e.proposedAt());
     switch (e.command()) {
       case LedgerCommand.Claim c -> {
         int service = service(c.service()).index;
         long epoch = e.after().entry(c.service()).epoch();
-        checker.claimed(service, epoch, by.index, leaseEnd(by, e.proposedAt()), now);
+        checker.claimed(service, epoch, by.index, leaseEnd, now);
       }
-      case LedgerCommand.Extend x ->
-          checker.renewed(service(x.service()).index, leaseEnd(by, e.proposedAt()));
+      case LedgerCommand.Extend x -> checker.renewed(service(x.service()).index, leaseEnd);
       case LedgerCommand.Follow f -> {
         LeaseEntry g = e.after().entry(f.service());
         int service = service(f.service()).index;
-        checker.followed(service, g.epoch(), by.index, leaseEnd(by, e.proposedAt()), now);
+        checker.followed(service, g.epoch(), by.index, leaseEnd, now);
         if (g.serving()) {
           checker.served(service, g.epoch(), by.index);
         }
       }
       case LedgerCommand.TakeOverInstance a -> {
-        for (ServiceName name : ((LedgerOutcome.Accepted) e.outcome()).services()) {
+        for (ServiceName name : accepted.services()) {
           long epoch = e.after().entry(name).epoch();
-          checker.claimed(service(name).index, epoch, by.index, leaseEnd(by, e.proposedAt()), now);
+          checker.claimed(service(name).index, epoch, by.index, leaseEnd, now);
         }
       }
-      case LedgerCommand.Renew r -> {
-        for (ServiceName name : ((LedgerOutcome.Accepted) e.outcome()).services()) {
-          checker.renewed(service(name).index, leaseEnd(by, e.proposedAt()));
-        }
-      }
+      case LedgerCommand.Renew r ->
+          accepted.services().forEach(name -> checker.renewed(service(name).index, leaseEnd));
       case LedgerCommand.Release r -> checker.released(service(r.service()), by.index, now);
       case LedgerCommand.Handover h -> checker.released(service(h.service()), by.index, now);
       case LedgerCommand.ConfirmActive s ->
@@ -362,7 +325,7 @@ final class SimWorld {
 
   /** By the deployment's lease, whatever the site is configured with. */
   long leaseEnd(SimSite by, long proposedAt) {
-    return proposedAt + by.clock().span(shape.timing().duration());
+    return proposedAt + by.clock.span(shape.timing().duration());
   }
 
   /** A site publishes itself without asking the ledger. */

@@ -190,7 +190,7 @@ final class FailoverForecastTest {
     FailoverPlan.Setting setting =
         new FailoverPlan.Setting(
             service(world).name,
-            world.members(),
+            world.members,
             Set.of(new SiteId("site1"), new SiteId("site2")),
             true,
             world.shape.timing(),
@@ -202,32 +202,16 @@ final class FailoverForecastTest {
         setting, new FailoverPlan.Known(asked.id, views, lease, active, Optional.empty(), 0), lost);
   }
 
-  private static SiteView silence(SiteView v) {
-    return new SiteView(
-        v.site(),
-        v.incarnation(),
-        v.sequence(),
-        v.witness(),
-        v.version(),
-        v.configHash(),
-        v.reach(),
-        v.checkpoints(),
-        v.pools(),
-        v.links().stream()
-            .map(
-                l ->
-                    new LinkView(
-                        l.peer(),
-                        l.up() && l.ageMillis() >= 0 && l.ageMillis() < 3_000,
-                        l.rttMicros(),
-                        l.ageMillis(),
-                        Optional.empty(),
-                        SiteView.Name.NONE))
-            .toList(),
-        List.of(),
-        Optional.empty(),
-        Optional.empty(),
-        "",
-        false);
+  private static SiteView silence(SiteView view) {
+    return SimSite.withLinks(
+        view.with(view.pools(), Optional.empty(), Optional.empty()),
+        l ->
+            new LinkView(
+                l.peer(),
+                l.up() && l.ageMillis() >= 0 && l.ageMillis() < 3_000,
+                l.rttMicros(),
+                l.ageMillis(),
+                Optional.empty(),
+                SiteView.Name.NONE));
   }
 }

@@ -320,10 +320,7 @@ final class SeveralServersTest {
   private void availability() {
     SimSite site = world.sites[active.site];
     site.reload(
-        service.name,
-        s -> world.service(s.name(), s.pools(), site.pool(s.name()), false),
-        false,
-        () -> {});
+        service.name, s -> world.service(s.name(), s.pools(), site.id, false), false, () -> {});
     assertTrue(site.accepted, this::told);
   }
 

@@ -66,10 +66,15 @@ public final class SimNetwork {
     }
   }
 
+  /** Both directions. */
+  public void sever(int a, int b, boolean on) {
+    cut(a, b, on);
+    cut(b, a, on);
+  }
+
   public void isolate(int member, boolean on) {
     for (int other = 0; other < size; other++) {
-      cut(member, other, on);
-      cut(other, member, on);
+      sever(member, other, on);
     }
   }
 

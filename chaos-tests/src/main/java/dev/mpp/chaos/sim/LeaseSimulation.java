@@ -5,11 +5,11 @@ import dev.mpp.chaos.sim.base.Broken;
 import dev.mpp.chaos.sim.base.Chance;
 import dev.mpp.chaos.sim.base.Decided;
 import dev.mpp.chaos.sim.base.Shape;
-import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -78,9 +78,14 @@ public final class LeaseSimulation {
       return violations.isEmpty() && unhealed.isEmpty();
     }
 
-    void print(PrintStream out) {
-      story.forEach(out::println);
-      violations.forEach(v -> out.println("VIOLATION: " + v));
+    /** The first of one that is not good. */
+    String finding() {
+      return (violations.isEmpty() ? unhealed : violations).getFirst();
+    }
+
+    void print(Consumer<String> lines) {
+      story.forEach(lines);
+      violations.forEach(v -> lines.accept("VIOLATION: " + v));
     }
   }
 

@@ -1,70 +1,41 @@
 package dev.mpp.chaos.sim;
 
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
+import dev.mpp.chaos.sim.LeaseSimulation.Result;
+import dev.mpp.chaos.sim.base.Decided;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 
 /** Plays a range of seeds on several threads; what comes out does not depend on how many. */
-final class Seeds {
-  private final LeaseSimulation.Plan plan;
-  private final int threads;
-  private final List<LeaseSimulation.Result> bad = new ArrayList<>();
-  private double seconds;
-  private long played;
+record Seeds(LeaseSimulation.Plan plan, long from, long count, int threads) {
+  /** Seeds for each thread that are begun or done while a slow one before them is waited for. */
+  private static final int AHEAD = 16;
 
-  Seeds(LeaseSimulation.Plan plan, int threads) {
-    this.plan = plan;
-    this.threads = threads;
-  }
+  private record Played<W>(Result result, W watch) {}
 
   /**
-   * @param found told, on one thread at a time, of every seed that is not good, as it is found
+   * @param watches makes one for each seed, which is told of its decisions
+   * @param done told of each seed in their order, on the calling thread
    */
-  void play(long from, long count, Consumer<LeaseSimulation.Result> found)
-      throws InterruptedException {
-    AtomicLong next = new AtomicLong(from);
-    List<Thread> running = new ArrayList<>();
-    for (int i = 0; i < threads; i++) {
-      running.add(
-          Thread.ofPlatform()
-              .name("seeds-" + i)
-              .start(
-                  () -> {
-                    for (long s = next.getAndIncrement();
-                        s < from + count;
-                        s = next.getAndIncrement()) {
-                      done(LeaseSimulation.run(plan, s, false), found);
-                    }
-                  }));
-    }
-    for (Thread t : running) {
-      t.join();
-    }
-    bad.sort(Comparator.comparingLong(LeaseSimulation.Result::seed));
-  }
-
-  private synchronized void done(
-      LeaseSimulation.Result result, Consumer<LeaseSimulation.Result> found) {
-    played++;
-    seconds += result.seconds();
-    if (!result.good()) {
-      bad.add(result);
-      found.accept(result);
+  <W extends Decided> void play(Supplier<W> watches, BiConsumer<Result, W> done) {
+    Queue<CompletableFuture<Played<W>>> begun = new ArrayDeque<>();
+    try (ExecutorService pool = Executors.newFixedThreadPool(threads)) {
+      for (long next = from; next < from + count || !begun.isEmpty(); ) {
+        while (next < from + count && begun.size() < AHEAD * threads) {
+          long seed = next++;
+          begun.add(CompletableFuture.supplyAsync(() -> one(seed, watches.get()), pool));
+        }
+        Played<W> played = begun.remove().join();
+        done.accept(played.result, played.watch);
+      }
     }
   }
 
-  long played() {
-    return played;
-  }
-
-  double hours() {
-    return seconds / 3600;
-  }
-
-  /** By seed. */
-  List<LeaseSimulation.Result> bad() {
-    return bad;
+  private <W extends Decided> Played<W> one(long seed, W watch) {
+    return new Played<>(LeaseSimulation.run(plan, seed, false, true, watch), watch);
   }
 }

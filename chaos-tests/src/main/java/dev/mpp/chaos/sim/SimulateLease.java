@@ -1,18 +1,23 @@
 package dev.mpp.chaos.sim;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.management.OperatingSystemMXBean;
+import dev.mpp.chaos.sim.LeaseSimulation.Result;
 import dev.mpp.chaos.sim.base.Break;
 import dev.mpp.chaos.sim.base.Broken;
+import dev.mpp.chaos.sim.base.Decided;
+import dev.mpp.chaos.sim.base.Digest;
 import dev.mpp.chaos.sim.base.RoleWatch;
 import java.io.PrintWriter;
 import java.lang.management.ManagementFactory;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.DoubleAdder;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -117,8 +122,10 @@ public final class SimulateLease implements Callable<Integer> {
       })
   private boolean roles;
 
+  private boolean found;
+
   @Override
-  public Integer call() throws InterruptedException, JsonProcessingException {
+  public Integer call() {
     PrintWriter out = spec.commandLine().getOut();
     if ("list".equals(broken)) {
       for (Break b : Break.values()) {
@@ -126,26 +133,18 @@ public final class SimulateLease implements Callable<Integer> {
       }
       return 0;
     }
-    LeaseSimulation.Plan plan = plan();
+    Seeds all = new Seeds(plan(), from, seeds, threads);
     if (story) {
-      tell(plan, from, out);
+      LeaseSimulation.run(all.plan(), from, true).print(out::println);
     }
     if (digest) {
-      return Digests.print(plan, from, seeds, threads, out) ? 0 : FOUND;
-    }
-    if (roles) {
-      return roles(plan, out) ? 0 : FOUND;
-    }
-    long before = cpuNanos();
-    Seeds run = new Seeds(plan, threads);
-    run.play(from, seeds, r -> progress(r));
-    double cpu = (cpuNanos() - before) / 1e9;
-    if (json) {
-      out.println(json(run, cpu));
+      digests(all, out);
+    } else if (roles) {
+      roles(all, out);
     } else {
-      report(run, cpu, plan, out);
+      search(all, out);
     }
-    return run.bad().isEmpty() ? 0 : FOUND;
+    return found ? FOUND : 0;
   }
 
   private LeaseSimulation.Plan plan() {
@@ -170,79 +169,77 @@ public final class SimulateLease implements Callable<Integer> {
     return new LeaseSimulation.Plan(sites, minutes, new Broken(bug), siblings);
   }
 
-  /**
-   * @return whether all of them are known
-   */
-  private boolean roles(LeaseSimulation.Plan plan, PrintWriter out) {
-    Map<String, Integer> counts = new TreeMap<>();
-    boolean known = true;
-    for (long seed = from; seed < from + seeds; seed++) {
-      RoleWatch watch = new RoleWatch();
-      LeaseSimulation.Result unused = LeaseSimulation.run(plan, seed, false, true, watch);
-      watch.seen().forEach(c -> counts.merge(c.toString(), 1, Integer::sum));
-      for (String what : watch.unknown()) {
-        out.println("seed " + seed + ": " + what);
-        known = false;
-      }
-    }
-    counts.forEach((way, n) -> out.printf("%-32s %d%n", way, n));
-    return known;
-  }
-
   private ParameterException wrong(String why) {
     return new ParameterException(spec.commandLine(), why);
   }
 
-  /** As it is found: a long run need not be waited for. */
-  private void progress(LeaseSimulation.Result r) {
-    PrintWriter err = spec.commandLine().getErr();
-    List<String> what = r.violations().isEmpty() ? r.unhealed() : r.violations();
-    err.println("seed " + r.seed() + ": " + what.getFirst());
-    err.flush();
+  /** A line for each seed, and one for all. */
+  private void digests(Seeds range, PrintWriter out) {
+    Digest all = new Digest();
+    range.play(
+        Digest::new,
+        (result, one) -> {
+          found |= !result.good();
+          Digest.Sums sums = one.sums();
+          all.add(sums);
+          out.println(sums.line(String.valueOf(result.seed())));
+        });
+    out.println(all.sums().line("all"));
   }
 
-  private static void tell(LeaseSimulation.Plan plan, long seed, PrintWriter out) {
-    LeaseSimulation.Result r = LeaseSimulation.run(plan, seed, true);
-    r.story().forEach(out::println);
-    r.violations().forEach(v -> out.println("VIOLATION: " + v));
+  private void roles(Seeds range, PrintWriter out) {
+    Map<String, Integer> counts = new TreeMap<>();
+    range.play(
+        RoleWatch::new,
+        (result, watch) -> {
+          found |= !watch.unknown().isEmpty();
+          watch.seen().forEach(way -> counts.merge(way.toString(), 1, Integer::sum));
+          watch.unknown().forEach(what -> out.println("seed " + result.seed() + ": " + what));
+        });
+    counts.forEach((way, n) -> out.printf("%-32s %d%n", way, n));
   }
 
-  private void report(Seeds run, double cpu, LeaseSimulation.Plan plan, PrintWriter out) {
-    long unsafe = run.bad().stream().filter(r -> !r.violations().isEmpty()).count();
-    if (!run.bad().isEmpty() && !story) {
-      tell(plan, run.bad().getFirst().seed(), out);
+  private void search(Seeds range, PrintWriter out) {
+    List<Result> bad = new ArrayList<>();
+    DoubleAdder seconds = new DoubleAdder();
+    long before = cpuNanos();
+    range.play(
+        () -> Decided.BY_NOBODY,
+        (result, _) -> {
+          seconds.add(result.seconds());
+          if (!result.good()) { // at once: a long run need not be waited for
+            bad.add(result);
+            spec.commandLine().getErr().println("seed " + result.seed() + ": " + result.finding());
+            spec.commandLine().getErr().flush();
+          }
+        });
+    double cpu = (cpuNanos() - before) / 1e9;
+    double hours = seconds.sum() / 3600;
+    found = !bad.isEmpty();
+    if (json) {
+      out.println(json(bad, hours, cpu));
+      return;
     }
+    if (found && !story) {
+      LeaseSimulation.run(range.plan(), bad.getFirst().seed(), true).print(out::println);
+    }
+    long unsafe = bad.stream().filter(r -> !r.violations().isEmpty()).count();
     out.printf(
         "%d seeds, %.0f simulated hours: %d with a violation, %d not healed; %.0f s of processor"
             + " time, %.0f simulated hours a minute%n",
-        run.played(), run.hours(), unsafe, run.bad().size() - unsafe, cpu, run.hours() / cpu * 60);
+        seeds, hours, unsafe, bad.size() - unsafe, cpu, hours / cpu * 60);
   }
 
-  private static String json(Seeds run, double cpu) throws JsonProcessingException {
-    Map<String, Object> all = new LinkedHashMap<>();
-    all.put("seeds", run.played());
-    all.put(
-        "violations",
-        run.bad().stream()
-            .filter(r -> !r.violations().isEmpty())
-            .map(r -> finding(r.seed(), r.violations().getFirst()))
-            .toList());
-    all.put(
-        "unhealed",
-        run.bad().stream()
-            .filter(r -> r.violations().isEmpty())
-            .map(r -> finding(r.seed(), r.unhealed().getFirst()))
-            .toList());
-    all.put("simulatedHours", Math.round(run.hours() * 1000) / 1000.0);
-    all.put("cpuSeconds", Math.round(cpu * 1000) / 1000.0);
-    return new ObjectMapper().writeValueAsString(all);
-  }
-
-  private static Map<String, Object> finding(long seed, String what) {
-    Map<String, Object> m = new LinkedHashMap<>();
-    m.put("seed", seed);
-    m.put("what", what);
-    return m;
+  private ObjectNode json(List<Result> bad, double hours, double cpu) {
+    ObjectNode all = JsonNodeFactory.instance.objectNode().put("seeds", seeds);
+    ArrayNode violations = all.putArray("violations");
+    ArrayNode unhealed = all.putArray("unhealed");
+    for (Result one : bad) {
+      ArrayNode list = one.violations().isEmpty() ? unhealed : violations;
+      list.addObject().put("seed", one.seed()).put("what", one.finding());
+    }
+    all.put("simulatedHours", Math.round(hours * 1000) / 1000.0);
+    return all.put("cpuSeconds", Math.round(cpu * 1000) / 1000.0);
   }
 
   /** Of the whole process: compilation and collection included. */

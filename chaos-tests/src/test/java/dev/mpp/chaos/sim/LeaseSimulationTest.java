@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.chaos.sim.base.Broken;
 import dev.mpp.chaos.sim.base.Decided;
 import dev.mpp.chaos.sim.base.Digest;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -23,28 +24,27 @@ final class LeaseSimulationTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 5})
-  void randomFaultsNeverOpenTwoServersNorLoseAnAcknowledgedWriteAndTheServiceComesBack(int sites)
-      throws InterruptedException {
+  void randomFaultsNeverOpenTwoServersNorLoseAnAcknowledgedWriteAndTheServiceComesBack(int sites) {
     areSafe(sites, FROM, SEEDS);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 5})
   @Tag("nightly")
-  void neitherDoManyMore(int sites) throws InterruptedException {
+  void neitherDoManyMore(int sites) {
     areSafe(sites, FROM + SEEDS, 550);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 5})
-  void norWithSeveralServersASite(int sites) throws InterruptedException {
+  void norWithSeveralServersASite(int sites) {
     areSafe(new LeaseSimulation.Plan(sites, 1, Broken.NOTHING, true), FROM, WITH_SEVERAL_SERVERS);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {2, 3, 5})
   @Tag("nightly")
-  void norDoMoreWithSeveralServersASite(int sites) throws InterruptedException {
+  void norDoMoreWithSeveralServersASite(int sites) {
     areSafe(
         new LeaseSimulation.Plan(sites, 1, Broken.NOTHING, true), FROM + WITH_SEVERAL_SERVERS, 8);
   }
@@ -55,7 +55,7 @@ final class LeaseSimulationTest {
    */
   @ParameterizedTest
   @CsvSource({"2,202431", "2,201784", "3,201505", "2,202417", "1,201226", "1,201498"})
-  void norThoseThatWereMended(int sites, long seed) throws InterruptedException {
+  void norThoseThatWereMended(int sites, long seed) {
     areSafe(new LeaseSimulation.Plan(sites, 2, Broken.NOTHING, true), seed, 1);
   }
 
@@ -86,7 +86,7 @@ final class LeaseSimulationTest {
     "3,96729",
     "3,74770"
   })
-  void norThoseOfOneMinute(int sites, long seed) throws InterruptedException {
+  void norThoseOfOneMinute(int sites, long seed) {
     areSafe(new LeaseSimulation.Plan(sites, 1, Broken.NOTHING, true), seed, 1);
   }
 
@@ -110,21 +110,26 @@ final class LeaseSimulationTest {
 
   /** Here it is left with MySQL's {@code read_only} alone. */
   @Test
-  void anActiveServerThatSomebodyClosedIsOpenedWithoutAnOperator() throws InterruptedException {
+  void anActiveServerThatSomebodyClosedIsOpenedWithoutAnOperator() {
     areSafe(new LeaseSimulation.Plan(3, 1, Broken.NOTHING), 160, 1);
   }
 
-  private static void areSafe(int sites, long from, int count) throws InterruptedException {
+  private static void areSafe(int sites, long from, int count) {
     areSafe(new LeaseSimulation.Plan(sites, 2, Broken.NOTHING), from, count);
   }
 
-  private static void areSafe(LeaseSimulation.Plan plan, long from, int count)
-      throws InterruptedException {
-    Seeds seeds = new Seeds(plan, 1);
-    seeds.play(from, count, r -> LeaseSimulation.run(plan, r.seed(), true).print(System.out));
-    assertEquals(
-        List.of(),
-        seeds.bad().stream().map(r -> r.seed() + ": " + r.violations() + r.unhealed()).toList());
+  private static void areSafe(LeaseSimulation.Plan plan, long from, int count) {
+    List<String> bad = new ArrayList<>();
+    new Seeds(plan, from, count, 1)
+        .play(
+            () -> Decided.BY_NOBODY,
+            (r, _) -> {
+              if (!r.good()) {
+                LeaseSimulation.run(plan, r.seed(), true).print(System.out::println);
+                bad.add(r.seed() + ": " + r.violations() + r.unhealed());
+              }
+            });
+    assertEquals(List.of(), bad);
   }
 
   @ParameterizedTest
@@ -158,24 +163,30 @@ final class LeaseSimulationTest {
   @ValueSource(ints = {1, 2, 3})
   void theSameDecisionsHaveTheSameDigest(int sites) {
     LeaseSimulation.Plan plan = new LeaseSimulation.Plan(sites, 1, Broken.NOTHING);
-    Digest.Sums once = Digests.of(plan, 7).sums();
-    assertEquals(once, Digests.of(plan, 7).sums());
-    Digest.Sums other = Digests.of(plan, 8).sums();
+    Digest.Sums once = sums(plan, 7);
+    assertEquals(once, sums(plan, 7));
+    Digest.Sums other = sums(plan, 8);
     assertNotEquals(once.done(), other.done());
     assertNotEquals(once.said(), other.said());
+  }
+
+  private static Digest.Sums sums(LeaseSimulation.Plan plan, long seed) {
+    Digest digest = new Digest();
+    var _ = LeaseSimulation.run(plan, seed, false, true, digest);
+    return digest.sums();
   }
 
   /** A server that was opened for a moment; a peer that went on unheard: not "nothing lost". */
   @ParameterizedTest
   @CsvSource({"2,1070", "2,2234", "1,7232"})
-  void theJournalDoesNotDenyALoss(int minutes, long seed) throws InterruptedException {
+  void theJournalDoesNotDenyALoss(int minutes, long seed) {
     areSafe(new LeaseSimulation.Plan(2, minutes, Broken.NOTHING), seed, 1);
   }
 
   /** What safety.md does not promise, and a grant that its frozen holder learns of too late. */
   @ParameterizedTest
   @CsvSource({"5109", "15288"})
-  void theJudgesAskNoMoreThanIsPromised(long seed) throws InterruptedException {
+  void theJudgesAskNoMoreThanIsPromised(long seed) {
     areSafe(new LeaseSimulation.Plan(2, 1, Broken.NOTHING), seed, 1);
   }
 

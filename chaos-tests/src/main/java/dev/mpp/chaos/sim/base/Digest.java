@@ -113,5 +113,9 @@ public final class Digest implements Decided {
   }
 
   /** The first 16 hexadecimal digits of each. */
-  public record Sums(String done, String said) {}
+  public record Sums(String done, String said) {
+    public String line(String of) {
+      return "%-8s done %s  said %s".formatted(of, done, said);
+    }
+  }
 }

@@ -102,16 +102,6 @@ public enum Break {
   public boolean belongsTo(int sites) {
     return switch (this) {
       case HASTY_ALONE -> sites == 1;
-      case PAIR_FALSE_EVIDENCE,
-          PAIR_FALSE_WORD,
-          PAIR_OLD_DISK,
-          PAIR_NO_EVIDENCE,
-          PAIR_HASTY,
-          PAIR_NO_REACH,
-          PAIR_OVERLAPS,
-          PAIR_LETS_GO,
-          PAIR_DESERTS ->
-          sites == 2;
       case HEARD_LATER, UNLISTED_ACKNOWLEDGES -> sites > 3; // it takes a third site with servers
       case FORKED_LEDGER,
           BLIND_CLAIM,
@@ -131,28 +121,7 @@ public enum Break {
           LOST_RELAY_UNSEEN,
           PENDING_FENCE_LEAKS ->
           sites == 2 || sites == 3;
-      case CLOCK_DRIFT,
-          CLOCK_STOPS,
-          UNEQUAL_LEASE,
-          DEAD_MAN_LIES,
-          CLOCK_SET_BACK,
-          BOOTS_WRITABLE,
-          FALSE_FENCE,
-          UNCONDITIONAL_OPEN,
-          EARLY_ACK,
-          LOST_RELAY,
-          SERVER_FREEZES,
-          REUSED_GTIDS,
-          LATE_FENCE,
-          LONG_LOCK,
-          NO_INCARNATION,
-          EARLY_RELEASE,
-          EARLY_DNS,
-          NO_BOUND,
-          UNDATED_VIEWS,
-          DENIED_IS_FENCED,
-          LONG_TTL ->
-          sites > 1;
+      default -> name().startsWith("PAIR_") ? sites == 2 : sites > 1;
     };
   }
 

@@ -435,7 +435,7 @@ public final class Cases {
     Injury hang = s.hangDisk(s.standby());
     Runnable mend =
         () -> {
-          s.own().wholeDisk(s.standby()).mend();
+          s.own().disk(s.standby()).thaw();
           Deadline.await(Duration.ofSeconds(5), () -> s.lab().ended().isPresent());
           s.own().start(NODE, s.standby()); // as systemd does
         };
@@ -553,7 +553,7 @@ public final class Cases {
   /** A process that waits for its disk outlives SIGKILL, and so does its port. */
   private static Injury hangUntilAnOperatorActs(Scene s) {
     Lab lab = s.own();
-    SiteDisk disk = lab.wholeDisk(s.active());
+    Disk disk = lab.disk(s.active());
     Supplier<String> says = () -> lab.verdict(s.standby());
     String off = " --state FAILED_OFFLINE --reason off";
     String server = s.server().address() + ":" + lab.production().ports().mysql();
@@ -571,7 +571,7 @@ public final class Cases {
         };
     Runnable mend =
         () -> {
-          disk.mend();
+          disk.thaw();
           lab.node(s.active()).order("server", "unset", server);
         };
     return new Injury("disk of the server of " + s.active() + " hangs", hang, mend);
@@ -583,12 +583,12 @@ public final class Cases {
    * that needed space.
    */
   private static Injury diskFull(Scene s) {
-    SmallDisk disk = s.own().disk(s.active());
+    Disk disk = s.own().disk(s.active());
     return new Injury(
         "disk full at " + s.active(),
         disk::fill,
         () -> {
-          disk.mend();
+          disk.makeRoom();
           Io.quietly(() -> s.lab().order(Order.KILL, MYSQL, s.active()));
           s.own().start(MYSQL, s.active());
         });

@@ -66,8 +66,8 @@ public final class Lab implements Deployment {
   private final Family family;
   private final Map<Site, List<DatabaseServer>> servers = new LinkedHashMap<>();
   private final Map<Site, Mpp> nodes = new LinkedHashMap<>();
-  private final Map<Site, SmallDisk> disks = new ConcurrentHashMap<>();
-  private final Map<Site, SiteDisk> siteDisks = new ConcurrentHashMap<>();
+
+  private final Map<Site, Disk> disks = new ConcurrentHashMap<>();
   private final List<AutoCloseable> open = new CopyOnWriteArrayList<>();
   private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -131,7 +131,7 @@ public final class Lab implements Deployment {
     for (String name : Network.removeStale()) {
       console.say("removed a namespace left over from an earlier lab: " + name);
     }
-    SiteDisk.unmountBelow(folder.root());
+    Disk.unmountBelow(folder.root());
     production.sites().forEach(site -> Folder.wipe(folder.resolve(site.label())));
     // Certificates of an earlier lab's MySQL servers would have MPP demand TLS of MariaDB.
     List.of("bootstrapped", "known-servers").forEach(file -> Folder.wipe(folder.resolve(file)));
@@ -168,7 +168,7 @@ public final class Lab implements Deployment {
   /** Starts everything: servers side by side, then the nodes. What is missing is made. */
   public void up() {
     if (production.disks() == Production.Disks.OWN) {
-      sites().forEach(site -> siteDisks.put(site, endsWithIt(SiteDisk.at(place(site).folder()))));
+      sites().forEach(site -> disks.put(site, endsWithIt(Disk.at(place(site).folder()))));
     }
     nodes.forEach((site, node) -> node.configure(production.text(site)));
     production.world().forEach(this::checkpoint);
@@ -189,11 +189,9 @@ public final class Lab implements Deployment {
       }
     }
     if (production.disks() == Production.Disks.SMALL) {
-      disks.put(site, endsWithIt(new SmallDisk(server(site).data())));
+      disks.put(site, endsWithIt(Disk.small(server(site).data())));
     } else if (production.disks() == Production.Disks.OF_SERVERS) {
-      Path mounted = server(site).data().resolveSibling("disk");
-      siteDisks.put(site, endsWithIt(SiteDisk.at(mounted)));
-      SmallDisk.move(server(site).data(), mounted);
+      disks.put(site, endsWithIt(Disk.below(server(site).data())));
     }
     start(Part.MYSQL, site);
     if (several()) {
@@ -383,18 +381,14 @@ public final class Lab implements Deployment {
         () -> new Trouble("on loopback no link can be cut", "./mpp chaos has a network"));
   }
 
-  SiteDisk wholeDisk(Site site) {
-    return Objects.requireNonNull(siteDisks.get(site), "the sites have no disks of their own");
-  }
-
-  SmallDisk disk(Site site) {
-    return Objects.requireNonNull(disks.get(site));
+  Disk disk(Site site) {
+    return Objects.requireNonNull(disks.get(site), "the sites have no disks of their own");
   }
 
   @Override
   public void heal() {
     network.ifPresent(Network::heal);
-    siteDisks.values().forEach(SiteDisk::mend);
+    disks.values().forEach(Disk::thaw);
     together(List.copyOf(servers.keySet()), site -> servers(site).forEach(s -> heal(site, s)));
     together(sites(), site -> heal(site, node(site)));
   }
@@ -610,7 +604,7 @@ public final class Lab implements Deployment {
     if (closed.getAndSet(true)) {
       return;
     }
-    siteDisks.values().forEach(SiteDisk::mend);
+    disks.values().forEach(Disk::thaw);
     if (network.isEmpty()) { // data that is made anew at each start is worth no waiting
       stop(nodes.values().stream(), Duration.ofSeconds(6));
       stop(servers().stream(), Duration.ofSeconds(15));

@@ -61,8 +61,7 @@ final class LogWatch implements AutoCloseable {
 
   /** Empty: not in time. */
   Optional<Line> await(Duration limit, long since, Predicate<Line> wanted) {
-    Deadline.await(limit, Duration.ofMillis(1), () -> first(since, wanted).isPresent());
-    return first(since, wanted);
+    return Deadline.first(limit, Duration.ofMillis(1), () -> first(since, wanted));
   }
 
   @Override

@@ -190,7 +190,7 @@ public record Scene(Deployment lab, Load load, Site active, Site leader, int tur
 
   /** Of a lab in which each site has its own. */
   Injury hangDisk(Site site) {
-    return new Injury("disk of " + site + " hangs", own().wholeDisk(site)::hang);
+    return new Injury("disk of " + site + " hangs", own().disk(site)::hang);
   }
 
   /** SIGSTOP. */

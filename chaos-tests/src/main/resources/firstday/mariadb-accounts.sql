@@ -6,18 +6,6 @@ DELETE FROM mysql.global_priv WHERE User = '' OR (User = 'root' AND Host <> 'loc
 DELETE FROM mysql.proxies_priv WHERE Host <> 'localhost';
 FLUSH NO_WRITE_TO_BINLOG PRIVILEGES;
 
-CREATE DATABASE demo CHARACTER SET utf8mb4;
-CREATE TABLE demo.ledger (
-  run BIGINT NOT NULL,
-  writer INT NOT NULL,
-  seq BIGINT NOT NULL,
-  at TIMESTAMP(3) NOT NULL DEFAULT CURRENT_TIMESTAMP(3),
-  PRIMARY KEY (run, writer, seq)
-) ENGINE = InnoDB;
-
-CREATE USER 'app'@'%' IDENTIFIED BY '${app.password}';
-GRANT SELECT, INSERT, UPDATE, DELETE ON demo.* TO 'app'@'%';
-CREATE USER 'repl'@'%' IDENTIFIED BY '${repl.password}';
-GRANT REPLICATION SLAVE ON *.* TO 'repl'@'%';
+${application}
 GRANT ALL ON *.* TO 'root'@'%' IDENTIFIED BY '${root.password}' WITH GRANT OPTION;
 ALTER USER 'root'@'localhost' IDENTIFIED BY '${root.password}';

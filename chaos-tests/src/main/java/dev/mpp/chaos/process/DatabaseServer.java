@@ -87,6 +87,7 @@ public final class DatabaseServer extends Daemon {
     accounts.putAll(Map.of("manager.user", "mpp", "manager.host", "%", "sources", "*"));
     accounts.put("manager.password", folder.secret("mpp"));
     Stream.of("app", "repl", "root").forEach(u -> accounts.put(u + ".password", folder.secret(u)));
+    accounts.put("application", Template.fill("/lab/application.sql", accounts));
     return accounts;
   }
 

@@ -34,8 +34,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.testcontainers.DockerClientFactory;
 import org.testcontainers.containers.GenericContainer;
+import org.testcontainers.containers.JdbcDatabaseContainer;
 import org.testcontainers.containers.Network;
 import org.testcontainers.images.builder.Transferable;
+import org.testcontainers.mariadb.MariaDBContainer;
+import org.testcontainers.mysql.MySQLContainer;
+import org.testcontainers.utility.DockerImageName;
 
 /**
  * Each site is a container that has the network of a host, and in this network one with its server
@@ -114,10 +118,7 @@ final class Containers implements Deployment {
 
   /** Made from the files that the other lab has, by the image's own ways. */
   private void server(Site site) {
-    String url = "jdbc:mysql://%s:%d/demo".formatted(site.address(), MYSQL);
-    GenericContainer<?> server =
-        beside(
-            site, ServerContainers.of(family, images.server(family), url, folder.secret("root")));
+    GenericContainer<?> server = beside(site, database(site));
     Map<String, Object> values = DatabaseServer.accounts(folder, peer(site).address(), MYSQL);
     List<String> scripts =
         family.pick(
@@ -290,5 +291,56 @@ final class Containers implements Deployment {
   public void close() {
     List.copyOf(all.values()).reversed().forEach(GenericContainer::stop);
     network.close();
+  }
+
+  /**
+   * Testcontainers' own ones, for servers in the network of another container: no port of theirs is
+   * mapped, the site's address leads to them. Nobody waits for them here, so that all start side by
+   * side. They make no database and no account but root's: what one server had and the other had
+   * not would keep replication from starting.
+   */
+  private JdbcDatabaseContainer<?> database(Site site) {
+    String url = "jdbc:mysql://%s:%d/demo".formatted(site.address(), MYSQL);
+    DockerImageName image = images.server(family);
+    JdbcDatabaseContainer<?> container =
+        family == Family.MARIADB ? new MariaDb(image, url) : new MySql(image, url);
+    container.withExposedPorts();
+    container.withUsername("root").withPassword(folder.secret("root")).withDatabaseName("");
+    return container;
+  }
+
+  private static final class MariaDb extends MariaDBContainer {
+    private final String url;
+
+    MariaDb(DockerImageName image, String url) {
+      super(image);
+      this.url = url;
+      withConfigurationOverride(null); // the module's own would come after ours
+    }
+
+    @Override
+    public String getJdbcUrl() {
+      return url;
+    }
+
+    @Override
+    protected void waitUntilContainerStarted() {}
+  }
+
+  private static final class MySql extends MySQLContainer {
+    private final String url;
+
+    MySql(DockerImageName image, String url) {
+      super(image);
+      this.url = url;
+    }
+
+    @Override
+    public String getJdbcUrl() {
+      return url;
+    }
+
+    @Override
+    protected void waitUntilContainerStarted() {}
   }
 }

@@ -51,7 +51,7 @@ class ArchitectureTest {
           "dns-responder", 7_065,
           "node", 51_704,
           "deploy", 3_266,
-          "chaos-tests", 17_815,
+          "chaos-tests", 17_820,
           "lab", 795,
           "testkit", 555);
 

@@ -20,6 +20,7 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -554,15 +555,20 @@ public final class Cases {
   private static Injury hangUntilAnOperatorActs(Scene s) {
     Lab lab = s.own();
     Disk disk = lab.disk(s.active());
-    Supplier<String> says = () -> lab.verdict(s.standby());
+    // On a busy machine a request for the status may get no answer in time.
+    Supplier<Optional<String>> asked =
+        () -> Optional.of(lab.verdict(s.standby())).filter(v -> !v.isEmpty());
+    Supplier<String> says =
+        () -> Deadline.first(Duration.ofSeconds(10), Duration.ofMillis(200), asked).orElse("");
     String off = " --state FAILED_OFFLINE --reason off";
     String server = s.server().address() + ":" + lab.production().ports().mysql();
     Runnable hang =
         () -> {
           disk.hang();
           Deadline.pause(Duration.ofSeconds(15)); // until somebody looks
-          if (!says.get().endsWith("stop that server")) {
-            throw new Trouble("the status has no remedy", says.get());
+          String said = says.get();
+          if (!said.endsWith("stop that server")) {
+            throw new Trouble("the status has no remedy", said);
           }
           Io.quietly(() -> lab.order(Order.KILL, MYSQL, s.active()));
           if (says.get().endsWith(server + off)) {

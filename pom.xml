@@ -38,6 +38,8 @@
     <left.out>nightly</left.out>
     <!-- Random searches play so many times their seeds. -->
     <seeds.times>1</seeds.times>
+    <!-- With -Dtest and -am the modules before have none of that name. -->
+    <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
     <node.forks>5</node.forks>
     <chaos.forks>3</chaos.forks>
     <!-- A second Maven at the same time has another. -->

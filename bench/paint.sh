@@ -3,5 +3,5 @@
 # starts. Needs /usr/bin/chromium and the demo's addresses free; anything else that runs on the machine counts as well.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
-./mvnw -q -Pnightly test -pl chaos-tests -am -Dtest='DashboardPictures#firstPaint' -Dsurefire.failIfNoSpecifiedTests=false |
+./mvnw -q -Pnightly test -pl chaos-tests -am -Dtest='DashboardPictures#firstPaint' |
   grep 'first paint'

@@ -5,8 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Changed copies of records that have too many components to write them all. */
@@ -38,6 +45,29 @@ public final class Records {
     } catch (ReflectiveOperationException e) {
       throw new AssertionError(e);
     }
+  }
+
+  /** The components, of records at any depth, that have the same value in all of these. */
+  public static List<String> constant(Collection<?> samples) throws ReflectiveOperationException {
+    Map<String, Set<Object>> seen = new TreeMap<>();
+    Deque<Object> left = new ArrayDeque<>(samples);
+    while (!left.isEmpty()) {
+      switch (left.pop()) {
+        case Optional<?> one -> one.ifPresent(left::push);
+        case Collection<?> many -> left.addAll(many);
+        case Map<?, ?> map -> left.addAll(map.values());
+        case Record record -> {
+          for (Method part : SHAPES.computeIfAbsent(record.getClass(), Records::shape).accessors) {
+            Object value = part.invoke(record);
+            String name = record.getClass().getSimpleName() + "." + part.getName();
+            seen.computeIfAbsent(name, _ -> new HashSet<>()).add(value);
+            left.push(value);
+          }
+        }
+        default -> {}
+      }
+    }
+    return seen.keySet().stream().filter(name -> seen.get(name).size() == 1).toList();
   }
 
   private static Shape shape(Class<?> type) {

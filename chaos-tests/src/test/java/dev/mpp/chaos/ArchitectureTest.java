@@ -49,7 +49,7 @@ class ArchitectureTest {
           "core", 19_903,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_704,
+          "node", 51_715,
           "deploy", 3_266,
           "chaos-tests", 17_820,
           "lab", 795,
@@ -238,7 +238,7 @@ class ArchitectureTest {
         larger.put(module.getKey(), lines);
       }
     }
-    assertEquals(Map.of(), larger);
+    assertEquals(Map.of(), larger, "remove as many lines, or raise MOST and say what they buy");
   }
 
   private static long lines(Path module) throws IOException {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * it is there. No build runs it:
  *
  * <pre>
- * ./mvnw test -pl chaos-tests -am -Pnightly -Dtest=DashboardPictures -Dsurefire.failIfNoSpecifiedTests=false
+ * ./mvnw test -pl chaos-tests -am -Pnightly -Dtest=DashboardPictures
  * </pre>
  */
 class DashboardPictures {

@@ -418,8 +418,7 @@ public record ServerFacts(
    * @param millis the commit took, or has hung for until now
    * @param detail what the server says of a commit that hangs or failed; of one that was not tried
    *     what the server lacks for it, as a sentence, otherwise empty
-   * @param noSpace it hangs or failed because the disk is full, by the server's own word; known at
-   *     the server's site only
+   * @param noSpace it hangs or failed because the disk is full, by the server's own word
    */
   public record Commits(Outcome outcome, long millis, String detail, boolean noSpace) {
     public static final Commits NONE = new Commits(Outcome.UNKNOWN, 0, "");

@@ -315,6 +315,7 @@ public final class ViewCodec {
         .setOperational(s.operational())
         .setReplicaEnabled(s.replicaEnabled())
         .setGivenUp(s.givenUp())
+        .setLoose(s.loose())
         .setAcknowledging(s.acknowledging());
     Vitals v = f.vitals();
     if (!v.equals(Vitals.NONE)) {
@@ -324,7 +325,11 @@ public final class ViewCodec {
           .setBeat(v.beat())
           .setCommits(COMMITS.encode(v.commits().outcome()))
           .setCommitMillis(v.commits().millis())
-          .setCommitDetail(v.commits().detail());
+          .setCommitDetail(v.commits().detail())
+          .setNoSpace(v.commits().noSpace())
+          .setUnable(v.unable())
+          .setLoginRefused(v.login().refused())
+          .setLoginProblem(v.login().problem());
     }
     Copying c = f.copying();
     if (!c.equals(Copying.ALL)) {
@@ -380,8 +385,14 @@ public final class ViewCodec {
 
   private static Vitals decode(dev.mpp.proto.v1.Vitals v) {
     var last =
-        new Commits(COMMITS.decode(v.getCommits()), v.getCommitMillis(), v.getCommitDetail());
-    return new Vitals(v.getConnections(), v.getConnectionLimit(), v.getBeat(), last);
+        new Commits(
+            COMMITS.decode(v.getCommits()),
+            v.getCommitMillis(),
+            v.getCommitDetail(),
+            v.getNoSpace());
+    var login = new ServerFacts.Login(v.getLoginRefused(), v.getLoginProblem());
+    return new Vitals(
+        v.getConnections(), v.getConnectionLimit(), v.getBeat(), last, login, v.getUnable());
   }
 
   private static Replication decode(dev.mpp.proto.v1.Replication r) {
@@ -403,7 +414,7 @@ public final class ViewCodec {
         s.getOperational(),
         s.getReplicaEnabled(),
         s.getGivenUp(),
-        "",
+        s.getLoose(),
         s.getReplicaEnabled() || s.getAcknowledging());
   }
 

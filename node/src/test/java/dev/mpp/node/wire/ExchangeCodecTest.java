@@ -3,24 +3,31 @@ package dev.mpp.node.wire;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.mpp.Records;
 import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.proto.v1.NodeView;
 import dev.mpp.proto.v1.PoolView;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class ExchangeCodecTest {
 
+  /** The simulator hands views over as they are: what the wire drops, only this shows. */
   @Test
   void everyFieldSurvivesTheWire() throws Exception {
+    List<SiteView> drawn = new ArrayList<>();
     for (long seed = 0; seed < 2_000; seed++) {
       SiteView view = new RandomViews(seed).view();
       byte[] bytes = ViewCodec.encode(view).toByteArray();
       SiteView back = ViewCodec.decode(dev.mpp.proto.v1.SiteView.parseFrom(bytes));
       assertEquals(view, back, "seed " + seed);
+      drawn.add(view);
     }
+    assertEquals(List.of(), Records.constant(drawn), "draw these in RandomViews");
   }
 
   @Test

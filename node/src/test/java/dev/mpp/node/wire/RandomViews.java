@@ -11,6 +11,7 @@ import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeOverride;
 import dev.mpp.core.model.NodeType;
+import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts;
@@ -117,7 +118,7 @@ final class RandomViews {
         random.nextLong(),
         perhaps(this::facts),
         perhaps(this::override),
-        Optional.empty(),
+        perhaps(() -> any(PollTrouble.values())),
         any(Cause.Kind.values()).of(text()),
         new SiteView.Name(text(), random.nextLong()));
   }
@@ -159,7 +160,7 @@ final class RandomViews {
             random.nextBoolean(),
             enabled,
             random.nextInt(),
-            "",
+            text(),
             enabled || random.nextBoolean()),
         random.nextBoolean(),
         text(),
@@ -167,7 +168,7 @@ final class RandomViews {
         random.nextBoolean()
             ? ServerFacts.Copying.ALL
             : new ServerFacts.Copying(
-                    random.nextBoolean() ? RelayLog.UNKNOWN : RelayLog.parse("17/5/6"),
+                    random.nextBoolean() ? RelayLog.UNKNOWN : relayLog(),
                     text(),
                     random.nextLong(),
                     text(),
@@ -182,12 +183,21 @@ final class RandomViews {
         random.nextInt(),
         random.nextLong(),
         new ServerFacts.Commits(
-            any(ServerFacts.Commits.Outcome.values()), random.nextLong(), text()));
+            any(ServerFacts.Commits.Outcome.values()),
+            random.nextLong(),
+            text(),
+            random.nextBoolean()),
+        new ServerFacts.Login(random.nextBoolean(), text()),
+        text());
+  }
+
+  private RelayLog relayLog() {
+    return RelayLog.parse("17/5/6").of(NodeAddress.parse("db" + random.nextInt(9) + ":3306"));
   }
 
   private GtidSet executed() {
     return gtids() instanceof MariaDbGtidSet m && random.nextBoolean()
-        ? m.withGaps(List.of(GtidGap.parse("0-1000001>"), GtidGap.parse("0-2000101>1-99,2-50")))
+        ? m.withGaps(List.of(GtidGap.parse("0-1000001>"), GtidGap.parse("7-2000101>1-99,2-50")))
         : gtids();
   }
 

@@ -46,6 +46,7 @@ public record Fault(
   /** What is the matter, the worst first, as it is now and as it has been for a while. */
   public enum What {
     SITE_SILENT("does not answer", "has not answered"),
+    OPEN("is wrongly writable", "has been wrongly writable"),
     DOWN("is down", "has been down"),
     SILENT("does not answer", "has not answered"),
     FAILED("has failed", "has been out of order"),
@@ -223,8 +224,14 @@ public record Fault(
   /** The first thing that is the matter with one server. */
   private record Server(SiteId site, NodeView n, String who) {
     Optional<Fault> fault() {
-      Optional<State> ordered = n.override().flatMap(o -> o.what().state());
-      if (ordered.filter(State::failed).isPresent()) {
+      // Polls have that trouble only where they find read_only off.
+      if (n.held() && n.trouble().equals(Optional.of(PollTrouble.NO_RIGHT))) {
+        return found(
+            What.OPEN,
+            "MPP cannot close it",
+            "SET GLOBAL read_only = 1 at {}, and have it in its configuration");
+      }
+      if (n.held()) {
         String why = n.override().get().reason();
         return needsOrder(
             What.TAKEN_OUT,

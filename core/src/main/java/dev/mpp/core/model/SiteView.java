@@ -220,6 +220,11 @@ public record SiteView(
           && override.filter(o -> !o.what().allowsPromotion()).isEmpty();
     }
 
+    /** Whether an operator keeps it failed, as {@code mpp rejoin --copy} does until it is done. */
+    public boolean held() {
+      return override.flatMap(o -> o.what().state()).filter(State::failed).isPresent();
+    }
+
     /** Whether it stands by, and nothing that it shows speaks against opening it. */
     public boolean ready() {
       return state == State.STANDBY

@@ -1,20 +1,27 @@
 package dev.mpp.cli.mysql;
 
 import dev.mpp.cli.client.Cli;
+import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.node.mysql.Lacking;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.admin.Comparing;
 import dev.mpp.node.mysql.admin.Rebuild;
 import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.wire.ViewCodec;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.proto.v1.Order;
+import dev.mpp.proto.v1.PeerStatus;
 import dev.mpp.proto.v1.State;
+import dev.mpp.proto.v1.StatusReply;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 
 /** Whose data a diverged server gets, and the copying. */
@@ -27,7 +34,7 @@ final class Donor {
       paramLabel = "HOST:PORT",
       description =
           "The server to copy from, a STANDBY for example; it must have nothing that the"
-              + " ACTIVE lacks (default: the ACTIVE).")
+              + " ACTIVE lacks, and MPP no doubt about its rows (default: the ACTIVE).")
   private String donor = "";
 
   @Option(
@@ -49,10 +56,11 @@ final class Donor {
    *
    * @param account on both servers
    */
-  Rebuild rebuild(Divergence d, Credentials account, Duration timeout, boolean tls)
+  Rebuild rebuild(Cli cli, Divergence d, Credentials account, Duration timeout, boolean tls)
       throws IOException {
     NodeAddress from =
         donor.isEmpty() ? d.active().address() : named(d.server(), d.active(), timeout);
+    requireWhole(cli, from, d.active().address());
     return new Rebuild(d.address(), from, account, d.server().manager(), timeout, tls);
   }
 
@@ -78,6 +86,42 @@ final class Donor {
       }
     }
     return from;
+  }
+
+  /** Positions do not show rows that are missing, and a copy ends every doubt about its server. */
+  static void requireWhole(Cli cli, NodeAddress from, NodeAddress active) throws IOException {
+    if (from.equals(active)) {
+      return;
+    }
+    Optional<NodeView> shown = shown(cli, from);
+    String why =
+        shown.filter(NodeView::held).isPresent()
+            ? "is taken out by an operator"
+            : shown
+                .flatMap(NodeView::facts)
+                .map(f -> Doubt.text(f.copying().doubts()))
+                .orElse("is not seen by MPP now");
+    if (!why.isEmpty()) {
+      throw new IOException(
+          "--donor %s %s; copy from another server (mpp status), or leave --donor out"
+              .formatted(from, why));
+    }
+  }
+
+  /** Whether MPP has an order to keep it failed: it is not the ACTIVE. */
+  static boolean held(Cli cli, NodeAddress server) {
+    return shown(cli, server).filter(NodeView::held).isPresent();
+  }
+
+  /** By its own site; empty while that is not heard. */
+  private static Optional<NodeView> shown(Cli cli, NodeAddress server) {
+    StatusReply status = cli.quietNodes().status();
+    var others = status.getPeersList().stream().filter(p -> p.hasView() && !p.getStale());
+    return Stream.concat(Stream.of(status.getLocal()), others.map(PeerStatus::getView))
+        .flatMap(view -> ViewCodec.decode(view).pools().stream())
+        .flatMap(pool -> pool.nodes().stream())
+        .filter(n -> n.address().equals(server))
+        .findFirst();
   }
 
   /**

@@ -67,7 +67,8 @@ public final class MySqlRotatePasswordCommand extends ServersCommand {
 
   @Option(
       names = "--replication",
-      description = "The account of replication: managed instead of MPP's own.")
+      description =
+          "The account of replication: managed instead of MPP's own. It restarts replication: until mpp status is OK again, seconds later, nobody may be able to take over.")
   private boolean replication;
 
   @Option(

@@ -146,12 +146,23 @@ public final class RejoinCommand extends ServersCommand {
     }
     try (ServerSession session = open(server.address(), server.manager());
         ServerSession active = Divergence.findActive(server, servers.timeout())) {
-      return orElse(
-          CliFailure.REFUSED, () -> rejoin(Divergence.of(server, session, active, out())));
+      return orElse(CliFailure.REFUSED, () -> rejoin(server, session, active));
     }
   }
 
-  private int rejoin(Divergence d) throws IOException {
+  private int rejoin(Server server, ServerSession session, ServerSession active)
+      throws IOException {
+    // After a copy that broke off, MPP has no procedure to close it with.
+    if (copy
+        && administrator.given()
+        && session.writable()
+        && Donor.held(cli(), server.address())) {
+      try (ServerSession own = open(server.address(), administrator.at(server, terminal()))) {
+        Rebuild.close(own);
+      }
+      say(server.address() + " was writable, and is read-only now");
+    }
+    Divergence d = Divergence.of(server, session, active, out());
     if (!d.compared().readOnly()) {
       return refused(d.address() + " is writable; MPP fences it, or it is the ACTIVE");
     }
@@ -300,7 +311,7 @@ public final class RejoinCommand extends ServersCommand {
   private int rebuilt(Divergence d) throws IOException {
     ServerSession active = d.active();
     Credentials account = administrator.at(d.server(), terminal());
-    Rebuild meant = donor.rebuild(d, account, servers.timeout(), !plain);
+    Rebuild meant = donor.rebuild(cli(), d, account, servers.timeout(), !plain);
     try (ServerSession here = meant.open(d.address())) {
       Rebuild rebuild = meant.planned(here);
       var recover = Order.Recover.newBuilder().setServer(d.address().toString());
@@ -312,6 +323,7 @@ public final class RejoinCommand extends ServersCommand {
       d.session().close();
       try (ServerSession rebuilt = donor.copy(cli(), rebuild, here, d.errant())) {
         clean(rebuilt, active, "the copy did not come about; look at its error log");
+        Donor.requireWhole(cli(), rebuild.donor(), active.address()); // it may have shown meanwhile
         int status = follow(d, rebuilt, true);
         // MPP may have started it when it followed whom the donor does.
         clean(rebuilt, active, "it followed another server: run this again");

@@ -51,6 +51,13 @@ public final class Snapshots {
     return node(address, type, req, status, state, message, Cause.NONE);
   }
 
+  /** As {@code mpp rejoin --copy} has it meanwhile. */
+  public static SiteView.NodeView held(NodeAddress address) {
+    var order = new SiteView.OverrideView(NodeOverride.parse("state", "FAILED_ONLINE"), 0, "", "");
+    var failed = node(address, NodeType.PRIMARY, 0, Status.OK, State.FAILED_ONLINE, "");
+    return with(failed, "override", Optional.of(order));
+  }
+
   public static SiteView.NodeView node(
       NodeAddress address,
       NodeType type,

@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql;
 
+import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -7,10 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.Result;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.GtidSet;
-import dev.mpp.core.model.NodeType;
-import dev.mpp.core.model.State;
-import dev.mpp.core.model.Status;
 import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.OperatorServer;
 import dev.mpp.node.api.Snapshots;
@@ -30,6 +29,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -171,6 +171,22 @@ abstract class DivergenceContract extends RealPair {
     rejoin(third, mpp.file("none.sql"), List.of(three)).exits(0);
     three.awaitAllOf(two);
     assertEquals(0, third.count("app.t WHERE v = 100"));
+    itIsNoDonorUnlessMppKnowsItsRows(third);
+  }
+
+  private void itIsNoDonorUnlessMppKnowsItsRows(ServerProcess donor) throws Exception {
+    FakeControl control = new FakeControl();
+    String[] copy = Mpp.with(site(control), asRootWithoutQuestions(discard()));
+    copy = Mpp.with(copy, "--copy", "--donor", donor.name());
+    mpp.run(copy).exits(1).complains("is not seen by MPP");
+    var held = Snapshots.held(donor.address());
+    control.snapshot = Snapshots.snapshot(List.of(held), false);
+    mpp.run(copy).exits(1).complains("is taken out by an operator");
+    var filtered = held.facts().map(f -> f.with(f.copying().and(Doubt.LEFT_ROWS_OUT, "a filter")));
+    var doubted = with(held, "override", Optional.empty(), "facts", filtered);
+    control.snapshot = Snapshots.snapshot(List.of(doubted), false);
+    mpp.run(copy).exits(1).complains("left out or changed what it received (a filter)");
+    assertEquals(List.of(), control.orders, "nothing was done");
   }
 
   @Test
@@ -403,6 +419,7 @@ abstract class DivergenceContract extends RealPair {
       first.run("SET GLOBAL max_allowed_packet = 1048576");
       mpp.run(rejoin).exits(1).says(WHY_A_COPY).complains("run this again with --copy");
       first.run("SET GLOBAL max_allowed_packet = 67108864");
+      first.run("SET GLOBAL read_only = 0"); // as a restart may leave it: MPP cannot close it now
       String[] again = Mpp.with(rejoin, "--copy");
       FutureTask<Result> overtaken = new FutureTask<>(() -> mpp.run(again));
       try (Connection reader = first.root()) {
@@ -413,7 +430,11 @@ abstract class DivergenceContract extends RealPair {
         await("it drops the old data", () -> first.sessions("state LIKE '%metadata lock'") == 1);
         second.run(prepare("'late'", "shop_schema.t VALUES (4)"));
       }
-      overtaken.get().exits(1).complains("leaves out prepared XA transactions ('late')");
+      overtaken
+          .get()
+          .exits(1)
+          .says("is read-only now")
+          .complains("leaves out prepared XA transactions ('late')");
       second.run("XA ROLLBACK 'late'");
       whileMppRuns(again).exits(0);
     } else {
@@ -458,9 +479,7 @@ abstract class DivergenceContract extends RealPair {
   /** MPP of the first one's site, as the options that name it. */
   private String[] site(FakeControl control) throws Exception {
     control.answer = FakeControl.done("done");
-    var failed =
-        Snapshots.node(first.address(), NodeType.PRIMARY, 0, Status.OK, State.FAILED_ONLINE, "");
-    control.snapshot = Snapshots.snapshot(List.of(failed), false);
+    control.snapshot = Snapshots.snapshot(List.of(Snapshots.held(first.address())), false);
     var anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     var door = GrpcTransport.plaintext().server(anyPort, "operator", PeerRule.anyOperator("test"));
     var site = keep(new OperatorServer(door, control, () -> Snapshots.NOW, () -> Snapshots.WALL));

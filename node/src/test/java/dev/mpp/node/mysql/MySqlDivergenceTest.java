@@ -124,6 +124,17 @@ class MySqlDivergenceTest extends DivergenceContract {
     assertContains(one.poll().toString(), "replaces its data");
   }
 
+  /** CLONE drops the schemas first; MPP's account still has what it was given for it. */
+  @Test
+  void aServerWhoseCopyBrokeOffIsClosedWithoutItsProcedure() throws Exception {
+    second.run(
+        "SET GLOBAL super_read_only = 0; SET sql_log_bin = 0; DROP DATABASE mpp; GRANT SYSTEM_VARIABLES_ADMIN ON *.* TO mpp@'%'");
+    try (ServerSession manager = ServerSession.open(second.address(), MANAGER, BUDGET)) {
+      Rebuild.close(manager);
+    }
+    assertEquals("1", second.ask("SELECT @@super_read_only"));
+  }
+
   @Test
   void withoutThePluginItIsSaidWhatIsMissing() throws Exception {
     diverge();

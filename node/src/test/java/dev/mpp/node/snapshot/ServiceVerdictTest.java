@@ -377,6 +377,15 @@ class ServiceVerdictTest {
   }
 
   @Test
+  void anOrderDoesNotHideThatItsServerTakesWrites() {
+    NodeView open =
+        with(Snapshots.held(Snapshots.S1), "trouble", Optional.of(PollTrouble.NO_RIGHT));
+    verdict(
+        "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 is wrongly writable (MPP cannot close it); writable at site1 (10.1.0.1); site2 ready to take over -> SET GLOBAL read_only = 1 at 10.1.0.2:3306, and have it in its configuration",
+        well(ACTIVE, open));
+  }
+
+  @Test
   void nobodyTakesOverFromAServerThatIsKeptActive() {
     var pin = new SiteView.OverrideView(NodeOverride.parse("state", "ACTIVE"), 0, "ann", "why");
     NodeView pinned = with(ACTIVE, "override", Optional.of(pin));

@@ -184,7 +184,7 @@ public record Rebuild(
   }
 
   /** Its configuration may not have it boot read-only: MPP fences it as well. */
-  private static void close(ServerSession session) throws IOException {
+  public static void close(ServerSession session) throws IOException {
     if (session.writable()) {
       session.tell(new Fencing(session.dialect())::close);
     }
@@ -315,7 +315,7 @@ public record Rebuild(
         ServerSession administrator = open(server)) {
       String revoke = "REVOKE " + RIGHTS + " ON *.* FROM " + Privileges.account(known.connection());
       administrator.maintain(List.of(revoke));
-      close(known);
+      close(administrator);
     } catch (SQLException | IOException e) {
       failed.addSuppressed(e); // MPP and the dead-man close it.
     }

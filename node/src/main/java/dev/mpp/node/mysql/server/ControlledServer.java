@@ -161,6 +161,9 @@ final class ControlledServer implements MySqlServer {
       fence.met(e.kind() == LinkException.Kind.REFUSED);
       boolean refused = e.trouble() == PollTrouble.NO_RIGHT;
       Map<String, String> look = refused ? look() : Map.of();
+      if (Rows.on(look, "empty_log")) {
+        s.family.polls().replaced();
+      }
       if (e.kind() == LinkException.Kind.SQL) {
         s.poll.drop(); // a session keeps the privileges it began with
       }
@@ -178,7 +181,7 @@ final class ControlledServer implements MySqlServer {
   private Map<String, String> look() {
     String sql =
         "SELECT @@global.read_only AS closed, (SELECT COUNT(*) FROM information_schema.SCHEMATA"
-            + " WHERE SCHEMA_NAME = 'mpp') AS prepared";
+            + " WHERE SCHEMA_NAME = 'mpp') AS prepared /*M! , @@global.gtid_binlog_state = '' AS empty_log */";
     return s.poll.glance(s.options.pollTimeout(), c -> Rows.row(c, sql)).orElse(Map.of());
   }
 

@@ -173,9 +173,10 @@ final class ServerOpening {
     String sql = NO_KEY.formatted(s.dialect().either("INNODB_SYS_", "INNODB_"));
     String keyless =
         String.join(", ", Rows.column(c, sql, schema + "/" + (table.isEmpty() ? "%" : table)));
-    return "applies a large transaction of %s since %d s%s"
+    String of = table.isEmpty() ? " of the schema " + schema : " of " + schema + "." + table;
+    return "applies a large transaction%s since %d s%s"
         .formatted(
-            table.isEmpty() ? "the schema " + schema : schema + "." + table,
+            schema.isEmpty() ? "" : of,
             seconds,
             keyless.isEmpty()
                 ? ""

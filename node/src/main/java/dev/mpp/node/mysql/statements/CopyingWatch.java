@@ -81,7 +81,7 @@ public final class CopyingWatch {
   /** Set by any thread: an operator vouches for its data as they are. */
   final AtomicBoolean repaired = new AtomicBoolean();
 
-  private final SkipWatch skips;
+  final SkipWatch skips;
   private long started;
   private String unlogged = "";
 

@@ -4,6 +4,7 @@ import dev.mpp.node.mysql.sql.CommitStates;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
+import dev.mpp.node.mysql.sql.ServerError;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
@@ -35,9 +36,24 @@ public record Fencing(Dialect dialect) {
 
   private static final int NAMED = 3;
 
-  /** Sets the flag; comes back when nobody writes any more. */
+  /**
+   * Sets the flag; comes back when nobody writes any more. A copy that broke off has left no
+   * procedure: then an account that may sets it itself, as MPP's may after a CLONE.
+   */
   public boolean close(Connection c) throws SQLException {
-    Deeds.run(c, "CALL mpp.close_server(1)");
+    try {
+      Deeds.run(c, "CALL mpp.close_server(1)");
+    } catch (SQLException e) {
+      String flag = "SET GLOBAL " + dialect.either("read_only", "super_read_only") + " = 1";
+      if (!ServerError.NO_PROCEDURE_OR_SCHEMA.is(e)) {
+        throw e;
+      }
+      try {
+        Rows.query(c, flag);
+      } catch (SQLException own) {
+        throw ServerError.DENIED.is(own) ? e : own;
+      }
+    }
     return true;
   }
 

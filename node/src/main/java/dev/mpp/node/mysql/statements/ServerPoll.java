@@ -241,6 +241,11 @@ public final class ServerPoll {
     return copying.hole;
   }
 
+  /** It gets a new copy of the data: where its position goes with that, nothing was skipped. */
+  public void replaced() {
+    copying.skips.begin();
+  }
+
   /** MariaDB: what a replica wrote itself, by the last poll. Thread-safe. */
   public Optional<StrayWatch.Stray> stray() {
     return strays.found();

@@ -33,6 +33,9 @@ public final class Comparison {
 
   private boolean clean;
 
+  /** The other one lacks some of {@link #had} for certain. */
+  private boolean found;
+
   /**
    * @param settle after which a snapshot of the other server is younger than the poll it is
    *     compared with, nanoseconds
@@ -62,16 +65,21 @@ public final class Comparison {
       had = mine;
       since = now - settle.getAsLong();
       clean = false;
+      found = true;
       return new Gap.Exactly(mine.beyond(theirs));
     }
     // What it does not have itself any more went with its former data.
     GtidSet then = had != null && mine.contains(had) ? had : null;
     if (then == null || theirs.contains(then)) {
       clean |= then != null;
+      found = false;
       had = mine;
       since = now;
+    } else if (!other.answers() && !found) {
+      since = now; // what is known of the other one gets no younger
     } else if (now - since >= settle.getAsLong()) {
       clean = false;
+      found = true;
       return new Gap.Exactly(then.beyond(theirs));
     }
     return clean ? Gap.NOTHING : COMPARING;

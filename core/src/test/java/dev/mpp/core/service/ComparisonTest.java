@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import dev.mpp.core.model.Gap;
+import dev.mpp.core.model.PollTrouble;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 final class ComparisonTest {
@@ -27,6 +29,21 @@ final class ComparisonTest {
   void whatTheActiveStillLacksAfterAWhileIsFound() {
     compare("0-1-700", "0-1-10", 1);
     assertInstanceOf(Gap.Exactly.class, compare("0-1-701", "0-1-14", 5));
+  }
+
+  @Test
+  void anActiveThatIsNotPolledShowsNothingNewAndTakesNothingBack() {
+    compare("0-1-12", "0-1-10", 1);
+    assertInstanceOf(Gap.Unknown.class, unpolled("0-1-20", "0-1-10", 9));
+    assertEquals(Gap.NOTHING, compare("0-1-22", "0-1-21", 10));
+    assertInstanceOf(Gap.Exactly.class, compare("0-1-22", "0-1-21", 15));
+    assertInstanceOf(Gap.Exactly.class, unpolled("0-1-22", "0-1-21", 16));
+  }
+
+  private Gap unpolled(String server, String active, long second) {
+    var last = Optional.of(replica(active).build());
+    Sighting other = new Sighting(B, OTHER, true, last, Optional.of(PollTrouble.AUTHENTICATION));
+    return comparison.compare(replica(server).build(), other, second * 1000 * MS);
   }
 
   private Gap compare(String server, String active, long second) {

@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_918,
+          "core", 19_940,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_785,
+          "node", 51_787,
           "deploy", 3_266,
           "chaos-tests", 17_820,
           "lab", 795,

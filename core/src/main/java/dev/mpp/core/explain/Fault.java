@@ -70,7 +70,8 @@ public record Fault(
         "would stay writable if MPP died there", "would have stayed writable if MPP had died"),
     CATCHING_UP("is catching up", "has been catching up"),
     RETURNS("is coming back", "has been coming back"),
-    NOT_READY("could not take over", "could not have taken over");
+    NOT_READY("could not take over", "could not have taken over"),
+    NEEDS_CARE("needs attention", "has needed attention");
 
     private final String is;
     private final String was;
@@ -163,7 +164,9 @@ public record Fault(
     all.sort(Comparator.comparing(Fault::what));
     boolean hurt = all.stream().anyMatch(f -> f.what.compareTo(What.UNGUARDED) < 0);
     if (!serves && !pool.eligible() && !hurt) {
-      boolean none = all.size() == pool.nodes().size(); // of its servers could be listed
+      // Then it has no server that could be listed.
+      boolean none =
+          all.stream().filter(f -> f.what != What.NEEDS_CARE).count() == pool.nodes().size();
       // From the first guard the others follow.
       pool.guards().stream()
           .filter(g -> !NO_FAULT.contains(g.kind()) && !(none && g.kind() == Kind.NOT_IN_SYNC))
@@ -295,13 +298,18 @@ public record Fault(
       }
       // Sessions that are open live on, and hide it.
       String login = n.facts().map(f -> f.vitals().login().problem()).orElse("");
-      if (!login.isEmpty()) {
+      if (n.facts().filter(f -> f.vitals().login().refused()).isPresent()) {
         return found(
             What.REFUSES_MPP,
             brief(login),
             "give MPP's account its password and rights there: mpp mysql prepare {}");
       }
-      return n.facts().flatMap(n.state() == State.ACTIVE ? this::active : this::standby);
+      return n.facts()
+          .flatMap(n.state() == State.ACTIVE ? this::active : this::standby)
+          .or(
+              () ->
+                  found(What.NEEDS_CARE, brief(login), "do what mpp status --all says of {}")
+                      .filter(_ -> !login.isEmpty()));
     }
 
     private Optional<Fault> found(What what, String detail, String remedy) {

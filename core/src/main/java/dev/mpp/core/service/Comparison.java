@@ -57,10 +57,11 @@ public final class Comparison {
     if (theirs.contains(mine)) {
       had = null;
       clean = true;
+      found = false;
       return Gap.NOTHING;
     }
     boolean still = facts.replication().isEmpty() || now - deaf >= settle.getAsLong();
-    if (!receives && still) {
+    if (!receives && still && (other.answers() || found)) {
       // Found already, whoever starts its receiver now: it need not be looked for again.
       had = mine;
       since = now - settle.getAsLong();
@@ -96,5 +97,6 @@ public final class Comparison {
     had = null;
     deaf = LeaseClock.NEVER;
     clean = false;
+    found = false;
   }
 }

@@ -307,10 +307,19 @@ public final class Evidence {
     between = own.isEmpty() ? "" : own.getFirst().toString();
   }
 
+  private void doubt(NodeAddress here, String by, StepContext turn) {
+    if (!memory.of(here).doubts().containsKey(Doubt.NUMBERS_USED_TWICE)) {
+      memory.doubt(here, Doubt.NUMBERS_USED_TWICE, by);
+      state.polls.remember(here, turn);
+      memory.show(state.track(here));
+      state.polled();
+    }
+  }
+
   private void doubtOthers(Sighting active, String by, StepContext turn) {
     for (Sighting here : state.servers(state.self(), turn)) {
       if (!here.node().equals(active.node())) {
-        memory.doubt(here.node(), Doubt.NUMBERS_USED_TWICE, by);
+        doubt(here.node(), by, turn);
       }
     }
     if (active.site().equals(state.self())) {
@@ -358,7 +367,7 @@ public final class Evidence {
     }
     for (NodeAddress node : untold) {
       if (state.trackOrNull(node) != null && !state.isActive(node)) {
-        memory.doubt(node, Doubt.NUMBERS_USED_TWICE, UNTOLD);
+        doubt(node, UNTOLD, turn);
       }
     }
   }
@@ -699,7 +708,7 @@ public final class Evidence {
   Optional<NodeAddress> donor(ServerFacts lacking) {
     return confirmed.stream()
         .filter(s -> s.answers() && s.known().executed().contains(lacking.executed()))
-        .filter(s -> s.known().copying().doubts().isEmpty())
+        .filter(s -> doubts(s).isEmpty() && !s.known().copying().leftRowsOut())
         .map(Sighting::node)
         .min(Comparator.comparing(s -> !lacking.hasSource(s)));
   }

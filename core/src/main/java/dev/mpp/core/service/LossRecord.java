@@ -123,7 +123,7 @@ public final class LossRecord {
       return;
     }
     ServerFacts back = state.evidence.readOnlyNow(f, turn).orElse(null);
-    if (back == null || own.facts().isEmpty()) {
+    if (back == null || own.facts().isEmpty() || own.trouble != null) {
       return;
     }
     Sighting now = Sighting.active(state.self(), own.address, own.facts().get());

@@ -140,7 +140,12 @@ public final class Memory {
   void untold(NodeTrack t, List<NodeAddress> servers, StepContext turn) {
     all.put(t.address, of(t.address).untold(servers));
     boolean unused = write(t.address, turn);
-    t.facts().ifPresent(f -> t.completed(complete(t.address, f, f.readOnly()))); // it may be down
+    show(t);
+  }
+
+  /** Without a poll: it may be down, and the site's other instance knows only what is shown. */
+  void show(NodeTrack t) {
+    t.facts().ifPresent(f -> t.completed(complete(t.address, f, f.readOnly())));
   }
 
   /**

@@ -104,7 +104,10 @@ public final class PassivePool {
     boolean observed = view.guards().stream().anyMatch(g -> g.kind() == Guard.Kind.OBSERVED);
     for (NodeView n : view.nodes()) {
       boolean replica = observed && n.state() != State.ACTIVE; // also one that is writable
-      n.facts().ifPresent(f -> memory.shown(n.address(), f, replica || f.readOnly()));
+      // The doubts about a standby that has booted writable are not shown until it is closed.
+      n.facts()
+          .filter(f -> replica || f.readOnly() || n.state() == State.ACTIVE)
+          .ifPresent(f -> memory.shown(n.address(), f, replica || f.readOnly()));
       if (n.state() == State.ACTIVE && n.facts().filter(f -> !f.readOnly()).isPresent()) {
         GtidSet executed = n.facts().get().executed();
         SiteId site = state.view().site();

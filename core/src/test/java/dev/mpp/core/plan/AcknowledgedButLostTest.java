@@ -625,6 +625,8 @@ final class AcknowledgedButLostTest extends HandPlay {
       viewOfB(true, State.ACTIVE, writable(executed));
       refused(NODE, 1);
     }
+    var shown = view().nodes().getFirst().facts().orElseThrow().copying().doubts();
+    assertEquals(Set.of(Doubt.NUMBERS_USED_TWICE), shown.keySet(), "to the site's other instance");
     poll(listed());
     Kept lacks = first(Remember.class).what();
     assertTrue(lacks.doubts().containsKey(Doubt.NUMBERS_USED_TWICE), lacks::toString);

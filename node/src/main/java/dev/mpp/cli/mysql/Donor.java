@@ -1,5 +1,7 @@
 package dev.mpp.cli.mysql;
 
+import static dev.mpp.core.model.State.ACTIVE;
+
 import dev.mpp.cli.client.Cli;
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.NodeAddress;
@@ -56,11 +58,10 @@ final class Donor {
    *
    * @param account on both servers
    */
-  Rebuild rebuild(Cli cli, Divergence d, Credentials account, Duration timeout, boolean tls)
+  Rebuild rebuild(Divergence d, Credentials account, Duration timeout, boolean tls)
       throws IOException {
     NodeAddress from =
         donor.isEmpty() ? d.active().address() : named(d.server(), d.active(), timeout);
-    requireWhole(cli, from, d.active().address());
     return new Rebuild(d.address(), from, account, d.server().manager(), timeout, tls);
   }
 
@@ -90,20 +91,22 @@ final class Donor {
 
   /** Positions do not show rows that are missing, and a copy ends every doubt about its server. */
   static void requireWhole(Cli cli, NodeAddress from, NodeAddress active) throws IOException {
-    if (from.equals(active)) {
+    Optional<NodeView> shown = shown(cli, from);
+    // The one writable server may be half a copy, and the ACTIVE may change meanwhile.
+    if (shown.map(n -> n.state() == ACTIVE).orElse(from.equals(active))) {
       return;
     }
-    Optional<NodeView> shown = shown(cli, from);
     String why =
         shown.filter(NodeView::held).isPresent()
             ? "is taken out by an operator"
             : shown
+                .filter(n -> n.trouble().isEmpty())
                 .flatMap(NodeView::facts)
                 .map(f -> Doubt.text(f.copying().doubts()))
                 .orElse("is not seen by MPP now");
     if (!why.isEmpty()) {
       throw new IOException(
-          "--donor %s %s; copy from another server (mpp status), or leave --donor out"
+          "the donor %s %s; mpp status shows which server to name with --donor"
               .formatted(from, why));
     }
   }

@@ -311,9 +311,10 @@ public final class RejoinCommand extends ServersCommand {
   private int rebuilt(Divergence d) throws IOException {
     ServerSession active = d.active();
     Credentials account = administrator.at(d.server(), terminal());
-    Rebuild meant = donor.rebuild(cli(), d, account, servers.timeout(), !plain);
+    Rebuild meant = donor.rebuild(d, account, servers.timeout(), !plain);
     try (ServerSession here = meant.open(d.address())) {
       Rebuild rebuild = meant.planned(here);
+      Donor.requireWhole(cli(), rebuild.donor(), active.address());
       var recover = Order.Recover.newBuilder().setServer(d.address().toString());
       // The node of another site would refuse: before anybody is asked to agree.
       var unused = nodes().ask(n -> n.preview(Order.newBuilder().setRecover(recover).build()));

@@ -10,6 +10,7 @@ import dev.mpp.cli.Result;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.PollTrouble;
 import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.OperatorServer;
 import dev.mpp.node.api.Snapshots;
@@ -176,8 +177,9 @@ abstract class DivergenceContract extends RealPair {
 
   private void itIsNoDonorUnlessMppKnowsItsRows(ServerProcess donor) throws Exception {
     FakeControl control = new FakeControl();
-    String[] copy = Mpp.with(site(control), asRootWithoutQuestions(discard()));
-    copy = Mpp.with(copy, "--copy", "--donor", donor.name());
+    String[] fromTheWritable =
+        Mpp.with(site(control), asRootWithoutQuestions(Mpp.with(discard(), "--copy")));
+    String[] copy = Mpp.with(fromTheWritable, "--donor", donor.name());
     mpp.run(copy).exits(1).complains("is not seen by MPP");
     var held = Snapshots.held(donor.address());
     control.snapshot = Snapshots.snapshot(List.of(held), false);
@@ -186,6 +188,12 @@ abstract class DivergenceContract extends RealPair {
     var doubted = with(held, "override", Optional.empty(), "facts", filtered);
     control.snapshot = Snapshots.snapshot(List.of(doubted), false);
     mpp.run(copy).exits(1).complains("left out or changed what it received (a filter)");
+    var unpolled =
+        with(held, "override", Optional.empty(), "trouble", Optional.of(PollTrouble.TLS));
+    control.snapshot = Snapshots.snapshot(List.of(unpolled), false);
+    mpp.run(copy).exits(1).complains("is not seen by MPP");
+    control.snapshot = Snapshots.snapshot(List.of(Snapshots.held(second.address())), false);
+    mpp.run(fromTheWritable).exits(1).complains(second.name() + " is taken out by an operator");
     assertEquals(List.of(), control.orders, "nothing was done");
   }
 

@@ -377,6 +377,24 @@ class ServiceVerdictTest {
   }
 
   @Test
+  void aWarningAboutMppsAccountIsNoRefusalAndHidesNothing() {
+    ServerFacts f = STANDBY.facts().orElseThrow();
+    ServerFacts warned = f.with(f.vitals().with(new ServerFacts.Login(false, "trust it")));
+    String rest = "; writable at site1 (10.1.0.1); site2 ready to take over -> ";
+    verdict(
+        "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 needs attention (trust it)"
+            + rest
+            + "do what mpp status --all says of 10.1.0.2:3306",
+        well(ACTIVE, with(STANDBY, "facts", Optional.of(warned))));
+    var full = Optional.of(warned.with(warned.vitals().unable("no room")));
+    verdict(
+        "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 could not take writes (no room)"
+            + rest
+            + "make room, or take away what keeps 10.1.0.2:3306 from writing",
+        well(ACTIVE, with(STANDBY, "facts", full)));
+  }
+
+  @Test
   void anOrderDoesNotHideThatItsServerTakesWrites() {
     NodeView open =
         with(Snapshots.held(Snapshots.S1), "trouble", Optional.of(PollTrouble.NO_RIGHT));

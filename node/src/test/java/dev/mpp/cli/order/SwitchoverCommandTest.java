@@ -72,9 +72,9 @@ final class SwitchoverCommandTest extends AtBench {
   }
 
   /** The switchover with that id is over, and the sites follow that epoch; 0: not yet. */
-  private void moved(String id, long acknowledged) {
+  private static NodeSnapshot moved(String id, long acknowledged) {
     var done = Optional.of(new SwitchoverEntry.Outcome(id, TWO, true, ""));
-    control.publish(snapshot(entry(TWO, 8, Optional.empty(), done), "", acknowledged));
+    return snapshot(entry(TWO, 8, Optional.empty(), done), "", acknowledged);
   }
 
   private SiteEvent.OperatorSwitchover ordered() {
@@ -121,12 +121,17 @@ final class SwitchoverCommandTest extends AtBench {
     play(
         o -> {
           Optional<SwitchoverEntry> begun = Optional.of(move(o, Optional.empty()));
-          control.publish(snapshot(entry(ONE, 7, begun, Optional.empty()), "FENCE", 0));
           Optional<SwitchoverEntry> given =
               Optional.of(move(o, Optional.of(GtidSet.parse("0-1-4711"))));
-          control.publish(snapshot(entry(ONE, 7, given, Optional.empty()), "", 0));
-          moved(o.id(), 0);
-          moved(o.id(), 8);
+          // To the watchers only: who begins to follow after the end is told of no phase.
+          for (NodeSnapshot next :
+              List.of(
+                  snapshot(entry(ONE, 7, begun, Optional.empty()), "FENCE", 0),
+                  snapshot(entry(ONE, 7, given, Optional.empty()), "", 0),
+                  moved(o.id(), 0),
+                  moved(o.id(), 8))) {
+            control.watchers.forEach(w -> w.snapshot(next));
+          }
         });
     Result r =
         mpp("switchover --to site2 --ignore-silent --timeout 7 --reason racks --user ann").exits(0);
@@ -203,7 +208,7 @@ final class SwitchoverCommandTest extends AtBench {
         o -> {
           control.publish(
               snapshot(entry(ONE, 7, Optional.of(other), Optional.empty()), "CATCH_UP", 0));
-          moved("other", 8);
+          control.publish(moved("other", 8));
         });
     mpp("switchover --to site2 --ignore-silent --reason x")
         .exits(0)
@@ -214,7 +219,7 @@ final class SwitchoverCommandTest extends AtBench {
   @Test
   void anEarlierOrderThatIsOverAlreadyIsTheEndToo() {
     control.answer = FakeControl.done("moving");
-    play(o -> moved("other", 8));
+    play(o -> control.publish(moved("other", 8)));
     mpp("switchover --to site2 --ignore-silent --reason x")
         .exits(0)
         .says("done: site2 is ACTIVE in epoch 8");

@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_940,
+          "core", 19_942,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_787,
+          "node", 51_802,
           "deploy", 3_266,
           "chaos-tests", 17_820,
           "lab", 795,

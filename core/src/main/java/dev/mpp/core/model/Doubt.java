@@ -36,17 +36,16 @@ import java.util.stream.Collectors;
 public enum Doubt {
   LEAVES_ROWS_OUT(
       "leaves out or changes what it receives (%s): writes of the ACTIVE are missing there",
-      "take that setting away, give the server the data that it lacks (mpp rejoin), then mpp recover"
-          + " for it"),
+      "take that setting away, then give it a new copy of the data (mpp rejoin --copy)"),
   LEFT_ROWS_OUT(
       "left out or changed what it received (%s): writes of the ACTIVE are missing there",
       "compare its tables with the ACTIVE's, give it what it lacks, then mpp recover for this server"),
   NUMBERS_USED_TWICE(
       "may have other rows than the ACTIVE under the same numbers: %s",
-      "give it a new copy of the data (mpp rejoin), then mpp recover for it"),
+      "give it a new copy of the data (mpp rejoin --copy)"),
   DAMAGED(
       "was started with %s: its data may be damaged",
-      "give it a new copy of the data (mpp rejoin), or check its tables, then mpp recover for it"),
+      "give it a new copy of the data (mpp rejoin --copy); or check its tables, then mpp recover for it"),
   HOLE_IN_LOG(
       "applied writes that its binary log lacks (%s): a server that is behind would miss them unnoticed",
       "mend that, wait until every other server runs and has caught up, then mpp recover for it"),

@@ -312,8 +312,8 @@ public final class Differences {
   private void schemas() {
     String remedy =
         "compare SHOW TABLES, SHOW TRIGGERS and information_schema.ROUTINES of both; what is"
-            + " missing there came about without the binary log, or was left out: mpp rejoin gives"
-            + " it all data";
+            + " missing there came about without the binary log, or was left out: mpp rejoin --copy"
+            + " gives it all data";
     compare(
         Kind.SCHEMA,
         "the schema %s is missing there",

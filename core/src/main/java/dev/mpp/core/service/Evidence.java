@@ -793,8 +793,10 @@ public final class Evidence {
     RelayLog listed = listed();
     Optional<GtidSet> had = memory.of(writer).active();
     List<Sighting> all = new ArrayList<>();
+    boolean anew = false;
     for (Sighting s : state.everywhere(turn)) {
       boolean acknowledged = acknowledgedAll(s.facts());
+      anew |= !acknowledged && s.answers() && listed.isOf(s.node());
       boolean knows =
           closed == LeaseClock.NEVER
               // Nobody else was called, and it does not begin again by itself.
@@ -811,10 +813,11 @@ public final class Evidence {
       }
     }
     confirmed = all;
+    String since = anew ? "has begun a new relay log" : "has not answered";
     unknown =
         () ->
             listed.known()
-                ? listed.server() + ", which acknowledged the last writes, has not answered since"
+                ? listed.server() + ", which acknowledged the last writes, " + since + " since"
                 : "only " + writer + " has the last writes for certain";
   }
 

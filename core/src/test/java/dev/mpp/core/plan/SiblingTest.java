@@ -59,13 +59,16 @@ final class SiblingTest extends HandPlay {
   @Test
   void nobodyElseKnowsWhatClientsWereTold() {
     dies();
-    assertEquals(List.of(), opened("0-1-10"));
-    for (int i = 0; i < 300; i++) {
+    assertContains(whyNobodyIsOpened(), "only " + NODE + " has the last writes for certain");
+    assertTrue(releases(), "another site may have more");
+  }
+
+  private String whyNobodyIsOpened() {
+    for (int i = 0; i <= 300; i++) {
       assertEquals(List.of(), opened("0-1-10"));
       fenced(true);
     }
-    assertTrue(releases(), "another site may have more");
-    assertContains(view().guards().toString(), "only " + NODE + " has the last writes for certain");
+    return view().guards().toString();
   }
 
   /** The ledger lists the server of B, and commits wait for it. */
@@ -84,6 +87,17 @@ final class SiblingTest extends HandPlay {
     acknowledgerHas("0-1-13");
     assertEquals(List.of(), opened("0-1-12"));
     assertEquals(List.of(SECOND), opened("0-1-13"));
+  }
+
+  @Test
+  void whoAcknowledgedAndWasRestartedDoesNot() {
+    listed();
+    dies();
+    assertContains(whyNobodyIsOpened(), "the last writes, has not answered since");
+    Facts restarted = stopped("0-1-12").with(RelayLog.parse("1700000009/5/6").of(OTHER));
+    viewOfB(true, State.STANDBY, restarted, OTHER, SiteView.Name.NONE);
+    assertEquals(List.of(), opened("0-1-12"));
+    assertContains(view().guards().toString(), "the last writes, has begun a new relay log since");
   }
 
   /** Commits were confirmed without it, and the proposal that says so was lost. */

@@ -3,6 +3,7 @@ package dev.mpp.cli.mysql;
 import static dev.mpp.core.model.State.ACTIVE;
 
 import dev.mpp.cli.client.Cli;
+import dev.mpp.cli.client.CliFailure;
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.SiteView.NodeView;
@@ -89,8 +90,13 @@ final class Donor {
     return from;
   }
 
-  /** Positions do not show rows that are missing, and a copy ends every doubt about its server. */
-  static void requireWhole(Cli cli, NodeAddress from, NodeAddress active) throws IOException {
+  /**
+   * Positions do not show rows that are missing, and a copy ends every doubt about its server.
+   *
+   * @param remedy ends the error
+   */
+  static void requireWhole(Cli cli, NodeAddress from, NodeAddress active, String remedy)
+      throws IOException {
     Optional<NodeView> shown = shown(cli, from);
     // The one writable server may be half a copy, and the ACTIVE may change meanwhile.
     if (shown.map(n -> n.state() == ACTIVE).orElse(from.equals(active))) {
@@ -105,9 +111,22 @@ final class Donor {
                 .map(f -> Doubt.text(f.copying().doubts()))
                 .orElse("is not seen by MPP now");
     if (!why.isEmpty()) {
-      throw new IOException(
-          "the donor %s %s; mpp status shows which server to name with --donor"
-              .formatted(from, why));
+      throw new IOException("the donor %s %s; %s".formatted(from, why, remedy));
+    }
+  }
+
+  /**
+   * Nothing is given up for a server that is writable by accident. Without an MPP that answers the
+   * servers' own word counts: rows are taken back without it.
+   */
+  static void requireActive(Cli cli, NodeAddress writable) throws IOException {
+    try {
+      if (shown(cli, writable).filter(n -> n.state() != ACTIVE).isPresent()) {
+        throw new IOException(
+            writable + " is writable, but not the ACTIVE server: mend that first (mpp status)");
+      }
+    } catch (CliFailure e) {
+      // Not asked.
     }
   }
 

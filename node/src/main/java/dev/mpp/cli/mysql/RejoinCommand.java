@@ -272,7 +272,8 @@ public final class RejoinCommand extends ServersCommand {
   }
 
   /** While a question waited, the ACTIVE may have been lost, and this server be needed. */
-  private static void requireUnchanged(Divergence d) throws IOException {
+  private void requireUnchanged(Divergence d) throws IOException {
+    Donor.requireActive(cli(), d.active().address());
     Comparing now = Comparing.of(d.session(), d.active());
     if (!now.readOnly()
         || !d.active().writable()
@@ -314,21 +315,26 @@ public final class RejoinCommand extends ServersCommand {
     Rebuild meant = donor.rebuild(d, account, servers.timeout(), !plain);
     try (ServerSession here = meant.open(d.address())) {
       Rebuild rebuild = meant.planned(here);
-      Donor.requireWhole(cli(), rebuild.donor(), active.address());
+      String another = "mpp status shows which server to name with --donor";
+      Donor.requireWhole(cli(), rebuild.donor(), active.address(), another);
       var recover = Order.Recover.newBuilder().setServer(d.address().toString());
       // The node of another site would refuse: before anybody is asked to agree.
       var unused = nodes().ask(n -> n.preview(Order.newBuilder().setRecover(recover).build()));
       if (!agreed(d, Optional.empty())) {
         return unconfirmed(d);
       }
+      Donor.requireWhole(cli(), rebuild.donor(), active.address(), another); // a question waited
       d.session().close();
       try (ServerSession rebuilt = donor.copy(cli(), rebuild, here, d.errant())) {
         clean(rebuilt, active, "the copy did not come about; look at its error log");
-        Donor.requireWhole(cli(), rebuild.donor(), active.address()); // it may have shown meanwhile
         int status = follow(d, rebuilt, true);
         // MPP may have started it when it followed whom the donor does.
         clean(rebuilt, active, "it followed another server: run this again");
         if (status == 0) {
+          String stays =
+              "%s follows, and stays taken out. If mpp status shows nothing against the donor: mpp server unset %1$s, then mpp recover %1$s --copied; otherwise copy from another one"
+                  .formatted(d.address());
+          Donor.requireWhole(cli(), rebuild.donor(), active.address(), stays);
           var unset = Order.OfServer.newBuilder().setServer(d.address().toString());
           String why = "has a new copy of the data";
           cli().order(Order.newBuilder().setUnsetServer(unset), why);

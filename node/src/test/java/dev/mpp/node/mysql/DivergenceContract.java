@@ -198,6 +198,16 @@ abstract class DivergenceContract extends RealPair {
   }
 
   @Test
+  void nothingIsGivenUpForAServerThatIsWritableWithoutBeingActive() throws Exception {
+    diverge();
+    FakeControl control = new FakeControl();
+    String[] rejoin = Mpp.with(site(control), asRootWithoutQuestions(discard()));
+    control.snapshot = Snapshots.snapshot(List.of(Snapshots.held(second.address())), false);
+    mpp.run(rejoin).exits(1).complains(second.name() + " is writable, but not the ACTIVE");
+    assertEquals(1, first.count("app.t WHERE v = 100"));
+  }
+
+  @Test
   void aFlushIsNoReasonForACopy() throws Exception {
     fenceFirst();
     first.run("FLUSH TABLES");

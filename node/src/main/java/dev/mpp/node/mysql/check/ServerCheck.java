@@ -209,7 +209,7 @@ public final class ServerCheck {
       server.say(
           Dialect.clones(c)
               ? "OK CLONE | the clone plugin is loaded"
-              : "WARNING CLONE | the clone plugin is not loaded: mpp rejoin --discard-errant cannot give this server the data of another one, nor this one's to another | mpp mysql prepare loads it");
+              : "WARNING CLONE | the clone plugin is not loaded: mpp rejoin --copy cannot give this server the data of another one, nor this one's to another | mpp mysql prepare loads it");
     } else if (wanted.semiSync()) {
       server.say(
           "UNSEEN INIT_RPL_ROLE | its file cannot be seen from here | make sure that the configuration has init-rpl-role=SLAVE, and never without innodb_flush_log_at_trx_commit=3");

@@ -397,7 +397,7 @@ final class SettingCheck {
     server.say(
         leftOut.isEmpty()
             ? "OK REPLICATION_FILTER | none"
-            : "ERROR REPLICATION_FILTER | it leaves out or changes what it receives: %s. It acknowledges writes that it does not have: its site is not in sync | take these settings away, and give it the data that it lacks (mpp rejoin); or list it under followers: in mpp.yml",
+            : "ERROR REPLICATION_FILTER | it leaves out or changes what it receives: %s. It acknowledges writes that it does not have: its site is not in sync | take these settings away, and give it the data that it lacks (mpp rejoin --copy); or list it under followers: in mpp.yml",
         leftOut);
   }
 }

@@ -51,7 +51,7 @@ class CasesTest {
 
   @Test
   void aFailureMustBeToldInItsOwnWords() {
-    String frozen = "connected, but not greeted in time: the server is frozen";
+    String frozen = "connected but not greeted in time: the server is frozen";
     assertTrue(told("frozen", frozen));
     assertFalse(told("killed", frozen));
     assertFalse(told("authentication", frozen));

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.event.SiteCommand.FollowSource;
 import dev.mpp.core.event.SiteCommand.Prepare;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LedgerCommand;
@@ -28,9 +29,19 @@ final class SiblingTest extends HandPlay {
 
   /** The second server had 0-1-10 by then, and clients were told that 0-1-12 is saved. */
   SiblingTest() {
-    start(draft -> draft.rpoZero = true, NODE, SECOND);
+    begin(false);
+  }
+
+  private void begin(boolean managed) {
+    start(
+        draft -> {
+          draft.rpoZero = true;
+          draft.managed = managed;
+        },
+        NODE,
+        SECOND);
     becomeActive();
-    repeat(2, () -> poll(SECOND, replica()));
+    repeat(2, () -> poll(SECOND, replica().from(NODE)));
     poll(writable("0-1-12"));
   }
 
@@ -49,11 +60,15 @@ final class SiblingTest extends HandPlay {
     return take(Prepare.class).stream().map(Prepare::node).toList();
   }
 
-  /** The server of B that acknowledges, polled after B had heard the newest view of A. */
   private void acknowledgerHas(String received) {
+    acknowledgerIs(stopped(received));
+  }
+
+  /** The server of B that acknowledges, polled after B had heard the newest view of A. */
+  private void acknowledgerIs(Facts facts) {
     SiteView newest = controller.view(now, Map.of());
     SiteView.Name after = new SiteView.Name(newest.incarnation(), newest.sequence());
-    viewOfB(true, State.STANDBY, stopped(received).with(LISTED), OTHER, after);
+    viewOfB(true, State.STANDBY, facts.with(LISTED), OTHER, after);
   }
 
   @Test
@@ -87,6 +102,20 @@ final class SiblingTest extends HandPlay {
     acknowledgerHas("0-1-13");
     assertEquals(List.of(), opened("0-1-12"));
     assertEquals(List.of(SECOND), opened("0-1-13"));
+  }
+
+  @Test
+  void whatItLacksIsFetchedOnlyFromABinaryLogThatHasEveryRow() {
+    ledger = Sites.servedLastBy(S, A);
+    begin(true);
+    listed();
+    dies();
+    acknowledgerIs(stopped("0-1-13").unlogged("binlog_do_db=a"));
+    assertEquals(List.of(), opened("0-1-12"));
+    assertNo(FollowSource.class);
+    acknowledgerHas("0-1-13");
+    assertEquals(List.of(), opened("0-1-12"));
+    assertEquals(OTHER, first(FollowSource.class).source());
   }
 
   @Test

@@ -101,11 +101,31 @@ final class TwinTest {
 
   @Test
   void whatAStandbyLeftOutIsKnownToWhoeverActsNext() {
+    aKnowsOfRowsLeftOut();
+    a.kill();
+    actsAfter(5000, b);
+    bKnowsOfThem();
+  }
+
+  @Test
+  void alsoWhenTheStandbyHasBootedWritableAndIsNotClosedYet() {
+    aKnowsOfRowsLeftOut();
+    a.event(new SiteEvent.NodeAnswered(S, SECOND, Facts.writable().build(), lab.now, 0));
+    var shown = a.controller.twinState(a.controller.view(lab.now, Map.of()), lab.now, 0);
+    b.event(new SiteEvent.TwinHeard(shown.orElseThrow()));
+    a.kill();
+    lab.run(5000);
+    holds(b.acts());
+    bKnowsOfThem();
+  }
+
+  private void aKnowsOfRowsLeftOut() {
     Kept leftOut = Kept.NOTHING.with(Map.of(Doubt.LEFT_ROWS_OUT, "replicate_do_db=a"), "");
     List.of(NODE, SECOND).forEach(n -> a.event(new SiteEvent.Remembered(S, n, leftOut)));
     lab.run(3000);
-    a.kill();
-    actsAfter(5000, b);
+  }
+
+  private void bKnowsOfThem() {
     assertTrue(
         b.controller.view(lab.now, Map.of()).pool(S).orElseThrow().nodes().stream()
             .flatMap(n -> n.facts().stream())

@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 19_942,
+          "core", 19_997,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_802,
+          "node", 51_894,
           "deploy", 3_266,
           "chaos-tests", 17_820,
           "lab", 795,

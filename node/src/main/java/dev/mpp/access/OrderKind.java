@@ -305,7 +305,7 @@ public enum OrderKind {
 
       Examples:
         mpp notify test                            # everybody
-        mpp --node site2 notify test oncall        # one target, from site2
+        mpp --node 10.2.0.1 notify test oncall     # one target, from there
       """,
       Argument.word("target", "TARGET", false, "Its name (default: all)."));
 

@@ -18,6 +18,7 @@ import dev.mpp.tls.ServerCertificate;
 import dev.mpp.tls.SiteTls;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,6 +33,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -167,6 +169,14 @@ record Daemon(
     if (!unproven(loaded.config(), warnings::add)) {
       return WRONG_CONFIGURATION;
     }
+    Stream.iterate(loaded.config().dataDir(), Objects::nonNull, Path::getParent)
+        .filter(Files::exists)
+        .findFirst()
+        .filter(there -> !Files.isWritable(there))
+        .map(
+            "warning: this user may not write in %s, so MPP would not start: allow that, or set data-dir"
+                ::formatted)
+        .ifPresent(warnings::add);
     ConfigReport.print(System.out, loaded, warnings);
     return 0;
   }

@@ -299,10 +299,7 @@ public record Fault(
       // Sessions that are open live on, and hide it.
       String login = n.facts().map(f -> f.vitals().login().problem()).orElse("");
       if (n.facts().filter(f -> f.vitals().login().refused()).isPresent()) {
-        return found(
-            What.REFUSES_MPP,
-            brief(login),
-            "give MPP's account its password and rights there: mpp mysql prepare {}");
+        return found(What.REFUSES_MPP, brief(login), password());
       }
       return n.facts()
           .flatMap(n.state() == State.ACTIVE ? this::active : this::standby)
@@ -330,6 +327,11 @@ public record Fault(
           new Fault(site, Optional.of(n.address()), what, who, detail, filled, orders));
     }
 
+    /** With a file that is out of date, prepare would lock the other hosts out. */
+    private String password() {
+      return "correct MPP's password file at " + site + "; if that is right: mpp mysql prepare {}";
+    }
+
     private String start() {
       boolean mariaDb = n.facts().filter(ServerFacts::mariaDb).isPresent();
       return "start the database at %s (systemctl start %s)"
@@ -352,7 +354,8 @@ public record Fault(
             found(What.FULL, words, "end connections at {}, or raise its max_connections");
         case ACCOUNT_LIMIT ->
             found(What.FULL, words, "raise MAX_USER_CONNECTIONS of MPP's account at {}");
-        case AUTHENTICATION, NO_RIGHT -> found(What.REFUSES_MPP, words, account);
+        case AUTHENTICATION -> found(What.REFUSES_MPP, words, password());
+        case NO_RIGHT -> found(What.REFUSES_MPP, words, account);
         case HOST_DENIED ->
             found(
                 What.REFUSES_MPP,
@@ -383,7 +386,10 @@ public record Fault(
                     ? "at {}: " + Doubt.LATE_ON_PURPOSE.remedy()
                     : "wait; if it falls further behind, look at the load and the disk of {}");
         case NOT_OPENED ->
-            needsOrder(What.CANNOT_WRITE, detail, "repair what it names, then mpp recover {}");
+            needsOrder(
+                What.CANNOT_WRITE,
+                detail,
+                "repair what it names, unless it was only slow; then mpp recover {}");
         case REJOIN -> needsOrder(What.NOT_REPLICATING, detail, "mpp rejoin {} --admin root");
         case OTHER, SERVES ->
             needsOrder(

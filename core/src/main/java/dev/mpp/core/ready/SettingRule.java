@@ -99,10 +99,10 @@ record SettingRule(Weight weight, String why) {
         it takes fewer clients than may come
         innodb_buffer_pool_size key_buffer_size aria_pagecache_buffer_size table_open_cache \
         table_definition_cache query_cache_size query_cache_type tmp_table_size \
-        max_heap_table_size: it reads more from its disk
+        max_heap_table_size: it may read more from its disk
         innodb_log_file_size innodb_redo_log_capacity innodb_io_capacity innodb_io_capacity_max \
-        innodb_flush_method innodb_log_buffer_size: it takes fewer writes in the same time
-        thread_pool_size thread_handling innodb_thread_concurrency: it does less at a time
+        innodb_flush_method innodb_log_buffer_size: it may take fewer writes in the same time
+        thread_pool_size thread_handling innodb_thread_concurrency: it may do less at a time
         optimizer_switch sort_buffer_size join_buffer_size optimizer_search_depth \
         innodb_stats_persistent use_stat_tables: queries may take another way and longer
         """);

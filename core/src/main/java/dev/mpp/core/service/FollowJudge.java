@@ -53,9 +53,7 @@ public record FollowJudge(long lagLimit, boolean managed) {
     if (node.errant) {
       String reset = facts.copying().by(Doubt.NUMBERS_USED_TWICE);
       if (!reset.isEmpty()) {
-        return rejoin(
-            "it needs a new copy of the data (mpp rejoin %s --discard-errant --out discarded.sql --admin root), as %s"
-                .formatted(node.address, reset));
+        return rejoin("it needs a new copy of the data, as " + reset);
       }
       return new PollResult.ReplicationFailure(
           "errant transactions that ACTIVE %s does not have: %s"
@@ -107,9 +105,7 @@ public record FollowJudge(long lagLimit, boolean managed) {
           "its data are not those of ACTIVE %s: %s".formatted(active.node(), node.diverged));
     }
     if (!node.purged.isEmpty()) {
-      return rejoin(
-          "it needs a new copy of the data (mpp rejoin %s --copy), as %s"
-              .formatted(node.address, node.purged));
+      return rejoin("it needs a new copy of the data, as " + node.purged);
     }
     String part = r.receiverRunning() ? "applier" : "receiver";
     return failure(

@@ -173,9 +173,14 @@ public final class NodeTrack {
     return answer.orElseThrow();
   }
 
+  /** See {@link #deadManKnown}. */
+  boolean deadManInherited;
+
   /** Whether nothing but an operator can say that it takes no writes any more. */
   boolean unsure(long now) {
-    return fence.deadManPassed(now) && !staysOpen() && facts != null && !facts.deadMan();
+    return fence.deadManPassed(now)
+        && !staysOpen()
+        && !(facts == null ? deadManKnown() : facts.deadMan());
   }
 
   /** Why it could not take writes; empty when nothing says so. */
@@ -335,10 +340,13 @@ public final class NodeTrack {
 
   /**
    * Whether one of its last two answers showed a dead-man that works: a single late run of the
-   * event is forgiven, one that is switched off is not relied on.
+   * event is forgiven, one that is switched off is not relied on. Without an answer, whether it had
+   * one when the process before this one left it.
    */
   public boolean deadManKnown() {
-    return deadManAlive() || (factsBefore != null && factsBefore.deadMan());
+    return facts == null
+        ? deadManInherited && trouble != PollTrouble.NO_RIGHT // it says that it takes writes
+        : deadManAlive() || (factsBefore != null && factsBefore.deadMan());
   }
 
   public void unreachable(PollTrouble why, long now, long wallMillis) {

@@ -14,6 +14,7 @@ import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.Decision.Ask;
 import dev.mpp.core.service.Decision.Turn;
 import java.util.ArrayList;
@@ -265,10 +266,12 @@ public final class RoleDecider {
   }
 
   /** Why the fence does not end by itself. */
-  private static String resists(NodeTrack t, long now) {
+  private String resists(NodeTrack t, long now) {
     return t.staysOpen()
         ? "; that fails (" + t.fence.lastFailure() + "), and it takes writes"
-        : t.unsure(now) ? "; it does not answer, and its dead-man was off" : "";
+        : t.unsure(now) && state.pending(t.address, PoolState.Pending.FENCING)
+            ? "; it does not answer, and its dead-man was not seen to work"
+            : "";
   }
 
   /**

@@ -7,6 +7,7 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.Restart;
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.pool.PoolState;
 import java.util.HashSet;
 import java.util.List;
@@ -118,8 +119,9 @@ public final class Succession {
    *
    * @param opensUntil the former process may still make a server writable until then
    * @param openUntil one may take writes without this process's lock until then
+   * @param guarded servers at which the site's other instance saw a dead-man that works
    */
-  public record Bequest(What what, long opensUntil, long openUntil) {
+  public record Bequest(What what, long opensUntil, long openUntil, Set<NodeAddress> guarded) {
     public static final Bequest NOTHING = of(What.NOTHING, LeaseClock.NEVER);
 
     public enum What {
@@ -132,7 +134,7 @@ public final class Succession {
     }
 
     public static Bequest of(What what, long openUntil) {
-      return new Bequest(what, LeaseClock.NEVER, openUntil);
+      return new Bequest(what, LeaseClock.NEVER, openUntil, Set.of());
     }
   }
 
@@ -154,6 +156,9 @@ public final class Succession {
     }
     for (NodeTrack t : state.tracks()) {
       t.fence.othersUntil(restart ? LeaseClock.NEVER : left.openUntil());
+      // It may never answer this process. No role is kept over a restart without a dead-man.
+      t.deadManInherited =
+          left.guarded().contains(t.address) || (restart && state.isActive(t.address));
       if (role && state.isActive(t.address)) {
         t.pollsSincePromoted = 1;
         state.openings.takeLock(t.address, turn);
@@ -162,8 +167,8 @@ public final class Succession {
       }
       state.pollWithin(t.address, 0, turn);
     }
-    if (!role) {
-      overAt = left.openUntil(); // the ledger may give it the role all the same
+    if (!restart) {
+      overAt = left.openUntil(); // the ledger may have, or give it, a role that was kept
     }
     if (restart) {
       state.openings.lockIsCurrent();

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -366,14 +367,22 @@ final class LedgerFollower {
         && election.role() == InstanceElection.Role.ACTING
         && election.votes()
         && election.twinReady(now)) {
-      next = other();
+      // One with two instances would give it back.
+      next =
+          up().filter(p -> p.view().filter(v -> v.instance().isEmpty()).isPresent())
+              .map(p -> p.site)
+              .findFirst();
     }
     return next.map(SiteCommand.YieldLeadership::new);
   }
 
   /** Another member that could lead. */
   Optional<SiteId> other() {
-    return services.peers.values().stream().filter(PeerTrack::up).map(p -> p.site).findFirst();
+    return up().map(p -> p.site).findFirst();
+  }
+
+  private Stream<PeerTrack> up() {
+    return services.peers.values().stream().filter(PeerTrack::up);
   }
 
   /**

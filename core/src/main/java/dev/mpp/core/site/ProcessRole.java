@@ -10,6 +10,7 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.model.Answer;
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -137,7 +138,7 @@ final class ProcessRole {
       return Optional.of(self() + " has one instance");
     }
     if (election.role() != InstanceElection.Role.ACTING) {
-      return Optional.of(election.sentence(false));
+      return Optional.of(election.sentence());
     }
     if (!election.twinReady(now)) {
       return Optional.of(election.other() + " is not there or not ready");
@@ -190,7 +191,18 @@ final class ProcessRole {
 
   /** What this instance is beside its twin; empty where it is the only one. */
   Optional<String> sentence(long now) {
-    return Optional.ofNullable(election).map(s -> s.sentence(s.ready(ledger.freshSince, now)));
+    String why = barred().map(n -> ": it gets no session at " + n).orElse("");
+    return Optional.ofNullable(election).map(s -> s.sentence(ready(s, now)) + why);
+  }
+
+  private boolean ready(InstanceElection twins, long now) {
+    return twins.ready(ledger.freshSince, now) && barred().isEmpty();
+  }
+
+  private Optional<NodeAddress> barred() {
+    return election == null || !election.passive()
+        ? Optional.empty()
+        : services.passive.values().stream().flatMap(p -> p.barred().stream()).findFirst();
   }
 
   /** What the site's other instance shall know; empty where there is none. */
@@ -210,7 +222,7 @@ final class ProcessRole {
         busy.add(name);
       }
     }
-    boolean ready = s.ready(ledger.freshSince, now);
+    boolean ready = ready(s, now);
     boolean handing = s.role() == InstanceElection.Role.HANDING;
     return Optional.of(
         new InstanceState(

@@ -518,7 +518,12 @@ final class SiteServices {
     Bequest bequest = Bequest.NOTHING;
     if (held) {
       long over = from.get().lastSignAt() + config.timing().claimAfter();
-      bequest = new Bequest(What.INSTANCE, complete ? LeaseClock.NEVER : over, over);
+      bequest =
+          new Bequest(
+              What.INSTANCE,
+              complete ? LeaseClock.NEVER : over,
+              over,
+              mirror.guarded(from.get().lastSignAt()));
     }
     next.succession.begin(bequest, turn);
     return next;

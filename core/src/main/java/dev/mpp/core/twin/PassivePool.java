@@ -34,7 +34,10 @@ import org.jspecify.annotations.Nullable;
  * gives its nodes, and its own polls of the same servers. It decides nothing.
  */
 public final class PassivePool {
-  private record Polled(@Nullable ServerFacts facts, long at, long wallMillis) {}
+  private record Polled(@Nullable ServerFacts facts, long at, long wallMillis, int failures) {}
+
+  /** Nanoseconds; the acting instance shows its pool twice a second. */
+  private static final long RECENT = 2_000_000_000L;
 
   private SiteSettings.Service service;
   private final Map<NodeAddress, Polled> polls = new HashMap<>();
@@ -42,6 +45,7 @@ public final class PassivePool {
   private final Memory memory;
   private PoolState pool;
   private @Nullable PoolView mirrored;
+  private long mirroredAt;
 
   public PassivePool(SiteSettings.Service service, PoolState restored) {
     this.service = service;
@@ -59,6 +63,34 @@ public final class PassivePool {
         .map(NodeView::address)
         .filter(n -> pool.node(n).isEmpty())
         .collect(Collectors.toSet());
+  }
+
+  /**
+   * Servers whose dead-man worked when the acting instance polled them last.
+   *
+   * @param end of that instance: what it showed long before that does not count
+   */
+  public Set<NodeAddress> guarded(long end) {
+    return shown().stream()
+        .filter(_ -> end - mirroredAt < RECENT)
+        .filter(n -> n.facts().filter(ServerFacts::deadMan).isPresent())
+        .map(NodeView::address)
+        .collect(Collectors.toSet());
+  }
+
+  /** The ACTIVE server, if it lets the acting instance in and not this one. */
+  public Optional<NodeAddress> barred() {
+    return shown().stream()
+        .filter(n -> n.state() == State.ACTIVE)
+        .filter(n -> n.trouble().isEmpty() && n.facts().filter(f -> !refuses(f)).isPresent())
+        .map(NodeView::address)
+        .filter(n -> polls.get(n) instanceof Polled p && (p.failures() > 1 || refuses(p.facts())))
+        .findFirst();
+  }
+
+  /** A session that is open lives on, and to act takes new ones. */
+  private static boolean refuses(@Nullable ServerFacts f) {
+    return f != null && f.vitals().login().refused();
   }
 
   /** Whether the acting instance has that server, as far as is known. */
@@ -83,9 +115,10 @@ public final class PassivePool {
   /** Of a poll; anything else does not concern it. */
   public void polled(SiteEvent.ServiceEvent poll, StepContext turn) {
     if (poll instanceof SiteEvent.NodeAnswered e) {
-      polled(e.node(), new Polled(e.facts(), turn.now(), e.wallMillis()), turn);
+      polled(e.node(), new Polled(e.facts(), turn.now(), e.wallMillis(), 0), turn);
     } else if (poll instanceof SiteEvent.NodeUnreachable e) {
-      polled(e.node(), new Polled(null, turn.now(), e.wallMillis()), turn);
+      int before = polls.get(e.node()) instanceof Polled p ? p.failures() : 0;
+      polled(e.node(), new Polled(null, turn.now(), e.wallMillis(), before + 1), turn);
     }
   }
 
@@ -101,6 +134,7 @@ public final class PassivePool {
       return;
     }
     mirrored = view;
+    mirroredAt = turn.now();
     boolean observed = view.guards().stream().anyMatch(g -> g.kind() == Guard.Kind.OBSERVED);
     for (NodeView n : view.nodes()) {
       boolean replica = observed && n.state() != State.ACTIVE; // also one that is writable
@@ -236,7 +270,7 @@ public final class PassivePool {
         m == null ? -1 : m.advance(),
         nodes,
         "",
-        List.of(),
+        m == null ? List.of() : m.guards(),
         Optional.empty());
   }
 

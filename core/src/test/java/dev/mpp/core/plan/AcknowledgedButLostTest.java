@@ -701,6 +701,29 @@ final class AcknowledgedButLostTest extends HandPlay {
   }
 
   @Test
+  void aRoleThatWasKeptIsGivenUpWhenTheServerNeverAnswersTheNextProcess() {
+    becomeActive();
+    event(new SiteEvent.OperatorRestart(10_000 * MS, false, "ann", "upgrade"));
+    commit();
+    incarnation = "a2";
+    settings = settings("", settings.members(), settings.services());
+    PoolConfig pool = settings.service(S).pool();
+    LeftRole left = LeftRole.of(entry().epoch(), 10_000 * MS, pool, controller.pool(S).nodes());
+    CheckpointBoard board = new CheckpointBoard(List.of(), true);
+    controller = new SiteController(settings, board, Map.of(), Map.of(S, left), now);
+    event(new SiteEvent.LedgerRestored(ledger));
+    long began = now;
+    while (entry().holder().isPresent() && now - began < 60_000 * MS) {
+      now += 200 * MS;
+      silent(NODE, 1);
+      fenced(false);
+      commit();
+    }
+    assertEquals(Optional.empty(), entry().holder(), this::sentence);
+    assertTrue(now - began > 10_000 * MS, "its dead-man does without the lock for so long");
+  }
+
+  @Test
   void whatTheActiveHasIsKeptOnceAMinuteUntilAnotherSiteServes() {
     becomeActive();
     for (int i = 0; i < 130; i++) {

@@ -72,6 +72,7 @@ public abstract class HandPlay {
   public final List<SiteCommand> commands = new ArrayList<>();
   public LedgerState ledger = Sites.servedLastBy(S, A);
   public LeaseTiming timing = TIMING;
+  public String incarnation = "a1";
   public SiteController controller;
 
   /** What it began with. */
@@ -137,7 +138,7 @@ public abstract class HandPlay {
       String hash, Map<SiteId, SiteSettings.Member> members, List<SiteSettings.Service> services) {
     return new SiteSettings(
         A,
-        "a1",
+        incarnation,
         false,
         "test",
         hash,

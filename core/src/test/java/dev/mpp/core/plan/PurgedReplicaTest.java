@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.StartReplication;
+import dev.mpp.core.explain.Fault;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.State;
 import java.util.OptionalLong;
@@ -45,7 +46,9 @@ final class PurgedReplicaTest extends HandPlay {
     int later = started(10);
     assertTrue(later >= 9 && later <= 10, "once a minute, not " + later);
     assertEquals(State.FAILED_ONLINE, node(SECOND).state());
-    assertContains(node(SECOND).message(), "mpp rejoin 10.0.0.2:3306 --copy");
+    assertContains(node(SECOND).message(), "it needs a new copy of the data");
+    assertEquals(
+        "mpp rejoin 10.0.0.2:3306 --admin root", Fault.of(A, view(), true).getFirst().remedy());
 
     refused(SECOND, 1);
     renewed(2500);

@@ -60,6 +60,16 @@ public final class Sites {
 
   public static SiteView view(
       SiteId site, int run, long sequence, List<PoolView> pools, List<LinkView> links) {
+    return view(site, run, sequence, pools, links, "");
+  }
+
+  static SiteView view(
+      SiteId site,
+      int run,
+      long sequence,
+      List<PoolView> pools,
+      List<LinkView> links,
+      String instance) {
     return new SiteView(
         site,
         site.name() + run,
@@ -74,7 +84,7 @@ public final class Sites {
         List.of(),
         Optional.empty(),
         Optional.empty(),
-        "",
+        instance,
         false);
   }
 

@@ -131,7 +131,7 @@ final class StubbornServerTest extends HandPlay {
     assertEquals(Optional.of(A), entry().holder());
     Guard why = view().guards().getFirst();
     assertEquals(Guard.Kind.FENCE_FAILS, why.kind());
-    assertContains(why.what(), "its dead-man was off");
+    assertContains(why.what(), "its dead-man was not seen to work");
     assertContains(why.remedy(), "--state FAILED_OFFLINE");
 
     hold(NODE, State.FAILED_OFFLINE);

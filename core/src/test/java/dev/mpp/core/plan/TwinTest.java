@@ -17,7 +17,10 @@ import dev.mpp.core.model.State;
 import dev.mpp.core.plan.TwinLab.Instance;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two instances of one site: who acts, what it costs, and what must never happen. */
 final class TwinTest {
@@ -198,6 +201,60 @@ final class TwinTest {
       holds(b.acts());
       actsAfter(3000, b);
       holds(lab.unwritable < 2000);
+    }
+  }
+
+  /** The server never answers the instance that acts next. */
+  @Test
+  void whenTheHostOfTheOneThatActsAndOfTheActiveIsLostAnotherSiteTakesOver() {
+    lab = new TwinLab(1, 1);
+    lab.run(8000);
+    lab.otherClaims = true;
+    lab.server(NODE).up = false;
+    lab.a.kill();
+    for (int i = 0; i < 150 && !lab.ledger.entry(S).heldAt(HandPlay.B); i++) {
+      lab.run(100);
+    }
+    holds(lab.ledger.entry(S).heldAt(HandPlay.B));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void unlessThatServerHadNoDeadMan(boolean twinsHearEachOther) {
+    lab = new TwinLab(1, 1);
+    lab.run(8000);
+    lab.lan = twinsHearEachOther;
+    lab.server(NODE).deadMan = false;
+    lab.run(4000);
+    lab.server(NODE).up = false;
+    lab.a.kill();
+    lab.run(30_000);
+    holds(lab.ledger.entry(S).heldBy(A, lab.b.incarnation));
+    var guards = lab.b.controller.view(lab.now, Map.of()).pool(S).orElseThrow().guards();
+    assertContains(guards.toString(), "--state FAILED_OFFLINE");
+  }
+
+  @Test
+  void oneThatCannotPollAServerIsNotHandedTheSite() {
+    for (int i = 0; i < 2; i++) {
+      b.event(new SiteEvent.NodeUnreachable(S, NODE, "access denied", false, 0));
+    }
+    assertContains(b.sentence(), "not ready to take over at once: it gets no session at " + NODE);
+    var told = b.controller.twinState(b.controller.view(lab.now, Map.of()), lab.now, 0);
+    a.event(new SiteEvent.TwinHeard(told.orElseThrow()));
+    a.event(new SiteEvent.OperatorTwin("ann", "test"));
+    assertContains(Answer.lines(lab.answered), "ERROR: b is not there or not ready");
+  }
+
+  @Test
+  void theLeadershipGoesOnlyToAMemberThatWouldKeepIt() {
+    for (String instance : List.of("a", "")) {
+      a.event(new SiteEvent.PeerLink(HandPlay.B, true, 1000));
+      a.event(
+          new SiteEvent.PeerHeard(
+              Sites.view(
+                  HandPlay.B, instance.isEmpty() ? 2 : 1, 1, List.of(), List.of(), instance)));
+      assertEquals(instance.isEmpty(), a.controller.leader(Optional.of(A), lab.now).isPresent());
     }
   }
 

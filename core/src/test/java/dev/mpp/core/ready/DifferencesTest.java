@@ -109,7 +109,7 @@ final class DifferencesTest {
             "BREAKS SQL_MODE sql_mode lacks A, and has C in addition: statements that work on one"
                 + " fail, or store other values, on the other",
             "SLOWS INNODB_BUFFER_POOL_SIZE innodb_buffer_pool_size is 128 MiB, and 64 GiB on the"
-                + " ACTIVE: it reads more from its disk",
+                + " ACTIVE: it may read more from its disk",
             "DIFFERS LONG_QUERY_TIME long_query_time is 2, and 1 on the ACTIVE"),
         said(all));
   }

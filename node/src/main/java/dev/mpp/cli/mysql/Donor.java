@@ -119,9 +119,13 @@ final class Donor {
    * Nothing is given up for a server that is writable by accident. Without an MPP that answers the
    * servers' own word counts: rows are taken back without it.
    */
-  static void requireActive(Cli cli, NodeAddress writable) throws IOException {
+  static void requireActive(Cli cli, NodeAddress writable, String service) throws IOException {
     try {
-      if (shown(cli, writable).filter(n -> n.state() != ACTIVE).isPresent()) {
+      // The first ACTIVE may wait for this very repair.
+      boolean first =
+          cli.quietNodes().status().getServicesList().stream()
+              .anyMatch(s -> s.getService().equals(service) && s.getEpoch() == 0);
+      if (!first && shown(cli, writable).filter(n -> n.state() != ACTIVE).isPresent()) {
         throw new IOException(
             writable + " is writable, but not the ACTIVE server: mend that first (mpp status)");
       }

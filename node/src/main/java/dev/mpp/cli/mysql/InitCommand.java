@@ -159,6 +159,7 @@ public final class InitCommand extends Subcommand {
     String text = survey.file(LocalDate.now().toString());
     if (!stream) {
       try {
+        knowByAddress(survey);
         write(file, text);
       } catch (IOException e) {
         return nothing(
@@ -185,6 +186,17 @@ public final class InitCommand extends Subcommand {
               : Files.move(complete, target);
     } finally {
       Files.deleteIfExists(complete);
+    }
+  }
+
+  /** A certificate was confirmed under the server's name, and the file has its address. */
+  private void knowByAddress(Survey survey) throws IOException {
+    for (var server : survey.metAs().entrySet()) {
+      if (beside().of(server.getKey()).isEmpty()) {
+        for (String print : beside().of(server.getValue())) {
+          beside().accept(server.getKey(), print, "as " + server.getValue(), false);
+        }
+      }
     }
   }
 

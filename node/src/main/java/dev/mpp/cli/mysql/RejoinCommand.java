@@ -273,7 +273,7 @@ public final class RejoinCommand extends ServersCommand {
 
   /** While a question waited, the ACTIVE may have been lost, and this server be needed. */
   private void requireUnchanged(Divergence d) throws IOException {
-    Donor.requireActive(cli(), d.active().address());
+    Donor.requireActive(cli(), d.active().address(), d.server().service().name().name());
     Comparing now = Comparing.of(d.session(), d.active());
     if (!now.readOnly()
         || !d.active().writable()

@@ -80,6 +80,17 @@ public final class Verdicts {
     return !s.getActive().isEmpty() && s.getServing() && holds && !fails(pool);
   }
 
+  /** The asked node has lost quorum: who has a role, and who is in sync, may be otherwise now. */
+  public static boolean cutOff(StatusReply reply) {
+    var ledger = reply.getLedger();
+    return !ledger.hasFreshAgeMillis() || ledger.getFreshAgeMillis() > SiteSection.SILENT_MILLIS;
+  }
+
+  /** What the ledger says, as far as that is true still. */
+  public static String byLedger(StatusReply reply, String text) {
+    return cutOff(reply) ? "may be out of date (no quorum): " + text : text;
+  }
+
   /** What is not known of a pool is not well either. */
   static boolean fails(PoolView pool) {
     return !Text.name(pool.getStatus()).startsWith("OK");
@@ -91,6 +102,8 @@ public final class Verdicts {
     SiteView local = reply.getLocal();
     if (reply.hasTwin() && !reply.getTwin().getUp()) {
       all.add("the other instance is not there: nobody of this site takes over.");
+    } else if (reply.getTwin().getNotReady()) {
+      all.add("the other instance is not ready to take over; mpp status --all there says why.");
     }
     if (reply.getInsecure()) {
       all.add(Cli.INSECURE);
@@ -104,7 +117,7 @@ public final class Verdicts {
       if (!peer.getConnected()) {
         all.add(silent(peer));
       } else if (peer.hasView() && !peer.getView().getConfigHash().equals(local.getConfigHash())) {
-        all.add(peer.getSite() + " runs another configuration of the deployment.");
+        all.add(peer.getSite() + " runs another configuration of the deployment: mpp config diff");
       }
     }
     for (var o : reply.getSiteOrdersList()) {

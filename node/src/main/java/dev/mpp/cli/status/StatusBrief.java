@@ -92,7 +92,7 @@ public record StatusBrief(StatusReply reply, Terminal terminal, Paint paint) {
         all.add("switchover by " + s.getMoving().getBy() + " for: " + s.getMoving().getReason());
       }
       if (s.getVerdict().getLevel() == Verdict.Level.DOWN) {
-        all.add(s.getSentence());
+        all.add(Verdicts.byLedger(reply, s.getSentence()));
       }
       if (!s.getDiffers().isEmpty()) {
         all.add(s.getDiffers() + " (mpp ready " + s.getService() + ")");
@@ -150,7 +150,7 @@ public record StatusBrief(StatusReply reply, Terminal terminal, Paint paint) {
       }
     }
     if (s.getInSyncCount() > 0) {
-      rows.add(Text.cut(inSync(s), COLUMNS));
+      rows.add(Text.cut(Verdicts.byLedger(reply, inSync(s)), COLUMNS));
     }
     return rows;
   }

@@ -144,7 +144,7 @@ public final class StatusCommand extends Subcommand.Showing {
       String name = page.paint.bold("SERVICE " + s.getService());
       page.line("").line(name + "   " + role(s) + "   epoch " + s.getEpoch() + lease(s));
       // Somebody was given the role, but no lease stands behind it any more.
-      if (!s.getHolder().isEmpty() && s.getActive().isEmpty() && cutOff()) {
+      if (!s.getHolder().isEmpty() && s.getActive().isEmpty() && Verdicts.cutOff(reply)) {
         page.warning("this node has lost quorum: another site may be ACTIVE; ask one there.");
       }
       if (s.hasPaused()) {
@@ -163,12 +163,12 @@ public final class StatusCommand extends Subcommand.Showing {
       }
       SiteSection.of(reply)
           .forEach(site -> site.servers(s.getService()).forEach(n -> failing(s, n)));
-      page.text(2, s.getSentence());
+      page.text(2, Verdicts.byLedger(reply, s.getSentence()));
       if (!s.getPreferred().isEmpty()) {
         page.text(2, "preferred site: " + s.getPreferred());
       }
       if (s.getInSyncCount() > 0) {
-        page.text(2, "in sync: " + String.join(", ", s.getInSyncList()));
+        page.text(2, Verdicts.byLedger(reply, "in sync: " + String.join(", ", s.getInSyncList())));
       }
       if (!s.getDiffers().isEmpty()) {
         page.warning(s.getDiffers() + " (mpp ready " + s.getService() + ")");
@@ -220,12 +220,6 @@ public final class StatusCommand extends Subcommand.Showing {
         String server = SiteSection.address(n);
         page.warning("ACTIVE %s failed its last %s polls%s".formatted(server, n.getReq(), stays));
       }
-    }
-
-    /** The lease's evidence comes through the ledger: with that one stale it says nothing. */
-    private boolean cutOff() {
-      LedgerStatus ledger = reply.getLedger();
-      return !ledger.hasFreshAgeMillis() || ledger.getFreshAgeMillis() > SiteSection.SILENT_MILLIS;
     }
 
     private static String lease(ServiceStatus s) {

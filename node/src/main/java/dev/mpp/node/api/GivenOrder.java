@@ -247,7 +247,7 @@ final class GivenOrder {
       return answers; // without one it is refused, or in force already
     } catch (TimeoutException e) {
       String why = "the ledger did not confirm it within " + Elapsed.seconds(within);
-      return refused(why + ": no majority? It may still come into force", "look at mpp status");
+      throw new NodeControl.NotConfirmed(why + " (no majority?)", e);
     } catch (ExecutionException e) {
       throw new IllegalStateException(e);
     } catch (InterruptedException e) {
@@ -265,8 +265,8 @@ final class GivenOrder {
       }
       throw new IllegalStateException(String.valueOf(e.getCause()), e);
     } catch (TimeoutException e) {
-      throw new IllegalStateException(
-          "no answer from the loop within " + ANSWER_SECONDS + " s; look at mpp status", e);
+      throw new NodeControl.NotConfirmed(
+          "no answer from the loop within " + ANSWER_SECONDS + " s", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted", e);
@@ -365,7 +365,19 @@ final class GivenOrder {
   private List<Answer> pause(Order.OfServices what, boolean on) {
     List<Supplier<List<Answer>>> all =
         targets.services(what.getService(), what.getAll()).stream().map(s -> pause(s, on)).toList();
-    return all.stream().flatMap(each -> each.get().stream()).toList();
+    List<Answer> answers = new ArrayList<>();
+    NodeControl.NotConfirmed open = null;
+    for (Supplier<List<Answer>> each : all) {
+      try {
+        answers.addAll(each.get()); // which ends its watching, too
+      } catch (NodeControl.NotConfirmed e) {
+        open = e;
+      }
+    }
+    if (open != null) {
+      throw open;
+    }
+    return answers;
   }
 
   private Supplier<List<Answer>> pause(ServiceName service, boolean on) {

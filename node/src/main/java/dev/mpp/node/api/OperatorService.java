@@ -218,6 +218,9 @@ public final class OperatorService implements BindableService, OperatorCalls {
     if (cause instanceof StatusRuntimeException refused) {
       return refused;
     }
+    if (cause instanceof NodeControl.NotConfirmed) {
+      return Status.UNKNOWN.withDescription(cause.getMessage()).asRuntimeException();
+    }
     if (cause instanceof IllegalArgumentException || cause instanceof IllegalStateException) {
       String why = String.valueOf(cause.getMessage());
       return Status.FAILED_PRECONDITION.withDescription(why).asRuntimeException();

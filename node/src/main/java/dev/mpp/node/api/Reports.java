@@ -117,7 +117,8 @@ record Reports(NodeControl control, NodeSnapshot snapshot, long now, long wallMi
     }
     if (snapshot.twin().isPresent()) {
       NodeSnapshot.Twin t = snapshot.twin().get();
-      var twin = b.getTwinBuilder().setUp(t.up()).setSentence(t.sentence());
+      var twin =
+          b.getTwinBuilder().setUp(t.up()).setSentence(t.sentence()).setNotReady(t.notReady());
       age(t.heardAt()).ifPresent(twin::setHeardAgeMillis);
       t.view().ifPresent(v -> twin.setView(ViewCodec.encode(v)));
     }

@@ -34,6 +34,7 @@ public record Operators(Supplier<@Nullable OperatorCalls> service) {
             case INVALID_ARGUMENT, FAILED_PRECONDITION -> HttpStatus.BAD_REQUEST;
             case NOT_FOUND -> HttpStatus.NOT_FOUND;
             case UNAVAILABLE -> HttpStatus.SERVICE_UNAVAILABLE;
+            case UNKNOWN -> HttpStatus.GATEWAY_TIMEOUT; // an order may still come into force
             default -> HttpStatus.INTERNAL_SERVER_ERROR;
           };
       throw Refusal.of(status, String.valueOf(e.getStatus().getDescription()));

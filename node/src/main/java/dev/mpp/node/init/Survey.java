@@ -9,7 +9,9 @@ import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Finding.Level;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -119,6 +121,13 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
   /** The file's text. */
   public String file(String day) {
     return Draft.of(this, day);
+  }
+
+  /** For each address in the file the name under which that server was met first. */
+  public Map<NodeAddress, NodeAddress> metAs() {
+    Map<NodeAddress, NodeAddress> all = new LinkedHashMap<>();
+    trees.forEach(t -> t.all().forEach(m -> all.put(m.address(), m.names.iterator().next())));
+    return all;
   }
 
   /** Whether something has to be changed by a person before MPP may act. */

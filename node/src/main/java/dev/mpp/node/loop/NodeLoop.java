@@ -364,7 +364,9 @@ public final class NodeLoop implements AutoCloseable {
 
   private NodeSnapshot.Twin twin(InstanceElection t, long now) {
     String sentence = controller.twinSentence(now).orElseThrow();
-    return new NodeSnapshot.Twin(t.up(), t.heardAt(), sentence, t.heard().map(InstanceState::view));
+    boolean notReady = t.heard().filter(h -> !h.acting() && !h.ready()).isPresent();
+    return new NodeSnapshot.Twin(
+        t.up(), t.heardAt(), sentence, t.heard().map(InstanceState::view), notReady);
   }
 
   private void tell(InstanceState state, boolean changed) {

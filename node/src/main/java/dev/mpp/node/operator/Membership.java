@@ -3,6 +3,7 @@ package dev.mpp.node.operator;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.node.api.control.NodeControl;
 import dev.mpp.node.api.control.NodeControl.MemberChange;
 import dev.mpp.node.ledger.Agreement;
 import dev.mpp.node.ledger.Agreement.Member;
@@ -40,6 +41,10 @@ public record Membership(
     Map<SiteId, String> configured,
     Supplier<NodeSnapshot> snapshots,
     Consumer<SiteCommand.Journal> journal) {
+  /** Until a process has said what storage it has, that of the one before is known. */
+  private static final String STARTING =
+      ". If it was started with --join just now, only wait until mpp status asks for this order";
+
   private static final String FIXED = "by mpp.yml: the members are fixed in pair and solo mode";
   private static final String UNKNOWN = "not known here: the ledger of this site does not vote yet";
 
@@ -153,7 +158,9 @@ public record Membership(
         Member next = joining(order.site());
         refuseIf(
             present.map(m -> m.id().equals(next.id())).orElse(false),
-            order.site() + " still has the storage that votes: there is nothing to replace");
+            order.site()
+                + " still has the storage that votes: there is nothing to replace"
+                + STARTING);
         to.add(next);
       }
       case REMOVE -> {
@@ -168,8 +175,7 @@ public record Membership(
     try {
       agreement.changeMembers(from, to);
     } catch (IOException e) {
-      throw new IllegalStateException(
-          "not agreed, or not confirmed: " + e.getMessage() + "; look with mpp member list", e);
+      throw new NodeControl.NotConfirmed(e.getMessage() + " (mpp member list)", e);
     }
     String why = (order.reason().isEmpty() ? "" : order.reason() + " — ") + done;
     journal.accept(
@@ -188,7 +194,7 @@ public record Membership(
     refuseIf(
         storage.isEmpty(), site + " " + state + ": start it with --join, on an empty data-dir");
     String id = storage.orElseThrow();
-    String remedy = "move its ledger directory away and start it with --join";
+    String remedy = "move its ledger directory away and start it with --join" + STARTING;
     refuseIf(id.equals(site.name()), site + " has a storage that was not made to join: " + remedy);
     return new Member(site, id, String.valueOf(address));
   }

@@ -133,7 +133,7 @@ public final class Chronicle {
 
     /** What it cost the clients. */
     public String cost() {
-      String unknown = "what was lost says: mpp --node " + to.site() + " journal";
+      String unknown = "for what was lost ask at " + to.site() + ": mpp journal --kind at-risk";
       String loss = lost.map(Gap::words).orElse(unknown);
       return lasted.isEmpty()
           ? loss

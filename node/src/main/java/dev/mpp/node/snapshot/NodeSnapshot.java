@@ -451,8 +451,10 @@ public record NodeSnapshot(
    * @param heardAt when it was last heard; {@link Long#MIN_VALUE} before
    * @param sentence what this instance is beside it
    * @param view what it showed last
+   * @param notReady it is passive, and said last that it could not take over
    */
-  public record Twin(boolean up, long heardAt, String sentence, Optional<SiteView> view) {}
+  public record Twin(
+      boolean up, long heardAt, String sentence, Optional<SiteView> view, boolean notReady) {}
 
   /**
    * Where clients reach a service at one site.

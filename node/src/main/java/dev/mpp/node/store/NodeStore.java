@@ -114,7 +114,11 @@ public final class NodeStore implements AutoCloseable {
       throw inUse(directory, "this process", e);
     } catch (IOException e) {
       throw new StoreException(
-          "the data directory " + directory + " is not usable (" + e + "); check its permissions",
+          "the data directory "
+              + directory
+              + " is not usable ("
+              + e
+              + "); correct its permissions, or set data-dir in mpp.yml",
           e);
     }
   }

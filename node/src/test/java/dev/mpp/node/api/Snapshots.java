@@ -377,7 +377,7 @@ public final class Snapshots {
     NodeSnapshot s = standard();
     SiteView b = with(s.local(), "instance", "b", "passive", passive);
     SiteView a = with(s.local(), "instance", "a", "passive", !passive);
-    var twin = new NodeSnapshot.Twin(up, NOW - 210_000_000L, TWIN, Optional.of(a));
+    var twin = new NodeSnapshot.Twin(up, NOW - 210_000_000L, TWIN, Optional.of(a), false);
     return with(s, "local", b, "twin", Optional.of(twin));
   }
 }

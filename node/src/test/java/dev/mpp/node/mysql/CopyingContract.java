@@ -182,6 +182,16 @@ abstract class CopyingContract extends RealServers {
     source.run("INSERT INTO a.t VALUES (" + (row + 1) + ")");
   }
 
+  @Test
+  void anApplierThatStopsSaysAtWhichTableAndWhy() throws Exception {
+    firstRowArrives();
+    replica.locally("INSERT INTO a.t VALUES (2)");
+    source.run("INSERT INTO a.t VALUES (2)");
+    await(
+        "a poll says so",
+        () -> server.replication().error().contains("on table a.t; Duplicate entry '2'"));
+  }
+
   /** No poll sees the applier stopped. */
   @Test
   void whatAToolSkippedAtOnceIsNamed() throws Exception {

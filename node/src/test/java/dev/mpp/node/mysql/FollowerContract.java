@@ -81,7 +81,7 @@ abstract class FollowerContract extends RealServers {
       // Who stopped it may be working on it.
       w.tell("STOP SLAVE");
       assertTrue(follower.look(Optional.of(a.address())));
-      assertContains(follower.warning(), "applier does not run");
+      assertContains(follower.warning(), "applier does not run", "SQL_THREAD there");
       assertEquals("", w.follows());
 
       password = "another";

@@ -79,6 +79,9 @@ abstract class RotatePasswordContract extends RealServers {
       assertTrue(takes(s, "mpp", OLD) && takes(s, "mpp", made), "both");
     }
     assertTrue(rotate(1).err().contains("--finish"), "a third password would displace one");
+    Files.writeString(file, OLD); // as at a host that has not got the file yet
+    rotate(1, "--finish").complains("copy it here");
+    Files.writeString(file, made);
 
     rotate(0, "--finish");
     for (ServerProcess s : servers()) {

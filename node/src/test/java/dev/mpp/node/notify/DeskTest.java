@@ -237,8 +237,8 @@ class DeskTest {
     pass(2);
     assertEquals(
         List.of(
-            "b: db.example.com takes writes again: b took over from a: a does not answer; what was"
-                + " lost says: mpp --node b journal"),
+            "b: db.example.com takes writes again: b took over from a: a does not answer; for what was"
+                + " lost ask at b: mpp journal --kind at-risk"),
         headlines());
   }
 

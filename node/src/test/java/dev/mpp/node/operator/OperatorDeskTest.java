@@ -149,7 +149,8 @@ class OperatorDeskTest {
     assertTrue(
         result
             .err()
-            .matches("(?s).*the ledger did not confirm it within 4\\.\\d s: no majority\\?.*"),
+            .matches(
+                "(?s).*UNKNOWN: the ledger did not confirm it within 4\\.\\d s .no majority\\?.*"),
         result.err());
   }
 

@@ -182,7 +182,7 @@ class ChronicleTest {
     heard = renews = quorum = true;
     pass(1_000);
     assertEquals(
-        "what was lost says: mpp --node site2 journal",
+        "for what was lost ask at site2: mpp journal --kind at-risk",
         chronicle.last(Snapshots.SERVICE).orElseThrow().cost());
   }
 

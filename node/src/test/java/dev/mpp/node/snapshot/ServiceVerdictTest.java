@@ -442,7 +442,7 @@ class ServiceVerdictTest {
     var one = well().services().getFirst().addresses().subList(0, 1);
     NodeView shut = with(STANDBY, "cause", Cause.Kind.NOT_OPENED.of("no procedure"));
     verdict(
-        "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 could not take writes (no procedure); writable at site1 (10.1.0.1); 10.1.0.2 would be tried in a failover -> repair what it names, then mpp recover 10.1.0.2:3306",
+        "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 could not take writes (no procedure); writable at site1 (10.1.0.1); 10.1.0.2 would be tried in a failover -> repair what it names, unless it was only slow; then mpp recover 10.1.0.2:3306",
         service(well(ACTIVE, shut), "addresses", one));
   }
 
@@ -453,7 +453,7 @@ class ServiceVerdictTest {
     PoolView pool = s.local().pools().getFirst();
     SiteView acting = with(s.local(), "pools", List.of(with(pool, "eligible", true)));
     SiteView own = with(acting, "passive", true, "pools", List.of(with(pool, "eligible", false)));
-    var twin = new NodeSnapshot.Twin(true, Snapshots.NOW, "", Optional.of(acting));
+    var twin = new NodeSnapshot.Twin(true, Snapshots.NOW, "", Optional.of(acting), false);
     verdict(
         "OK  mysql.eraser.com writable at site2 (10.1.0.1); site1 ready to take over",
         with(s, "local", own, "twin", Optional.of(twin)));

@@ -165,4 +165,13 @@ public interface NodeControl {
     @Override
     void close();
   }
+
+  /** An order was not refused, and not confirmed either: it may still come into force. */
+  final class NotConfirmed extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    public NotConfirmed(String why, Throwable cause) {
+      super(why + ". It may still come into force: look before you give it again", cause);
+    }
+  }
 }

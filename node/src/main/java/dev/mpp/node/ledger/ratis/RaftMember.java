@@ -293,8 +293,7 @@ final class RaftMember {
       }
       return await(configure(arguments), CHANGE.toMillis()).getException();
     } catch (TimeoutException e) {
-      return new IOException(
-          "a member did not catch up: does MPP run there? Then order it again", e);
+      return new IOException("a member did not catch up in time: does MPP run there?", e);
     } catch (IOException e) {
       return e;
     }

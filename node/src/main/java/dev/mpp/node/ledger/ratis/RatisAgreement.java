@@ -398,14 +398,14 @@ public final class RatisAgreement implements Agreement {
   public void changeMembers(List<Member> from, List<Member> to) throws IOException {
     RaftMember r = open();
     if (r == null) {
-      throw new IOException("the ledger is not running");
+      throw new IllegalStateException("the ledger is not running");
     }
     if (!config.own().votes()) {
-      throw new IOException(
+      throw new IllegalStateException(
           "this process does not vote, so it changes no members: ask one that does");
     }
     if (!r.info().isLeader() && !incumbents.mayLead(config.own().site().name())) {
-      throw new IOException(
+      throw new IllegalStateException(
           "only the leader of the ledger changes members: give this order to a node of %s (mpp --node HOST:PORT member …)"
               .formatted(health().leader().isEmpty() ? "the site that leads" : health().leader()));
     }

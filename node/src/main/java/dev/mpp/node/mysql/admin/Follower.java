@@ -142,7 +142,9 @@ public final class Follower implements AutoCloseable {
 
   private void follow(ServerSession own, NodeAddress active) throws SQLException, IOException {
     Channel now = own.channel().orElse(null);
-    String start = own.dialect().start();
+    // Its receiver would fetch what only a former ACTIVE has; MPP moves it once it applies.
+    boolean former = now != null && !now.address().equals(active);
+    String start = own.dialect().start() + (former ? " SQL_THREAD" : "");
     if (now == null || !now.byGtid()) {
       is(State.STOPPED, "its default channel has no source by GTID; have it follow " + active);
     } else if (!now.applies() && !moving) {

@@ -43,7 +43,7 @@ public record PasswordChange(ServerSession server, List<Account> accounts) {
     /** Whether it takes an old password, too. */
     boolean two();
 
-    /** Whether it is known to take that one. */
+    /** Whether that one is known to be the newest that it takes. */
     boolean has(String password);
 
     Step adding(String password);
@@ -93,7 +93,7 @@ public record PasswordChange(ServerSession server, List<Account> accounts) {
       } else if (server.mariaDb() ? unfinished() : a.two()) {
         throw new IOException(
             server.address()
-                + " takes two passwords, and which of them is that of mpp.yml cannot be told: look at SHOW CREATE USER and mysql.user there, and drop the other one");
+                + " takes two passwords, and that of this host is not known to be the new one: copy it here from where the change was begun. If MPP did not set them, look at SHOW CREATE USER and mysql.user there, and drop the other one");
       }
     }
     return steps;
@@ -256,12 +256,12 @@ public record PasswordChange(ServerSession server, List<Account> accounts) {
 
     @Override
     public boolean has(String password) {
-      return ways.contains(hashed(password));
+      return ways.stream().filter(Way::password).limit(1).anyMatch(hashed(password)::equals);
     }
 
     @Override
     public Step adding(String password) {
-      return step(Stream.concat(Stream.of(hashed(password)), ways.stream()).toList());
+      return step(Stream.concat(Stream.of(hashed(password)), ways.stream()).distinct().toList());
     }
 
     @Override

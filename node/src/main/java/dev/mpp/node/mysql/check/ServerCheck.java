@@ -397,11 +397,12 @@ public final class ServerCheck {
     }
   }
 
-  /** How a setting of it is changed. */
-  private String change(String mariaDbs, String mySqls) {
+  /** How a setting of it is changed. One that is stopped stays so: it may be the ACTIVE's. */
+  private String change(Channel channel, String mariaDbs, String mySqls) {
     return dialect.either(
-        "STOP SLAVE; CHANGE MASTER TO " + mariaDbs,
-        "STOP REPLICA; CHANGE REPLICATION SOURCE TO " + mySqls);
+            "STOP SLAVE; CHANGE MASTER TO " + mariaDbs,
+            "STOP REPLICA; CHANGE REPLICATION SOURCE TO " + mySqls)
+        + (channel.receives() ? "; " + dialect.start() : "");
   }
 
   /** How it is set up to follow another server, and whether it does. */
@@ -422,7 +423,9 @@ public final class ServerCheck {
     } else if (!others.isEmpty() && wanted.replication().isEmpty()) { // or MPP gives it one
       server.say(
           "WARNING SOURCE | no source is configured: it cannot follow when another server is ACTIVE | %s, or mpp rejoin",
-          change("… MASTER_USE_GTID=slave_pos", "… SOURCE_AUTO_POSITION=1"));
+          dialect.either(
+              "CHANGE MASTER TO … MASTER_USE_GTID=slave_pos",
+              "CHANGE REPLICATION SOURCE TO … SOURCE_AUTO_POSITION=1"));
     }
     // skip-slave-start is an option and no variable (assumption A11 of docs/safety.md).
     if (dialect.mariaDb()) {
@@ -441,15 +444,15 @@ public final class ServerCheck {
     if (!channel.byGtid()) {
       server.say(
           "ERROR SOURCE | replication from %s does not use GTID | %s",
-          source, change("MASTER_USE_GTID=slave_pos", "SOURCE_AUTO_POSITION=1"));
+          source, change(channel, "MASTER_USE_GTID=slave_pos", "SOURCE_AUTO_POSITION=1"));
     } else if (dialect.mariaDb() && !using.equals("Slave_Pos")) {
       server.say(
           "WARNING SOURCE | replication from %s has MASTER_USE_GTID=%s | %s",
-          source, using, change("MASTER_USE_GTID=slave_pos", ""));
+          source, using, change(channel, "MASTER_USE_GTID=slave_pos", ""));
     } else if (!others.contains(source)) {
       server.say(
           "WARNING SOURCE | it follows %s, which is not a server of this service by mpp.yml | %s, or use the same address in mpp.yml",
-          source, change("MASTER_HOST=…", "SOURCE_HOST=…"));
+          source, change(channel, "MASTER_HOST=…", "SOURCE_HOST=…"));
     } else {
       server.say("OK SOURCE | it follows %s by GTID", source);
     }
@@ -457,19 +460,19 @@ public final class ServerCheck {
     if (retry > SLOW_RETRY) {
       server.say(
           "WARNING CONNECT_RETRY | it tries to reach its source every %d s only | %s",
-          retry, change("MASTER_CONNECT_RETRY=1", "SOURCE_CONNECT_RETRY=1"));
+          retry, change(channel, "MASTER_CONNECT_RETRY=1", "SOURCE_CONNECT_RETRY=1"));
     }
     long retries = Rows.number(channel.row(), "Source_Retry_Count");
     if (retries > 0 && retries < FEW_RETRIES) {
       server.say(
           "WARNING RETRY_COUNT | it gives up after %d attempts to reach its source | %s",
-          retries, change("", "SOURCE_RETRY_COUNT=86400"));
+          retries, change(channel, "", "SOURCE_RETRY_COUNT=86400"));
     }
     long delay = Rows.number(channel.row(), "SQL_Delay");
     if (delay > 0 && wanted.use() != Use.READ_ONLY) {
       server.say(
-          "ERROR DELAY | it applies what it receives %d s late on purpose: its site is not in sync, and a takeover would wait | %s%s%s. Or list it under followers: in mpp.yml",
-          delay, change("MASTER_DELAY=0; ", "SOURCE_DELAY=0; "), dialect.start(), WHILE_IT_ANSWERS);
+          "ERROR DELAY | it applies what it receives %d s late on purpose: its site is not in sync, and a takeover would wait | %s%s. Or list it under followers: in mpp.yml",
+          delay, change(channel, "MASTER_DELAY=0", "SOURCE_DELAY=0"), WHILE_IT_ANSWERS);
     }
   }
 

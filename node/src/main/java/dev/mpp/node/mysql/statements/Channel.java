@@ -14,6 +14,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * One connection of a server to a source, which MySQL calls a channel, in the words that both
@@ -43,6 +46,10 @@ public record Channel(boolean mariaDb, Map<String, String> row) {
           "which is not in the master's binlog",
           "The binlog on the master is missing the GTID",
           "has more GTIDs than the");
+
+  private static final Pattern WORKER =
+      Pattern.compile(
+          "failed executing (transaction '[^']+')[^;]*; (.*?)(?: on query|\\.? Query:|,? Error_code)");
 
   /** Every one that is configured. */
   public static List<Channel> all(Connection c, Dialect d) throws SQLException {
@@ -131,6 +138,25 @@ public record Channel(boolean mariaDb, Map<String, String> row) {
   public String applierError() {
     boolean halfway = !mariaDb && Rows.number(row, "Last_SQL_Errno") == STOPPED_HALFWAY;
     return halfway ? "" : Rows.text(row, "Last_SQL_Error");
+  }
+
+  /**
+   * MySQL says only which worker failed. With that worker's words, if they are of the same
+   * transaction; without its statement, which may have a password's hash.
+   *
+   * @param logged an entry of the error log
+   */
+  Channel explainedBy(String logged) {
+    Matcher worker = WORKER.matcher(logged);
+    if (!worker.find() || !applierError().contains(worker.group(1))) {
+      return this;
+    }
+    Map<String, String> told = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    told.putAll(row);
+    String number = Rows.text(row, "Last_SQL_Errno");
+    told.put(
+        "Last_SQL_Error", "%s (error %s, %s)".formatted(worker.group(2), number, worker.group(1)));
+    return new Channel(mariaDb, told);
   }
 
   public boolean byGtid() {

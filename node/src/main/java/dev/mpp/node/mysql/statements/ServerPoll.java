@@ -65,6 +65,9 @@ public final class ServerPoll {
   /** Transactions that it wrote itself since, and that change nothing. */
   private String harmless = "";
 
+  /** MySQL: why an applier stopped last, by the error log. */
+  private String stopped = "";
+
   private SemiSyncNames names;
   private final AtomicBoolean mayAcknowledge = new AtomicBoolean();
 
@@ -164,7 +167,8 @@ public final class ServerPoll {
     if (learns) {
       Map<String, String> event = Rows.top(results.next());
       ready = Rows.on(event, "ready");
-      row.putAll(event); // why the applier stopped last
+      row.putAll(event);
+      stopped = Rows.text(event, "stopped");
       names = SemiSyncNames.of(results.next(), row);
     }
     if (seldom) {
@@ -221,7 +225,7 @@ public final class ServerPoll {
         Rows.text(row, "version"),
         readOnly,
         GtidSet.parse(executed),
-        source.map(s -> s.facts(executed)),
+        source.map(s -> s.explainedBy(stopped).facts(executed)),
         names.facts(row, counters),
         Rows.on(row, "scheduler") && (ready || (mariaDb && !readOnly)));
   }

@@ -51,7 +51,7 @@ class ArchitectureTest {
           "dns-responder", 7_065,
           "node", 51_894,
           "deploy", 3_266,
-          "chaos-tests", 17_820,
+          "chaos-tests", 17_824,
           "lab", 795,
           "testkit", 555);
 

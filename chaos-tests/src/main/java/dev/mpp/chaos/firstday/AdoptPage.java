@@ -82,7 +82,12 @@ record AdoptPage(Day day) {
         toItsEnd(host, text);
       }
     }
-    if (text.contains("mpp init")) {
+    if (moves(block.heading())) {
+      // One that still has the former address fails in this chapter, not in the next.
+      long moved = System.nanoTime();
+      boolean back = Deadline.await(Duration.ofSeconds(10), () -> day.load.allAckedSince(moved));
+      day.check("every client writes again", back ? "yes" : "not within 10 s", back);
+    } else if (text.contains("mpp init")) {
       answer();
     } else if (text.contains("rotate-password")) {
       List.of(Host.SITE2, Host.WITNESS).forEach(host -> copy("site1/" + PASSWORD, host, PASSWORD));

@@ -345,7 +345,7 @@ public final class NodeTrack {
    */
   public boolean deadManKnown() {
     return facts == null
-        ? deadManInherited && trouble != PollTrouble.NO_RIGHT // it says that it takes writes
+        ? deadManInherited
         : deadManAlive() || (factsBefore != null && factsBefore.deadMan());
   }
 
@@ -353,6 +353,7 @@ public final class NodeTrack {
     lastWallMillis = wallMillis;
     if (why == PollTrouble.NO_RIGHT) {
       open = fence.deadManPassed(now - POLL_AT_MOST); // it says that it takes writes
+      deadManInherited = false; // which may have gone with MPP's schema
     }
     healthySince = LeaseClock.NEVER;
     notFollowingSince = LeaseClock.NEVER;

@@ -25,6 +25,7 @@ import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.Kept;
+import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServiceName;
@@ -702,6 +703,28 @@ final class AcknowledgedButLostTest extends HandPlay {
 
   @Test
   void aRoleThatWasKeptIsGivenUpWhenTheServerNeverAnswersTheNextProcess() {
+    restartedWithTheRole();
+    long lasted = silentUntilReleased();
+    assertEquals(Optional.empty(), entry().holder(), this::sentence);
+    assertTrue(lasted > 10_000 * MS, "its dead-man does without the lock for so long");
+  }
+
+  @Test
+  void butNotWhenItWasWritableWithoutMppsSchemaBeforeItFellSilent() {
+    restartedWithTheRole();
+    repeat(
+        3,
+        () -> {
+          tick(100);
+          commit();
+        });
+    event(new SiteEvent.NodeUnreachable(S, NODE, PollTrouble.NO_RIGHT, "no procedure", 0));
+    silentUntilReleased();
+    assertEquals(Optional.of(A), entry().holder(), this::sentence);
+    assertContains(guard(Guard.Kind.FENCE_FAILS).remedy(), "--state FAILED_OFFLINE");
+  }
+
+  private void restartedWithTheRole() {
     becomeActive();
     event(new SiteEvent.OperatorRestart(10_000 * MS, false, "ann", "upgrade"));
     commit();
@@ -712,6 +735,10 @@ final class AcknowledgedButLostTest extends HandPlay {
     CheckpointBoard board = new CheckpointBoard(List.of(), true);
     controller = new SiteController(settings, board, Map.of(), Map.of(S, left), now);
     event(new SiteEvent.LedgerRestored(ledger));
+  }
+
+  /** For a minute at most; returns how long it took. */
+  private long silentUntilReleased() {
     long began = now;
     while (entry().holder().isPresent() && now - began < 60_000 * MS) {
       now += 200 * MS;
@@ -719,8 +746,7 @@ final class AcknowledgedButLostTest extends HandPlay {
       fenced(false);
       commit();
     }
-    assertEquals(Optional.empty(), entry().holder(), this::sentence);
-    assertTrue(now - began > 10_000 * MS, "its dead-man does without the lock for so long");
+    return now - began;
   }
 
   @Test

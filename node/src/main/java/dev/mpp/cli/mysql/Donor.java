@@ -97,7 +97,7 @@ final class Donor {
    */
   static void requireWhole(Cli cli, NodeAddress from, NodeAddress active, String remedy)
       throws IOException {
-    Optional<NodeView> shown = shown(cli, from);
+    Optional<NodeView> shown = shown(cli.quietNodes().status(), from);
     // The one writable server may be half a copy, and the ACTIVE may change meanwhile.
     if (shown.map(n -> n.state() == ACTIVE).orElse(from.equals(active))) {
       return;
@@ -121,11 +121,12 @@ final class Donor {
    */
   static void requireActive(Cli cli, NodeAddress writable, String service) throws IOException {
     try {
+      StatusReply status = cli.quietNodes().status();
       // The first ACTIVE may wait for this very repair.
       boolean first =
-          cli.quietNodes().status().getServicesList().stream()
+          status.getServicesList().stream()
               .anyMatch(s -> s.getService().equals(service) && s.getEpoch() == 0);
-      if (!first && shown(cli, writable).filter(n -> n.state() != ACTIVE).isPresent()) {
+      if (!first && shown(status, writable).filter(n -> n.state() != ACTIVE).isPresent()) {
         throw new IOException(
             writable + " is writable, but not the ACTIVE server: mend that first (mpp status)");
       }
@@ -136,12 +137,11 @@ final class Donor {
 
   /** Whether MPP has an order to keep it failed: it is not the ACTIVE. */
   static boolean held(Cli cli, NodeAddress server) {
-    return shown(cli, server).filter(NodeView::held).isPresent();
+    return shown(cli.quietNodes().status(), server).filter(NodeView::held).isPresent();
   }
 
   /** By its own site; empty while that is not heard. */
-  private static Optional<NodeView> shown(Cli cli, NodeAddress server) {
-    StatusReply status = cli.quietNodes().status();
+  private static Optional<NodeView> shown(StatusReply status, NodeAddress server) {
     var others = status.getPeersList().stream().filter(p -> p.hasView() && !p.getStale());
     return Stream.concat(Stream.of(status.getLocal()), others.map(PeerStatus::getView))
         .flatMap(view -> ViewCodec.decode(view).pools().stream())

@@ -114,11 +114,8 @@ public final class NodeStore implements AutoCloseable {
       throw inUse(directory, "this process", e);
     } catch (IOException e) {
       throw new StoreException(
-          "the data directory "
-              + directory
-              + " is not usable ("
-              + e
-              + "); correct its permissions, or set data-dir in mpp.yml",
+          "the data directory %s is not usable (%s); correct its permissions, or set data-dir in mpp.yml"
+              .formatted(directory, e),
           e);
     }
   }

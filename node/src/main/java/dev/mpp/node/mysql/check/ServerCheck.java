@@ -402,7 +402,8 @@ public final class ServerCheck {
     return dialect.either(
             "STOP SLAVE; CHANGE MASTER TO " + mariaDbs,
             "STOP REPLICA; CHANGE REPLICATION SOURCE TO " + mySqls)
-        + (channel.receives() ? "; " + dialect.start() : "");
+        + (channel.receives() ? "; " + dialect.start() : "")
+        + (channel.connected() ? "" : WHILE_IT_ANSWERS);
   }
 
   /** How it is set up to follow another server, and whether it does. */
@@ -471,8 +472,8 @@ public final class ServerCheck {
     long delay = Rows.number(channel.row(), "SQL_Delay");
     if (delay > 0 && wanted.use() != Use.READ_ONLY) {
       server.say(
-          "ERROR DELAY | it applies what it receives %d s late on purpose: its site is not in sync, and a takeover would wait | %s%s. Or list it under followers: in mpp.yml",
-          delay, change(channel, "MASTER_DELAY=0", "SOURCE_DELAY=0"), WHILE_IT_ANSWERS);
+          "ERROR DELAY | it applies what it receives %d s late on purpose: its site is not in sync, and a takeover would wait | %s. Or list it under followers: in mpp.yml",
+          delay, change(channel, "MASTER_DELAY=0", "SOURCE_DELAY=0"));
     }
   }
 

@@ -266,7 +266,7 @@ public record Fault(
       }
       Optional<ServerFacts> says =
           n.facts().filter(f -> silent && n.state() != State.FAILED_ONLINE);
-      if (says.filter(f -> f.vitals().commits().stopped()).isPresent()) {
+      if (says.filter(f -> f.commits().stopped()).isPresent()) {
         return says.flatMap(this::active);
       }
       if (says.filter(f -> !f.vitals().unable().isEmpty()).isPresent()) {
@@ -400,7 +400,7 @@ public record Fault(
     }
 
     private Optional<Fault> active(ServerFacts f) {
-      Commits c = f.vitals().commits();
+      Commits c = f.commits();
       return switch (c.outcome()) {
         case STALLED, FAILED ->
             found(What.TAKES_NO_COMMITS, brief(c.detail()), "look at the disk and the locks of {}");

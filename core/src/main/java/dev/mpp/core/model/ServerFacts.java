@@ -56,6 +56,15 @@ public record ServerFacts(
     return access == Access.NOBODY;
   }
 
+  /** How commits fare. One that hangs while others wait for a replica hangs behind those. */
+  public Commits commits() {
+    Commits c = vitals.commits();
+    boolean unexplained = c.outcome() == Commits.Outcome.STALLED && !c.noSpace();
+    return unexplained && semiSync.sourceEnabled() && semiSync.waitingSessions() > 0
+        ? new Commits(Commits.Outcome.WAITS_FOR_REPLICA, c.millis(), c.detail())
+        : c;
+  }
+
   /** The same, known to refuse applications or not. */
   public ServerFacts refusing(boolean applications) {
     Access who = applications && !readOnly() ? Access.ADMINISTRATORS : access;

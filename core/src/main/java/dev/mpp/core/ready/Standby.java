@@ -106,6 +106,9 @@ public record Standby(SiteId site, NodeView node, boolean compared, List<Differe
             .orElseThrow();
     long count = unlike.stream().mapToLong(Standby::count).sum();
     String what = worst.differences().getFirst().what();
+    if (count == 1 && worst.differences().getFirst().name().equals("LAG")) {
+      return worst.node().address() + ": " + what;
+    }
     return unlike.size() == 1
         ? "%s differs from the ACTIVE server%s: %s"
             .formatted(

@@ -30,10 +30,9 @@ public record NodeWarnings(boolean stallFails, boolean rpoZero) {
    * @param strangers replicas that acknowledge its writes, and shall not
    */
   public PollResult active(ServerFacts facts, int strangers) {
-    Commits c = facts.vitals().commits();
-    Commits.Outcome outcome = outcome(facts);
+    Commits c = facts.commits();
     String problem =
-        switch (outcome) {
+        switch (c.outcome()) {
           case UNKNOWN -> c.detail();
           case DONE -> "";
           case WAITS_FOR_REPLICA ->
@@ -42,8 +41,7 @@ public record NodeWarnings(boolean stallFails, boolean rpoZero) {
           case STALLED -> "commits have hung for %s: %s".formatted(seconds(c), c.detail());
           case FAILED -> "commits fail: " + c.detail();
         };
-    boolean hangs = outcome == Commits.Outcome.STALLED || outcome == Commits.Outcome.FAILED;
-    if (hangs && stallFails) {
+    if (c.stopped() && stallFails) {
       return new PollResult.ConnectFailure("it answers, but " + problem);
     }
     if (problem.isEmpty()) {
@@ -64,19 +62,9 @@ public record NodeWarnings(boolean stallFails, boolean rpoZero) {
         : "";
   }
 
-  /** A commit may hang behind another one that waits for a replica. */
-  private static Commits.Outcome outcome(ServerFacts facts) {
-    Commits c = facts.vitals().commits();
-    ServerFacts.SemiSync s = facts.semiSync();
-    boolean unexplained = c.outcome() == Commits.Outcome.STALLED && !c.noSpace();
-    return unexplained && s.sourceEnabled() && s.waitingSessions() > 0
-        ? Commits.Outcome.WAITS_FOR_REPLICA
-        : c.outcome();
-  }
-
   /** Of a node that stands by and follows. */
   public static PollResult standby(ServerFacts facts) {
-    Commits c = facts.vitals().commits();
+    Commits c = facts.commits();
     String unable = facts.vitals().unable();
     if (!unable.isEmpty()) {
       return healthy("it could not take writes: " + unable, facts);

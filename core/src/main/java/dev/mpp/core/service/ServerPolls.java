@@ -179,7 +179,7 @@ final class ServerPolls {
    * reads, and may go on when there is space.
    */
   private boolean outOfSpace(NodeTrack t, StepContext turn) {
-    fullSince = LeaseClock.since(t.known().vitals().commits().noSpace(), fullSince, turn.now());
+    fullSince = LeaseClock.since(t.known().commits().noSpace(), fullSince, turn.now());
     if (fullSince == LeaseClock.NEVER || turn.now() - fullSince < STAYS_FULL) {
       return false;
     }

@@ -201,6 +201,10 @@ final class SiteServices {
       on(poll.service(), s -> s.on(poll, turn));
     } else if (mirror != null) {
       mirror.polled(poll, turn);
+      if (!acts() && lease(poll.service()).learnt() && !observes(poll.service())) {
+        // Only a managed server is asked for new sessions. To let it go is the acting one's.
+        tell(mirror.service(), true, turn);
+      }
     }
   }
 

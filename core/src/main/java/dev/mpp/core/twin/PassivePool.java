@@ -78,10 +78,11 @@ public final class PassivePool {
         .collect(Collectors.toSet());
   }
 
-  /** The ACTIVE server, if it lets the acting instance in and not this one. */
+  /** The ACTIVE server, or any where none is, that lets the acting instance in and not this one. */
   public Optional<NodeAddress> barred() {
+    boolean standsBy = shown().stream().noneMatch(n -> n.state() == State.ACTIVE);
     return shown().stream()
-        .filter(n -> n.state() == State.ACTIVE)
+        .filter(n -> standsBy || n.state() == State.ACTIVE)
         .filter(n -> n.trouble().isEmpty() && n.facts().filter(f -> !refuses(f)).isPresent())
         .map(NodeView::address)
         .filter(n -> polls.get(n) instanceof Polled p && (p.failures() > 1 || refuses(p.facts())))

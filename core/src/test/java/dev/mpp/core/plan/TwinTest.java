@@ -8,6 +8,7 @@ import static dev.mpp.core.plan.HandPlay.SECOND;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.Doubt;
@@ -244,6 +245,24 @@ final class TwinTest {
     a.event(new SiteEvent.TwinHeard(told.orElseThrow()));
     a.event(new SiteEvent.OperatorTwin("ann", "test"));
     assertContains(Answer.lines(lab.answered), "ERROR: b is not there or not ready");
+  }
+
+  @Test
+  void norWhereTheSiteHasNoActiveServer() {
+    NodeOverride out = NodeOverride.parse("state", "FAILED_OFFLINE");
+    for (var n : List.of(SECOND, NODE)) {
+      a.event(new SiteEvent.OperatorOverride(S, n, out, 0, 0, "ann", ""));
+    }
+    lab.run(10_000);
+    holds(a.controller.pool(S).active().isEmpty());
+    oneThatCannotPollAServerIsNotHandedTheSite();
+  }
+
+  /** It may have begun while the service was observed, and would never try a new session. */
+  @Test
+  void thePassiveOneAsksItsServersAsManagedOnes() {
+    var told = b.controller.on(new SiteEvent.NodeUnreachable(S, NODE, "", false, 0), lab.now);
+    holds(told.contains(new SiteCommand.Manage(S, NODE, true)));
   }
 
   @Test

@@ -85,7 +85,7 @@ final class Changes {
     return switch (level) {
       case ERROR -> "HAS TO CHANGE before MPP may act, the weightiest first:";
       case WARNING -> "HAD BETTER CHANGE:";
-      case UNSEEN -> "COULD NOT BE SEEN, look yourself:";
+      case UNSEEN -> "LOOK YOURSELF (it cannot be seen from here, or is for later):";
       case OK -> "GOOD TO KNOW:";
     };
   }

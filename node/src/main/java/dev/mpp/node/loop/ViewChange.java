@@ -60,7 +60,7 @@ final class ViewChange {
             && a.deadMan() == b.deadMan()
             && a.copying().unlogged().equals(b.copying().unlogged())
             && a.loginsClosed().equals(b.loginsClosed())
-            && a.vitals().commits().outcome() == b.vitals().commits().outcome()
+            && a.commits().outcome() == b.commits().outcome()
             && a.vitals().login().equals(b.vitals().login())
             && a.vitals().unable().equals(b.vitals().unable())
             && sameSemiSync(a.semiSync(), b.semiSync())

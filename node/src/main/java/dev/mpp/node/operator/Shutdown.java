@@ -150,7 +150,7 @@ public final class Shutdown {
     return Answer.begun(
         alone
             ? "it ends; its servers take writes without it if they can, or are fenced"
-            : "it ends; where it is ACTIVE its server is fenced, so that another site takes over");
+            : "it ends; if a server of its site is ACTIVE, that is fenced and another site takes over");
   }
 
   private void exit(int status) {

@@ -566,7 +566,7 @@ public final class Chronicle {
   /** By its polls, or by MPP's own last commit there. */
   static boolean failing(NodeView n) {
     return n.measured().atLeast(Status.OK_CRITICAL)
-        || n.facts().filter(f -> f.vitals().commits().stopped()).isPresent();
+        || n.facts().filter(f -> f.commits().stopped()).isPresent();
   }
 
   private static OptionalLong millis(boolean known, long nanos) {

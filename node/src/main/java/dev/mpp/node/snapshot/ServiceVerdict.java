@@ -5,6 +5,7 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.Management;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.Access;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.NodeView;
@@ -373,7 +374,7 @@ public record ServiceVerdict(
       return n.state() == State.ACTIVE
           && n.req() <= 0
           && n.facts()
-              .map(f -> f.vitals().commits())
+              .map(ServerFacts::commits)
               .filter(c -> c.stopped() && !c.noSpace())
               .isPresent();
     }

@@ -326,11 +326,15 @@ class ServiceVerdictTest {
             + " full); site2 takes over";
     verdict(line, well(committing(Commits.Outcome.STALLED, "the disk is full"), STANDBY));
     verdict(line, well(committing(Commits.Outcome.FAILED, "the disk is full"), STANDBY));
-    verdict(
+    String waits =
         "DEGRADED mysql.eraser.com 10.1.0.1:3306 at site1 waits for a replica with its commits;"
             + " writable at site1 (10.1.0.1); site2 ready to take over -> start the standby, or the"
-            + " replication there (mpp status)",
-        well(committing(Commits.Outcome.WAITS_FOR_REPLICA, "it waits"), STANDBY));
+            + " replication there (mpp status)";
+    verdict(waits, well(committing(Commits.Outcome.WAITS_FOR_REPLICA, "it waits"), STANDBY));
+    NodeView behindOthers = committing(Commits.Outcome.STALLED, "a lock");
+    var others = new ServerFacts.SemiSync(true, 1, 3, true, true);
+    var facts = behindOthers.facts().map(f -> with(f, "semiSync", others));
+    verdict(waits, well(with(behindOthers, "facts", facts), STANDBY));
   }
 
   @Test

@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_002,
+          "core", 20_004,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_893,
+          "node", 51_905,
           "deploy", 3_266,
           "chaos-tests", 17_824,
           "lab", 795,

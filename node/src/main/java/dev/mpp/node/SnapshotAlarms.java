@@ -2,6 +2,7 @@ package dev.mpp.node;
 
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteView;
+import dev.mpp.core.model.Status;
 import dev.mpp.core.service.SourceWarnings;
 import dev.mpp.node.api.FailoverTargets;
 import dev.mpp.node.snapshot.NodeSnapshot;
@@ -10,12 +11,17 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** What a snapshot has that concerns an operator, as {@code mpp status} warns of it. */
-final class SnapshotAlarms {
+/** What a snapshot has that concerns an operator: for status, dashboard, health and metrics. */
+public final class SnapshotAlarms {
   private SnapshotAlarms() {}
 
-  static List<String> of(NodeSnapshot now, long nanos) {
+  public static List<String> of(NodeSnapshot now, long nanos) {
     List<String> all = new ArrayList<>();
+    if (now.twin().filter(t -> !t.up()).isPresent()) {
+      all.add("the other instance is not there: nobody of this site takes over.");
+    } else if (now.twin().filter(t -> t.notReady()).isPresent()) {
+      all.add("the other instance is not ready to take over; mpp status --all there says why.");
+    }
     // What it only watches has no dead-man, and needs none.
     Set<ServiceName> watched =
         now.services().stream()
@@ -36,9 +42,23 @@ final class SnapshotAlarms {
           .filter(why -> !why.isEmpty() && !v.site().equals(now.local().site()))
           .ifPresent(
               why -> all.add(v.site() + " " + why + ": writes may stop if another member fails"));
+      if (!v.configHash().equals(now.local().configHash())) {
+        all.add(v.site() + " runs another configuration of the deployment: mpp config diff");
+      }
     }
     new FailoverTargets(now).nobodyElse().ifPresent(all::add);
+    heard.forEach(v -> checkpoints(v, all));
     return all;
+  }
+
+  /** One line for a site: when it is cut off all of them fail, and would fill the screen. */
+  private static void checkpoints(SiteView v, List<String> alarms) {
+    var bad = v.checkpoints().stream().filter(c -> c.status() != Status.OK).toList();
+    if (!bad.isEmpty()) {
+      String more = bad.size() == 1 ? "" : " (and " + (bad.size() - 1) + " more: mpp list)";
+      String first = bad.getFirst().spec() + ": " + bad.getFirst().message();
+      alarms.add(v.site() + " checkpoint " + first + more);
+    }
   }
 
   /** A mistake in {@code mpp.yml}: each of the two sites would fence the other one's ACTIVE. */

@@ -30,8 +30,8 @@ import java.util.stream.Stream;
 
 /**
  * Everything that is done to a deployment: a row says what, to whom, and what must come of it. Who
- * adds one needs nothing else. The simple injuries are those of {@link Scene}; the others are below
- * the lists.
+ * adds one changes no other class. The simple injuries are those of {@link Scene}; the others are
+ * below the lists.
  */
 public final class Cases {
   /** Milliseconds until another site takes writes when a lease has to run out: it, and 1.5 s. */

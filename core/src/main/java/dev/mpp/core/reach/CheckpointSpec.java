@@ -91,7 +91,9 @@ public record CheckpointSpec(
 
   private static IllegalArgumentException incomplete(String text) {
     return new IllegalArgumentException(
-        "checkpoint \"" + text + "\" is not class:method:target:profile");
+        "checkpoint \""
+            + text
+            + "\" is not class:method:target:profile; it may end with :default, or :PORT");
   }
 
   /** The same checkpoint with other times. */

@@ -57,9 +57,9 @@ class CheckpointSpecTest {
       quoteCharacter = '~',
       textBlock =
           """
-          edge:simple                        | checkpoint "edge:simple" is not class:method:target:profile
-          edge:simple:10.0.0.1               | checkpoint "edge:simple:10.0.0.1" is not class:method:target:profile
-          edge:simple:[2001:db8::1]          | checkpoint "edge:simple:[2001:db8::1]" is not class:method:target:profile
+          edge:simple                        | checkpoint "edge:simple" is not class:method:target:profile; it may end with :default, or :PORT
+          edge:simple:10.0.0.1               | checkpoint "edge:simple:10.0.0.1" is not class:method:target:profile; it may end with :default, or :PORT
+          edge:simple:[2001:db8::1]          | checkpoint "edge:simple:[2001:db8::1]" is not class:method:target:profile; it may end with :default, or :PORT
           far:simple:10.0.0.1:22             | "far" is not a checkpoint class (internal, edge, external)
           Edge:simple:10.0.0.1:22            | "Edge" is not a checkpoint class (internal, edge, external)
           edge:ping:10.0.0.1:22              | "ping" is not a checkpoint method (simple, http, https, mysql, dns, icmp, grpc)

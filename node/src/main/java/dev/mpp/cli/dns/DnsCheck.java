@@ -90,7 +90,10 @@ final class DnsCheck {
     Set<DNSKEYRecord> keys = check.keys(alive, services, signed, now);
     client.ifPresent(c -> check.ds(c, keys, signed));
     client.ifPresentOrElse(
-        check::delegation, () -> check.well("delegation not looked at (--resolver none)"));
+        check::delegation,
+        () ->
+            check.well(
+                "delegation not looked at; the parent zone needs%s", check.delegationRecords()));
     return check.lines;
   }
 
@@ -248,14 +251,16 @@ final class DnsCheck {
       Set<String> said = data(m, zone, Type.NS);
       if (said.isEmpty()) {
         wrong(
-            "%s is not delegated: the resolver says %s; have the parent zone get %s",
+            "%s is not delegated: the resolver says %s; have the parent zone get%s",
             zone, Rcode.string(m.getRcode()), delegationRecords());
         return;
       }
       if (said.equals(names())) {
-        well("%s is delegated to %s", zone, said);
+        well("%s: the resolver finds the name servers %s", zone, said);
       } else {
-        wrong("%s is delegated to %s, not to %s; correct the parent", zone, said, names());
+        wrong(
+            "%s is delegated to %s, not to %s; if it has other names, too, give MPP a zone of its own (dns.zone); else correct the parent",
+            zone, said, names());
       }
       for (DnsConfig.NameServer n : configured) {
         Name name = name(n.name());
@@ -270,7 +275,7 @@ final class DnsCheck {
       parent(resolver, 53);
     } catch (IOException e) {
       wrong(
-          "delegation: the resolver: %s; name another with --resolver. The parent zone needs %s",
+          "delegation: the resolver: %s; name another with --resolver. The parent zone needs%s",
           e.getMessage(), delegationRecords());
     }
   }
@@ -281,6 +286,7 @@ final class DnsCheck {
         .anyMatch(InetAddress.ofLiteral(wanted)::equals);
   }
 
+  /** As lines of a zone file, to be pasted. */
   private String delegationRecords() {
     List<String> records = new ArrayList<>();
     for (DnsConfig.NameServer n : configured) {
@@ -289,7 +295,7 @@ final class DnsCheck {
         records.add(n.name() + ". " + (n.address().contains(":") ? "AAAA " : "A ") + n.address());
       }
     }
-    return String.join(", ", records);
+    return ":\n         " + String.join("\n         ", records);
   }
 
   /**

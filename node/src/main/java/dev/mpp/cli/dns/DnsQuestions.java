@@ -85,7 +85,9 @@ public abstract class DnsQuestions extends Subcommand {
           config.orElseThrow(() -> new IllegalArgumentException("--config FILE is missing"));
       List<DnsCheck.Line> lines =
           DnsCheck.run(file, chosen, address, InstantSource.system().instant());
-      lines.forEach(l -> out().println((l.good() ? "ok     " : "WRONG  ") + l.text()));
+      for (DnsCheck.Line l : lines) {
+        ((l.good() ? "ok     " : "WRONG  ") + l.text()).lines().forEach(out()::println);
+      }
       return lines.stream().allMatch(DnsCheck.Line::good);
     }
 

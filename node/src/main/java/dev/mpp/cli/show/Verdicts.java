@@ -100,26 +100,15 @@ public final class Verdicts {
   public static List<String> troubles(StatusReply reply) {
     List<String> all = new ArrayList<>();
     SiteView local = reply.getLocal();
-    if (reply.hasTwin() && !reply.getTwin().getUp()) {
-      all.add("the other instance is not there: nobody of this site takes over.");
-    } else if (reply.getTwin().getNotReady()) {
-      all.add("the other instance is not ready to take over; mpp status --all there says why.");
-    }
     if (reply.getInsecure()) {
       all.add(Cli.INSECURE);
     }
-    all.addAll(reply.getAlarmsList());
     if (reply.getAgeMillis() > SiteSection.SILENT_MILLIS) {
       String age = Elapsed.text(reply.getAgeMillis());
       all.add(local.getSite() + " has decided nothing for " + age + ": its loop is stuck.");
     }
-    for (PeerStatus peer : reply.getPeersList()) {
-      if (!peer.getConnected()) {
-        all.add(silent(peer));
-      } else if (peer.hasView() && !peer.getView().getConfigHash().equals(local.getConfigHash())) {
-        all.add(peer.getSite() + " runs another configuration of the deployment: mpp config diff");
-      }
-    }
+    reply.getPeersList().stream().filter(p -> !p.getConnected()).forEach(p -> all.add(silent(p)));
+    all.addAll(reply.getAlarmsList());
     for (var o : reply.getSiteOrdersList()) {
       all.add(
           "%s takes no role: %s by %s: %s (until mpp site return %1$s)"

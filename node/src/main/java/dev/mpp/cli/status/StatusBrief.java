@@ -98,13 +98,6 @@ public record StatusBrief(StatusReply reply, Terminal terminal, Paint paint) {
         all.add(s.getDiffers() + " (mpp ready " + s.getService() + ")");
       }
     }
-    for (SiteSection site : SiteSection.of(reply)) {
-      for (CheckpointView c : site.view().getCheckpointsList()) {
-        if (!site.stale() && c.getStatus() != Health.HEALTH_OK) {
-          all.add(site.view().getSite() + " checkpoint " + c.getSpec() + ": " + c.getMessage());
-        }
-      }
-    }
     List<String> lines = new ArrayList<>();
     for (String t : all) {
       Text.hanging("! " + t, COLUMNS).forEach(each -> lines.add(paint.warning(each)));

@@ -198,7 +198,7 @@ public final class ConfigKeys {
   private static void add(String key, Object value, Map<String, Value> all) {
     switch (value) {
       case Optional<?> o -> o.ifPresent(v -> optional(key, v, all));
-      case List<?> list when !list.isEmpty() && identity(list.getFirst()) != null ->
+      case List<?> list when list.isEmpty() || identity(list.getFirst()) != null ->
           list.forEach(item -> optional(key + "[" + identity(item) + "]", item, all));
       case Map<?, ?> map -> map.forEach((name, item) -> optional(key + "." + name, item, all));
       case RoleRule roles -> {

@@ -21,7 +21,7 @@ public final class DnsMetrics {
       sum += now.latency().get(i);
       // Powers of two of a microsecond; the last without a bound.
       String within = i == now.latency().size() - 1 ? "+Inf" : String.valueOf((1L << i) / 1e6);
-      to.and("le", within).counter("mpp_dns_latency", help, sum);
+      to.and("within", within).counter("mpp_dns_latency", help, sum);
     }
     help = "DNS over UDP: the sum of those times, microseconds";
     to.counter("mpp_dns_latency_micros", help, now.latencyNanos() / 1000);

@@ -30,7 +30,9 @@ final class Draft {
       # balancer can ask MPP over HTTP instead.
       # dns:
       #   zone: db.example.com
-      #   name-servers: [{name: ns1.db.example.com, address: 192.0.2.1}]
+      #   name-servers: # one for each site
+      #     - {name: ns1.db.example.com, address: 192.0.2.1}
+      #     - {name: ns2.db.example.com, address: 198.51.100.1}
       """;
 
   private final Sites sites;

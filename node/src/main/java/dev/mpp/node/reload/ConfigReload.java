@@ -299,7 +299,7 @@ public final class ConfigReload implements ConfigControl {
     List<String> all = new ArrayList<>();
     String whole = "";
     for (String key : keys) {
-      boolean within = !whole.isEmpty() && key.startsWith(whole) && !key.equals(whole);
+      boolean within = key.startsWith(whole + ".") || key.startsWith(whole + "[");
       V own = here.get(key);
       V other = there.get(key);
       if (!within && (own == null || !own.equals(other))) {

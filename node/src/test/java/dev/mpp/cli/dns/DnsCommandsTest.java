@@ -228,13 +228,15 @@ final class DnsCommandsTest {
       check(file, "none")
           .exits(0)
           .says(
-              "over TCP: authoritative for example.org.", "www.example.org A: all say [192.0.2.1]");
+              "over TCP: authoritative for example.org.",
+              "www.example.org A: all say [192.0.2.1]",
+              "  example.org. NS ns1.example.org.\n");
 
       // The responder itself is no resolver that would know of another parent; it says the same.
       check(file, server)
           .exits(1)
           .says(
-              "is delegated to [ns1.example.org.]",
+              "the resolver finds the name servers [ns1.example.org.]",
               "has the addresses [192.0.2.53], not 127.0.0.1");
 
       Path old =

@@ -13,6 +13,7 @@ import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.ready.ServerTraits;
 import dev.mpp.core.ready.Standby;
+import dev.mpp.node.SnapshotAlarms;
 import dev.mpp.node.api.control.Checkpoints;
 import dev.mpp.node.api.control.ConfigControl;
 import dev.mpp.node.api.control.NodeControl;
@@ -204,7 +205,7 @@ public final class FakeControl implements NodeControl {
 
   @Override
   public List<String> alarms() {
-    return List.of();
+    return SnapshotAlarms.of(snapshot(), snapshot().takenAt());
   }
 
   @Override

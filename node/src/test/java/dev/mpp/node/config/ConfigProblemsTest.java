@@ -309,11 +309,12 @@ class ConfigProblemsTest {
     assertWarning("    mysql: ", "    semi-sync: false\n    mysql: ", "semi-sync is off");
     assertWarning("127.0.3.1, witness: true", "127.0.3.1", "site w has no pool of any service");
     assertWarning(SITE_B, "{name: b, address: localhost}", "");
-    assertWarning(
-        "checkpoints:",
-        "dns: {zone: example.com, name-servers: [{name: ns.example.com, address: 127.0.3.1}]}\n"
-            + "checkpoints:",
-        "a witness, which answers no DNS");
+    String dns =
+        "dns: {zone: example.com, name-servers: [{name: a.example.com, address: 127.0.1.1}%s]}\n"
+            + "checkpoints:";
+    String witness = ", {name: w.example.com, address: 127.0.3.1}";
+    assertWarning("checkpoints:", dns.formatted(witness), "a witness, which answers no DNS");
+    assertWarning("checkpoints:", dns.formatted(""), "has one name server");
   }
 
   private void assertWarning(String from, String to, String expected) throws Exception {

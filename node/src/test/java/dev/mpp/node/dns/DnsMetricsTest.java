@@ -39,7 +39,7 @@ class DnsMetricsTest {
       String text = Samples.text(to -> DnsMetrics.measure(responder.counters().snapshot(), to));
       assertTrue(text.contains("\nmpp_dns_responses_total{rcode=\"noerror\"} 5.0\n"), text);
       assertTrue(text.contains("\nmpp_dns_asked_total{type=\"a\"} 5.0\n"), text);
-      assertTrue(text.contains("\nmpp_dns_latency_total{le=\"+Inf\"} 5.0\n"), text);
+      assertTrue(text.contains("\nmpp_dns_latency_total{within=\"+Inf\"} 5.0\n"), text);
       assertTrue(text.matches("(?s).*\nmpp_dns_latency_micros_total [1-9].*"), text);
     }
   }

@@ -171,6 +171,13 @@ final class RunningConfigTest {
   }
 
   @Test
+  void theFirstEntryOfAListIsOneChange() throws Exception {
+    assertEquals(
+        List.of("now checkpoints[a] none > configured"),
+        changes("MORE\n", "checkpoints: [{site: a, probes: [\"edge:simple:127.0.9.1:80\"]}]\n"));
+  }
+
+  @Test
   void wordsOfCommandsAreNotShown() throws Exception {
     assertEquals(
         List.of(

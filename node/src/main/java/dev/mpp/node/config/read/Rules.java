@@ -106,6 +106,7 @@ final class Rules {
       pair | sites | @ has two voters, which is pair mode: if both can see the world but not each other, no rule can tell which of them is alone (docs/topologies.md) | %s; or accept it with "mode: pair"
       key | key | @ names %s, which others than its owner can read or write | chmod 0600 it; if they may have read it, issue another (mpp certs issue)
       dns-witness | address | @ is %s, a witness, which answers no DNS | name the sites with a pool, or run a secondary there (dns.secondaries)
+      dns-alone | name-servers | @ has one name server: when its site is lost, nobody finds the other one by name | name one for each site
       site-name | address | @ is the host name "%s": a DNS failure would look like a dead site | prefer an IP literal
       no-pool | | site %s has no pool of any service | give it one, or "witness: true"
       no-external | checkpoints | site %s has no external checkpoint: cut off from its peers, it cannot tell whether they are gone or it is, and never shows reach GLOBAL | add an external probe of something outside your own networks
@@ -485,6 +486,10 @@ final class Rules {
     for (DnsConfig.NameServer s : config.dns().map(DnsConfig::nameServers).orElse(List.of())) {
       when(witnesses.contains(s.address()), block(s), "dns-witness", s.address());
     }
+    config
+        .dns()
+        .filter(d -> d.nameServers().size() == 1 && d.push().isEmpty() && d.listen().isEmpty())
+        .ifPresent(d -> when(config.sites().size() - witnesses.size() > 1, block(d), "dns-alone"));
   }
 
   private void key(Block at, Path key) {

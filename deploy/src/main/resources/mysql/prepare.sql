@@ -751,6 +751,7 @@ BEGIN
     WHEN 'replica' THEN SHOW SLAVE STATUS;
     WHEN 'replicas' THEN SHOW ALL SLAVES STATUS;
     WHEN 'log' THEN SHOW BINLOG STATUS;
+    WHEN 'oldest' THEN SHOW BINLOG EVENTS LIMIT 3;
     ELSE SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'mpp.look: unknown word';
   END CASE;
 END */;;
@@ -1547,7 +1548,7 @@ DO BEGIN
 END;;
 DELIMITER ;
 
-REPLACE INTO mpp.version (id, version) VALUES (1, 14);
+REPLACE INTO mpp.version (id, version) VALUES (1, 15);
 
 /*!80000 SET GLOBAL super_read_only = IF(@mpp_locked AND @mpp_closed, 1, @@GLOBAL.super_read_only)*/;
 /*!80000 SET GLOBAL event_scheduler = IF(@mpp_locked AND @mpp_events, 'ON', @@GLOBAL.event_scheduler)*/;

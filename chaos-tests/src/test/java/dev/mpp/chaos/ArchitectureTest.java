@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_004,
+          "core", 20_041,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_905,
+          "node", 51_948,
           "deploy", 3_266,
-          "chaos-tests", 17_824,
+          "chaos-tests", 17_851,
           "lab", 795,
           "testkit", 555);
 

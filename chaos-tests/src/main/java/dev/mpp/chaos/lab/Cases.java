@@ -87,6 +87,11 @@ public final class Cases {
                       + " ACTIVE to witness, back")
               .by(Cases::oneDirection)
               .stays(15),
+          new Case(
+                  "partial-kill",
+                  "the link between the data sites cut, and the ACTIVE mysqld killed with it")
+              .by(Cases::linkAndServer)
+              .takeover(LEASE),
           new Case("flap", "the ACTIVE site's uplink 2 s off and 2 s on for 2 minutes")
               .by(s -> s.isolate(s.active()))
               .with(Trait.FLAPS)
@@ -389,6 +394,13 @@ public final class Cases {
     Site witness = s.witness(s.turn() / 3);
     return s.inTurn(
         s.link(s.active(), s.standby()), s.link(s.active(), witness), s.link(s.standby(), witness));
+  }
+
+  private static Injury linkAndServer(Scene s) {
+    Injury cut = s.link(s.active(), s.standby());
+    Injury kill = s.kill(s.active(), MYSQL);
+    Runnable both = () -> List.of(cut, kill).forEach(i -> i.make().run());
+    return new Injury(cut.what() + ", " + kill.what(), cut.severed(), both);
   }
 
   private static Injury oneDirection(Scene s) {

@@ -346,6 +346,15 @@ final class SimChecker {
     services.get(service).lossy = site;
   }
 
+  /** Who was granted the role last goes on under a higher number, with the lease that it has. */
+  void outbid(int service, long epoch, int site) {
+    Service s = services.get(service);
+    if (epoch > s.granted && s.holder == site && !s.released) {
+      s.granted = epoch;
+      s.tenure.add(epoch);
+    }
+  }
+
   void renewed(int service, long leaseEnd) {
     Service s = services.get(service);
     s.leaseEnd = Math.max(s.leaseEnd, leaseEnd);

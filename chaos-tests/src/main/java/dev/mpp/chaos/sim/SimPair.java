@@ -121,8 +121,12 @@ final class SimPair implements SimAgreement {
       }
       case LedgerCommand.Renew r -> {
         for (ServiceName name : accepted.services()) {
-          if (proposedAt != null && current(name, a.after().entry(name).epoch())) {
-            world.checker.renewed(world.service(name).index, world.leaseEnd(by, proposedAt));
+          int service = world.service(name).index;
+          long epoch = a.after().entry(name).epoch();
+          if (proposedAt != null && current(name, epoch)) {
+            world.checker.renewed(service, world.leaseEnd(by, proposedAt));
+          } else if (side == side(by) && origin.sequence() == 0) {
+            world.checker.outbid(service, epoch, by.index);
           }
         }
       }
@@ -165,6 +169,7 @@ final class SimPair implements SimAgreement {
       LeaseEntry mine = view(site).entry(s.name);
       LeaseEntry last = entry(s.name);
       if (mine.epoch() != last.epoch()
+          || mine.epoch() > world.checker.epoch(s.index) // a lower one was opened since
           || mine.stated() != last.stated()
           || !mine.inSync().equals(last.inSync())
           || !mine.holder().equals(last.holder())) {

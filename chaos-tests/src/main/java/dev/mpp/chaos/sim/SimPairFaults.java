@@ -168,6 +168,10 @@ final class SimPairFaults {
     world.time.after(
         60_000 * MS,
         () -> during(IN_TURN - 76_000 * MS, on -> pair.outlook.lose(second.index, on)));
+    if (chance.oneIn(2)) { // a process that holds the role when they meet keeps it
+      world.time.after(IN_TURN - 9_000 * MS, () -> first.kill(false));
+      world.time.after(IN_TURN - 8_500 * MS, () -> faults.restart(first));
+    }
   }
 
   // ---- operators ----------------------------------------------------------------------------

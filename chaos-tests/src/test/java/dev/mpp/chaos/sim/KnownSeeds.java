@@ -59,7 +59,7 @@ public final class KnownSeeds {
       case PAIR_NO_REACH -> LongStream.of(32);
       case PAIR_DESERTS -> LongStream.of(32);
       case PAIR_LETS_GO -> LongStream.of(5);
-      case PAIR_OVERLAPS -> LongStream.of(76);
+      case PAIR_OVERLAPS -> LongStream.of(50);
       case DENIED_IS_FENCED -> LongStream.of(11);
       case NO_GRACE -> LongStream.of(131);
       case LONG_TOLERANCE -> LongStream.of(725);

@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>Copies are ordered by {@link Version}. Whoever learns of a higher one adopts it, whatever it
- * believed before: when the two meet again, the higher epoch wins.
+ * believed before: when the two meet again, the higher epoch wins; but see {@link #outbid}.
  */
 public final class PairLedger {
   /**
@@ -145,6 +145,9 @@ public final class PairLedger {
 
   /** What the peer is known to have. */
   private final Map<ServiceName, Version> acked = new HashMap<>();
+
+  /** Services of which the peer acknowledged nothing in its last message. */
+  private Set<ServiceName> withheld = Set.of();
 
   private final Map<Origin, Answered> answers = bounded(ANSWERS);
 
@@ -685,9 +688,24 @@ public final class PairLedger {
   private boolean committed(LedgerCommand command, Register r, long now) {
     ServiceName s = r.service();
     return peerHas(s, r.version())
+        || (onDisk(r) && onlyRenews(command, r, now))
         || (onDisk(r)
             && alone(s, now)
             && (!opens(command) || claimedWhilePeerSilent(s) || claimBlocker(s, now).isEmpty()));
+  }
+
+  /**
+   * What a displaced peer withholds (P10) is the next claim: a role goes on as if it were silent.
+   */
+  private boolean onlyRenews(LedgerCommand command, Register r, long now) {
+    ServiceName s = r.service();
+    LeaseEntry told = view.entry(s);
+    return withheld.contains(s)
+        && command instanceof LedgerCommand.Renew
+        && told.heldBy(config.self(), config.incarnation())
+        && told.inSync().equals(r.entry().inSync())
+        && orders(s, now)
+        && reaches(s, now);
   }
 
   /**
@@ -721,7 +739,12 @@ public final class PairLedger {
       }
     }
     tentative.removeIf(t -> t.after().isEmpty());
-    Register last = Objects.requireNonNull(registers.get(service));
+    restate(base, from.at());
+  }
+
+  /** Puts an entry of this site in order in the place of the newest, as if it had been renewed. */
+  private void restate(LeaseEntry base, long at) {
+    Register last = Objects.requireNonNull(registers.get(base.service()));
     LeaseEntry renewed = base.change().renewal(last.entry().renewal() + 1).build();
     long changes = last.version().changes();
     LedgerCommand again = assumedRenewal(base);
@@ -729,7 +752,7 @@ public final class PairLedger {
     Register durable = Register.after(changes, next, renewed, config.self(), again, last.forced());
     put(durable);
     ahead = ahead.with(List.of(renewed));
-    tentative.add(new Tentative(again, from.at(), List.of(durable)));
+    tentative.add(new Tentative(again, at, List.of(durable)));
   }
 
   /** Takes the service out; what it had left when that was all of an own command. */
@@ -848,6 +871,7 @@ public final class PairLedger {
       received.clear();
     }
     heardNow(now);
+    withheld = m.holds();
     List<Register> newer = new ArrayList<>();
     List<Register> news = new ArrayList<>();
     for (Copy c : m.copies()) {
@@ -855,7 +879,7 @@ public final class PairLedger {
       if (!m.holds().contains(r.service())) {
         peerGot(r); // a peer that has restarted sends back what it has not agreed to yet
       }
-      if (r.version().compareTo(version(r.service())) > 0) {
+      if (r.version().compareTo(version(r.service())) > 0 && !outbid(r.entry(), now)) {
         adopt(c, news, now);
         newer.add(r);
       }
@@ -894,6 +918,28 @@ public final class PairLedger {
       answer(m.forwards(), now);
     }
     sends |= m.ask();
+  }
+
+  /**
+   * P8 for a process that could not count since when the two were apart: a role that it took alone
+   * and still holds goes on above what the peer opened before, and has no longer.
+   *
+   * @return whether that was so
+   */
+  private boolean outbid(LeaseEntry theirs, long now) {
+    ServiceName s = theirs.service();
+    LeaseEntry mine = ahead.entry(s);
+    if (!tookAt.containsKey(s)
+        || !mine.heldBy(config.self(), config.incarnation())
+        || now >= heldUntil.getOrDefault(s, now)
+        || theirs.heldBy(config.peer(), peer)) {
+      return false;
+    }
+    // The peer may claim once more before it hears of this.
+    LeaseEntry above = mine.change().epoch(theirs.epoch() + LEFT_OUT_AFTER_RESTART).build();
+    overtaken(s);
+    restate(inNextEpoch(above, now, false), now);
+    return true;
   }
 
   private void adopt(Copy c, List<Register> news, long now) {

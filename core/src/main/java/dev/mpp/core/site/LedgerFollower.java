@@ -322,7 +322,8 @@ final class LedgerFollower {
 
   /**
    * Told by the shell whom the replication is led by: the holder asks to lead itself, and a leader
-   * that does not hear the holder gives way to a member that does.
+   * that does not hear the holder, or whom a vacant role waits for, gives way to a member that
+   * does.
    *
    * @param ending this process is about to end
    */
@@ -345,6 +346,7 @@ final class LedgerFollower {
     return election == null
             && services.services.values().stream().anyMatch(s -> s.settled(now))
             && !holders().contains(leader)
+            && better(now).isEmpty()
         ? Optional.of(new SiteCommand.PreferLeadership())
         : Optional.empty();
   }
@@ -355,12 +357,20 @@ final class LedgerFollower {
         .collect(Collectors.toCollection(LinkedHashSet::new));
   }
 
+  /** Who hears a site that needs the ledger, and that this one does not hear. */
+  private Optional<SiteId> better(long now) {
+    Set<SiteId> need = holders();
+    if (services.leases.values().stream().anyMatch(l -> l.claimable(now))) {
+      services
+          .config
+          .members()
+          .forEach((site, m) -> need.addAll(m.witness() ? Set.of() : Set.of(site)));
+    }
+    return need.stream().flatMap(s -> inTheMiddle(s, services.peers, now).stream()).findFirst();
+  }
+
   private Optional<SiteCommand> yields(long now) {
-    Optional<SiteId> next =
-        holders().stream()
-            .filter(h -> !h.equals(services.config.self()))
-            .flatMap(h -> inTheMiddle(h, services.peers, now).stream())
-            .findFirst();
+    Optional<SiteId> next = better(now);
     // The end of the acting instance must not cost an election while its twin wants to adopt.
     if (next.isEmpty()
         && election != null

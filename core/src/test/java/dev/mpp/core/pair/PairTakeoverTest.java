@@ -426,6 +426,35 @@ class PairTakeoverTest {
     assertEquals(Optional.of(new Register.Forced("ann", "burnt down")), keptByOther().forced());
   }
 
+  /** The first one waited longer for its order, and so left out more epochs. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void ofTwoThatWereForcedInTurnTheOneThatServesGoesOn(boolean firstGaveUp) {
+    burnsDown();
+    pass(60);
+    otherIsForced("burnt down");
+    actsAfter(8, other);
+    other.wants = false;
+    if (firstGaveUp) {
+      other.release(s);
+      pass(1);
+    }
+    other.crash(false);
+    holder.boot();
+    pass(5);
+    holder.in(new PairInput.Force(s, "bob", "the other one, too"));
+    actsAfter(8, holder);
+    holder.wants = false;
+    other.wants = true;
+    other.boot();
+    assertTrue(other.epoch(s) > holder.epoch(s));
+    w.linked = true;
+    for (long until = w.now + 30 * SECOND; w.now < until; w.pass(SECOND / 20)) {
+      actsAfter(0, holder);
+    }
+    assertEquals(holder.epoch(s), other.epoch(s));
+  }
+
   /** Who burnt down cannot resume it. */
   @Test
   void anOperatorsWordEndsAPauseThatOnlyTheLostSiteCouldEnd() {

@@ -37,6 +37,14 @@ final class LeadershipTest extends HandPlay {
     assertEquals(NOTHING, ledBy(A), "once in 5 s");
   }
 
+  /** As after this site's server died: the other one could claim nothing. */
+  @Test
+  void aLeaderThatDoesNotHearWhoCouldTakeAVacantRoleGivesWayToo() {
+    holderOutOfSight();
+    apply(new LedgerCommand.Release(b(), S, ledger.entry(S).epoch()));
+    assertEquals(Optional.of(new SiteCommand.YieldLeadership(W)), ledBy(A));
+  }
+
   @Test
   void whoeverDoesNotLeadGivesNothingAway() {
     holderOutOfSight();

@@ -81,7 +81,7 @@ public record Membership(
   List<String> alarms() {
     if (joining()) {
       return List.of(
-          "the ledger of %s is new and does not vote yet. At the ACTIVE site: %s (a site that never voted: mpp member add %s)"
+          "the ledger of %s is new and does not vote yet. At another site: %s (a site that never voted: mpp member add %s)"
               .formatted(self, replace(self), self));
     }
     var each =
@@ -138,7 +138,11 @@ public record Membership(
     List<Member> from = agreement.members();
     refuseIf(
         joining(),
-        "the ledger of " + self + " does not vote yet: ask the ACTIVE site's node (--node)");
+        "the ledger of " + self + " does not vote yet: ask another site's node (--node)");
+    refuseIf(
+        !Agreement.votes(agreement.ownMember()),
+        "this instance does not vote: ask a node of %s, which leads the ledger (--node)"
+            .formatted(agreement.health().leader()));
     Optional<String> most = mostAreLost();
     refuseIf(most.isPresent(), most.orElse(""));
     refuseIf(

@@ -100,6 +100,43 @@ abstract class FollowerContract extends RealServers {
     }
   }
 
+  /** As after a new copy of the data. A new source ends its relay log. */
+  @Test
+  void whatTheNewSourceHasNoLongerIsAppliedFirst() throws Exception {
+    ServerProcess a = start(1);
+    ServerProcess b = start(2);
+    ServerProcess w = start(3);
+    for (ServerProcess replica : List.of(b, w)) {
+      replica.replicateFrom(a);
+      replica.tell("START SLAVE");
+    }
+    a.run("SET GLOBAL read_only = 0; CREATE DATABASE shop; CREATE TABLE shop.t (id INT KEY)");
+    arrives(a, 1, b, w);
+    try (Follower follower = new Follower(w.address(), MANAGER, Optional.empty(), (_, _) -> {})) {
+      follows(follower, w, a);
+      try (var lock = w.root()) {
+        lock.createStatement().execute("LOCK TABLES shop.t READ");
+        arrives(a, 2, b);
+        b.tell("STOP SLAVE; SET GLOBAL read_only = 0");
+        b.unlogged("FLUSH BINARY LOGS");
+        await(
+            "the older logs are gone",
+            () -> {
+              b.run("PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY");
+              return b.rows("SHOW BINARY LOGS").size() == 1;
+            });
+        await(
+            "it waits",
+            () ->
+                follower.look(Optional.of(b.address()))
+                    && follower.warning().contains("it is in its relay log"));
+      }
+      follows(follower, w, b);
+      arrives(b, 3, w);
+      assertEquals(3, w.count("shop.t"));
+    }
+  }
+
   private void isPrepared(ServerProcess a, ServerProcess b, ServerProcess w) throws Exception {
     Mpp mpp = new Mpp(dir, a, b);
     Path file = mpp.file("mpp.yml");

@@ -164,10 +164,17 @@ final class MembershipTest {
     agreed.clear();
     own = "site1~00000001";
     assertContains(membership.alarms().getFirst(), "mpp member replace site1 --reason");
-    refused(Kind.REPLACE, ONE, "ask the ACTIVE site's node");
+    refused(Kind.REPLACE, ONE, "ask another site's node");
     assertTrue(
         membership.voters().stream().allMatch(v -> v.getNote().contains("does not vote yet")),
         membership.voters().toString());
+  }
+
+  /** It does not know which storage the site's other instance has. */
+  @Test
+  void anInstanceThatDoesNotVoteNamesWhomToAsk() {
+    own = "site1.b";
+    refused(Kind.REPLACE, ONE, "ask a node of site1, which leads");
   }
 
   @Test

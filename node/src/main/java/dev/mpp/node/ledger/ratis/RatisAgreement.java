@@ -400,10 +400,6 @@ public final class RatisAgreement implements Agreement {
     if (r == null) {
       throw new IllegalStateException("the ledger is not running");
     }
-    if (!config.own().votes()) {
-      throw new IllegalStateException(
-          "this process does not vote, so it changes no members: ask one that does");
-    }
     if (!r.info().isLeader() && !incumbents.mayLead(config.own().site().name())) {
       throw new IllegalStateException(
           "only the leader of the ledger changes members: give this order to a node of %s (mpp --node HOST:PORT member …)"

@@ -149,13 +149,17 @@ public final class BinlogReader {
 
   /** What was executed before the file began: its second event says so. */
   private static GtidSet before(Connection c, String file) throws SQLException {
-    for (Map<String, String> event : events(c, file, 4, 5)) {
+    return before(events(c, file, 4, 5));
+  }
+
+  static GtidSet before(List<Map<String, String>> first) throws SQLException {
+    for (Map<String, String> event : first) {
       String type = Rows.text(event, "Event_type");
       if (type.equals("Gtid_list") || type.equals("Previous_gtids")) {
         return GtidSet.parse(Rows.text(event, "Info").replaceAll("[\\[\\]\\s]", ""));
       }
     }
-    throw new SQLException("file " + file + " does not begin with a list of GTIDs");
+    throw new SQLException("a file does not begin with a list of GTIDs");
   }
 
   /** At most that many, from a position on. */

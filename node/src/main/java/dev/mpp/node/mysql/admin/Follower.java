@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * would acknowledge                              switches that off, whatever else is so
  * has no source by GTID, or its applier rests    warns: who stopped it may be working on it
  * follows another server than the ACTIVE one     stops it, compares, and has it follow that one
+ * needs what the ACTIVE one has not in its logs  waits until it has applied that, and warns
  * has applied what the ACTIVE server lacks       leaves it stopped, and warns
  * is refused with the service's own account      gives it the present password, once
  * </pre>
@@ -49,7 +50,7 @@ public final class Follower implements AutoCloseable {
   /** As the journal has it. */
   private enum State {
     FOLLOWS,
-    /** Its receiver tries to connect. */
+    /** Its receiver tries to connect, or its applier has to come further. */
     WAITS,
     /** It does not replicate, and somebody has to see to that. */
     STOPPED,
@@ -192,6 +193,23 @@ public final class Follower implements AutoCloseable {
       if (Rows.isSet(source.connection(), "read_only")) {
         return; // The role is on its way elsewhere.
       }
+      GtidSet purged = purged(source);
+      if (!moving && !reaches(applied(own), purged)) {
+        boolean enough = reaches(GtidSet.parse(applied(own) + "," + now.received()), purged);
+        if (enough && now.receives()) {
+          Deeds.replicate(c, "stop receiver"); // It would fetch what only a former ACTIVE has.
+        }
+        is(
+            State.WAITS,
+            "the binary log of ACTIVE %s begins after %s, so MPP moves it once it has applied that; %s"
+                .formatted(
+                    active,
+                    purged,
+                    enough
+                        ? "it is in its relay log: do not restart it or its replication"
+                        : "it has to get it from " + now.source() + ", or a new copy of the data"));
+        return;
+      }
       moving = true;
       Deeds.replicate(c, "stop");
       String lacks = lacks(own, now, source);
@@ -219,6 +237,36 @@ public final class Follower implements AutoCloseable {
             : "a follower: it followed " + now.source() + ", and " + active + " is ACTIVE");
   }
 
+  /** What came before the oldest file of its binary log; empty where it does not say. */
+  private static GtidSet purged(ServerSession source) throws SQLException {
+    Connection c = source.connection();
+    if (!source.mariaDb()) {
+      return GtidSet.parse(Rows.value(c, "SELECT @@global.gtid_purged"));
+    }
+    try {
+      return BinlogReader.before(Rows.list(c, "CALL mpp.look('oldest')"));
+    } catch (SQLException e) {
+      return GtidSet.parse(""); // it has an older schema; whatever else is wrong shows in a moment
+    }
+  }
+
+  /** MariaDB says of each domain the last transaction only. */
+  private static boolean reaches(GtidSet has, GtidSet goal) {
+    if (has instanceof MariaDbGtidSet mine && goal instanceof MariaDbGtidSet all) {
+      Map<Long, Long> last = new HashMap<>();
+      mine.last().forEach((s, n) -> last.merge(s.domain(), n, Math::max));
+      // A domain that it has nothing of, it may be told to ignore.
+      return all.last().entrySet().stream()
+          .allMatch(e -> last.getOrDefault(e.getKey().domain(), e.getValue()) >= e.getValue());
+    }
+    return has.contains(goal);
+  }
+
+  private static GtidSet applied(ServerSession own) throws SQLException {
+    String applied = own.dialect().either("gtid_slave_pos", "gtid_executed");
+    return GtidSet.parse(Rows.value(own.connection(), "SELECT @@global." + applied));
+  }
+
   private static String keeping(ServerSession own, NodeAddress active) {
     return own.mariaDb()
         ? "SET GLOBAL gtid_slave_pos to the last GTID that both have; START SLAVE"
@@ -233,8 +281,7 @@ public final class Follower implements AutoCloseable {
    */
   private static String lacks(ServerSession own, Channel now, ServerSession source)
       throws SQLException {
-    String applied = own.dialect().either("gtid_slave_pos", "gtid_executed");
-    GtidSet has = GtidSet.parse(Rows.value(own.connection(), "SELECT @@global." + applied));
+    GtidSet has = applied(own);
     GtidSet theirs = source.dialect().executed(source.connection());
     if (has instanceof MariaDbGtidSet mine && theirs instanceof MariaDbGtidSet all) {
       MariaDbGtidSet known = KnownGaps.read(source.connection()).with(all);

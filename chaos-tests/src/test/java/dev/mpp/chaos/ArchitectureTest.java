@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_041,
+          "core", 20_053,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_948,
+          "node", 51_957,
           "deploy", 3_266,
-          "chaos-tests", 17_851,
+          "chaos-tests", 17_854,
           "lab", 795,
           "testkit", 555);
 

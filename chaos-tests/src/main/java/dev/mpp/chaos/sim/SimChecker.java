@@ -347,9 +347,12 @@ final class SimChecker {
   }
 
   /** Who was granted the role last goes on under a higher number, with the lease that it has. */
-  void outbid(int service, long epoch, int site) {
+  void outbid(int service, long epoch, int site, long now) {
     Service s = services.get(service);
-    if (epoch > s.granted && s.holder == site && !s.released) {
+    if (epoch > s.granted) {
+      if (s.holder != site || s.released) {
+        violation("%s went on at %.3f s with a role that it had not", site(site), now / 1e9);
+      }
       s.granted = epoch;
       s.tenure.add(epoch);
     }

@@ -125,8 +125,8 @@ final class SimPair implements SimAgreement {
           long epoch = a.after().entry(name).epoch();
           if (proposedAt != null && current(name, epoch)) {
             world.checker.renewed(service, world.leaseEnd(by, proposedAt));
-          } else if (side == side(by) && origin.sequence() == 0) {
-            world.checker.outbid(service, epoch, by.index);
+          } else if (a.own() && origin.sequence() == 0) {
+            world.checker.outbid(service, epoch, by.index, now);
           }
         }
       }

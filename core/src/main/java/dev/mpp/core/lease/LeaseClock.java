@@ -22,6 +22,7 @@ public final class LeaseClock {
   private long notBefore = NEVER;
   private long validUntil = NEVER;
   private boolean fromVacant;
+  private long tenure;
 
   /** Proposal instant of the last command of this process that was applied. */
   private long freshSince = NEVER;
@@ -56,11 +57,17 @@ public final class LeaseClock {
     return entry;
   }
 
+  /** The epoch as it was granted: the ledger of a pair may raise it under its holder (P8). */
+  public long tenure() {
+    return tenure;
+  }
+
   /** The replica was loaded: whatever it says counts as granted just now. */
   public void restored(LeaseEntry loaded, long now) {
     learnt = false;
     freshSince = NEVER;
     entry = loaded;
+    tenure = loaded.epoch();
     fromVacant = false;
     changedAt = now;
     notBefore = NEVER;
@@ -79,9 +86,11 @@ public final class LeaseClock {
    */
   public void applied(
       LedgerCommand command, LeaseEntry after, long proposedAt, long freshSince, long cameAt) {
-    boolean sameEpoch = after.epoch() == entry.epoch();
+    boolean own = entry.heldBy(self, incarnation) && after.heldBy(self, incarnation);
+    boolean sameTenure = after.epoch() == entry.epoch() || (own && assumed(command));
     boolean granted = grants(command);
-    if (!sameEpoch) {
+    if (!sameTenure) {
+      tenure = after.epoch();
       fromVacant = learnt && command instanceof LedgerCommand.Claim && entry.holder().isEmpty();
     }
     entry = after;
@@ -91,7 +100,7 @@ public final class LeaseClock {
         notBefore = proposedAt;
       } else if (!assumed(command)) {
         notBefore = freshSince;
-      } else if (!sameEpoch) {
+      } else if (!sameTenure) {
         notBefore = NEVER;
       }
       if (proposedAt != NEVER && after.heldBy(self, incarnation)) {

@@ -922,15 +922,16 @@ public final class PairLedger {
 
   /**
    * P8 for a process that could not count since when the two were apart: a role that it took alone
-   * and still holds goes on above what the peer opened before, and has no longer.
+   * and still serves goes on above what the peer opened before, and has no longer.
    *
    * @return whether that was so
    */
   private boolean outbid(LeaseEntry theirs, long now) {
     ServiceName s = theirs.service();
-    LeaseEntry mine = ahead.entry(s);
+    LeaseEntry mine = view.entry(s); // what is not committed yet is given up
     if (!tookAt.containsKey(s)
-        || !mine.heldBy(config.self(), config.incarnation())
+        || !mine.serving()
+        || !ahead.entry(s).heldBy(config.self(), config.incarnation())
         || now >= heldUntil.getOrDefault(s, now)
         || theirs.heldBy(config.peer(), peer)) {
       return false;
@@ -1006,7 +1007,7 @@ public final class PairLedger {
   boolean missed(Version mine, Version next, long silence) {
     long later = next.changes() - mine.changes();
     boolean leftOut = later == LEFT_OUT_AFTER_RESTART + 1 && silence < 2 * timing.lease();
-    return later > 1 && !leftOut;
+    return (later > 1 && !leftOut) || next.epoch() != mine.epoch(); // each counted its own then
   }
 
   /** One renewal of many services is told as one. */
@@ -1095,7 +1096,9 @@ public final class PairLedger {
       // the register says that the peer knows it.
       Register r = onDisk(newest) ? newest : disk.registers().get(newest.service());
       if (r != null && !peerHas(r.service(), r.version())) {
-        boolean committed = view.entry(r.service()).epoch() >= r.version().epoch();
+        boolean committed =
+            view.entry(r.service()).epoch() >= r.version().epoch()
+                || r.last() instanceof LedgerCommand.Renew;
         Long took = committed ? tookAt.get(r.service()) : null;
         copies.add(new Copy(r, took == null ? -1 : now - took));
       }

@@ -112,7 +112,7 @@ public final class RoleDecider {
   }
 
   boolean releases() {
-    return released == epoch();
+    return released == state.lease.tenure();
   }
 
   /** No server is opened by what was polled until now. */
@@ -126,7 +126,7 @@ public final class RoleDecider {
    * @param notBefore until then another process may act on a lease that it had
    */
   void givesUp(String why, long notBefore) {
-    released = epoch();
+    released = state.lease.tenure();
     releasedFor = why;
     nextRelease = notBefore;
   }

@@ -227,13 +227,13 @@ public final class SyncKeeper {
 
   /** Whoever is listed lacks confirmed writes, whether its site is heard or not. */
   void untrue(String why) {
-    untrueIn = entry().epoch();
+    untrueIn = state.lease.tenure();
     untrueFor = why;
   }
 
   /** So long the role is not given up: the listed site would take it without those commits. */
   boolean listIsUntrue() {
-    return untrueIn == entry().epoch() && maybeListed();
+    return untrueIn == state.lease.tenure() && maybeListed();
   }
 
   private LeaseEntry entry() {
@@ -390,7 +390,7 @@ public final class SyncKeeper {
     busy = !settled || waitingFor != null || listing != 0 || facts.semiSync().waitingSessions() > 0;
     if (maybeListed && (!waiting || !trouble.isEmpty())) {
       boolean untrue = !waiting || !look.own().isEmpty() || trouble.equals(APART);
-      untrueIn = untrue || active.mayHaveStrangers() ? entry().epoch() : untrueIn;
+      untrueIn = untrue || active.mayHaveStrangers() ? state.lease.tenure() : untrueIn;
       delist(waiting ? trouble : "semi-sync was switched off", turn);
     } else if (vacant) {
       replace(node, facts, look.own(), turn);
@@ -404,7 +404,7 @@ public final class SyncKeeper {
       // session that has ended, the list is short for a few seconds.
       waitingFor = null;
       if (maybeListed) {
-        untrueIn = entry().epoch();
+        untrueIn = state.lease.tenure();
         delist("a replica too many may acknowledge writes", turn);
       }
     } else if (settled && !waiting) {

@@ -360,7 +360,8 @@ final class LedgerFollower {
   /** Who hears a site that needs the ledger, and that this one does not hear. */
   private Optional<SiteId> better(long now) {
     Set<SiteId> need = holders();
-    if (services.leases.values().stream().anyMatch(l -> l.claimable(now))) {
+    if (services.leases.keySet().stream()
+        .anyMatch(s -> services.lease(s).claimable(now) && !services.observes(s))) {
       services
           .config
           .members()

@@ -200,9 +200,11 @@ final class ProcessRole {
   }
 
   private Optional<NodeAddress> barred() {
+    var pools = services.passive.values();
+    boolean serves = pools.stream().anyMatch(p -> p.pool().active().isPresent());
     return election == null || !election.passive()
         ? Optional.empty()
-        : services.passive.values().stream().flatMap(p -> p.barred().stream()).findFirst();
+        : pools.stream().flatMap(p -> p.barred(!serves).stream()).findFirst();
   }
 
   /** What the site's other instance shall know; empty where there is none. */

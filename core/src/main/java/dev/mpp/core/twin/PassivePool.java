@@ -78,9 +78,12 @@ public final class PassivePool {
         .collect(Collectors.toSet());
   }
 
-  /** The ACTIVE server, or any where none is, that lets the acting instance in and not this one. */
-  public Optional<NodeAddress> barred() {
-    boolean standsBy = shown().stream().noneMatch(n -> n.state() == State.ACTIVE);
+  /**
+   * The ACTIVE server, if it lets the acting instance in and not this one.
+   *
+   * @param standsBy any server counts: the site has no role that it could lose by that
+   */
+  public Optional<NodeAddress> barred(boolean standsBy) {
     return shown().stream()
         .filter(n -> standsBy || n.state() == State.ACTIVE)
         .filter(n -> n.trouble().isEmpty() && n.facts().filter(f -> !refuses(f)).isPresent())

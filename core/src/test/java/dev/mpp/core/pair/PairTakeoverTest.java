@@ -308,9 +308,11 @@ class PairTakeoverTest {
   void afterALongSilenceNoChangeCountsAsLeftOut() {
     PairLedger ledger = restartedWith(PairStored.EMPTY);
     Version afterRestart = new Version(1, 1_001);
-    assertFalse(ledger.missed(Version.NONE, afterRestart, TIMING.lease()));
-    assertTrue(ledger.missed(Version.NONE, afterRestart, 2 * TIMING.lease()));
-    assertTrue(ledger.missed(Version.NONE, new Version(1, 2), 0));
+    Version mine = new Version(1, 0);
+    assertFalse(ledger.missed(mine, afterRestart, TIMING.lease()));
+    assertTrue(ledger.missed(mine, afterRestart, 2 * TIMING.lease()));
+    assertTrue(ledger.missed(mine, new Version(1, 2), 0));
+    assertTrue(ledger.missed(new Version(1, 9), new Version(8, 3), 0), "each changed it alone");
   }
 
   @Test
@@ -445,13 +447,18 @@ class PairTakeoverTest {
     holder.in(new PairInput.Force(s, "bob", "the other one, too"));
     actsAfter(8, holder);
     holder.wants = false;
+    long tenure = holder.epoch(s);
+    holder.propose(o -> new LedgerCommand.ConfirmActive(o, s, tenure));
+    pass(1);
     other.wants = true;
     other.boot();
     assertTrue(other.epoch(s) > holder.epoch(s));
     w.linked = true;
     for (long until = w.now + 30 * SECOND; w.now < until; w.pass(SECOND / 20)) {
       actsAfter(0, holder);
+      assertTrue(holder.clock(s).leaseEnd() > w.now, "its name server goes on answering");
     }
+    assertEquals(tenure, holder.clock(s).tenure());
     assertEquals(holder.epoch(s), other.epoch(s));
   }
 

@@ -125,11 +125,15 @@ abstract class FollowerContract extends RealServers {
               b.run("PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY");
               return b.rows("SHOW BINARY LOGS").size() == 1;
             });
-        await(
-            "it waits",
-            () ->
-                follower.look(Optional.of(b.address()))
-                    && follower.warning().contains("it is in its relay log"));
+        for (ServerProcess active : List.of(b, a, b)) {
+          String told = active == a ? "" : "it is in its relay log";
+          await(
+              "it waits for " + b + ", and receives from " + a,
+              () ->
+                  follower.look(Optional.of(active.address()))
+                      && follower.warning().isEmpty() == told.isEmpty()
+                      && follower.warning().contains(told));
+        }
       }
       follows(follower, w, b);
       arrives(b, 3, w);

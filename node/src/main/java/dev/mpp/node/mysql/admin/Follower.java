@@ -71,6 +71,9 @@ public final class Follower implements AutoCloseable {
   /** MPP has stopped it, and was interrupted before it started it again. */
   private boolean moving;
 
+  /** MPP has stopped its receiver until it can be moved; the role may come back before. */
+  private boolean held;
+
   /** The password that it was given last. */
   private String given = "";
 
@@ -156,6 +159,9 @@ public final class Follower implements AutoCloseable {
       Optional<Credentials> login = password(now);
       if (moving || login.isPresent() || !now.address().equals(active)) {
         move(own, now, active, login);
+      } else if (!now.receives() && held) {
+        Deeds.replicate(own.connection(), "start");
+        held = false;
       } else if (!now.receives()) {
         is(State.STOPPED, "its receiver does not run" + remedy(now, start));
       } else if (!now.receiver().equals("Yes") && !now.error().isEmpty()) {
@@ -197,6 +203,7 @@ public final class Follower implements AutoCloseable {
       if (!moving && !reaches(applied(own), purged)) {
         boolean enough = reaches(GtidSet.parse(applied(own) + "," + now.received()), purged);
         if (enough && now.receives()) {
+          held = true;
           Deeds.replicate(c, "stop receiver"); // It would fetch what only a former ACTIVE has.
         }
         is(
@@ -207,7 +214,7 @@ public final class Follower implements AutoCloseable {
                     purged,
                     enough
                         ? "it is in its relay log: do not restart it or its replication"
-                        : "it has to get it from " + now.source() + ", or a new copy of the data"));
+                        : "unless another source sends it, it needs a new copy of the data"));
         return;
       }
       moving = true;
@@ -228,6 +235,7 @@ public final class Follower implements AutoCloseable {
     // Not Channel.start, by which MariaDB would count its own transactions as received.
     Deeds.replicate(c, "start");
     moving = false;
+    held = false;
     state = State.FOLLOWS;
     warning = "";
     journal.accept(
@@ -246,7 +254,10 @@ public final class Follower implements AutoCloseable {
     try {
       return BinlogReader.before(Rows.list(c, "CALL mpp.look('oldest')"));
     } catch (SQLException e) {
-      return GtidSet.parse(""); // it has an older schema; whatever else is wrong shows in a moment
+      if (!"45000".equals(e.getSQLState())) {
+        throw e;
+      }
+      return GtidSet.parse(""); // its schema mpp is older than that word
     }
   }
 

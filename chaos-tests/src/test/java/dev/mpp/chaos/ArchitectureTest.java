@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_053,
+          "core", 20_088,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_957,
+          "node", 51_964,
           "deploy", 3_266,
           "chaos-tests", 17_854,
           "lab", 795,

@@ -13,6 +13,9 @@ import java.util.stream.Collectors;
 
 /** What a snapshot has that concerns an operator: for status, dashboard, health and metrics. */
 public final class SnapshotAlarms {
+  /** Milliseconds; by then another leader has been tried. */
+  private static final long BEHIND = 15_000;
+
   private SnapshotAlarms() {}
 
   public static List<String> of(NodeSnapshot now, long nanos) {
@@ -42,6 +45,12 @@ public final class SnapshotAlarms {
           .filter(why -> !why.isEmpty() && !v.site().equals(now.local().site()))
           .ifPresent(
               why -> all.add(v.site() + " " + why + ": writes may stop if another member fails"));
+      if (v.replica().filter(r -> r.mute().isEmpty() && r.freshAgeMillis() > BEHIND).isPresent()
+          && nanos - BEHIND * 500_000 < now.ledgerFreshAt()) {
+        all.add(
+            v.site()
+                + " is heard, but the ledger does not reach it, so that it can take no role: open ports.ledger (7401) between all sites");
+      }
       if (!v.configHash().equals(now.local().configHash())) {
         all.add(v.site() + " runs another configuration of the deployment: mpp config diff");
       }

@@ -91,6 +91,16 @@ public final class OperatorQuestionsTest extends AtBench {
     assertEquals("site1", json.path("active_site").asText());
   }
 
+  @Test
+  void aSiteThatIsHeardAndDoesNotFollowTheLedgerIsWarnedOf() {
+    NodeSnapshot s = control.snapshot;
+    var behind = Optional.of(new SiteView.Replica("", 1250, 20_000, ""));
+    var view = Optional.of(with(secondView(s), "replica", behind));
+    var second = with(s.peers().getFirst(), "view", view);
+    control.snapshot = with(s, "peers", List.of(second, s.peers().getLast()));
+    mpp("status").flat().says("! site2 is heard, but the ledger does not reach it");
+  }
+
   /** It never catches up while that goes on, and the cause is at a third server. */
   @Test
   void aReplicaThatAcknowledgesBesideTheStandbyIsToBeFound() {

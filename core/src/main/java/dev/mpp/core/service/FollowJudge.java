@@ -111,7 +111,9 @@ public record FollowJudge(long lagLimit, boolean managed) {
     return failure(
         node,
         r.error().isEmpty()
-            ? "replication " + part + " is not running"
+            ? r.receiverStarted() && !r.receiverRunning()
+                ? "it cannot connect to its source " + r.source()
+                : "replication " + part + " is not running"
             : "replication " + part + " stopped: " + r.error(),
         cause(r.error()));
   }

@@ -124,6 +124,12 @@ public final class SyncKeeper {
    */
   private long untrueIn = -1;
 
+  /**
+   * The ACTIVE's advance when commits had been let go: a replica whose packets are dropped says for
+   * long that it is connected, but never gets so far.
+   */
+  private long released = -1;
+
   private String untrueFor = "";
 
   /** How often the server had given up waiting by the last poll that showed it waiting; or -1. */
@@ -408,7 +414,10 @@ public final class SyncKeeper {
         delist("a replica too many may acknowledge writes", turn);
       }
     } else if (settled && !waiting) {
-      if (again.due(now) && look.replica().filter(r -> follows(r, facts)).isPresent()) {
+      released = Math.min(released, facts.executed().advance());
+      var replica =
+          look.replica().filter(r -> follows(r, facts) && r.known().advance() >= released);
+      if (again.due(now) && replica.isPresent()) {
         command(node, Waiting.ON, turn);
       }
     } else if (settled && (on || maybeListed)) {
@@ -505,6 +514,7 @@ public final class SyncKeeper {
       again = cause.equals(endedFor) ? again : new Backoff();
       endedFor = cause;
       again.failed(1, turn.now());
+      released = Long.MAX_VALUE;
       on = false;
     }
     command(node, Waiting.OFF, turn);

@@ -55,6 +55,14 @@ final class LedgerFollower {
   /** So much later another member heard the holder: by more than a lost view or two. */
   private static final long LATER = 800_000_000L;
 
+  /** A new process has heard by then whom it can reach. */
+  private static final long CONNECTS = 5_000_000_000L;
+
+  /** So long a leader that some site could not follow neither asks for it nor tries another. */
+  private static final long MODEST = 300_000_000_000L;
+
+  private long modestUntil = LeaseClock.NEVER;
+  private long behindSince = LeaseClock.NEVER;
   private final SiteServices services;
   private final @Nullable InstanceElection election;
   private final long startedAt;
@@ -322,14 +330,15 @@ final class LedgerFollower {
 
   /**
    * Told by the shell whom the replication is led by: the holder asks to lead itself, and a leader
-   * that does not hear the holder, or whom a vacant role waits for, gives way to a member that
-   * does.
+   * that some site does not reach gives way to a member that it does.
    *
    * @param ending this process is about to end
    */
   Optional<SiteCommand> leader(Optional<SiteId> leader, boolean ending, long now) {
     boolean due = lastPreference == LeaseClock.NEVER || now - lastPreference >= PREFERENCE_RETRY;
     leads = leader.equals(Optional.of(services.config.self()));
+    boolean behind = leads && sites().anyMatch(p -> is(p, /* behind= */ true, now));
+    behindSince = LeaseClock.since(behind, behindSince, now);
     if (ending || !due || leader.isEmpty()) {
       return Optional.empty();
     }
@@ -346,6 +355,7 @@ final class LedgerFollower {
     return election == null
             && services.services.values().stream().anyMatch(s -> s.settled(now))
             && !holders().contains(leader)
+            && now >= modestUntil
             && better(now).isEmpty()
         ? Optional.of(new SiteCommand.PreferLeadership())
         : Optional.empty();
@@ -357,30 +367,54 @@ final class LedgerFollower {
         .collect(Collectors.toCollection(LinkedHashSet::new));
   }
 
-  /** Who hears a site that needs the ledger, and that this one does not hear. */
+  /** The other ones that hold roles or may have to claim one: no witnesses. */
+  private Stream<PeerTrack> sites() {
+    var members = services.config.members();
+    return services.peers.values().stream()
+        .filter(p -> members.get(p.site) instanceof SiteSettings.Member m && !m.witness());
+  }
+
+  /** Who hears a site that this one does not hear. */
   private Optional<SiteId> better(long now) {
-    Set<SiteId> need = holders();
-    if (services.leases.keySet().stream()
-        .anyMatch(s -> services.lease(s).claimable(now) && !services.observes(s))) {
-      services
-          .config
-          .members()
-          .forEach((site, m) -> need.addAll(m.witness() ? Set.of() : Set.of(site)));
-    }
-    return need.stream().flatMap(s -> inTheMiddle(s, services.peers, now).stream()).findFirst();
+    return sites()
+        .flatMap(p -> inTheMiddle(p.site, services.peers, startedAt, now).stream())
+        .findFirst();
+  }
+
+  /**
+   * By its own word: one is behind when only the ledger's port is blocked. One with a reason of its
+   * own, or that is not heard, is neither.
+   */
+  private boolean is(PeerTrack p, boolean behind, long now) {
+    long most = services.config.timing().duration() / 2_000_000;
+    return p.view()
+        .flatMap(SiteView::replica)
+        .filter(r -> heard(p, now) && r.mute().isEmpty())
+        .filter(r -> behind == (r.freshAgeMillis() < 0 || r.freshAgeMillis() > most))
+        .isPresent();
   }
 
   private Optional<SiteCommand> yields(long now) {
     Optional<SiteId> next = better(now);
+    long lease = services.config.timing().duration();
+    if (next.isEmpty()
+        && behindSince != LeaseClock.NEVER
+        && now - behindSince >= lease / 2
+        && now >= modestUntil) {
+      // Whether another one would do better only a try shows.
+      next = up().filter(p -> is(p, /* behind= */ false, now)).map(p -> p.site).findFirst();
+      modestUntil = next.isPresent() ? now + MODEST : modestUntil;
+    }
     // The end of the acting instance must not cost an election while its twin wants to adopt.
     if (next.isEmpty()
         && election != null
         && election.role() == InstanceElection.Role.ACTING
         && election.votes()
         && election.twinReady(now)) {
-      // One with two instances would give it back.
+      // One with two instances would give it back, and so would one that misses a site.
       next =
           up().filter(p -> p.view().filter(v -> v.instance().isEmpty()).isPresent())
+              .filter(p -> sites().allMatch(s -> s == p || !heard(s, now) || hears(p, s)))
               .map(p -> p.site)
               .findFirst();
     }
@@ -397,19 +431,20 @@ final class LedgerFollower {
   }
 
   /**
-   * The member that heard the holder of a role last, if this one is the only one that does not hear
-   * it. The others hear this leader, so they elect nobody, and the holder could neither renew nor
-   * confirm anything though a majority hears it.
+   * The member that heard a site last, if this one does not hear it. The others hear this leader,
+   * so they elect nobody, and that site could neither renew nor claim though a majority hears it.
    */
-  static Optional<SiteId> inTheMiddle(SiteId holder, Map<SiteId, PeerTrack> peers, long now) {
-    PeerTrack missed = peers.get(holder);
-    if (missed == null || missed.heardAt() == LeaseClock.NEVER || heard(missed, now)) {
+  static Optional<SiteId> inTheMiddle(
+      SiteId site, Map<SiteId, PeerTrack> peers, long startedAt, long now) {
+    PeerTrack missed = peers.get(site);
+    if (missed == null || heard(missed, now)) {
       return Optional.empty();
     }
     SiteId best = null;
-    long last = missed.heardAt() + LATER;
+    long last =
+        missed.heardAt() == LeaseClock.NEVER ? startedAt + CONNECTS : missed.heardAt() + LATER;
     for (PeerTrack p : peers.values()) {
-      long at = heard(p, now) ? lastWord(p, holder) : LeaseClock.NEVER;
+      long at = heard(p, now) ? lastWord(p, site) : LeaseClock.NEVER;
       if (at > last) {
         last = at;
         best = p.site;
@@ -422,11 +457,16 @@ final class LedgerFollower {
     return p.heardAt() != LeaseClock.NEVER && now - p.heardAt() < SILENT;
   }
 
-  /** When the peer last heard the holder, by its newest view; on this process's clock. */
-  private static long lastWord(PeerTrack peer, SiteId holder) {
+  /** As lately as this one. */
+  private static boolean hears(PeerTrack p, PeerTrack site) {
+    return lastWord(p, site.site) > site.heardAt() - LATER / 2;
+  }
+
+  /** When the peer last heard the site, by its newest view; on this process's clock. */
+  private static long lastWord(PeerTrack peer, SiteId site) {
     return peer.view().stream()
         .flatMap(v -> v.links().stream())
-        .filter(l -> l.peer().equals(holder) && l.up() && l.ageMillis() >= 0)
+        .filter(l -> l.peer().equals(site) && l.up() && l.ageMillis() >= 0)
         .findFirst()
         .map(l -> peer.heardAt() - l.ageMillis() * 1_000_000)
         .orElse(LeaseClock.NEVER);

@@ -457,6 +457,24 @@ final class AcknowledgedButLostTest extends HandPlay {
     assertTrue(pauses.get(1) >= 6 && pauses.get(2) >= 12 && pauses.get(3) >= 24, pauses.toString());
   }
 
+  /** Its packets are dropped, and it says that it is connected until its own time-out. */
+  @Test
+  void aReplicaThatLacksWhatWasLetGoIsNotWaitedForAgain() {
+    inSync();
+    for (int i = 0; i < 100; i++) {
+      hanging = waits ? 3 : 0;
+      both(300, "0-1-11", listed());
+      for (SiteCommand.SemiSync c : take(SiteCommand.SemiSync.class)) {
+        assertFalse(c.on(), "round " + i);
+        done(c);
+        waits = false;
+      }
+    }
+    assertFalse(waits);
+    both(300, "0-1-11", replica("0-1-11").with(LISTED));
+    assertTrue(last(SiteCommand.SemiSync.class).on());
+  }
+
   private void crashed() {
     for (int i = 0; i < 20; i++) {
       now += 1000 * MS;

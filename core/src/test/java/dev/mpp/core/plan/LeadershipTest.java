@@ -4,10 +4,13 @@ import static dev.mpp.core.plan.Facts.replica;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.State;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -37,12 +40,32 @@ final class LeadershipTest extends HandPlay {
     assertEquals(NOTHING, ledBy(A), "once in 5 s");
   }
 
-  /** As after this site's server died: the other one could claim nothing. */
+  /** If this site's server died, the other one could claim nothing. */
   @Test
-  void aLeaderThatDoesNotHearWhoCouldTakeAVacantRoleGivesWayToo() {
-    holderOutOfSight();
-    apply(new LedgerCommand.Release(b(), S, ledger.entry(S).epoch()));
+  void norDoesAHolderLeadThatAStandbyDoesNotReachEvenIfItNeverDid() {
+    becomeActive();
+    renewed(6_000);
+    viewOfWitness(new SiteView.LinkView(B, true, 1000, 100, Optional.empty(), SiteView.Name.NONE));
+    assertEquals(NOTHING, ledBy(W));
     assertEquals(Optional.of(new SiteCommand.YieldLeadership(W)), ledBy(A));
+  }
+
+  /** Only the ledger's port is blocked. */
+  @Test
+  void whenASiteIsHeardAndDoesNotFollowAnotherLeaderIsTriedOnce() {
+    becomeActive();
+    List<SiteCommand> wishes = new ArrayList<>();
+    for (int second = 1; second < 60; second++) {
+      renewed(1_000);
+      for (SiteId site : List.of(B, W)) {
+        var replica = new SiteView.Replica("", 1, site.equals(B) ? 9_000 : 100, "");
+        SiteView view = Sites.view(site, 1_000 + second, List.of(), List.of());
+        event(new SiteEvent.PeerLink(site, true, 1000));
+        event(new SiteEvent.PeerHeard(view.with(List.of(), Optional.of(replica), view.journal())));
+      }
+      ledBy(second < 20 || second > 40 ? A : W).ifPresent(wishes::add);
+    }
+    assertEquals(List.of(new SiteCommand.YieldLeadership(W)), wishes);
   }
 
   @Test

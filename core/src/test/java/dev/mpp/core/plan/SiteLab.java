@@ -118,7 +118,9 @@ public abstract class SiteLab {
         };
     var here = pool.nodes().stream().map(PoolConfig.Member::address).toList();
     var services = List.of(SiteSettings.Service.of(S, pool, Map.of(A, here, B, List.of(FAR)), set));
-    var sites = Map.of(A, new Member(false, 100), B, new Member(false, 50));
+    var sites =
+        Map.of(
+            A, new Member(false, 100), B, new Member(false, 50), HandPlay.W, new Member(true, 0));
     return new SiteSettings(
         A, incarnation, false, "test", "hash", TIMING, sites, services, List.of(), twin, Set.of());
   }

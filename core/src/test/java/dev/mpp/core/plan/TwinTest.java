@@ -275,6 +275,11 @@ final class TwinTest {
                   HandPlay.B, instance.isEmpty() ? 2 : 1, 1, List.of(), List.of(), instance)));
       assertEquals(instance.isEmpty(), a.controller.leader(Optional.of(A), lab.now).isPresent());
     }
+    lab.run(5000);
+    a.event(new SiteEvent.PeerLink(HandPlay.W, true, 1000));
+    a.event(new SiteEvent.PeerHeard(Sites.view(HandPlay.W, 1, List.of(), List.of())));
+    a.event(new SiteEvent.PeerHeard(Sites.view(HandPlay.B, 3, 1, List.of(), List.of(), "a")));
+    assertEquals(Optional.empty(), a.controller.leader(Optional.of(A), lab.now), "W misses B");
   }
 
   @Test

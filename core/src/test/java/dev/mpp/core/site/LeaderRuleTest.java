@@ -37,7 +37,7 @@ final class LeaderRuleTest {
   }
 
   private Optional<SiteId> at(long millis) {
-    return LedgerFollower.inTheMiddle(B, peers, millis * MS);
+    return LedgerFollower.inTheMiddle(B, peers, 0, millis * MS);
   }
 
   @Test
@@ -45,6 +45,15 @@ final class LeaderRuleTest {
     heard(W, 1300, true, 300);
     heard(X, 1300, true, 100);
     assertEquals(Optional.of(X), at(1400));
+  }
+
+  @Test
+  void aNewProcessHasTimeToHearItFirst() {
+    peers.put(B, new PeerTrack(B));
+    heard(W, 4000, true, 0);
+    assertEquals(Optional.empty(), at(4000));
+    heard(W, 5500, true, 0);
+    assertEquals(Optional.of(W), at(5500));
   }
 
   @Test

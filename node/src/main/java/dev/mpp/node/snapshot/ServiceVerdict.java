@@ -323,7 +323,7 @@ public record ServiceVerdict(
           renews
               ? "; other sites hear it, and it serves"
               : next.isEmpty() ? "; nobody can take over" : takesOver(next) + when;
-      String remedy = renews || next.isEmpty() ? fault.remedy() : "";
+      String remedy = renews ? "repair the way to " + active : next.isEmpty() ? fault.remedy() : "";
       return new ServiceVerdict(Level.DEGRADED, text(fault) + goesOn, lasts(fault), "", remedy);
     }
 

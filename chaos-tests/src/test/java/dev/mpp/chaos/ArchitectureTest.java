@@ -50,8 +50,8 @@ class ArchitectureTest {
           "checkpoints", 2_585,
           "dns-responder", 7_065,
           "node", 51_964,
-          "deploy", 3_266,
-          "chaos-tests", 17_854,
+          "deploy", 3_267,
+          "chaos-tests", 17_855,
           "lab", 795,
           "testkit", 555);
 

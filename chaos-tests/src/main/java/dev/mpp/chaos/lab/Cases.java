@@ -91,7 +91,8 @@ public final class Cases {
                   "partial-kill",
                   "the link between the data sites cut, and the ACTIVE mysqld killed with it")
               .by(Cases::linkAndServer)
-              .takeover(LEASE),
+              .takeover(LEASE)
+              .target(CaseTrial.NEW_ACTIVE, 3_500, 5_000),
           new Case("flap", "the ACTIVE site's uplink 2 s off and 2 s on for 2 minutes")
               .by(s -> s.isolate(s.active()))
               .with(Trait.FLAPS)

@@ -103,7 +103,7 @@ final class LeaseSimulationTest {
   /** The first server of the target took writes for a moment, though its opening failed. */
   @Test
   void aHandOverToTheSecondServerOfASiteDoesNotSayThatNothingIsLost() {
-    var played = LeaseSimulation.run(new LeaseSimulation.Plan(5, 1, Broken.NOTHING), 1117, true);
+    var played = LeaseSimulation.run(new LeaseSimulation.Plan(5, 1, Broken.NOTHING), 2495, true);
     assertTrue(played.good(), played.violations() + " " + played.unhealed());
     assertTrue(played.story().stream().anyMatch(l -> l.contains("was being opened")));
   }

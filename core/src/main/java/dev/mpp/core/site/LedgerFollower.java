@@ -23,6 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -356,7 +357,7 @@ final class LedgerFollower {
             && services.services.values().stream().anyMatch(s -> s.settled(now))
             && !holders().contains(leader)
             && now >= modestUntil
-            && better(now).isEmpty()
+            && better(sites(), now).isEmpty()
         ? Optional.of(new SiteCommand.PreferLeadership())
         : Optional.empty();
   }
@@ -374,9 +375,9 @@ final class LedgerFollower {
         .filter(p -> members.get(p.site) instanceof SiteSettings.Member m && !m.witness());
   }
 
-  /** Who hears a site that this one does not hear. */
-  private Optional<SiteId> better(long now) {
-    return sites()
+  /** Who hears one of these that this one does not hear. */
+  private Optional<SiteId> better(Stream<PeerTrack> sites, long now) {
+    return sites
         .flatMap(p -> inTheMiddle(p.site, services.peers, startedAt, now).stream())
         .findFirst();
   }
@@ -395,7 +396,10 @@ final class LedgerFollower {
   }
 
   private Optional<SiteCommand> yields(long now) {
-    Optional<SiteId> next = better(now);
+    // A holder comes first. For any other site the next leader must not miss a third one.
+    Optional<SiteId> next =
+        better(sites().filter(p -> holders().contains(p.site)), now)
+            .or(() -> better(sites(), now).filter(m -> hearsAll(m, now)));
     long lease = services.config.timing().duration();
     if (next.isEmpty()
         && behindSince != LeaseClock.NEVER
@@ -414,8 +418,8 @@ final class LedgerFollower {
       // One with two instances would give it back, and so would one that misses a site.
       next =
           up().filter(p -> p.view().filter(v -> v.instance().isEmpty()).isPresent())
-              .filter(p -> sites().allMatch(s -> s == p || !heard(s, now) || hears(p, s)))
               .map(p -> p.site)
+              .filter(m -> hearsAll(m, now))
               .findFirst();
     }
     return next.map(SiteCommand.YieldLeadership::new);
@@ -457,9 +461,12 @@ final class LedgerFollower {
     return p.heardAt() != LeaseClock.NEVER && now - p.heardAt() < SILENT;
   }
 
-  /** As lately as this one. */
-  private static boolean hears(PeerTrack p, PeerTrack site) {
-    return lastWord(p, site.site) > site.heardAt() - LATER / 2;
+  /** Every site that this one hears, and as lately. */
+  private boolean hearsAll(SiteId member, long now) {
+    PeerTrack p = Objects.requireNonNull(services.peers.get(member));
+    return sites()
+        .filter(s -> s != p && heard(s, now))
+        .allMatch(s -> lastWord(p, s.site) > s.heardAt() - LATER / 2);
   }
 
   /** When the peer last heard the site, by its newest view; on this process's clock. */

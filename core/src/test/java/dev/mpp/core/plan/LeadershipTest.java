@@ -5,11 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.State;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -25,7 +27,7 @@ final class LeadershipTest extends HandPlay {
     claim(b());
     viewOfB(false, State.STANDBY, replica().acknowledging());
     now += 1_300 * MS;
-    viewOfWitness(new SiteView.LinkView(B, true, 1000, 100, Optional.empty(), SiteView.Name.NONE));
+    viewOfWitness(hears(B));
   }
 
   private Optional<SiteCommand> ledBy(SiteId leader) {
@@ -45,9 +47,28 @@ final class LeadershipTest extends HandPlay {
   void norDoesAHolderLeadThatAStandbyDoesNotReachEvenIfItNeverDid() {
     becomeActive();
     renewed(6_000);
-    viewOfWitness(new SiteView.LinkView(B, true, 1000, 100, Optional.empty(), SiteView.Name.NONE));
+    viewOfWitness(hears(B));
     assertEquals(NOTHING, ledBy(W));
     assertEquals(Optional.of(new SiteCommand.YieldLeadership(W)), ledBy(A));
+  }
+
+  /** With two links cut it would go back and forth, and the third site could lose its lease. */
+  @Test
+  void forAStandbyItDoesNotGoToWhoMissesAThirdSite() {
+    SiteId third = new SiteId("c");
+    var members = new HashMap<>(settings.members());
+    members.put(third, new SiteSettings.Member(false, 10));
+    controller = Sites.controller(settings("", members, settings.services()), now);
+    now += 6_000 * MS;
+    event(new SiteEvent.PeerHeard(Sites.view(third, 1, List.of(), List.of())));
+    viewOfWitness(hears(B));
+    assertEquals(NOTHING, ledBy(A));
+    viewOfWitness(hears(B), hears(third));
+    assertEquals(Optional.of(new SiteCommand.YieldLeadership(W)), ledBy(A));
+  }
+
+  private static SiteView.LinkView hears(SiteId site) {
+    return new SiteView.LinkView(site, true, 1000, 100, Optional.empty(), SiteView.Name.NONE);
   }
 
   /** Only the ledger's port is blocked. */

@@ -44,8 +44,8 @@
     <chaos.forks>3</chaos.forks>
     <!-- A second Maven at the same time has another. -->
     <build.folder>target</build.folder>
-    <!-- More options of Error Prone. -->
-    <errorprone.options />
+    <!-- What Error Prone finds breaks the build. Empty: it gives its advice on style, too. -->
+    <errorprone.options>-XepDisableAllWarnings</errorprone.options>
     <java.release>25</java.release>
     <maven.compiler.release>${java.release}</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -406,7 +406,7 @@
                   <id>default-compile</id>
                   <configuration>
                     <compilerArgs combine.children="append">
-                      <arg>-Xplugin:ErrorProne ${errorprone.options} -XepExcludedPaths:.*/generated-sources/.* -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false</arg>
+                      <arg>-Xplugin:ErrorProne ${errorprone.options} -XepExcludedPaths:.*/generated-sources/.* -XepDisableWarningsInGeneratedCode -Xep:ClassInitializationDeadlock:ERROR -Xep:FutureReturnValueIgnored:ERROR -Xep:UnusedVariable:ERROR -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false</arg>
                     </compilerArgs>
                     <annotationProcessorPaths>
                       <path>

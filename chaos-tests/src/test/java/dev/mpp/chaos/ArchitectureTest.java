@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_094,
+          "core", 20_164,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_964,
+          "node", 51_977,
           "deploy", 3_267,
-          "chaos-tests", 17_855,
+          "chaos-tests", 17_856,
           "lab", 795,
           "testkit", 555);
 

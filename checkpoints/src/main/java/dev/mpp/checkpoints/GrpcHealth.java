@@ -70,7 +70,7 @@ final class GrpcHealth {
         channel.shutdownNow().awaitTermination(STOP_MILLIS, TimeUnit.MILLISECONDS);
       }
     } finally {
-      loop.shutdownGracefully(0, STOP_MILLIS, TimeUnit.MILLISECONDS);
+      var unused = loop.shutdownGracefully(0, STOP_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 

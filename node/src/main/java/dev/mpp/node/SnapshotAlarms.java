@@ -1,5 +1,6 @@
 package dev.mpp.node;
 
+import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.Status;
@@ -45,11 +46,11 @@ public final class SnapshotAlarms {
           .filter(why -> !why.isEmpty() && !v.site().equals(now.local().site()))
           .ifPresent(
               why -> all.add(v.site() + " " + why + ": writes may stop if another member fails"));
-      if (v.replica().filter(r -> r.mute().isEmpty() && r.freshAgeMillis() > BEHIND).isPresent()
+      // Sites with servers say it themselves, of each service.
+      if (v.witness()
+          && v.replica().filter(r -> r.mute().isEmpty() && r.freshAgeMillis() > BEHIND).isPresent()
           && nanos - BEHIND * 500_000 < now.ledgerFreshAt()) {
-        all.add(
-            v.site()
-                + " is heard, but the ledger does not reach it, so that it can take no role: open ports.ledger (7401) between all sites");
+        all.add(v.site() + " is heard, but has no part in the ledger: " + Guard.LEDGER_PORT);
       }
       if (!v.configHash().equals(now.local().configHash())) {
         all.add(v.site() + " runs another configuration of the deployment: mpp config diff");

@@ -92,13 +92,13 @@ public final class OperatorQuestionsTest extends AtBench {
   }
 
   @Test
-  void aSiteThatIsHeardAndDoesNotFollowTheLedgerIsWarnedOf() {
+  void aWitnessThatIsHeardAndDoesNotFollowTheLedgerIsWarnedOf() {
     NodeSnapshot s = control.snapshot;
     var behind = Optional.of(new SiteView.Replica("", 1250, 20_000, ""));
-    var view = Optional.of(with(secondView(s), "replica", behind));
+    var view = Optional.of(with(secondView(s), "replica", behind, "witness", true));
     var second = with(s.peers().getFirst(), "view", view);
     control.snapshot = with(s, "peers", List.of(second, s.peers().getLast()));
-    mpp("status").flat().says("! site2 is heard, but the ledger does not reach it");
+    mpp("status").flat().says("! site2 is heard, but has no part in the ledger: open ports.ledger");
   }
 
   /** It never catches up while that goes on, and the cause is at a third server. */

@@ -35,6 +35,7 @@ import java.util.stream.Collectors;
  * all the time: each one that a client was told is committed has to be at each server that takes
  * writes, at any moment.
  */
+@SuppressWarnings("FutureReturnValueIgnored") // what is typed is noted with its answer
 final class HandTrial extends Trial {
   /** From the last thing that was done to the first acknowledged write of the next ACTIVE. */
   private static final String TAKEOVER = "takeoverMs";

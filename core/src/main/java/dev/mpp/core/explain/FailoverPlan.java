@@ -9,14 +9,13 @@ import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.model.Guard;
+import dev.mpp.core.model.Links;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
-import dev.mpp.core.model.SiteView.LinkView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.State;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -198,6 +197,7 @@ public record FailoverPlan(
     private final Setting setting;
     private final Known known;
     private final Set<SiteId> lost;
+    private final Links links;
     private final Set<SiteId> together;
     private final int majority;
     private final LeaseEntry entry;
@@ -212,7 +212,9 @@ public record FailoverPlan(
       this.entry = known.entry();
       this.staying = known.active().filter(s -> !lost.contains(s));
       this.majority = setting.proof().isPresent() ? 1 : setting.members().size() / 2 + 1;
-      this.together = together();
+      this.links =
+          new Links(setting.members().keySet(), s -> Optional.ofNullable(known.views().get(s)));
+      this.together = links.together(lost, links.members());
     }
 
     FailoverPlan plan() {
@@ -247,38 +249,6 @@ public record FailoverPlan(
     }
 
     // ---- who is left --------------------------------------------------------------------------
-
-    /** The largest group of members left that a ledger's leader among them reaches. */
-    private Set<SiteId> together() {
-      List<SiteId> left =
-          setting.members().keySet().stream().filter(s -> !lost.contains(s)).toList();
-      Set<SiteId> best = Set.of();
-      for (SiteId leader : left) {
-        Set<SiteId> group = new HashSet<>(left);
-        group.removeIf(other -> !other.equals(leader) && !linked(leader, other));
-        boolean heard = known.views().containsKey(leader);
-        if (group.size() > best.size() || group.size() == best.size() && heard) {
-          best = group;
-        }
-      }
-      // A single site that the asked one does not hear is not known to be there.
-      return best.size() == 1 && known.views().keySet().stream().noneMatch(best::contains)
-          ? Set.of()
-          : best;
-    }
-
-    /** Both say so, as far as they are heard. */
-    private boolean linked(SiteId a, SiteId b) {
-      Optional<Boolean> one = says(a, b);
-      Optional<Boolean> two = says(b, a);
-      return (one.isPresent() || two.isPresent()) && one.orElse(true) && two.orElse(true);
-    }
-
-    private Optional<Boolean> says(SiteId who, SiteId about) {
-      return Optional.ofNullable(known.views().get(who))
-          .flatMap(v -> v.links().stream().filter(l -> l.peer().equals(about)).findFirst())
-          .map(LinkView::up);
-    }
 
     private Optional<PoolView> pool(SiteId site) {
       return Optional.ofNullable(known.views().get(site)).flatMap(v -> v.pool(setting.service()));
@@ -369,7 +339,9 @@ public record FailoverPlan(
                 "bring it back, or accept the loss: mpp takeover %s --force"
                     .formatted(setting.service())));
       }
-      if (!together.contains(site) && together.size() >= majority) {
+      if (together.size() >= majority
+          && !together.contains(site)
+          && links.together(lost, Set.of(site)).size() < majority) {
         String remedy = "repair the links between the sites (mpp list site)";
         left.add(
             new Guard(Guard.Kind.CUT_OFF, "it does not reach the majority that is left", remedy));

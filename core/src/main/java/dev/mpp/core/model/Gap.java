@@ -2,8 +2,6 @@ package dev.mpp.core.model;
 
 /** What a server provably lacks of the writes that clients were told are saved. */
 public sealed interface Gap {
-  Gap NOTHING = new Nothing();
-
   /** It has all of them. */
   record Nothing() implements Gap {}
 

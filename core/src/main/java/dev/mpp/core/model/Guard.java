@@ -9,6 +9,9 @@ import dev.mpp.core.text.PlainText;
  * @param remedy what an operator can do about it, or that it passes by itself
  */
 public record Guard(Kind kind, String what, String remedy) {
+  /** The remedy for a site that hears the others, and takes no part in the ledger. */
+  public static final String LEDGER_PORT = "open ports.ledger (7401) between all sites";
+
   /** What others say of their servers may be long. */
   private static final int LONGEST = 400;
 

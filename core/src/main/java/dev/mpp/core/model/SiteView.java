@@ -63,6 +63,13 @@ public record SiteView(
         passive);
   }
 
+  /** Why it could not vote; a site that came back without its ledger is heard, and does not. */
+  public Optional<String> mute() {
+    return replica
+        .map(r -> r.appliedIndex() < 0 ? "has no ledger yet" : r.mute())
+        .filter(why -> !why.isEmpty());
+  }
+
   /**
    * The site's replica of the ledger.
    *
@@ -158,6 +165,15 @@ public record SiteView(
       guards = List.copyOf(guards);
     }
 
+    /** For a free role. When a majority returns, the views still say that it is missing. */
+    public boolean ranks() {
+      return eligible || (advance >= 0 && cutOff());
+    }
+
+    private boolean cutOff() {
+      return guards.stream().anyMatch(g -> g.kind() == Guard.Kind.CUT_OFF);
+    }
+
     /** Whether the site is ready, or will be as soon as it was called to acknowledge. */
     public boolean readyIfCalled() {
       List<Guard.Kind> kinds =
@@ -176,9 +192,10 @@ public record SiteView(
       return guards.stream().map(Guard::kind).allMatch(pass::contains);
     }
 
-    /** Whether neither the pool's STATUS nor {@code mpp.yml} nor an override bars that server. */
+    /** Whether no STATUS, {@code mpp.yml}, override or want of the ledger bars that server. */
     public boolean opens(NodeAddress server) {
       return status == Status.OK
+          && !cutOff()
           && nodes.stream().anyMatch(n -> n.address().equals(server) && n.promotable());
     }
   }

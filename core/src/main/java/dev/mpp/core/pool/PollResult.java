@@ -43,5 +43,6 @@ public sealed interface PollResult {
         : Cause.NONE;
   }
 
+  @SuppressWarnings("ClassInitializationDeadlock") // only the loop judges polls
   PollResult HEALTHY = new Healthy("");
 }

@@ -1,8 +1,10 @@
 package dev.mpp.core.service;
 
+import dev.mpp.core.event.PeerTrack;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.model.Links;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.RelayLog;
@@ -16,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,6 +74,8 @@ final class Calls {
     TARGET,
     /** It could take over when this site is lost. */
     SUCCESSOR,
+    /** It could take over from the ACTIVE server; without this site it has no majority. */
+    OUTVOTED,
     /** They outlive this site, but something keeps that server from being opened. */
     COPY,
     /** They outlive the ACTIVE server; or it has failed. */
@@ -270,7 +275,13 @@ final class Calls {
             && state.shown(s.site(), turn).filter(p -> p.opens(s.node())).isPresent();
     boolean target =
         state.entry().switchover().filter(m -> m.target().equals(s.site())).isPresent();
-    return !opens ? Use.COPY : target ? Use.TARGET : Use.SUCCESSOR;
+    if (!opens || target) {
+      return opens ? Use.TARGET : Use.COPY;
+    }
+    Links links =
+        new Links(state.config.members().keySet(), m -> turn.fresh(m).flatMap(PeerTrack::view));
+    boolean elected = links.isMajority(links.together(Set.of(state.self()), Set.of(s.site())));
+    return elected ? Use.SUCCESSOR : Use.OUTVOTED;
   }
 
   private static boolean able(ServerFacts f) {

@@ -58,7 +58,7 @@ public final class Comparison {
       had = null;
       clean = true;
       found = false;
-      return Gap.NOTHING;
+      return new Gap.Nothing();
     }
     boolean still = facts.replication().isEmpty() || now - deaf >= settle.getAsLong();
     if (!receives && still && (other.answers() || found)) {
@@ -83,7 +83,7 @@ public final class Comparison {
       found = true;
       return new Gap.Exactly(then.beyond(theirs));
     }
-    return clean ? Gap.NOTHING : COMPARING;
+    return clean ? new Gap.Nothing() : COMPARING;
   }
 
   /** Whether all that it had at one time was on the present ACTIVE, and nothing was found since. */

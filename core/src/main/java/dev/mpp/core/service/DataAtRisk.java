@@ -70,7 +70,7 @@ public record DataAtRisk(
   public Gap gap() {
     return !missing.isEmpty()
         ? new Gap.Exactly(missing)
-        : nothing() ? Gap.NOTHING : new Gap.Unknown(why());
+        : nothing() ? new Gap.Nothing() : new Gap.Unknown(why());
   }
 
   /** In a few words. */

@@ -631,17 +631,17 @@ public final class Evidence {
   Gap lacks(NodeTrack t) {
     Optional<ServerFacts> facts = t.facts();
     if (!state.service.rpoZero() || state.cluster() || !wroteLast() || wrote(t.address)) {
-      return Gap.NOTHING;
+      return new Gap.Nothing();
     }
     if (acknowledgedAll(facts)) {
-      return Gap.NOTHING;
+      return new Gap.Nothing();
     }
     if (confirmed.isEmpty()) {
       return new Gap.Unknown(unknown.get());
     }
     GtidSet has = facts.map(Evidence::all).orElseGet(() -> GtidSet.parse(""));
     if (confirmed.stream().anyMatch(s -> has.contains(all(s.known())))) {
-      return Gap.NOTHING;
+      return new Gap.Nothing();
     }
     return new Gap.Exactly(all(confirmed.getFirst().known()).beyond(has));
   }

@@ -64,7 +64,7 @@ public final class LossRecord {
     Gap gap =
         !leftOut.isEmpty()
             ? new Gap.Unknown("this server left rows out, by " + leftOut)
-            : p.inSync ? Gap.NOTHING : exact.gap();
+            : p.inSync ? new Gap.Nothing() : exact.gap();
     String from = exact.former().map(f -> f.node().toString()).orElse("");
     turn.add(state.line(KIND, p.node(), from, summary(p, exact), text(p, exact), "").lost(gap));
   }

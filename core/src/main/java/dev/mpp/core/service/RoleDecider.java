@@ -435,8 +435,8 @@ public final class RoleDecider {
     for (SiteId peer : state.others().toList()) {
       state
           .shown(peer, turn)
-          .filter(p -> p.eligible() || (first && starting))
-          .map(p -> p.eligible() ? p.advance() : own.advance()) // it does not say yet
+          .filter(p -> p.ranks() || (first && starting))
+          .map(p -> p.ranks() ? p.advance() : own.advance()) // it does not say yet
           .ifPresent(advance -> eligible.add(candidate(peer, advance, entry)));
     }
     List<SiteId> ranked = Ranking.order(eligible);

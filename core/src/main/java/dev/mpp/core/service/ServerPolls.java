@@ -133,17 +133,32 @@ final class ServerPolls {
     polled(e.node(), result, turn);
   }
 
-  /** Its doubt, to those here that follow it. */
-  private void passOn(NodeTrack source, StepContext turn) {
+  /** Its doubt, to those here that follow it; and to it that of its source at another site. */
+  private void passOn(NodeTrack t, StepContext turn) {
     // What the last ACTIVE has is all there is.
-    if (source.leftRowsOut()
-        && (state.service.rpoZero() || !source.known().copying().doubts().isEmpty())
-        && !(state.evidence.wroteLast() && state.evidence.wrote(source.address))) {
+    if (t.leftRowsOut() && !(state.evidence.wroteLast() && state.evidence.wrote(t.address))) {
       // One may have been given another source before a poll showed it; not as this one stood down.
-      long since =
-          Math.max(turn.now() - 2 * state.service.pollInterval(), source.closedAt + MOVED_ON);
+      long since = Math.max(turn.now() - 2 * state.service.pollInterval(), t.closedAt + MOVED_ON);
+      passOn(t.address, t.known(), since, turn);
+    }
+    LeaseEntry g = state.entry();
+    for (Sighting s : t.known().receives() ? state.everywhere(turn) : List.<Sighting>of()) {
+      if (s.answers()
+          && !s.site().equals(state.self())
+          && s.known().copying().leftRowsOut()
+          && s.known().readOnly()
+          && s.follows()
+          && !s.known().hasSource(t.address)
+          && !(g.wroteLast(s.site()) && g.writer().orElse(s.node()).equals(s.node()))) {
+        passOn(s.node(), s.known(), Long.MAX_VALUE, turn); // not who has left it as it stood down
+      }
+    }
+  }
+
+  private void passOn(NodeAddress source, ServerFacts its, long since, StepContext turn) {
+    if (state.service.rpoZero() || !its.copying().doubts().isEmpty()) {
       for (NodeTrack t : state.tracks()) {
-        if (!state.isActive(t.address) && state.memory.passOn(source.address, t, since)) {
+        if (!state.isActive(t.address) && state.memory.passOn(source, t, since)) {
           remember(t.address, turn);
           t.completed(state.memory.complete(t.address, t.known(), t.known().readOnly()));
           state.polled();

@@ -81,6 +81,11 @@ final class ServiceStatus {
   private PoolView build(
       Decision decided, List<Guard> site, long now, Map<NodeAddress, Long> skipped) {
     Eligibility e = state.eligibility.toClaim(now);
+    Optional<String> cutOff =
+        site.stream()
+            .filter(g -> e.ok() && g.kind() == Guard.Kind.CUT_OFF)
+            .findAny()
+            .map(Guard::what);
     PoolState pool = state.pool();
     List<NodeView> nodes = new ArrayList<>(pool.nodes().size());
     for (PoolState.Node n : pool.nodes()) {
@@ -91,8 +96,8 @@ final class ServiceStatus {
         state.name(),
         pool.config().name(),
         state.verdict.ok() ? Status.OK : Status.FAIL,
-        e.ok(),
-        pool.active().isPresent() ? sentence(decided) : e.reason(),
+        e.ok() && cutOff.isEmpty(),
+        pool.active().isPresent() ? sentence(decided) : cutOff.orElseGet(e::reason),
         Optional.ofNullable(state.candidates.next()).map(t -> t.known().executed()),
         e.advance(),
         nodes,

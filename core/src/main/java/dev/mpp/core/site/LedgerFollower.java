@@ -396,9 +396,14 @@ final class LedgerFollower {
   }
 
   private Optional<SiteCommand> yields(long now) {
-    // A holder comes first. For any other site the next leader must not miss a third one.
+    // A holder comes first, and who has the data of a role that is free. For any other site the
+    // next leader must not miss a third one.
+    Set<SiteId> first = holders();
+    services.leases.values().stream()
+        .filter(l -> l.claimable(now))
+        .forEach(l -> first.addAll(l.entry().inSync()));
     Optional<SiteId> next =
-        better(sites().filter(p -> holders().contains(p.site)), now)
+        better(sites().filter(p -> first.contains(p.site)), now)
             .or(() -> better(sites(), now).filter(m -> hearsAll(m, now)));
     long lease = services.config.timing().duration();
     if (next.isEmpty()

@@ -291,14 +291,19 @@ public final class SiteController {
       String remedy = "repair the site's network; mpp list checkpoint shows what it sees";
       all.add(new Guard(Guard.Kind.REACH, seen.reason(), remedy));
     }
-    if (cut && !checkpoints.pair()) {
+    boolean unanswered = pair.filter(p -> p.heard() && !p.acknowledged()).isPresent();
+    if (now > ledger.cutOffAt() && (unanswered || !checkpoints.pair())) {
       all.add(
           new Guard(
               Guard.Kind.CUT_OFF,
-              "nothing that it proposed was committed for longer than a lease lasts (%d ms): it has no majority"
-                  .formatted(services.config.timing().duration() / 1_000_000),
-              "repair the links between the sites (mpp list site); if most sites and witnesses are"
-                  + " gone for good: docs/repair.md, A ledger founded anew"));
+              "nothing that it proposed was committed for longer than a lease lasts (%d ms): %s"
+                  .formatted(
+                      services.config.timing().duration() / 1_000_000,
+                      unanswered ? "the other site does not agree" : "it has no majority"),
+              services.peers.values().stream().allMatch(PeerTrack::up)
+                  ? Guard.LEDGER_PORT
+                  : "repair the links between the sites (mpp list site); if most sites and witnesses"
+                      + " are gone for good: docs/repair.md, A ledger founded anew"));
     }
     return all;
   }

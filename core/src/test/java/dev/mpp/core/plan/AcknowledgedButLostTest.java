@@ -594,6 +594,23 @@ final class AcknowledgedButLostTest extends HandPlay {
     assertEquals(Set.of(Doubt.LEFT_ROWS_OUT), kept.what().doubts().keySet());
   }
 
+  /** A chain over three sites: the witness plays the one that has the role. */
+  @Test
+  void whoFollowsAStandbyOfAnotherSiteThatLeavesRowsOutLacksThem() {
+    standby(replica().from(OTHER));
+    serves(new Origin(W, "w1", 1));
+    viewOfB(false, State.STANDBY, replica().from(THIRD).leavingOut(FILTER));
+    poll(replica().from(THIRD));
+    viewOfB(false, State.STANDBY, replica().from(NODE).leavingOut(FILTER));
+    poll(replica().from(THIRD));
+    poll(replica().from(OTHER));
+    assertNo(Remember.class, "it follows another server, or is the source of that one");
+
+    viewOfB(false, State.STANDBY, replica().from(THIRD).leavingOut(FILTER));
+    poll(replica().from(OTHER));
+    assertEquals(Set.of(Doubt.LEFT_ROWS_OUT), first(Remember.class).what().doubts().keySet());
+  }
+
   /** Its MPP was away until the ACTIVE server had been restarted, and has the same numbers. */
   @Test
   void theActiveSiteKeepsWhatTheStandbysSiteHasNotHeard() {

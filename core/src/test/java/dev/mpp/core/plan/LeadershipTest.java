@@ -7,6 +7,7 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LedgerCommand;
+import dev.mpp.core.lease.Origin;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.State;
@@ -55,16 +56,33 @@ final class LeadershipTest extends HandPlay {
   /** With two links cut it would go back and forth, and the third site could lose its lease. */
   @Test
   void forAStandbyItDoesNotGoToWhoMissesAThirdSite() {
+    SiteId third = hearsAThirdSite();
+    viewOfWitness(hears(B));
+    assertEquals(NOTHING, ledBy(A));
+    viewOfWitness(hears(B), hears(third));
+    assertEquals(Optional.of(new SiteCommand.YieldLeadership(W)), ledBy(A));
+  }
+
+  @Test
+  void unlessOnlyThatStandbyMayTakeAFreeRole() {
+    SiteId third = hearsAThirdSite();
+    caughtUp();
+    Origin holder = new Origin(third, "c1", 1);
+    serves(holder, third, B);
+    viewOfWitness(hears(B));
+    assertEquals(NOTHING, ledBy(A));
+    release(holder);
+    assertEquals(Optional.of(new SiteCommand.YieldLeadership(W)), ledBy(A));
+  }
+
+  private SiteId hearsAThirdSite() {
     SiteId third = new SiteId("c");
     var members = new HashMap<>(settings.members());
     members.put(third, new SiteSettings.Member(false, 10));
     controller = Sites.controller(settings("", members, settings.services()), now);
     now += 6_000 * MS;
     event(new SiteEvent.PeerHeard(Sites.view(third, 1, List.of(), List.of())));
-    viewOfWitness(hears(B));
-    assertEquals(NOTHING, ledBy(A));
-    viewOfWitness(hears(B), hears(third));
-    assertEquals(Optional.of(new SiteCommand.YieldLeadership(W)), ledBy(A));
+    return third;
   }
 
   private static SiteView.LinkView hears(SiteId site) {

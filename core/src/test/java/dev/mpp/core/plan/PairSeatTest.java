@@ -1,6 +1,7 @@
 package dev.mpp.core.plan;
 
 import static dev.mpp.core.Asserts.assertContains;
+import static dev.mpp.core.Asserts.assertEndsWith;
 import static dev.mpp.core.Asserts.assertStartsWith;
 import static dev.mpp.core.plan.Facts.stopped;
 import static dev.mpp.core.plan.Facts.writable;
@@ -51,6 +52,20 @@ final class PairSeatTest extends HandPlay {
     tick(1);
     assertTrue(claims(), "there is a proof now");
     assertGuarded(NO_PROOF, false);
+  }
+
+  @Test
+  void whoHearsTheOtherSiteButNotItsLedgerIsNotReady() {
+    standby(stopped());
+    assertTrue(view().eligible());
+    event(new SiteEvent.PeerLink(B, true, 1000));
+    event(new SiteEvent.PeerLink(W, true, 1000));
+    event(new SiteEvent.PairChanged(new PairSnapshot(true, false, false, Map.of())));
+    pollAfter(7000, stopped());
+    assertFalse(view().eligible());
+    assertEndsWith(view().reason(), "the other site does not agree");
+    assertEquals(Guard.LEDGER_PORT, guard(Guard.Kind.CUT_OFF).remedy());
+    assertTrue(view().ranks(), "with the most data it comes first when the ledger is back");
   }
 
   @Test

@@ -22,7 +22,7 @@ final class ComparisonTest {
     for (int second = 3; second < 12; second++) {
       compare("0-1-" + (second + 10), "0-1-" + (second + 9), second);
     }
-    assertEquals(Gap.NOTHING, compare("0-1-30", "0-1-29", 12));
+    assertEquals(new Gap.Nothing(), compare("0-1-30", "0-1-29", 12));
   }
 
   @Test
@@ -35,7 +35,7 @@ final class ComparisonTest {
   void anActiveThatIsNotPolledShowsNothingNewAndTakesNothingBack() {
     compare("0-1-12", "0-1-10", 1);
     assertInstanceOf(Gap.Unknown.class, unpolled("0-1-20", "0-1-10", 9));
-    assertEquals(Gap.NOTHING, compare("0-1-22", "0-1-21", 10));
+    assertEquals(new Gap.Nothing(), compare("0-1-22", "0-1-21", 10));
     assertInstanceOf(Gap.Exactly.class, compare("0-1-22", "0-1-21", 15));
     assertInstanceOf(Gap.Exactly.class, unpolled("0-1-22", "0-1-21", 16));
   }

@@ -211,7 +211,7 @@ public final class OrderCommands {
     private String service = "";
 
     @Option(names = "--force", required = true, description = "Required: there is no other way.")
-    private boolean force;
+    private boolean unusedForce;
 
     @Option(
         names = "--dry-run",

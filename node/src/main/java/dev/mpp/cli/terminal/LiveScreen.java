@@ -56,7 +56,7 @@ public final class LiveScreen implements AutoCloseable {
         () -> {
           System.setErr(err);
           try {
-            String quiet = stty(before);
+            String unusedToo = stty(before);
           } catch (IOException e) {
             // The terminal is gone.
           }

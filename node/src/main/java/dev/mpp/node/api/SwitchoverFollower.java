@@ -14,6 +14,7 @@ import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.State;
+import dev.mpp.core.ready.Difference.Weight;
 import dev.mpp.core.ready.Standby;
 import dev.mpp.core.switchover.SwitchoverGate;
 import dev.mpp.node.api.control.NodeControl;
@@ -241,12 +242,19 @@ final class SwitchoverFollower implements NodeControl.Watcher {
    * By what servers were last compared: nobody wants to be without a standby after a planned move.
    */
   private SwitchoverGate follows(NodeSnapshot snapshot) {
-    String why =
-        Standby.strands(snapshot.standbys(service, nanos.getAsLong(), control.traits()))
-            .getOrDefault(target, "");
+    List<Standby> standbys = snapshot.standbys(service, nanos.getAsLong(), control.traits());
+    String why = Standby.strands(standbys).getOrDefault(target, "");
     if (why.isEmpty()) {
-      return new SwitchoverGate(
-          "follows", true, "nothing known keeps the present ACTIVE from following afterwards");
+      // No obstacle: so servers are upgraded.
+      String text =
+          standbys.stream()
+              .filter(s -> s.site().equals(target))
+              .flatMap(s -> s.differences().stream())
+              .filter(d -> d.name().equals("VERSION") && d.weight() == Weight.BREAKS)
+              .map(d -> target + ": " + d.what() + "; an older series may not follow a newer one")
+              .findFirst()
+              .orElse("nothing known keeps the present ACTIVE from following afterwards");
+      return new SwitchoverGate("follows", true, text);
     }
     boolean force = request.getWhat().getForce();
     String remedy = force ? "" : " (--force goes on without it)";

@@ -147,14 +147,15 @@ public final class CommandExecutor implements AutoCloseable {
   }
 
   private void propose(LedgerCommand command) {
-    agreement
-        .propose(command)
-        .whenComplete(
-            (_, failure) -> {
-              if (failure != null) {
-                LOG.debug("proposal {} not confirmed: {}", command, failure.toString());
-              }
-            });
+    var unused =
+        agreement
+            .propose(command)
+            .whenComplete(
+                (_, failure) -> {
+                  if (failure != null) {
+                    LOG.debug("proposal {} not confirmed: {}", command, failure.toString());
+                  }
+                });
   }
 
   /** Fence tier 4, with the commands that the configuration has now. */

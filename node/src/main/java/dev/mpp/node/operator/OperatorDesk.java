@@ -171,9 +171,9 @@ public record OperatorDesk(
     for (StoredNode s : nodes) {
       ServiceName service = new ServiceName(s.getService());
       NodeAddress node = NodeAddress.parse(s.getNode());
-      var record = store.forgetNode(service, s.getPool(), node);
+      var unusedNode = store.forgetNode(service, s.getPool(), node);
       if (!s.getOverride().isEmpty()) {
-        var override = store.forgetOverride(service, node);
+        var unused = store.forgetOverride(service, node);
       }
       String why = (reason.isEmpty() ? "" : reason + " — ") + "forgotten: pool " + s.getPool();
       shell.journal(

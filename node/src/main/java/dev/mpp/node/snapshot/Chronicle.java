@@ -516,7 +516,8 @@ public final class Chronicle {
     String cause = t.cause.isEmpty() ? says(s, service, before.site()) : t.cause;
     boolean seen = t.writableAt != Long.MIN_VALUE;
     Optional<Gap> nothing =
-        Optional.of(Gap.NOTHING).filter(g -> planned || (whole && t.inSync.contains(here.site())));
+        Optional.<Gap>of(new Gap.Nothing())
+            .filter(g -> planned || (whole && t.inSync.contains(here.site())));
     // What was weighed here before another site took over is of an opening that failed.
     Optional<Gap> weighed = t.lost.filter(g -> here.site().equals(s.local().site()));
     Outage outage =

@@ -5,6 +5,7 @@ import dev.mpp.core.lease.Management;
 import dev.mpp.core.lease.SiteOrder;
 import dev.mpp.core.model.ByService;
 import dev.mpp.core.model.Guard;
+import dev.mpp.core.model.Links;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -199,12 +201,13 @@ public record NodeSnapshot(
           .map(Guard::what);
     }
     // Where nobody has to acknowledge, a site takes over without being listed.
-    boolean ready = !eligible(service, active, now).isEmpty();
+    List<SiteId> next = eligible(service, active, now);
+    boolean ready = !next.isEmpty();
     if (service.alone() && !ready) {
       return Optional.of(
           "only " + service.entry().inSync().iterator().next() + " has every acknowledged write");
     }
-    Optional<String> outvoted = outvotedWithout(active.get(), now);
+    Optional<String> outvoted = outvotedWithout(active.get(), next, now);
     if (outvoted.isPresent() || ready) {
       return outvoted;
     }
@@ -292,34 +295,30 @@ public record NodeSnapshot(
     return a - b > 0 ? b : a;
   }
 
-  /** Why nobody could be granted a role without that site; empty when a majority would be left. */
-  private Optional<String> outvotedWithout(SiteId lost, long now) {
-    if (nobodyVotes()) {
+  /** Why none of these could be granted a role without that site; empty when one could. */
+  private Optional<String> outvotedWithout(SiteId lost, List<SiteId> next, long now) {
+    Links links = new Links(sites(), site -> view(site, now));
+    Set<SiteId> left = links.together(Set.of(lost), next.isEmpty() ? sites() : next);
+    if (nobodyVotes() || links.isMajority(left)) {
       return Optional.empty();
     }
-    int voters = peers.size() + 1;
-    Stream<Peer> others = peers.stream().filter(p -> !p.site().equals(lost));
-    Optional<String> own = mute(local).filter(_ -> !local.site().equals(lost));
-    List<String> mute =
-        Stream.concat(own.stream(), others.flatMap(p -> mute(p, now).stream())).toList();
-    int left = voters - 1 - mute.size();
-    String why = mute.isEmpty() ? "" : ": " + String.join(", ", mute);
-    String text = "without %s only %d of %d sites could vote%s".formatted(lost, left, voters, why);
-    return left > voters / 2 ? Optional.empty() : Optional.of(text);
-  }
-
-  /** Why it could not vote; a site that came back without its ledger is heard, and does not. */
-  private static Optional<String> mute(Peer p, long now) {
-    return p.fresh(now)
-        ? p.view().flatMap(NodeSnapshot::mute)
-        : Optional.of(p.site() + " is not heard");
-  }
-
-  private static Optional<String> mute(SiteView view) {
-    return view.replica()
-        .map(r -> r.appliedIndex() < 0 ? "has no ledger yet" : r.mute())
-        .filter(why -> !why.isEmpty())
-        .map(why -> view.site() + " " + why);
+    String whom =
+        String.join(
+            " or ", (next.isEmpty() ? left : next).stream().map(SiteId::name).sorted().toList());
+    List<String> missing = new ArrayList<>();
+    for (SiteId site : sites()) {
+      String why =
+          view(site, now)
+              .map(v -> v.mute().orElse("does not reach " + whom))
+              .orElse("is not heard");
+      if (!site.equals(lost) && !left.contains(site)) {
+        missing.add(site + " " + why);
+      }
+    }
+    String why = missing.isEmpty() ? "" : ": " + String.join(", ", missing);
+    return Optional.of(
+        "without %s only %d of %d sites could vote%s"
+            .formatted(lost, left.size(), sites().size(), why));
   }
 
   /** The service's servers of this site that are ACTIVE. */

@@ -249,7 +249,9 @@ public record ServiceVerdict(
         String as = mute.isEmpty() ? "" : ", as " + mute + " cannot be heard";
         return down(
             "not writable as far as " + here + " knows: it has lost quorum" + as,
-            "ask another site; if there is none, start MPP there");
+            mute.isEmpty() && !snapshot.peers().isEmpty()
+                ? "ask another site; if this stays, " + Guard.LEDGER_PORT
+                : "ask another site; if there is none, start MPP there");
       }
       boolean heard =
           service.entry().holder().flatMap(snapshot::peer).filter(p -> p.fresh(now)).isPresent();

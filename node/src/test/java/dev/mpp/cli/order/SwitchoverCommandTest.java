@@ -113,6 +113,10 @@ final class SwitchoverCommandTest extends AtBench {
         .complains("it has the server_id of the ACTIVE (7)", "--force goes on without it");
     assertTrue(control.orders.isEmpty());
     mpp("switchover --to site2 --ignore-silent --force --dry-run").exits(0);
+
+    control.serversRun(site -> site.equals(TWO) ? "11.8.2-MariaDB" : "11.4.5-MariaDB");
+    Result upgrade = mpp("switchover --to site2 --ignore-silent --dry-run").exits(0);
+    upgrade.flat().says("an older series may not follow a newer one");
   }
 
   @Test

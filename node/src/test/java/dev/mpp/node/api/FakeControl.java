@@ -11,6 +11,7 @@ import dev.mpp.core.journal.Testimony;
 import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.core.model.SiteId;
 import dev.mpp.core.ready.ServerTraits;
 import dev.mpp.core.ready.Standby;
 import dev.mpp.node.SnapshotAlarms;
@@ -264,6 +265,12 @@ public final class FakeControl implements NodeControl {
           var settings = Map.of(ServerTraits.Kind.SETTING, Map.of(setting, value.apply(server)));
           return Optional.of(new ServerTraits(service, server, version, settings));
         };
+  }
+
+  public void serversRun(Function<SiteId, String> version) {
+    traits =
+        (site, service, server) ->
+            Optional.of(new ServerTraits(service, server, version.apply(site), Map.of()));
   }
 
   public void publish(NodeSnapshot next) {

@@ -105,13 +105,13 @@ class ChronicleTest {
     Chronicle.Outage o = chronicle.last(Snapshots.SERVICE).orElseThrow();
     long lasted = o.lasted().orElseThrow() / MS;
     assertTrue(lasted >= 1_000 && lasted <= 1_500, lasted + " ms");
-    assertEquals(Optional.of(Gap.NOTHING), o.lost(), "site1 was in sync");
+    assertEquals(Optional.of(new Gap.Nothing()), o.lost(), "site1 was in sync");
     assertEquals("site2's database is down (connection refused)", o.cause());
     SiteCommand.Journal entry =
         journal.stream().filter(j -> j.kind().equals(Chronicle.FAILOVER)).findFirst().orElseThrow();
     assertEquals("site1 (10.1.0.1:3306)", entry.to());
     assertEquals(o.lasted().getAsLong(), entry.lasted());
-    assertEquals(Optional.of(Gap.NOTHING), entry.lost());
+    assertEquals(Optional.of(new Gap.Nothing()), entry.lost());
     assertTrue(entry.reason().contains(" s without writes as site1 saw it, "), entry::reason);
     assertTrue(
         verdict()
@@ -147,7 +147,8 @@ class ChronicleTest {
     weighed(new Gap.Unknown("it lags"));
     dead = false;
     pass(1_000);
-    assertEquals(Optional.of(Gap.NOTHING), chronicle.last(Snapshots.SERVICE).orElseThrow().lost());
+    assertEquals(
+        Optional.of(new Gap.Nothing()), chronicle.last(Snapshots.SERVICE).orElseThrow().lost());
   }
 
   @Test

@@ -43,7 +43,17 @@ class ServiceVerdictTest {
         Snapshots.snapshot(local.length == 0 ? List.of(ACTIVE, STANDBY) : List.of(local), true);
     SiteView witness = with(s.local(), "site", SITE3, "witness", true, "pools", List.of());
     Peer third = new Peer(SITE3, true, true, Snapshots.NOW - S / 5, 9, Optional.of(witness));
-    return third(s, third);
+    return linked(third(s, third), true);
+  }
+
+  /** Whether site2 hears the witness; site1 does. */
+  private static NodeSnapshot linked(NodeSnapshot s, boolean up) {
+    Peer second = s.peers().getFirst();
+    var link = new SiteView.LinkView(SITE3, up, 9, 9, Optional.empty(), SiteView.Name.NONE);
+    var view = second.view().map(v -> with(v, "links", List.of(link)));
+    SiteView local = with(s.local(), "links", List.of(with(link, "up", true)));
+    return with(
+        s, "local", local, "peers", List.of(with(second, "view", view), s.peers().getLast()));
   }
 
   private static NodeSnapshot third(NodeSnapshot s, Peer witness) {
@@ -122,7 +132,13 @@ class ServiceVerdictTest {
     verdict(
         "DEGRADED mysql.eraser.com witness site3 does not answer; writable at site1 (10.1.0.1), and"
             + " if site1 fails nobody takes over -> start MPP at site3, or repair the way to it",
+        linked(third(s, gone), false));
+    verdict(
+        "DEGRADED mysql.eraser.com witness site3 does not answer; writable at site1 (10.1.0.1); site2 ready to take over -> start MPP at site3, or repair the way to it",
         third(s, gone));
+    verdict(
+        "DEGRADED mysql.eraser.com writable at site1 (10.1.0.1); no site to fail over to: without site1 only 1 of 3 sites could vote: site3 does not reach site2",
+        linked(s, false));
     Peer third = s.peers().getLast();
     var empty = Optional.of(new SiteView.Replica("", -1, -1, ""));
     SiteView without = with(third.view().orElseThrow(), "replica", empty);
@@ -240,7 +256,7 @@ class ServiceVerdictTest {
     NodeSnapshot s = Snapshots.lease(well(), Snapshots.NOW - S);
     verdict(
         "DOWN mysql.eraser.com not writable as far as site1 knows: it has lost quorum -> ask"
-            + " another site; if there is none, start MPP there",
+            + " another site; if this stays, open ports.ledger (7401) between all sites",
         with(s, "ledgerFreshAt", Snapshots.NOW - 20 * S));
   }
 

@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_164,
+          "core", 20_197,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_977,
+          "node", 51_974,
           "deploy", 3_267,
           "chaos-tests", 17_856,
           "lab", 795,

@@ -14,9 +14,6 @@ import java.util.stream.Collectors;
 
 /** What a snapshot has that concerns an operator: for status, dashboard, health and metrics. */
 public final class SnapshotAlarms {
-  /** Milliseconds; by then another leader has been tried. */
-  private static final long BEHIND = 15_000;
-
   private SnapshotAlarms() {}
 
   public static List<String> of(NodeSnapshot now, long nanos) {
@@ -46,10 +43,8 @@ public final class SnapshotAlarms {
           .filter(why -> !why.isEmpty() && !v.site().equals(now.local().site()))
           .ifPresent(
               why -> all.add(v.site() + " " + why + ": writes may stop if another member fails"));
-      // Sites with servers say it themselves, of each service.
-      if (v.witness()
-          && v.replica().filter(r -> r.mute().isEmpty() && r.freshAgeMillis() > BEHIND).isPresent()
-          && nanos - BEHIND * 500_000 < now.ledgerFreshAt()) {
+      if (now.links(nanos).behind(v.site())
+          && v.pools().stream().noneMatch(SiteView.PoolView::cutOff)) {
         all.add(v.site() + " is heard, but has no part in the ledger: " + Guard.LEDGER_PORT);
       }
       if (!v.configHash().equals(now.local().configHash())) {

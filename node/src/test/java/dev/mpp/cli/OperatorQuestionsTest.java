@@ -92,12 +92,13 @@ public final class OperatorQuestionsTest extends AtBench {
   }
 
   @Test
-  void aWitnessThatIsHeardAndDoesNotFollowTheLedgerIsWarnedOf() {
+  void aSiteThatIsHeardAndDoesNotFollowTheLedgerIsWarnedOf() {
     NodeSnapshot s = control.snapshot;
     var behind = Optional.of(new SiteView.Replica("", 1250, 20_000, ""));
-    var view = Optional.of(with(secondView(s), "replica", behind, "witness", true));
+    var view = Optional.of(with(secondView(s), "replica", behind));
     var second = with(s.peers().getFirst(), "view", view);
-    control.snapshot = with(s, "peers", List.of(second, s.peers().getLast()));
+    var local = with(s.local(), "replica", Optional.of(new SiteView.Replica("", 1300, 100, "")));
+    control.snapshot = with(s, "local", local, "peers", List.of(second, s.peers().getLast()));
     mpp("status").flat().says("! site2 is heard, but has no part in the ledger: open ports.ledger");
   }
 

@@ -391,6 +391,11 @@ public record Fault(
                 detail,
                 "repair what it names, unless it was only slow; then mpp recover {}");
         case REJOIN -> needsOrder(What.NOT_REPLICATING, detail, "mpp rejoin {} --admin root");
+        case UNCONNECTED ->
+            needsOrder(
+                What.NOT_REPLICATING,
+                detail,
+                "let {} reach its source and log in there, then mpp recover {}");
         case OTHER, SERVES ->
             needsOrder(
                 What.NOT_REPLICATING,

@@ -22,7 +22,9 @@ public record Cause(Kind kind, String detail) {
     /** It follows, further behind than the limit. */
     LAGS,
     /** It is well by its polls, and its last opening failed. */
-    NOT_OPENED;
+    NOT_OPENED,
+    /** Its source does not answer it, or does not let it in. */
+    UNCONNECTED;
 
     public Cause of(String detail) {
       return new Cause(this, detail);

@@ -1,6 +1,7 @@
 package dev.mpp.core.model;
 
 import dev.mpp.core.model.SiteView.LinkView;
+import dev.mpp.core.model.SiteView.Replica;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -14,29 +15,51 @@ import java.util.function.Function;
  * @param views of those that are heard
  */
 public record Links(Collection<SiteId> members, Function<SiteId, Optional<SiteView>> views) {
+  /** Milliseconds; by then another leader has been tried. */
+  private static final long BEHIND = 15_000;
 
   /**
-   * The largest group that a leader among them reaches; who cannot vote is in none.
+   * The largest group of voters that a leader among them reaches.
    *
-   * @param with only groups with one of these count
+   * @param with it has to reach one of these, too
    */
   public Set<SiteId> together(Set<SiteId> lost, Collection<SiteId> with) {
     List<SiteId> left =
-        members.stream()
-            .filter(m -> !lost.contains(m) && views.apply(m).flatMap(SiteView::mute).isEmpty())
-            .toList();
+        members.stream().filter(m -> !lost.contains(m) && mute(m).isEmpty()).toList();
     Set<SiteId> best = Set.of();
     for (SiteId leader : left) {
       Set<SiteId> group = new HashSet<>(left);
-      group.removeIf(other -> !other.equals(leader) && !linked(leader, other));
+      group.removeIf(other -> !linked(leader, other));
       boolean heard = views.apply(leader).isPresent();
       // A single site that is not heard is not known to be there.
       if ((heard ? group.size() >= best.size() : group.size() > Math.max(1, best.size()))
-          && with.stream().anyMatch(group::contains)) {
+          && with.stream().anyMatch(s -> !lost.contains(s) && linked(leader, s))) {
         best = group;
       }
     }
     return best;
+  }
+
+  /** Why it could not vote; a site that came back without its ledger is heard, and does not. */
+  public Optional<String> mute(SiteId member) {
+    return replica(member)
+        .map(r -> r.appliedIndex() < 0 ? "has no ledger yet" : r.mute())
+        .filter(why -> !why.isEmpty())
+        .or(() -> Optional.of("has no part in the ledger").filter(_ -> behind(member)));
+  }
+
+  /** It is heard, and has long been without what another member has of the ledger. */
+  public boolean behind(SiteId member) {
+    long age =
+        replica(member).filter(r -> r.mute().isEmpty()).map(Replica::freshAgeMillis).orElse(0L);
+    return age > BEHIND
+        && members.stream()
+            .flatMap(m -> replica(m).stream())
+            .anyMatch(r -> r.freshAgeMillis() >= 0 && r.freshAgeMillis() < BEHIND / 2);
+  }
+
+  private Optional<Replica> replica(SiteId member) {
+    return views.apply(member).flatMap(SiteView::replica);
   }
 
   public boolean isMajority(Set<SiteId> group) {
@@ -47,7 +70,8 @@ public record Links(Collection<SiteId> members, Function<SiteId, Optional<SiteVi
   private boolean linked(SiteId a, SiteId b) {
     Optional<Boolean> one = says(a, b);
     Optional<Boolean> two = says(b, a);
-    return (one.isPresent() || two.isPresent()) && one.orElse(true) && two.orElse(true);
+    return a.equals(b)
+        || ((one.isPresent() || two.isPresent()) && one.orElse(true) && two.orElse(true));
   }
 
   private Optional<Boolean> says(SiteId who, SiteId about) {

@@ -63,13 +63,6 @@ public record SiteView(
         passive);
   }
 
-  /** Why it could not vote; a site that came back without its ledger is heard, and does not. */
-  public Optional<String> mute() {
-    return replica
-        .map(r -> r.appliedIndex() < 0 ? "has no ledger yet" : r.mute())
-        .filter(why -> !why.isEmpty());
-  }
-
   /**
    * The site's replica of the ledger.
    *
@@ -170,7 +163,8 @@ public record SiteView(
       return eligible || (advance >= 0 && cutOff());
     }
 
-    private boolean cutOff() {
+    /** Whether it says that the ledger agrees to nothing that it proposes. */
+    public boolean cutOff() {
       return guards.stream().anyMatch(g -> g.kind() == Guard.Kind.CUT_OFF);
     }
 

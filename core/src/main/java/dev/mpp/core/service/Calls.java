@@ -275,8 +275,8 @@ final class Calls {
             && state.shown(s.site(), turn).filter(p -> p.opens(s.node())).isPresent();
     boolean target =
         state.entry().switchover().filter(m -> m.target().equals(s.site())).isPresent();
-    if (!opens || target) {
-      return opens ? Use.TARGET : Use.COPY;
+    if (!opens || target || state.service.pools().size() < 3) { // of one site all have the same
+      return !opens ? Use.COPY : target ? Use.TARGET : Use.SUCCESSOR;
     }
     Links links =
         new Links(state.config.members().keySet(), m -> turn.fresh(m).flatMap(PeerTrack::view));

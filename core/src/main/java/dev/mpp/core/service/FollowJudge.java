@@ -108,20 +108,22 @@ public record FollowJudge(long lagLimit, boolean managed) {
       return rejoin("it needs a new copy of the data, as " + node.purged);
     }
     String part = r.receiverRunning() ? "applier" : "receiver";
+    boolean connects = r.receiverStarted() && !r.receiverRunning();
     return failure(
         node,
         r.error().isEmpty()
-            ? r.receiverStarted() && !r.receiverRunning()
+            ? connects
                 ? "it cannot connect to its source " + r.source()
                 : "replication " + part + " is not running"
             : "replication " + part + " stopped: " + r.error(),
-        cause(r.error()));
+        cause(r.error(), connects && r.applierRunning()));
   }
 
   /** By the server's own words. */
-  private static Cause cause(String error) {
+  private static Cause cause(String error, boolean connects) {
     Matcher row = ROW.matcher(error);
-    return (error.contains("SSL is required") ? Cause.Kind.REJOIN : Cause.Kind.OTHER)
+    Cause.Kind otherwise = connects ? Cause.Kind.UNCONNECTED : Cause.Kind.OTHER;
+    return (error.contains("SSL is required") ? Cause.Kind.REJOIN : otherwise)
         .of(row.find() ? "a row differs in table " + row.group(1) : "");
   }
 

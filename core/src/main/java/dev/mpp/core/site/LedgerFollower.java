@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -117,6 +118,8 @@ final class LedgerFollower {
 
   /** This site led the replication of the ledger when the shell said so last. */
   boolean leads;
+
+  private long leadsSince = LeaseClock.NEVER;
 
   LedgerFollower(SiteServices services, long startedAt) {
     this.services = services;
@@ -338,6 +341,7 @@ final class LedgerFollower {
   Optional<SiteCommand> leader(Optional<SiteId> leader, boolean ending, long now) {
     boolean due = lastPreference == LeaseClock.NEVER || now - lastPreference >= PREFERENCE_RETRY;
     leads = leader.equals(Optional.of(services.config.self()));
+    leadsSince = LeaseClock.since(leads, leadsSince, now);
     boolean behind = leads && sites().anyMatch(p -> is(p, /* behind= */ true, now));
     behindSince = LeaseClock.since(behind, behindSince, now);
     if (ending || !due || leader.isEmpty()) {
@@ -357,6 +361,7 @@ final class LedgerFollower {
             && services.services.values().stream().anyMatch(s -> s.settled(now))
             && !holders().contains(leader)
             && now >= modestUntil
+            && up().count() >= services.config.members().size() / 2 // or it would not be elected
             && better(sites(), now).isEmpty()
         ? Optional.of(new SiteCommand.PreferLeadership())
         : Optional.empty();
@@ -396,16 +401,22 @@ final class LedgerFollower {
   }
 
   private Optional<SiteCommand> yields(long now) {
-    // A holder comes first, and who has the data of a role that is free. For any other site the
-    // next leader must not miss a third one.
-    Set<SiteId> first = holders();
-    services.leases.values().stream()
-        .filter(l -> l.claimable(now))
-        .forEach(l -> first.addAll(l.entry().inSync()));
-    Optional<SiteId> next =
-        better(sites().filter(p -> first.contains(p.site)), now)
-            .or(() -> better(sites(), now).filter(m -> hearsAll(m, now)));
     long lease = services.config.timing().duration();
+    // A holder comes first. Then who has the data of a role that nobody took under this leader.
+    // For any other site the next leader must not miss a third one.
+    Predicate<PeerTrack> holds = p -> holders().contains(p.site);
+    Predicate<PeerTrack> wanted =
+        p ->
+            now - leadsSince > lease + lease / 2
+                && services.leases.values().stream()
+                    .anyMatch(l -> l.claimable(now) && l.entry().inSync().contains(p.site));
+    Optional<SiteId> next =
+        better(sites().filter(holds), now)
+            .or(
+                () ->
+                    better(sites().filter(wanted), now)
+                        .filter(m -> hears(m, sites().filter(holds), now)))
+            .or(() -> better(sites(), now).filter(m -> hears(m, sites(), now)));
     if (next.isEmpty()
         && behindSince != LeaseClock.NEVER
         && now - behindSince >= lease / 2
@@ -424,7 +435,7 @@ final class LedgerFollower {
       next =
           up().filter(p -> p.view().filter(v -> v.instance().isEmpty()).isPresent())
               .map(p -> p.site)
-              .filter(m -> hearsAll(m, now))
+              .filter(m -> hears(m, sites(), now))
               .findFirst();
     }
     return next.map(SiteCommand.YieldLeadership::new);
@@ -466,10 +477,10 @@ final class LedgerFollower {
     return p.heardAt() != LeaseClock.NEVER && now - p.heardAt() < SILENT;
   }
 
-  /** Every site that this one hears, and as lately. */
-  private boolean hearsAll(SiteId member, long now) {
+  /** Each of these that this one hears, and as lately. */
+  private boolean hears(SiteId member, Stream<PeerTrack> sites, long now) {
     PeerTrack p = Objects.requireNonNull(services.peers.get(member));
-    return sites()
+    return sites
         .filter(s -> s != p && heard(s, now))
         .allMatch(s -> lastWord(p, s.site) > s.heardAt() - LATER / 2);
   }

@@ -296,10 +296,12 @@ public final class SiteController {
       all.add(
           new Guard(
               Guard.Kind.CUT_OFF,
-              "nothing that it proposed was committed for longer than a lease lasts (%d ms): %s"
+              "%s for over %d ms"
                   .formatted(
-                      services.config.timing().duration() / 1_000_000,
-                      unanswered ? "the other site does not agree" : "it has no majority"),
+                      unanswered
+                          ? "the other site has agreed to nothing"
+                          : "it has had no majority",
+                      services.config.timing().duration() / 1_000_000),
               services.peers.values().stream().allMatch(PeerTrack::up)
                   ? Guard.LEDGER_PORT
                   : "repair the links between the sites (mpp list site); if most sites and witnesses"

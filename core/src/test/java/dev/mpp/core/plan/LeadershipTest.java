@@ -72,6 +72,13 @@ final class LeadershipTest extends HandPlay {
     viewOfWitness(hears(B));
     assertEquals(NOTHING, ledBy(A));
     release(holder);
+    assertEquals(NOTHING, ledBy(A), "the third one gets its chance");
+    now += 10_000 * MS;
+    event(new SiteEvent.PeerHeard(Sites.view(third, 2, List.of(), List.of())));
+    viewOfWitness(hears(B));
+    apply(new LedgerCommand.Claim(holder, OBSERVED, 0, 0));
+    assertEquals(NOTHING, ledBy(A), "it would lose another role");
+    apply(new LedgerCommand.Release(holder, OBSERVED, 1));
     assertEquals(Optional.of(new SiteCommand.YieldLeadership(W)), ledBy(A));
   }
 
@@ -120,6 +127,7 @@ final class LeadershipTest extends HandPlay {
     becomeActive();
     apply(new LedgerCommand.Claim(b(), OBSERVED, 0, 0));
     renewed(6_000);
+    event(new SiteEvent.PeerLink(W, true, 1000));
     assertEquals(NOTHING, ledBy(B));
     assertEquals(ASKS, ledBy(W));
   }
@@ -127,8 +135,12 @@ final class LeadershipTest extends HandPlay {
   @Test
   void aHolderAsksForItOnceItHasServedForAWhile() {
     becomeActive();
+    event(new SiteEvent.PeerLink(B, true, 1000));
     assertEquals(NOTHING, ledBy(B));
     renewed(6_000);
+    event(new SiteEvent.PeerLink(B, false, -1));
+    assertEquals(NOTHING, ledBy(B), "it hears no majority");
+    event(new SiteEvent.PeerLink(B, true, 1000));
     assertEquals(ASKS, ledBy(B));
     now += 6_000 * MS;
     assertEquals(NOTHING, ledBy(A), "it leads");

@@ -1,7 +1,6 @@
 package dev.mpp.core.plan;
 
 import static dev.mpp.core.Asserts.assertContains;
-import static dev.mpp.core.Asserts.assertEndsWith;
 import static dev.mpp.core.Asserts.assertStartsWith;
 import static dev.mpp.core.plan.Facts.stopped;
 import static dev.mpp.core.plan.Facts.writable;
@@ -63,7 +62,7 @@ final class PairSeatTest extends HandPlay {
     event(new SiteEvent.PairChanged(new PairSnapshot(true, false, false, Map.of())));
     pollAfter(7000, stopped());
     assertFalse(view().eligible());
-    assertEndsWith(view().reason(), "the other site does not agree");
+    assertStartsWith(view().reason(), "the other site has agreed to nothing");
     assertEquals(Guard.LEDGER_PORT, guard(Guard.Kind.CUT_OFF).remedy());
     assertTrue(view().ranks(), "with the most data it comes first when the ledger is back");
   }

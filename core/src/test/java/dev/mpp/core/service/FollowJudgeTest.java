@@ -84,6 +84,8 @@ final class FollowJudgeTest {
     assertEquals(rejoin, remedy(REFUSED));
     assertEquals(rejoin, remedy("SSL is required, but the server has none"));
     assertStartsWith(remedy("the disk is full"), "repair what it names, then mpp recover");
+    assertStartsWith(
+        remedy(fails(90, stopped("0-1-105").connecting())), "let " + NODE + " reach its source");
 
     active.gap(GAP);
     healthy(100, replica("0-1-105"));

@@ -295,26 +295,27 @@ public record NodeSnapshot(
     return a - b > 0 ? b : a;
   }
 
+  /** Of those that are heard now. */
+  public Links links(long now) {
+    return new Links(sites(), site -> view(site, now));
+  }
+
   /** Why none of these could be granted a role without that site; empty when one could. */
   private Optional<String> outvotedWithout(SiteId lost, List<SiteId> next, long now) {
-    Links links = new Links(sites(), site -> view(site, now));
+    Links links = links(now);
     Set<SiteId> left = links.together(Set.of(lost), next.isEmpty() ? sites() : next);
     if (nobodyVotes() || links.isMajority(left)) {
       return Optional.empty();
     }
-    String whom =
-        String.join(
-            " or ", (next.isEmpty() ? left : next).stream().map(SiteId::name).sorted().toList());
-    List<String> missing = new ArrayList<>();
-    for (SiteId site : sites()) {
-      String why =
-          view(site, now)
-              .map(v -> v.mute().orElse("does not reach " + whom))
-              .orElse("is not heard");
-      if (!site.equals(lost) && !left.contains(site)) {
-        missing.add(site + " " + why);
-      }
-    }
+    Stream<SiteId> whom = Stream.concat(next.stream(), sites().stream()).filter(left::contains);
+    String apart = "does not reach " + whom.findFirst().map(SiteId::name).orElse("the others");
+    List<String> missing =
+        sites().stream()
+            .filter(s -> !s.equals(lost) && !left.contains(s))
+            .map(
+                s ->
+                    s + " " + links.mute(s).orElse(view(s, now).isEmpty() ? "is not heard" : apart))
+            .toList();
     String why = missing.isEmpty() ? "" : ": " + String.join(", ", missing);
     return Optional.of(
         "without %s only %d of %d sites could vote%s"

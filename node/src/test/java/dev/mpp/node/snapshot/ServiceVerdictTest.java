@@ -146,6 +146,14 @@ class ServiceVerdictTest {
         "DEGRADED mysql.eraser.com writable at site1 (10.1.0.1); no site to fail over to: without"
             + " site1 only 1 of 3 sites could vote: site3 has no ledger yet",
         third(s, with(third, "view", Optional.of(without))));
+    var behind = Optional.of(new SiteView.Replica("", 7, 20_000, ""));
+    SiteView fresh = with(s.local(), "replica", Optional.of(new SiteView.Replica("", 9, 100, "")));
+    verdict(
+        "DEGRADED mysql.eraser.com writable at site1 (10.1.0.1); no site to fail over to: without"
+            + " site1 only 1 of 3 sites could vote: site3 has no part in the ledger",
+        third(
+            with(s, "local", fresh),
+            with(third, "view", Optional.of(with(without, "replica", behind)))));
     var full = Optional.of(new SiteView.Replica("site1", 7, 0, "has a disk that hangs"));
     verdict(
         "DEGRADED mysql.eraser.com writable at site1 (10.1.0.1); no site to fail over to: without"

@@ -49,9 +49,9 @@ class ArchitectureTest {
           "core", 20_197,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 51_974,
+          "node", 52_010,
           "deploy", 3_267,
-          "chaos-tests", 17_856,
+          "chaos-tests", 17_879,
           "lab", 795,
           "testkit", 555);
 

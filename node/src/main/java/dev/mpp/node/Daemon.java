@@ -12,8 +12,10 @@ import dev.mpp.node.config.yaml.Problem;
 import dev.mpp.node.ledger.LedgerStartException;
 import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.operator.SystemdNotice;
+import dev.mpp.node.reload.ConfigReload;
 import dev.mpp.node.wiring.CertificateWatch;
 import dev.mpp.node.wiring.ConfiguredServers;
+import dev.mpp.node.wiring.DnsSettings;
 import dev.mpp.tls.ServerCertificate;
 import dev.mpp.tls.SiteTls;
 import java.io.IOException;
@@ -162,6 +164,7 @@ record Daemon(
       CertificateWatch.web(loaded.config())
           .flatMap(ServerCertificate::warning)
           .ifPresent(w -> warnings.add("warning: " + w));
+      zone(loaded.config());
     } catch (IOException e) {
       complain(String.valueOf(e.getMessage()));
       return WRONG_CONFIGURATION;
@@ -174,11 +177,29 @@ record Daemon(
         .findFirst()
         .filter(there -> !Files.isWritable(there))
         .map(
-            "warning: this user may not write in %s, so MPP would not start: allow that, or set data-dir"
+            "warning: run by this user, MPP could not keep its data in %s: allow that, or set data-dir"
                 ::formatted)
         .ifPresent(warnings::add);
     ConfigReport.print(System.out, loaded, warnings);
     return 0;
+  }
+
+  /** Why the next process would not start, as far as files show it. */
+  static Optional<String> unusable(ConfigReload.Source source) {
+    try {
+      MppConfig next = source.read().config();
+      var unused = CertificateWatch.site(next);
+      zone(next);
+      return Optional.empty();
+    } catch (ConfigException | IOException e) {
+      return Optional.of(PlainText.line(String.valueOf(e.getMessage())));
+    }
+  }
+
+  private static void zone(MppConfig config) throws IOException {
+    if (config.dns().isPresent() && !config.self().witness()) {
+      var unused = DnsSettings.verified(config, () -> System.currentTimeMillis() / 1000);
+    }
   }
 
   ConfigFile.Loaded read() throws ConfigException {

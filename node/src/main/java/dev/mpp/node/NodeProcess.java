@@ -340,7 +340,8 @@ final class NodeProcess implements AutoCloseable {
     Duration grace = config.twin().isPresent() ? Duration.ZERO : config.lease().restartGrace();
     boolean solo = config.mode() == MppConfig.Mode.SOLO;
     String left = LeftRoles.read(store);
-    return new Shutdown(grace, solo, store, left, node::ask, this::active, exit);
+    return new Shutdown(
+        grace, solo, store, left, node::ask, this::active, () -> Daemon.unusable(source), exit);
   }
 
   private SiteController controller(NodeStore store, SiteSettings settings, CheckpointWiring probes)

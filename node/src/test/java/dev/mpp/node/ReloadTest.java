@@ -206,6 +206,17 @@ final class ReloadTest {
   }
 
   @Test
+  void itIsNotRestartedIntoWhatWouldNotStart() throws Exception {
+    mpp("node restart --dry-run").exits(0);
+    edit("ttl: 3s", "ttl: 3s\n  dnssec: {keys: keys}");
+    mpp("node restart").exits(1).complains("it would not start again", "no such directory");
+    mpp("node restart --force --dry-run").exits(0);
+    mpp("node --config %s --check", dir.resolve("mpp.yml")).exits(2);
+    edit("dnssec:", "dnsec:");
+    mpp("node restart").exits(1).complains("it would not start again", "dnsec");
+  }
+
+  @Test
   void serversComeAndGoWhileTheActiveOneServes() throws Exception {
     String pool = "name:p;primary:%s;secondary:%s".formatted(P, S);
     int fenced = servers.get(P).fences.get();

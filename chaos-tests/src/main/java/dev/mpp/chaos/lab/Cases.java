@@ -93,6 +93,11 @@ public final class Cases {
               .by(Cases::linkAndServer)
               .takeover(LEASE)
               .target(CaseTrial.NEW_ACTIVE, 3_500, 5_000),
+          new Case(
+                  "partial-dark",
+                  "who acknowledges hears the ACTIVE site alone, which is cut off 10 s later; needs --data-sites 4 --servers 1")
+              .by(Cases::acknowledgerAlone)
+              .takeover(0),
           new Case("flap", "the ACTIVE site's uplink 2 s off and 2 s on for 2 minutes")
               .by(s -> s.isolate(s.active()))
               .with(Trait.FLAPS)
@@ -402,6 +407,25 @@ public final class Cases {
     Injury kill = s.kill(s.active(), MYSQL);
     Runnable both = () -> List.of(cut, kill).forEach(i -> i.make().run());
     return new Injury(cut.what() + ", " + kill.what(), cut.severed(), both);
+  }
+
+  private static Injury acknowledgerAlone(Scene s) {
+    if (s.lab().data().size() < 4) {
+      throw new Trouble("this case needs five members", "play it with --data-sites 4 --servers 1");
+    }
+    DatabaseServer server = s.own().acknowledging();
+    Site alone =
+        s.lab().data().stream().filter(d -> s.own().server(d) == server).findAny().orElseThrow();
+    List<Site> rest =
+        s.lab().sites().stream().filter(o -> !List.of(alone, s.active()).contains(o)).toList();
+    Runnable before =
+        () -> {
+          rest.forEach(other -> s.lab().sever(alone, other));
+          Deadline.pause(Duration.ofSeconds(10));
+        };
+    Injury dark = s.isolate(s.active());
+    return new Injury(
+        alone + " apart, then " + dark.what(), dark.severed(), before, dark.make(), dark.mend());
   }
 
   private static Injury oneDirection(Scene s) {

@@ -284,7 +284,7 @@ public record Fault(
       if (n.state().failed() && n.req() == 0 && (n.notOpened() || n.cause().equals(Cause.NONE))) {
         String watched = "it answers, and is watched for a while";
         return doubted() // which that order would end
-            .or(() -> needsOrder(What.RETURNS, watched, "at once: mpp recover {}"));
+            .or(() -> needsOrder(What.RETURNS, watched, "wait, or sooner: mpp recover {}"));
       }
       // One that is back keeps this state for some polls, in which its replication may fail.
       if (n.state() == State.FAILED_OFFLINE && n.cause().equals(Cause.NONE)) {
@@ -377,7 +377,7 @@ public record Fault(
             needsOrder(
                 What.OWN_WRITES,
                 detail,
-                "look at them: mpp errant {}; keep what is needed, then give them up: mpp rejoin {} --discard-errant --out discarded.sql --admin root");
+                "look at them: mpp errant {} --admin root; keep what is needed, then give them up: mpp rejoin {} --discard-errant --out discarded.sql --admin root");
         case LAGS ->
             found(
                 What.CATCHING_UP,

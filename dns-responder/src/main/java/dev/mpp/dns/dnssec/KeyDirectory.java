@@ -29,6 +29,8 @@ public record KeyDirectory(Path path) {
   private static final long DAY = 86_400;
   private static final long NOTICE = COPIED_BEFORE + DAY;
   private static final long USUAL_NOTICE = 7 * DAY;
+  private static final String UNREADABLE =
+      ": cannot be read; it has to belong to the user who runs MPP: ";
   private static final String PRIVATE = ".private";
   private static final String PUBLIC = ".key";
 
@@ -69,7 +71,7 @@ public record KeyDirectory(Path path) {
         } catch (NoSuchFileException e) {
           problems.add(path.resolve(name + PUBLIC) + ": missing; copy both files of a key");
         } catch (IOException e) {
-          problems.add(secret + ": cannot be read: " + e);
+          problems.add(secret + UNREADABLE + e);
         } catch (IllegalArgumentException e) {
           problems.add(secret + ": " + e.getMessage());
         }
@@ -77,7 +79,7 @@ public record KeyDirectory(Path path) {
     } catch (NoSuchFileException | NotDirectoryException e) {
       problems.add(path + ": no such directory; create it with mode 700, or correct the path");
     } catch (IOException e) {
-      problems.add(path + ": cannot be read: " + e);
+      problems.add(path + UNREADABLE + e);
     }
     if (!problems.isEmpty()) {
       throw new KeyFileException(problems);

@@ -85,8 +85,8 @@ public abstract class DnsKeys extends Subcommand {
           """
 
           Examples:
-            mpp dns keygen example.com --dir /etc/mpp/dnssec
-            mpp dns keygen example.com --dir /etc/mpp/dnssec --zsk --count 8 --every 90""")
+            mpp dns keygen db.example.com --dir /etc/mpp/dnssec
+            mpp dns keygen db.example.com --dir /etc/mpp/dnssec --zsk --count 8 --every 90""")
   public static final class Make extends DnsKeys {
     private static final int MOST = 50;
 

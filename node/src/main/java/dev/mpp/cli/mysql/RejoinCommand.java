@@ -225,7 +225,7 @@ public final class RejoinCommand extends ServersCommand {
   }
 
   private int tookBack(Divergence d, TakeBack plan) throws IOException {
-    if (!agreed(d, plan.first())) {
+    if (!agreed(d, plan.first(), "")) {
       return unconfirmed(d);
     }
 
@@ -258,13 +258,15 @@ public final class RejoinCommand extends ServersCommand {
   }
 
   /** They are written to the file first; nothing else may have changed until the answer. */
-  private boolean agreed(Divergence d, Optional<Transaction> first) throws IOException {
+  private boolean agreed(Divergence d, Optional<Transaction> first, String more)
+      throws IOException {
     boolean kept = d.errant().isEmpty() || d.write(asAdministrator(d, d.address()), first, file);
     if (!kept && yes && !copy) {
       say("--yes gives up what the file lacks only with --copy");
       return false;
     }
-    if (!yes && !confirmed(d)) {
+    String lost = "These transactions will be lost to the service; look at " + file + ". ";
+    if (!yes && !confirms(d, (d.errant().isEmpty() ? "" : lost) + more)) {
       return false;
     }
     requireUnchanged(d);
@@ -320,7 +322,7 @@ public final class RejoinCommand extends ServersCommand {
       var recover = Order.Recover.newBuilder().setServer(d.address().toString());
       // The node of another site would refuse: before anybody is asked to agree.
       var unused = nodes().ask(n -> n.preview(Order.newBuilder().setRecover(recover).build()));
-      if (!agreed(d, Optional.empty())) {
+      if (!agreed(d, Optional.empty(), "The data of this server are replaced by a copy. ")) {
         return unconfirmed(d);
       }
       Donor.requireWhole(cli(), rebuild.donor(), active.address(), another); // a question waited
@@ -354,14 +356,6 @@ public final class RejoinCommand extends ServersCommand {
           "%s has %s, which ACTIVE %s lacks: %s"
               .formatted(rebuilt.address(), errant, active.address(), otherwise));
     }
-  }
-
-  private boolean confirmed(Divergence d) {
-    String warning =
-        d.errant().isEmpty()
-            ? "The data of this server are replaced by a copy. "
-            : "These transactions will be lost to the service; look at " + file + ". ";
-    return confirms(d, warning);
   }
 
   private boolean confirms(Divergence d, String warning) {

@@ -472,7 +472,8 @@ public final class OrderCommands {
       Nodes one = nodes.answered();
       give(one, order, "mpp node restart", false);
       out()
-          .printf("waiting for it; without a supervisor start it now, in another terminal%n")
+          .printf(
+              "waiting for it; without a supervisor start it now, in another terminal: or roles move%n")
           .flush();
       long began = System.nanoTime();
       StatusReply after = await(one, before, began);

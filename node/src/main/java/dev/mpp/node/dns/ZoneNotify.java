@@ -100,8 +100,9 @@ public final class ZoneNotify extends Teller {
       // A key that is no key any more included: it is read again for the next attempt.
       counted(Result.UNANSWERED);
       trouble = String.valueOf(e.getMessage());
+      // Never given up: the warning has to end when the secondary is back.
       nextAt = System.nanoTime() + backoff(ATTEMPTS - left, 500, 8_000);
-      left--;
+      left = Math.max(1, left - 1);
     }
   }
 

@@ -62,6 +62,8 @@ final class Draft {
         deployment: mysql
         # Which site this host is. The rest of the file is the same everywhere; or: mpp node --site
         site: %s
+        # Without the package: a folder that MPP's user may write.
+        # data-dir: /var/lib/mpp
 
         # How MPP's processes talk to each other. true: in plain text, over a private network or a tunnel.
         # Elsewhere remove this line, take the next one, and make the files with mpp certs.
@@ -198,8 +200,12 @@ final class Draft {
     line("    replication: managed");
     boolean tls = tree.login().map(Portrait.Source::tls).orElse(true);
     line(
-        "    replication-account: {user: %s, password-file: %s, tls: %s}"
-            .formatted(Yaml.scalar(account), Question.REPLICATION_PASSWORD_FILE.token(), tls));
+        "    replication-account: {user: %s, password-file: %s, tls: %s}%s"
+            .formatted(
+                Yaml.scalar(account),
+                Question.REPLICATION_PASSWORD_FILE.token(),
+                tls,
+                tls ? "" : " # as today: rows travel unencrypted"));
   }
 
   /** A comment, broken between words, and indented as the text is. */

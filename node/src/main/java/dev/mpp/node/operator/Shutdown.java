@@ -14,6 +14,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,6 +44,7 @@ public final class Shutdown {
   private final String before;
   private final Function<SiteEvent, CompletableFuture<List<Answer>>> loop;
   private final Function<ServiceName, List<NodeAddress>> active;
+  private final Supplier<Optional<String>> unusable;
   private final IntConsumer exit;
   private volatile CompletableFuture<SiteCommand> outcome = new CompletableFuture<>();
   private volatile boolean ready;
@@ -54,6 +56,7 @@ public final class Shutdown {
    * @param before what the process before this one left ({@link LeftRoles#read})
    * @param loop takes an order and answers it
    * @param active the nodes of a service that are ACTIVE now
+   * @param unusable why the next process would not start
    * @param exit ends the process with a status, on a thread of its own
    */
   public Shutdown(
@@ -63,6 +66,7 @@ public final class Shutdown {
       String before,
       Function<SiteEvent, CompletableFuture<List<Answer>>> loop,
       Function<ServiceName, List<NodeAddress>> active,
+      Supplier<Optional<String>> unusable,
       IntConsumer exit) {
     this.grace = grace;
     this.alone = alone;
@@ -70,6 +74,7 @@ public final class Shutdown {
     this.before = before;
     this.loop = loop;
     this.active = active;
+    this.unusable = unusable;
     this.exit = exit;
   }
 
@@ -116,9 +121,13 @@ public final class Shutdown {
 
   private Optional<Answer> obstacle(SiteEvent.OperatorRestart order) {
     String why = "lease.restart-grace is 0, so a restart gives up whatever is held here";
-    return grace.isZero() && !alone && !order.ends()
-        ? Optional.of(Answer.refused(why, "to restart all the same: --force"))
-        : Optional.empty();
+    return order.ends()
+        ? Optional.empty()
+        : unusable
+            .get()
+            .map(what -> "it would not start again: " + what)
+            .or(() -> Optional.of(why).filter(_ -> grace.isZero() && !alone))
+            .map(what -> Answer.refused(what, "to restart all the same: --force"));
   }
 
   /** An operator's order; completes with what to tell who gave it. */
@@ -150,7 +159,7 @@ public final class Shutdown {
     return Answer.begun(
         alone
             ? "it ends; its servers take writes without it if they can, or are fenced"
-            : "it ends; if a server of its site is ACTIVE, that is fenced and another site takes over");
+            : "it ends; if it manages an ACTIVE server, that is fenced and another site takes over");
   }
 
   private void exit(int status) {

@@ -198,9 +198,10 @@ public final class Chronicle {
   /**
    * Since when something is so.
    *
+   * @param formed since when it is as {@code fault} says
    * @param known whether that was seen to begin
    */
-  private record Since(long nanos, boolean known, Fault fault, boolean told) {}
+  private record Since(long nanos, long formed, boolean known, Fault fault, boolean told) {}
 
   private record Broken(ServiceName service, String subject) {}
 
@@ -317,7 +318,9 @@ public final class Chronicle {
           told = true;
           news.add(trouble(service, f, "BEGINS", f.text(OptionalLong.empty()), 0));
         }
-        next.putIfAbsent(key, new Since(since, known, f, told));
+        long formed =
+            before == null ? since : before.fault().what() == f.what() ? before.formed() : now;
+        next.putIfAbsent(key, new Since(since, formed, known, f, told));
       }
       s.sites().forEach(site -> unwell(s, site, service.name(), now, next));
     }
@@ -384,14 +387,20 @@ public final class Chronicle {
       String who = n.address().toString();
       Fault f = new Fault(site, Optional.of(n.address()), Fault.What.RETURNS, who, "", "", false);
       Broken key = key(service, f);
-      next.putIfAbsent(key, faults.getOrDefault(key, new Since(now, looked, f, false)));
+      next.putIfAbsent(key, faults.getOrDefault(key, new Since(now, now, looked, f, false)));
     }
   }
 
   /** Milliseconds for which a fault has lasted; empty when it was there before the first look. */
   public synchronized OptionalLong lasts(ServiceName service, Fault f, long now) {
     Since since = faults.get(key(service, f));
-    return since == null ? OptionalLong.empty() : millis(since.known(), now - since.nanos());
+    if (since == null) {
+      return OptionalLong.empty();
+    }
+    // A server is out of order since it failed, in whichever form; all else has its own beginning.
+    boolean own = f.what().compareTo(Fault.What.NOT_REPLICATING) > 0;
+    long from = own ? since.formed() : since.nanos();
+    return millis(since.known() || from != since.nanos(), now - from);
   }
 
   // ---- who takes the writes -----------------------------------------------------------------

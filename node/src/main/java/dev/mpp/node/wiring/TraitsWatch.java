@@ -65,7 +65,11 @@ public final class TraitsWatch extends Rounds {
     String refusal = "";
     final LagOfTheDay lag = new LagOfTheDay();
     long due;
+    long took;
+
+    /** Of the last two looks the shorter: one is slow in a new process, or on a busy host. */
     long costs;
+
     String problem = "";
     @Nullable ServerTraits last;
 
@@ -208,7 +212,8 @@ public final class TraitsWatch extends Rounds {
     long begin = node.nanos();
     Optional<ServerTraits> read = read(w);
     long end = node.nanos();
-    w.costs = end - begin;
+    w.costs = Math.min(w.took, end - begin);
+    w.took = end - begin;
     w.due = end + Math.max(Math.max(EVERY, servers.size() * APART), w.costs * SHARE);
     ServerTraits traits = read.map(t -> t.measured(ServerTraits.LAG, w.lag.most())).orElse(null);
     if (traits != null && !traits.equals(w.last)) {

@@ -228,7 +228,15 @@ public final class PaperSite implements AutoCloseable {
                 Map.of(),
                 node::shown,
                 j -> {}),
-            new Shutdown(Duration.ZERO, false, store, "", loop::ask, s -> List.of(), status -> {}),
+            new Shutdown(
+                Duration.ZERO,
+                false,
+                store,
+                "",
+                loop::ask,
+                s -> List.of(),
+                Optional::empty,
+                status -> {}),
             Standby.Known.NOTHING,
             () -> {
               throw new IllegalStateException("not started from a file");

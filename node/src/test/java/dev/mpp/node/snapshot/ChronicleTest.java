@@ -9,6 +9,7 @@ import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.Management;
 import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.lease.SwitchoverEntry;
+import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.Gap;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeType;
@@ -41,6 +42,7 @@ class ChronicleTest {
   private long epoch = 7;
   private NodeAddress second = Snapshots.P2;
   private boolean dead;
+  private Cause cause = Cause.NONE;
   private boolean heard = true;
   private boolean renews = true;
   private boolean quorum = true;
@@ -57,8 +59,15 @@ class ChronicleTest {
             broken ? Status.FAIL : Status.OK,
             broken ? State.FAILED_OFFLINE : active.equals(site) ? State.ACTIVE : State.STANDBY,
             "");
-    var trouble = Optional.of(PollTrouble.REFUSED).filter(_ -> broken);
-    return with(n, "lastWallMillis", now / (500 * MS), "trouble", trouble);
+    var trouble = Optional.of(PollTrouble.REFUSED).filter(_ -> broken && cause.equals(Cause.NONE));
+    return with(
+        n,
+        "lastWallMillis",
+        now / (500 * MS),
+        "trouble",
+        trouble,
+        "cause",
+        broken ? cause : Cause.NONE);
   }
 
   private NodeSnapshot snapshot() {
@@ -252,6 +261,18 @@ class ChronicleTest {
     lastWord = now;
     pass(4_000);
     assertEquals("site2 has not answered for 9 s; site1 takes over in 2 s", verdict());
+  }
+
+  /** An errant write that is dated to the crash would look like a commit that was not confirmed. */
+  @Test
+  void whatComesAfterAFailureHasItsOwnBeginning() {
+    active = SITE1;
+    pass(1_000);
+    dead = true;
+    pass(30_000);
+    cause = Cause.Kind.OWN_WRITES.of("0-2-7");
+    pass(4_000);
+    assertTrue(verdict().contains("has had writes of its own for 4 s"), verdict());
   }
 
   @Test

@@ -239,7 +239,7 @@ class ServiceVerdictTest {
     verdict(
         "DEGRADED mysql.eraser.com site2's database is coming back (it answers, and is watched for a"
             + " while); writable at site1 (10.1.0.1) without a standby -> on the MPP host of site2:"
-            + " at once: mpp recover 10.2.0.1:3306",
+            + " wait, or sooner: mpp recover 10.2.0.1:3306",
         site2(barred(Guard.Kind.NOT_IN_SYNC, "catch up"), "nodes", List.of(back)));
   }
 

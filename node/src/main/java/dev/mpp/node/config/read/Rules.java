@@ -513,8 +513,8 @@ final class Rules {
     boolean pools = config.services().stream().anyMatch(s -> s.at(id).isPresent());
     when(!site.witness() && !pools, at, "no-pool", id);
     // Without an external checkpoint a site cannot tell "the others are gone" from "I am".
-    boolean alone = config.sites().size() == 1;
-    when(pools && !alone && !probes(id, "external:"), top, "no-external", id);
+    boolean looks = config.mode() == Mode.PAIR || (config.sites().size() > 1 && probes(id, ""));
+    when(pools && looks && !probes(id, "external:"), top, "no-external", id);
     // In a pair checkpoints are the only evidence.
     when(config.mode() == Mode.PAIR && !probes(id, "edge:"), at, "no-edge", id);
   }

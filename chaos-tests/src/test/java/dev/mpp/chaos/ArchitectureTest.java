@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_197,
+          "core", 20_198,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 52_010,
+          "node", 52_013,
           "deploy", 3_267,
           "chaos-tests", 17_879,
           "lab", 795,

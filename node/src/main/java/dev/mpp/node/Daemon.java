@@ -188,7 +188,7 @@ record Daemon(
   static Optional<String> unusable(ConfigReload.Source source) {
     try {
       MppConfig next = source.read().config();
-      var unused = CertificateWatch.site(next);
+      var unused = List.of(CertificateWatch.site(next), CertificateWatch.web(next));
       zone(next);
       return Optional.empty();
     } catch (ConfigException | IOException e) {

@@ -97,7 +97,9 @@ public final class OperatorQuestionsTest extends AtBench {
     var behind = Optional.of(new SiteView.Replica("", 1250, 20_000, ""));
     var view = Optional.of(with(secondView(s), "replica", behind));
     var second = with(s.peers().getFirst(), "view", view);
-    var local = with(s.local(), "replica", Optional.of(new SiteView.Replica("", 1300, 100, "")));
+    var fresh = Optional.of(new SiteView.Replica("", 1300, 100, ""));
+    var link = with(s.local().links().getFirst(), "peer", second.site(), "up", true);
+    var local = with(s.local(), "replica", fresh, "links", List.of(link));
     control.snapshot = with(s, "local", local, "peers", List.of(second, s.peers().getLast()));
     mpp("status").flat().says("! site2 is heard, but has no part in the ledger: open ports.ledger");
   }

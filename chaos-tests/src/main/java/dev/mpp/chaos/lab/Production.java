@@ -163,7 +163,7 @@ public record Production(
   }
 
   private static String member(Site site) {
-    String role = site.witness() ? "witness: true" : "priority: " + (150 - 50 * site.number());
+    String role = site.witness() ? "witness: true" : "priority: " + 100 / site.number();
     return "  - {name: %s, address: %s, %s}".formatted(site, site.address(), role);
   }
 

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Who could agree on something with whom, by the links that the members of the ledger show.
@@ -16,7 +17,7 @@ import java.util.function.Function;
  */
 public record Links(Collection<SiteId> members, Function<SiteId, Optional<SiteView>> views) {
   /** Milliseconds; by then another leader has been tried. */
-  private static final long BEHIND = 15_000;
+  public static final long BEHIND = 15_000;
 
   /**
    * The largest group of voters that a leader among them reaches.
@@ -48,14 +49,17 @@ public record Links(Collection<SiteId> members, Function<SiteId, Optional<SiteVi
         .or(() -> Optional.of("has no part in the ledger").filter(_ -> behind(member)));
   }
 
-  /** It is heard, and has long been without what another member has of the ledger. */
+  /**
+   * It has long been without what others have of the ledger, though it hears them all. Who only
+   * misses the leader votes as soon as that one is lost.
+   */
   public boolean behind(SiteId member) {
-    long age =
-        replica(member).filter(r -> r.mute().isEmpty()).map(Replica::freshAgeMillis).orElse(0L);
-    return age > BEHIND
-        && members.stream()
-            .flatMap(m -> replica(m).stream())
-            .anyMatch(r -> r.freshAgeMillis() >= 0 && r.freshAgeMillis() < BEHIND / 2);
+    if (replica(member).filter(r -> r.mute().isEmpty() && r.freshAgeMillis() > BEHIND).isEmpty()) {
+      return false;
+    }
+    Predicate<Replica> fresh = r -> r.freshAgeMillis() >= 0 && r.freshAgeMillis() < BEHIND / 2;
+    var ahead = members.stream().filter(m -> replica(m).filter(fresh).isPresent()).toList();
+    return !ahead.isEmpty() && ahead.stream().allMatch(m -> linked(member, m));
   }
 
   private Optional<Replica> replica(SiteId member) {

@@ -67,8 +67,8 @@ public record SiteView(
    * The site's replica of the ledger.
    *
    * @param leader as it knows it; empty when unknown
-   * @param freshAgeMillis it held everything that was committed so long before the view; -1 before
-   *     the first command it proposed was applied
+   * @param freshAgeMillis it held everything that was committed so long before the view; before the
+   *     first command it proposed was applied -1, and after {@link Links#BEHIND} its own age
    * @param mute why the site cannot vote, as the rest of a sentence; empty when it can
    */
   public record Replica(String leader, long appliedIndex, long freshAgeMillis, String mute) {}

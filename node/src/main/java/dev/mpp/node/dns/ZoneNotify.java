@@ -25,7 +25,6 @@ import org.xbill.DNS.Type;
  */
 public final class ZoneNotify extends Teller {
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
-  private static final int ATTEMPTS = 8;
 
   /** What became of a message, counted. */
   enum Result {
@@ -41,10 +40,10 @@ public final class ZoneNotify extends Teller {
   private volatile long told = -1;
   private volatile String trouble = "";
 
-  /** The serial of the last attempt, and how many more there may be for it. */
+  /** The serial of the last attempt, and how many there were for it. */
   private long tried = -1;
 
-  private int left;
+  private int attempts;
   private long nextAt;
 
   /**
@@ -64,19 +63,20 @@ public final class ZoneNotify extends Teller {
     wake();
   }
 
-  /** Until an answer, a newer serial, or too many attempts: its refresh time is left then. */
+  /** Until it is acknowledged, ever more rarely: the warning has to end when that is mended. */
   @Override
   long step() {
     long serial = wanted;
     if (serial != tried) {
       tried = serial;
-      left = ATTEMPTS;
+      attempts = 0;
       nextAt = System.nanoTime();
     }
-    if (left > 0 && nextAt - System.nanoTime() <= 0) {
+    if (told != serial && nextAt - System.nanoTime() <= 0) {
       tell(serial);
+      nextAt = System.nanoTime() + backoff(attempts++, 500, 30_000);
     }
-    return left == 0 ? IDLE : Math.max(1, (nextAt - System.nanoTime()) / 1_000_000);
+    return told == serial ? IDLE : Math.max(1, (nextAt - System.nanoTime()) / 1_000_000);
   }
 
   private void tell(long serial) {
@@ -87,7 +87,6 @@ public final class ZoneNotify extends Teller {
     try {
       Optional<TSIG> with = key.isEmpty() ? Optional.empty() : Optional.of(key.get().read().tsig());
       int rcode = new DnsClient(server, TIMEOUT, with).exchange(notify, false).getRcode();
-      left = 0;
       if (rcode == Rcode.NOERROR) {
         counted(Result.ACKNOWLEDGED);
         told = serial;
@@ -100,9 +99,6 @@ public final class ZoneNotify extends Teller {
       // A key that is no key any more included: it is read again for the next attempt.
       counted(Result.UNANSWERED);
       trouble = String.valueOf(e.getMessage());
-      // Never given up: the warning has to end when the secondary is back.
-      nextAt = System.nanoTime() + backoff(ATTEMPTS - left, 500, 8_000);
-      left = Math.max(1, left - 1);
     }
   }
 

@@ -8,6 +8,7 @@ import dev.mpp.core.journal.JournalHead;
 import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.model.Answer;
+import dev.mpp.core.model.Links;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -101,6 +102,7 @@ public final class NodeLoop implements AutoCloseable {
   private final Mailbox<Letter> mailbox = new Mailbox<>(MAILBOX);
   private final SnapshotPace pace = new SnapshotPace();
   private final List<Runnable> answers = new ArrayList<>();
+  private long shownSince = LeaseClock.NEVER;
   private final Thread thread = Thread.ofPlatform().name("loop").unstarted(this::run);
   private final Map<ServiceName, PoolState> seen = new HashMap<>();
 
@@ -385,7 +387,9 @@ public final class NodeLoop implements AutoCloseable {
 
   private SiteView.Replica replica(Agreement.Health ledger, long now) {
     long fresh = controller.ledgerFreshAt();
-    long age = fresh == LeaseClock.NEVER ? -1 : (now - fresh) / 1_000_000;
+    shownSince = LeaseClock.since(true, shownSince, now);
+    long age = (now - (fresh == LeaseClock.NEVER ? shownSince : fresh)) / 1_000_000;
+    age = fresh == LeaseClock.NEVER && age <= Links.BEHIND ? -1 : age;
     String mute =
         controller
             .twin()

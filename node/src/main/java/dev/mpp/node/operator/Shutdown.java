@@ -121,13 +121,13 @@ public final class Shutdown {
 
   private Optional<Answer> obstacle(SiteEvent.OperatorRestart order) {
     String why = "lease.restart-grace is 0, so a restart gives up whatever is held here";
-    return order.ends()
-        ? Optional.empty()
-        : unusable
-            .get()
-            .map(what -> "it would not start again: " + what)
-            .or(() -> Optional.of(why).filter(_ -> grace.isZero() && !alone))
-            .map(what -> Answer.refused(what, "to restart all the same: --force"));
+    String mend = "correct that; if only the environment or the version is new: --force";
+    if (order.ends()) {
+      return Optional.empty();
+    }
+    return grace.isZero() && !alone
+        ? Optional.of(Answer.refused(why, "to restart all the same: --force"))
+        : unusable.get().map(what -> Answer.refused("it would not start again: " + what, mend));
   }
 
   /** An operator's order; completes with what to tell who gave it. */

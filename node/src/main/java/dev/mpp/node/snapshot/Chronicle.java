@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -318,8 +319,7 @@ public final class Chronicle {
           told = true;
           news.add(trouble(service, f, "BEGINS", f.text(OptionalLong.empty()), 0));
         }
-        long formed =
-            before == null ? since : before.fault().what() == f.what() ? before.formed() : now;
+        long formed = before == null ? since : goesOn(before.fault(), f) ? before.formed() : now;
         next.putIfAbsent(key, new Since(since, formed, known, f, told));
       }
       s.sites().forEach(site -> unwell(s, site, service.name(), now, next));
@@ -394,13 +394,18 @@ public final class Chronicle {
   /** Milliseconds for which a fault has lasted; empty when it was there before the first look. */
   public synchronized OptionalLong lasts(ServiceName service, Fault f, long now) {
     Since since = faults.get(key(service, f));
-    if (since == null) {
-      return OptionalLong.empty();
-    }
-    // A server is out of order since it failed, in whichever form; all else has its own beginning.
-    boolean own = f.what().compareTo(Fault.What.NOT_REPLICATING) > 0;
-    long from = own ? since.formed() : since.nanos();
-    return millis(since.known() || from != since.nanos(), now - from);
+    return since == null
+        ? OptionalLong.empty()
+        : millis(since.known() || since.formed() != since.nanos(), now - since.formed());
+  }
+
+  /**
+   * A server is out of order since it failed, in whichever form; all else has its own beginning.
+   */
+  private static boolean goesOn(Fault before, Fault f) {
+    Predicate<Fault> fails = x -> x.what().compareTo(Fault.What.NOT_REPLICATING) <= 0;
+    return before.what() == f.what()
+        || (fails.test(f) && (fails.test(before) || before.what() == Fault.What.RETURNS));
   }
 
   // ---- who takes the writes -----------------------------------------------------------------

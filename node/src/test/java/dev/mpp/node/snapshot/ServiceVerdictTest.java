@@ -154,6 +154,14 @@ class ServiceVerdictTest {
         third(
             with(s, "local", fresh),
             with(third, "view", Optional.of(with(without, "replica", behind)))));
+    verdict( // it misses the leader only
+        "OK  mysql.eraser.com writable at site1 (10.1.0.1); site2 ready to take over",
+        third(
+            with(
+                s,
+                "local",
+                with(fresh, "links", List.of(with(fresh.links().getFirst(), "up", false)))),
+            with(third, "view", Optional.of(with(without, "replica", behind)))));
     var full = Optional.of(new SiteView.Replica("site1", 7, 0, "has a disk that hangs"));
     verdict(
         "DEGRADED mysql.eraser.com writable at site1 (10.1.0.1); no site to fail over to: without"

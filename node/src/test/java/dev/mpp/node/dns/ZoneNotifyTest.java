@@ -1,0 +1,38 @@
+package dev.mpp.node.dns;
+
+import dev.mpp.node.mysql.Eventually;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.xbill.DNS.Rcode;
+
+final class ZoneNotifyTest {
+  private static final Duration SOON = Duration.ofSeconds(20);
+
+  @Test
+  void theWarningEndsWhenTheSecondaryIsMended() throws Exception {
+    try (var secondary = new DatagramSocket(0, InetAddress.getLoopbackAddress());
+        var notify =
+            new ZoneNotify(
+                "shop.test.",
+                (InetSocketAddress) secondary.getLocalSocketAddress(),
+                Optional.empty())) {
+      secondary.setSoTimeout((int) SOON.toMillis());
+      notify.start();
+      notify.announce(7);
+      for (int rcode : new int[] {Rcode.REFUSED, Rcode.NOERROR}) {
+        var packet = new DatagramPacket(new byte[512], 512);
+        secondary.receive(packet);
+        packet.getData()[2] |= (byte) 0x80; // QR, RFC 1035 4.1.1
+        packet.getData()[3] = (byte) rcode;
+        secondary.send(packet);
+        Eventually.within(
+            SOON, Rcode.string(rcode), () -> notify.alarm().isEmpty() == (rcode == Rcode.NOERROR));
+      }
+    }
+  }
+}

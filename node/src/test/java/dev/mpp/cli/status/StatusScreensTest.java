@@ -52,7 +52,9 @@ final class StatusScreensTest extends AtBench {
             List.of(),
             "pools",
             List.of());
-    List<Peer> peers = List.of(heard(withoutRouter(second)), heard(witness));
+    var link = with(second.links().getFirst(), "up", true); // to the witness
+    List<Peer> peers =
+        List.of(heard(with(withoutRouter(second), "links", List.of(link))), heard(witness));
     return with(s, "local", withoutRouter(s.local()), "peers", peers, "insecure", false);
   }
 

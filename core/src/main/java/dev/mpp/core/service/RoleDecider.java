@@ -380,7 +380,7 @@ public final class RoleDecider {
   }
 
   private String own(long now) {
-    Eligibility e = state.eligibility.toClaim(now);
+    Eligibility e = state.ready(now);
     return e.ok() ? e.reason() : "not eligible: " + e.reason();
   }
 

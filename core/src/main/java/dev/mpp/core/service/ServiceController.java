@@ -1,6 +1,7 @@
 package dev.mpp.core.service;
 
 import dev.mpp.core.event.CommandIds;
+import dev.mpp.core.event.Eligibility;
 import dev.mpp.core.event.Overrides;
 import dev.mpp.core.event.PeerTrack;
 import dev.mpp.core.event.PoolVerdict;
@@ -724,6 +725,18 @@ public final class ServiceController {
 
   public String sentence() {
     return snapshot.sentence(role.last());
+  }
+
+  /**
+   * Whether it could take the role, as people are told: the ledger would have to hear its claim.
+   */
+  Eligibility ready(long now) {
+    Eligibility e = eligibility.toClaim(now);
+    return siteGuards.of(this, now).stream()
+        .filter(g -> e.ok() && g.kind() == Guard.Kind.CUT_OFF)
+        .map(g -> new Eligibility(false, g::what, e.advance()))
+        .findFirst()
+        .orElse(e);
   }
 
   public PoolView view(long now, Map<NodeAddress, Long> skipped) {

@@ -80,12 +80,7 @@ final class ServiceStatus {
 
   private PoolView build(
       Decision decided, List<Guard> site, long now, Map<NodeAddress, Long> skipped) {
-    Eligibility e = state.eligibility.toClaim(now);
-    Optional<String> cutOff =
-        site.stream()
-            .filter(g -> e.ok() && g.kind() == Guard.Kind.CUT_OFF)
-            .findAny()
-            .map(Guard::what);
+    Eligibility e = state.ready(now);
     PoolState pool = state.pool();
     List<NodeView> nodes = new ArrayList<>(pool.nodes().size());
     for (PoolState.Node n : pool.nodes()) {
@@ -96,8 +91,8 @@ final class ServiceStatus {
         state.name(),
         pool.config().name(),
         state.verdict.ok() ? Status.OK : Status.FAIL,
-        e.ok() && cutOff.isEmpty(),
-        pool.active().isPresent() ? sentence(decided) : cutOff.orElseGet(e::reason),
+        e.ok(),
+        pool.active().isPresent() ? sentence(decided) : e.reason(),
         Optional.ofNullable(state.candidates.next()).map(t -> t.known().executed()),
         e.advance(),
         nodes,

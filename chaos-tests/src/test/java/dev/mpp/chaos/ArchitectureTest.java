@@ -49,7 +49,7 @@ class ArchitectureTest {
           "core", 20_202,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 52_013,
+          "node", 52_012,
           "deploy", 3_267,
           "chaos-tests", 17_879,
           "lab", 795,

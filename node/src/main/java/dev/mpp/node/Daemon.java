@@ -12,6 +12,7 @@ import dev.mpp.node.config.yaml.Problem;
 import dev.mpp.node.ledger.LedgerStartException;
 import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.operator.SystemdNotice;
+import dev.mpp.node.poll.PollClock;
 import dev.mpp.node.reload.ConfigReload;
 import dev.mpp.node.wiring.CertificateWatch;
 import dev.mpp.node.wiring.ConfiguredServers;
@@ -198,7 +199,8 @@ record Daemon(
 
   private static void zone(MppConfig config) throws IOException {
     if (config.dns().isPresent() && !config.self().witness()) {
-      var unused = DnsSettings.verified(config, () -> System.currentTimeMillis() / 1000);
+      // Keys and signatures are dated in Unix time (RFC 4034, 3.1.5).
+      var unused = DnsSettings.verified(config, () -> PollClock.system().wallMillis() / 1000);
     }
   }
 

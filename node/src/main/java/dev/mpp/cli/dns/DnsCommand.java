@@ -56,7 +56,7 @@ import picocli.CommandLine.Option;
         Examples:
           mpp dns --zone example.com.zone --check
           mpp dns --zone example.com.zone --listen 192.0.2.53 --listen '[2001:db8::53]:53'
-          mpp dns keygen db.example.com --dir /etc/mpp/dnssec
+          mpp dns keygen example.com --dir /etc/mpp/dnssec
           mpp dns --zone example.com.zone --dnssec /etc/mpp/dnssec
           mpp dns query db.example.com --config /etc/mpp/mpp.yml
           mpp dns check --config /etc/mpp/mpp.yml

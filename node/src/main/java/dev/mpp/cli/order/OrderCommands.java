@@ -439,7 +439,7 @@ public final class OrderCommands {
           """
 
           The process ends with status 10: a supervisor has to start it again (systemd: \
-          Restart=on-failure or always). Refused when the restart would cost writes, with the \
+          Restart=on-failure or always). Refused when the restart would cost writes or mpp.yml would not start, with the \
           reason. Before a long stop: mpp site drain.
           Exit status: 0 restarted, and every role is where it was; 1 refused, or a role moved; 2 \
           wrong usage; 3 not reachable, or it did not come back.""")

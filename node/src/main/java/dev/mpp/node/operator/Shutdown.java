@@ -122,12 +122,11 @@ public final class Shutdown {
   private Optional<Answer> obstacle(SiteEvent.OperatorRestart order) {
     String why = "lease.restart-grace is 0, so a restart gives up whatever is held here";
     String mend = "correct that; if only the environment or the version is new: --force";
-    if (order.ends()) {
-      return Optional.empty();
-    }
-    return grace.isZero() && !alone
+    // First: who is told to give --force for the other reason would never hear of it.
+    Optional<String> broken = order.ends() ? Optional.empty() : unusable.get();
+    return broken.isEmpty() && grace.isZero() && !alone && !order.ends()
         ? Optional.of(Answer.refused(why, "to restart all the same: --force"))
-        : unusable.get().map(what -> Answer.refused("it would not start again: " + what, mend));
+        : broken.map(what -> Answer.refused("it would not start again: " + what, mend));
   }
 
   /** An operator's order; completes with what to tell who gave it. */

@@ -18,7 +18,6 @@ import dev.mpp.node.wiring.CertificateWatch;
 import dev.mpp.node.wiring.ConfiguredServers;
 import dev.mpp.node.wiring.DnsSettings;
 import dev.mpp.tls.ServerCertificate;
-import dev.mpp.tls.SiteTls;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -136,7 +135,10 @@ record Daemon(
       LOG.warn("{}:{}: {} ({})", w.file(), w.line(), w.what(), w.remedy());
     }
     MppConfig config = loaded.config();
-    if (!unproven(config, LOG::warn)) {
+    try {
+      unproven(config, LOG::warn);
+    } catch (UncheckedIOException e) {
+      complain(String.valueOf(e.getMessage()));
       return WRONG_CONFIGURATION;
     }
     List<SiteConfig.Instance> two = config.self().instances();
@@ -158,19 +160,9 @@ record Daemon(
     ConfigReport.warn(System.out, loaded);
     List<String> warnings = new ArrayList<>();
     try {
-      SiteTls tls = CertificateWatch.site(loaded.config()).orElse(null);
-      if (tls != null) {
-        System.out.printf("certificates of %s until %s%n", tls.identity(), tls.expires());
-      }
-      CertificateWatch.web(loaded.config())
-          .flatMap(ServerCertificate::warning)
-          .ifPresent(w -> warnings.add("warning: " + w));
-      zone(loaded.config());
-    } catch (IOException e) {
+      tryFiles(loaded.config(), System.out::println, warnings::add);
+    } catch (IOException | UncheckedIOException e) {
       complain(String.valueOf(e.getMessage()));
-      return WRONG_CONFIGURATION;
-    }
-    if (!unproven(loaded.config(), warnings::add)) {
       return WRONG_CONFIGURATION;
     }
     Stream.iterate(loaded.config().dataDir(), Objects::nonNull, Path::getParent)
@@ -188,16 +180,23 @@ record Daemon(
   /** Why the next process would not start, as far as files show it. */
   static Optional<String> unusable(ConfigReload.Source source) {
     try {
-      MppConfig next = source.read().config();
-      var unused = List.of(CertificateWatch.site(next), CertificateWatch.web(next));
-      zone(next);
+      tryFiles(source.read().config(), _ -> {}, _ -> {});
       return Optional.empty();
-    } catch (ConfigException | IOException e) {
+    } catch (ConfigException | IOException | UncheckedIOException e) {
       return Optional.of(PlainText.line(String.valueOf(e.getMessage())));
     }
   }
 
-  private static void zone(MppConfig config) throws IOException {
+  /** Reads what the configuration names and a start needs: certificates, the zone and its keys. */
+  private static void tryFiles(MppConfig config, Consumer<String> facts, Consumer<String> warnings)
+      throws IOException {
+    CertificateWatch.site(config)
+        .ifPresent(
+            tls -> facts.accept("certificates of " + tls.identity() + " until " + tls.expires()));
+    CertificateWatch.web(config)
+        .flatMap(ServerCertificate::warning)
+        .ifPresent(w -> warnings.accept("warning: " + w));
+    unproven(config, warnings);
     if (config.dns().isPresent() && !config.self().witness()) {
       // Keys and signatures are dated in Unix time (RFC 4034, 3.1.5).
       var unused = DnsSettings.verified(config, () -> PollClock.system().wallMillis() / 1000);
@@ -221,17 +220,10 @@ record Daemon(
     System.err.println("mpp node: " + PlainText.line(what));
   }
 
-  /** Names servers that anybody could stand in for; false if that cannot be told. */
-  private static boolean unproven(MppConfig config, Consumer<String> to) {
-    if (config.self().witness()) {
-      return true; // it logs in nowhere
-    }
-    try {
+  /** Names servers that anybody could stand in for. A witness logs in nowhere. */
+  private static void unproven(MppConfig config, Consumer<String> to) {
+    if (!config.self().witness()) {
       ConfiguredServers.unproven(config).forEach(w -> to.accept("warning: " + w));
-      return true;
-    } catch (UncheckedIOException e) {
-      complain(String.valueOf(e.getMessage()));
-      return false;
     }
   }
 

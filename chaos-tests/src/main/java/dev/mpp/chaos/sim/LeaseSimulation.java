@@ -150,6 +150,11 @@ public final class LeaseSimulation {
         injuries.active(world.services.getFirst()).ifPresent(injuries::strangerInPartition);
       }
     }
+    if (world.ledger instanceof SimLedger ledger && shape.observing() && shape.members() > 2) {
+      for (int i = 0; i < 4 && unhealed.isEmpty() && safe() && world.injuries == null; i++) {
+        unhealed = forGood(ledger, i == 0);
+      }
+    }
     return new Result(
         seed,
         List.copyOf(world.checker.violations()),
@@ -370,17 +375,53 @@ public final class LeaseSimulation {
     }
     boolean able = injuries.last(active) && ready(service, active);
     boolean listed = world.ledger.entry(service.name).inSync().size() > 1;
-    SimSite lost = world.sites[active.site];
-    world.tell("LOST " + lost.id);
-    lost.keptDown = true;
-    lost.kill(true);
-    if (!active.diskHangs()) {
-      world.serversAt(lost).forEach(faults::crash);
-    }
+    faults.lose(world.sites[active.site], !active.diskHangs());
     world.pass(45_000 * MS);
     if (able && listed && service.writer().isEmpty()) {
       world.checker.leftAlone(service, said(service), world.time.now());
     }
+  }
+
+  /**
+   * Links are cut, or a site or a server is lost, and that stays so. A server that was current must
+   * confirm writes again if a leader of the ledger could reach its site; then nothing moves.
+   */
+  private List<String> forGood(SimLedger ledger, boolean cuts) {
+    List<SimServer> current = world.servers().stream().filter(this::isCurrent).toList();
+    if (cuts) {
+      faults.cutForGood();
+    } else {
+      faults.loseForGood();
+    }
+    world.pass(SETTLE);
+    List<Object> before = ledger.standing();
+    world.pass(STAYS);
+    for (SimServer s : current) {
+      SimSite site = world.sites[s.site];
+      // An ACTIVE that is being cut off may just have taken it off the list.
+      boolean dropped =
+          cuts && world.shape.rpoZero() && !ledger.entry(s.service.name).inSync().contains(site.id);
+      if (s.up && site.alive() && !dropped && ledger.serves(s.site) && !confirms(s.service)) {
+        return List.of("no write is confirmed, though " + s.address + " could" + said(s.service));
+      }
+    }
+    return before.equals(ledger.standing())
+        ? List.of()
+        : List.of("no rest, though nothing changes: " + before + ", " + ledger.standing());
+  }
+
+  private boolean isCurrent(SimServer s) {
+    SimServer writer = s.service.writer().orElse(null);
+    return confirms(s.service)
+        && world.shape.bound().isEmpty()
+        && world.ledger.entry(s.service.name).paused().isEmpty()
+        && !world.isForReports(s.address)
+        && world.sites[s.site].pool(s.service.name).contains(s.address)
+        && (s == writer || (s.source == writer && s.connected() && s.applierRunning));
+  }
+
+  private boolean confirms(SimService service) {
+    return world.checker.acknowledgedSince(service, world.time.now() - STAYS / 2);
   }
 
   private boolean ready(SimService service, SimServer active) {

@@ -95,6 +95,11 @@ final class SimChecker {
     return openings;
   }
 
+  boolean acknowledgedSince(SimService service, long instant) {
+    return services.get(service.index).lastAcknowledged.values().stream()
+        .anyMatch(t -> t > instant);
+  }
+
   long epoch(int service) {
     return services.get(service).granted;
   }

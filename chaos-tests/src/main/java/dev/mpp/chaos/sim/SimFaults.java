@@ -441,6 +441,35 @@ final class SimFaults {
 
   // ---- the end ------------------------------------------------------------------------------
 
+  void cutForGood() {
+    for (int i = chance.below(world.sites.length - 2); i >= 0; i--) {
+      SimSite a = site();
+      SimSite b = site();
+      told("cut for good " + a.id + " -", b.id);
+      links(() -> world.net.sever(a.index, b.index, true));
+    }
+  }
+
+  /** Often what takes the writes. */
+  void loseForGood() {
+    SimServer s = server();
+    if (chance.oneIn(3)) {
+      world.tell("LOST " + s.address);
+      crash(s);
+    } else {
+      lose(chance.oneIn(3) ? site() : world.sites[s.site], true);
+    }
+  }
+
+  void lose(SimSite site, boolean withServers) {
+    world.tell("LOST " + site.id);
+    site.keptDown = true;
+    site.kill(true);
+    if (withServers) {
+      world.serversAt(site).forEach(this::crash);
+    }
+  }
+
   /** Whatever still ends by itself does so within a minute; everything else now. */
   void heal() {
     world.tell("FAULT HEAL");

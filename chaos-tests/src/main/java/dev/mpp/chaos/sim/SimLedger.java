@@ -10,6 +10,7 @@ import dev.mpp.core.model.SiteId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -60,6 +61,24 @@ final class SimLedger implements SimAgreement {
 
   int leader() {
     return leader;
+  }
+
+  /** Who leads, who holds each role, and who acknowledges. */
+  List<Object> standing() {
+    Stream<Object> roles =
+        world.services.stream()
+            .map(s -> entry(s.name))
+            .map(e -> List.of(e.epoch(), e.inSync(), e.relayLog()));
+    return Stream.concat(Stream.of(term), roles).toList();
+  }
+
+  /** Whether it reaches a member that the leader could give way to, at no other service's cost. */
+  boolean serves(int member) {
+    List<SimServer> writers = world.servers().stream().filter(SimServer::writable).toList();
+    return IntStream.range(0, world.sites.length)
+        .filter(next -> leader == NOBODY || world.net.both(leader, next))
+        .filter(next -> writers.stream().allMatch(w -> world.net.both(next, w.site)))
+        .anyMatch(next -> leads(next) && world.net.both(next, member));
   }
 
   private LedgerState state() {

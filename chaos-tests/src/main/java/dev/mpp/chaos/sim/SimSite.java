@@ -54,7 +54,7 @@ final class SimSite {
   final SiteId id;
   final int index;
 
-  /** A voter that only votes: nothing it is told can matter, so it is told nothing. */
+  /** A witness whose views nobody gets, and that gets none: it only votes. */
   final boolean inert;
 
   List<SimPoller> pollers = List.of();
@@ -123,7 +123,10 @@ final class SimSite {
 
   private long frozenAt;
   private long relaxedAt = Long.MIN_VALUE;
-  private final boolean[] linkTold;
+
+  /** When each peer was last heard, by this site's clock; NEVER while its link is down. */
+  private final long[] linkHeard;
+
   private @Nullable LedgerState fork;
 
   SimSite(SimWorld world, SiteId id, int index) {
@@ -141,7 +144,7 @@ final class SimSite {
             .toList();
     this.inert = services.isEmpty() && observed.isEmpty();
     this.clock = world.clock();
-    this.linkTold = new boolean[world.shape.members()];
+    this.linkHeard = new long[world.shape.members()];
     this.hands = new SimHands(world, this);
     this.restart = new SimRestart(world, this);
     poll(services);
@@ -201,7 +204,7 @@ final class SimSite {
     mailbox.clear();
     delivering = false;
     fork = null;
-    Arrays.fill(linkTold, false);
+    Arrays.fill(linkHeard, LeaseClock.NEVER);
     wakeAt = Long.MAX_VALUE;
     hostLost = false;
     if (emptyDisk) {
@@ -507,14 +510,15 @@ final class SimSite {
     b.leader(world.ledger.leaderFor(index), now()).ifPresent(hands::perform);
     SiteView view = null;
     for (SimSite peer : world.sites) {
-      if (peer != this && !peer.inert) {
-        if (peer.running && world.net.link(index, peer.index)) {
-          view = view == null ? b.view(now(), Map.of()) : view;
-          lastView = view.sequence();
-          send(peer, view);
-        } else {
-          peer.linkTold[index] = false;
-        }
+      if (peer != this && !peer.inert && peer.running && world.net.link(index, peer.index)) {
+        view = view == null ? b.view(now(), Map.of()) : view;
+        lastView = view.sequence();
+        send(peer, view);
+      }
+      long heard = linkHeard[peer.index];
+      if (heard != LeaseClock.NEVER && now() - heard > 4 * HEARTBEAT) {
+        linkHeard[peer.index] = LeaseClock.NEVER;
+        after(0, () -> event(new SiteEvent.PeerLink(peer.id, false, -1)));
       }
     }
   }
@@ -558,8 +562,9 @@ final class SimSite {
   }
 
   private void heard(SimSite from, SiteEvent view) {
-    if (!linkTold[from.index]) {
-      linkTold[from.index] = true;
+    boolean wasDown = linkHeard[from.index] == LeaseClock.NEVER;
+    linkHeard[from.index] = now();
+    if (wasDown) {
       event(new SiteEvent.PeerLink(from.id, true, 1000));
     }
     event(view);

@@ -443,32 +443,7 @@ final class SeveralServersTest {
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
   void underABoundTheServerWithEveryRowIsOpenedAfterAPowerCut(long seed) {
-    Shape p = Shape.plain(2, 2);
-    Optional<RpoBound> bound =
-        Optional.of(new RpoBound(OptionalLong.of(10_000 * MS), OptionalLong.empty()));
-    Shape bounded =
-        new Shape(
-            2,
-            1,
-            1,
-            2,
-            true,
-            false,
-            true,
-            bound,
-            p.timing(),
-            p.drift(),
-            p.pollInterval(),
-            p.holdDown(),
-            p.writeEvery(),
-            0,
-            0,
-            false,
-            false,
-            1,
-            p.probeEvery(),
-            p.probeTimeout());
-    serves(bounded, seed);
+    serves(bounded(), seed);
     first = active;
     world.faults.crash(first);
     within(5_000, () -> writer().isPresent());
@@ -482,6 +457,50 @@ final class SeveralServersTest {
     world.faults.heal();
     within(40_000, () -> writer().isPresent());
     assertEquals(Optional.of(active), writer(), this::told);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2})
+  void underABoundOneThatLeftRowsOutIsNotOpenedWhenTheBestFails(long seed) {
+    serves(bounded(), seed);
+    List<SimServer> standbys = at(1 - active.site);
+    standbys.getLast().filter(true);
+    pass(20_000);
+    standbys.getLast().filter(false);
+    pass(5_000);
+    standbys.getFirst().staysShut = true;
+    world.faults.lose(world.sites[active.site], true);
+    pass(30_000);
+    assertEquals(Optional.empty(), writer(), this::told);
+    standbys.getFirst().staysShut = false;
+    within(60_000, standbys.getFirst()::writable);
+  }
+
+  private static Shape bounded() {
+    Shape p = Shape.plain(2, 2);
+    Optional<RpoBound> bound =
+        Optional.of(new RpoBound(OptionalLong.of(10_000 * MS), OptionalLong.empty()));
+    return new Shape(
+        2,
+        1,
+        1,
+        2,
+        true,
+        false,
+        true,
+        bound,
+        p.timing(),
+        p.drift(),
+        p.pollInterval(),
+        p.holdDown(),
+        p.writeEvery(),
+        0,
+        0,
+        false,
+        false,
+        1,
+        p.probeEvery(),
+        p.probeTimeout());
   }
 
   /** No write is confirmed in between that the ACTIVE server alone has. */

@@ -87,13 +87,12 @@ public final class PeerTrack {
     return Optional.ofNullable(journal);
   }
 
-  /** Returns whether it came or went: most calls bring only the time of another echo. */
-  public boolean link(boolean isUp, long rtt, long now) {
+  /**
+   * Returns whether it came or went: most calls bring only the time of another echo. A connection
+   * is no word from the peer: its last view stays as old as it is.
+   */
+  public boolean link(boolean isUp, long rtt) {
     boolean changed = isUp != up;
-    if (isUp && changed) {
-      heardAt = now;
-      last = new Object();
-    }
     up = isUp;
     rttMicros = rtt;
     return changed;

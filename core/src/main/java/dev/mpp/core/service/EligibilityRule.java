@@ -12,6 +12,7 @@ import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.pool.PoolState;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -278,18 +279,23 @@ public final class EligibilityRule {
 
   /** Whether everything that its position says is in its data. */
   private void whole(NodeTrack candidate, GuardList found) {
-    for (var entry : state.evidence.doubts(candidate).entrySet()) {
-      Doubt doubt = entry.getKey();
-      boolean older = doubt == Doubt.OLDER_COPY;
-      if (!older || state.service.bound().isEmpty()) { // otherwise counted as what may be lost
-        String other =
-            "while another server is ACTIVE: %s; when none is: bring the server of the former ACTIVE site back";
-        found.fails(
-            Guard.Kind.INCOMPLETE,
-            () -> candidate.address + " " + doubt.text(entry.getValue()),
-            (older ? doubt.remedy() : other.formatted(doubt.remedy())) + gone());
-      }
-    }
+    String other =
+        "while another server is ACTIVE: %s; when none is: bring the server of the former ACTIVE site back";
+    barring(candidate)
+        .forEach(
+            (doubt, why) ->
+                found.fails(
+                    Guard.Kind.INCOMPLETE,
+                    () -> candidate.address + " " + doubt.text(why),
+                    (doubt == Doubt.OLDER_COPY ? doubt.remedy() : other.formatted(doubt.remedy()))
+                        + gone()));
+  }
+
+  /** Its doubts; what an older copy lacks is counted against a bound, where there is one. */
+  Map<Doubt, String> barring(NodeTrack t) {
+    Map<Doubt, String> doubts = state.evidence.doubts(t);
+    doubts.keySet().removeIf(d -> d == Doubt.OLDER_COPY && state.service.bound().isPresent());
+    return doubts;
   }
 
   /** {@code rpo: bounded}: whether what a failover may lose by itself matters for that server. */

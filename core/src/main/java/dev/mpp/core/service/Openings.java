@@ -318,11 +318,11 @@ public final class Openings {
             "before the first ACTIVE no server is opened that is not known to have everything:"
                 + " mpp why-not");
       }
-      if (p.inSync
-          && !state.lossAccepted(turn.now())
-          && state.service.rpoZero()
-          && !state.evidence.doubts(t).isEmpty()) {
-        p.refuse("it " + Doubt.text(state.evidence.doubts(t))); // of a poll since it was chosen
+      // The site was granted the role for its best server, and by polls from before.
+      String doubts = Doubt.text(state.eligibility.barring(t));
+      boolean promised = state.service.rpoZero() ? p.inSync : state.service.bound().isPresent();
+      if (promised && !doubts.isEmpty() && !state.lossAccepted(turn.now())) {
+        p.refuse("it " + doubts);
       }
       boolean ordered = state.lossAccepted(turn.now()) || state.pool().pinned();
       if (!p.applies().isEmpty() && !ordered && !lastFailed) { // once: it must not go to and fro

@@ -362,7 +362,7 @@ final class LedgerFollower {
             && !holders().contains(leader)
             && now >= modestUntil
             && up().count() >= services.config.members().size() / 2 // or it would not be elected
-            && better(sites(), now).isEmpty()
+            && better(_ -> true, _ -> false, now).isEmpty()
         ? Optional.of(new SiteCommand.PreferLeadership())
         : Optional.empty();
   }
@@ -380,10 +380,13 @@ final class LedgerFollower {
         .filter(p -> members.get(p.site) instanceof SiteSettings.Member m && !m.witness());
   }
 
-  /** Who hears one of these that this one does not hear. */
-  private Optional<SiteId> better(Stream<PeerTrack> sites, long now) {
-    return sites
-        .flatMap(p -> inTheMiddle(p.site, services.peers, startedAt, now).stream())
+  /** Who hears a site that this one misses, and each of those to be kept that this one hears. */
+  private Optional<SiteId> better(
+      Predicate<PeerTrack> missed, Predicate<PeerTrack> kept, long now) {
+    Predicate<SiteId> fit = m -> hears(m, sites().filter(kept), now);
+    return sites()
+        .filter(missed)
+        .flatMap(p -> inTheMiddle(p.site, services.peers, fit, startedAt, now).stream())
         .findFirst();
   }
 
@@ -402,8 +405,8 @@ final class LedgerFollower {
 
   private Optional<SiteCommand> yields(long now) {
     long lease = services.config.timing().duration();
-    // A holder comes first. Then who has the data of a role that nobody took under this leader.
-    // For any other site the next leader must not miss a third one.
+    // For a holder, or who has the data of a role that nobody took under this leader, the next one
+    // must miss no other holder: they would take turns. For any other site it must miss no third.
     Predicate<PeerTrack> holds = p -> holders().contains(p.site);
     Predicate<PeerTrack> wanted =
         p ->
@@ -411,12 +414,7 @@ final class LedgerFollower {
                 && services.leases.values().stream()
                     .anyMatch(l -> l.claimable(now) && l.entry().inSync().contains(p.site));
     Optional<SiteId> next =
-        better(sites().filter(holds), now)
-            .or(
-                () ->
-                    better(sites().filter(wanted), now)
-                        .filter(m -> hears(m, sites().filter(holds), now)))
-            .or(() -> better(sites(), now).filter(m -> hears(m, sites(), now)));
+        better(holds.or(wanted), holds, now).or(() -> better(_ -> true, _ -> true, now));
     if (next.isEmpty()
         && behindSince != LeaseClock.NEVER
         && now - behindSince >= lease / 2
@@ -455,7 +453,7 @@ final class LedgerFollower {
    * so they elect nobody, and that site could neither renew nor claim though a majority hears it.
    */
   static Optional<SiteId> inTheMiddle(
-      SiteId site, Map<SiteId, PeerTrack> peers, long startedAt, long now) {
+      SiteId site, Map<SiteId, PeerTrack> peers, Predicate<SiteId> fit, long startedAt, long now) {
     PeerTrack missed = peers.get(site);
     if (missed == null || heard(missed, now)) {
       return Optional.empty();
@@ -465,7 +463,7 @@ final class LedgerFollower {
         missed.heardAt() == LeaseClock.NEVER ? startedAt + CONNECTS : missed.heardAt() + LATER;
     for (PeerTrack p : peers.values()) {
       long at = heard(p, now) ? lastWord(p, site) : LeaseClock.NEVER;
-      if (at > last) {
+      if (at > last && fit.test(p.site)) {
         last = at;
         best = p.site;
       }
@@ -482,7 +480,7 @@ final class LedgerFollower {
     PeerTrack p = Objects.requireNonNull(services.peers.get(member));
     return sites
         .filter(s -> s != p && heard(s, now))
-        .allMatch(s -> lastWord(p, s.site) > s.heardAt() - LATER / 2);
+        .allMatch(s -> lastWord(p, s.site) > s.heardAt() - LATER);
   }
 
   /** When the peer last heard the site, by its newest view; on this process's clock. */

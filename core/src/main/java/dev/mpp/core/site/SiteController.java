@@ -202,7 +202,7 @@ public final class SiteController {
         return true;
       }
       case SiteEvent.PeerLink l -> {
-        return peer(l.peer()).link(l.up(), l.rttMicros(), turn.now()) || few();
+        return peer(l.peer()).link(l.up(), l.rttMicros()) || few();
       }
       case SiteEvent.StandDown s -> {
         process.leave(s.reason(), turn);

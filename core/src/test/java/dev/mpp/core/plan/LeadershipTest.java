@@ -82,6 +82,19 @@ final class LeadershipTest extends HandPlay {
     assertEquals(Optional.of(new SiteCommand.YieldLeadership(W)), ledBy(A));
   }
 
+  /** Each would lose its lease in turn, for as long as the links are cut. */
+  @Test
+  void oneHolderIsNotGivenUpForAnother() {
+    SiteId third = hearsAThirdSite();
+    caughtUp();
+    claim(b());
+    apply(new LedgerCommand.Claim(new Origin(third, "c1", 1), OBSERVED, 0, 0));
+    viewOfWitness(hears(B));
+    assertEquals(NOTHING, ledBy(A));
+    viewOfWitness(hears(B), hears(third));
+    assertEquals(Optional.of(new SiteCommand.YieldLeadership(W)), ledBy(A));
+  }
+
   private SiteId hearsAThirdSite() {
     SiteId third = new SiteId("c");
     var members = new HashMap<>(settings.members());

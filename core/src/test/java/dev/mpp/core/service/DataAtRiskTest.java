@@ -14,6 +14,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.MakeWritable;
+import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.Origin;
 import dev.mpp.core.model.GtidSet;
@@ -220,6 +221,19 @@ final class DataAtRiskTest {
     @Test
     void anUnseenFormerActiveIsNotTakenForHarmless() {
       bServesUnseen("0-2-90");
+      takesOver(8000, "0-2-90");
+      assertEquals("not known", atRisk().to());
+    }
+
+    @Test
+    void aNewConnectionDoesNotRenewTheViewFromBeforeItWasOpened() {
+      standby(replica("0-2-90"));
+      bIsFenced("0-2-90");
+      event(new SiteEvent.PeerLink(B, false, -1));
+      now += 10_000 * MS;
+      serves(b());
+      release(b());
+      event(new SiteEvent.PeerLink(B, true, 1000));
       takesOver(8000, "0-2-90");
       assertEquals("not known", atRisk().to());
     }

@@ -37,7 +37,7 @@ final class LeaderRuleTest {
   }
 
   private Optional<SiteId> at(long millis) {
-    return LedgerFollower.inTheMiddle(B, peers, 0, millis * MS);
+    return LedgerFollower.inTheMiddle(B, peers, _ -> true, 0, millis * MS);
   }
 
   @Test

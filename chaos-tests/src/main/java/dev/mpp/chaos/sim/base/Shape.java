@@ -11,7 +11,7 @@ import java.util.OptionalLong;
  *
  * @param data sites with servers, from 1 on
  * @param nodes servers in each pool
- * @param observing witnesses follow the services, to answer DNS
+ * @param observing witnesses exchange views and follow the services, as real ones do
  * @param rpoZero semi-synchronous replication between the sites
  * @param managed MPP decides who follows whom
  * @param bound what a failover may lose at most without an operator's word; never with {@code

@@ -1,6 +1,7 @@
 package dev.mpp.chaos.sim;
 
 import dev.mpp.chaos.sim.base.Break;
+import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerOutcome;
@@ -23,6 +24,9 @@ final class SimLedger implements SimAgreement {
   private static final long MS = SimWorld.MS;
   private static final long GIVES_UP = 2_000 * MS;
   private static final int NOBODY = -1;
+
+  /** In some schedules a member that misses more entries gets a snapshot in their place. */
+  private static final int KEPT = 40;
 
   /**
    * @param proposedAt true time at which its proposer read its clock
@@ -198,6 +202,10 @@ final class SimLedger implements SimAgreement {
     site.delivering = false;
     if (site.frozen || leader == NOBODY || !world.net.both(leader, site.index)) {
       return; // when it thaws or the link heals
+    }
+    if (world.shape.observing() && log.size() - site.applied > KEPT) {
+      site.applied = log.size();
+      site.event(new SiteEvent.LedgerRestored(state()));
     }
     site.beforeApplying();
     long run = site.run;

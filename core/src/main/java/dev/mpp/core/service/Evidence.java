@@ -125,6 +125,9 @@ public final class Evidence {
   /** When the former ACTIVE could write no more; {@link LeaseClock#NEVER} while it may. */
   private long stopped = LeaseClock.NEVER;
 
+  /** The ledger's, when it was last looked at. */
+  private long epoch;
+
   /** A server that shows less than what it had as ACTIVE. */
   private @Nullable OlderCopy older;
 
@@ -180,6 +183,7 @@ public final class Evidence {
   private void positions(StepContext turn) {
     confirmed(turn);
     LeaseEntry g = lease.entry();
+    unseen(g, turn);
     if (!lease.holds(turn.now())) {
       boolean over = lease.claimable(turn.now());
       if (g.serving() && !over) {
@@ -219,12 +223,24 @@ public final class Evidence {
       fenced(looks).ifPresent(s -> add(s, true, turn));
     }
     heard = last != null && looks.removeIf(s -> s.node().equals(last.node()));
-    if (last != null
-        && last.fenced()
-        && !own
-        && g.heldAt(last.site())
-        && turn.fresh(last.site()).isEmpty()) {
-      seen.addLast(seen.removeLast().unfenced()); // its site has the role, and may open it unheard
+  }
+
+  /**
+   * A server of another site may have been opened since it was seen: that site has the role anew or
+   * is not heard, or a snapshot of the ledger has passed over what happened.
+   */
+  private void unseen(LeaseEntry g, StepContext turn) {
+    boolean anew = g.epoch() != epoch;
+    epoch = g.epoch();
+    ActivePosition last = seen.peekLast();
+    if (last == null || last.site().equals(state.self())) {
+      return;
+    }
+    stopped = lease.learnt() ? stopped : LeaseClock.NEVER;
+    if (last.fenced()
+        && (!lease.learnt()
+            || (g.heldAt(last.site()) && (anew || turn.fresh(last.site()).isEmpty())))) {
+      seen.addLast(seen.removeLast().unfenced());
     }
   }
 

@@ -55,7 +55,14 @@ public final class NodeTrack {
 
   public long healthySince = LeaseClock.NEVER;
   long notFollowingSince = LeaseClock.NEVER;
+
+  /**
+   * Only polls that began after the last counted one was handled: of two, the second was read after
+   * whatever happened before the first, however long they waited for the loop.
+   */
   public int pollsSincePromoted;
+
+  private long countedAt = LeaseClock.NEVER;
 
   /** Its last comparison with an ACTIVE found transactions that the ACTIVE lacks. */
   public boolean errant;
@@ -277,7 +284,10 @@ public final class NodeTrack {
     factsAt = now;
     askedAt = asked;
     lastWallMillis = wallMillis;
-    pollsSincePromoted++;
+    if (asked >= countedAt) {
+      pollsSincePromoted++;
+      countedAt = now;
+    }
     open = !next.readOnly() && fence.deadManPassed(now - POLL_AT_MOST);
     ServerFacts.Replication r = next.replication().orElse(null);
     stopped = r != null && (!r.receiverStarted() || (!r.applierRunning() && r.error().isEmpty()));

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.StartReplication;
+import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.State;
 import org.junit.jupiter.api.Test;
 
@@ -23,6 +24,17 @@ final class InSiteChangeTest extends HandPlay {
   void anActiveServerThatRefusesApplicationsIsFenced() {
     repeat(2, () -> poll(writable()));
     poll(writable().forAdministrators());
+    assertEquals(
+        "the ACTIVE server was found read-only", last(SiteCommand.FenceNode.class).reason());
+  }
+
+  /** The answer of its opening has overtaken them on the way to a busy loop. */
+  @Test
+  void twoPollsFromBeforeItWasOpenedDoNotCloseIt() {
+    long before = now - 3_000 * MS;
+    repeat(2, () -> event(new SiteEvent.NodeAnswered(S, NODE, stopped().build(), before, 0)));
+    assertNo(SiteCommand.FenceNode.class);
+    pollAfter(1, stopped());
     assertEquals(
         "the ACTIVE server was found read-only", last(SiteCommand.FenceNode.class).reason());
   }

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** B was ACTIVE and is lost; A takes over. What may be lost by that, and whether it is allowed. */
 final class DataAtRiskTest {
@@ -300,6 +301,25 @@ final class DataAtRiskTest {
       assertFalse(told().contains("the order is over"));
     }
 
+    /** B served once more while this site was cut off; its server is dead now. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFenceFromBeforeItsLastTermProvesNothing(boolean bySnapshot) {
+      bServes("0-2-100", "0-2-100");
+      bIsFenced("0-2-100");
+      release(b());
+      now += 3_600_000 * MS;
+      viewOfB(false, State.FAILED_OFFLINE, writable("0-2-5000"));
+      if (bySnapshot) {
+        caughtUp();
+      } else {
+        serves(b());
+        release(b());
+      }
+      commands.clear(); // what it claimed meanwhile was lost
+      assertFalse(claims(10_000, "0-2-100"));
+    }
+
     @Test
     void aLivingHolderIsNotOverruled() {
       bServes("0-2-100", "0-2-90");
@@ -368,6 +388,18 @@ final class DataAtRiskTest {
       now += 1000 * MS;
       release(b());
       assertTrue(claims(2000, "0-2-100"), this::sentence);
+    }
+
+    @Test
+    void aSnapshotOfTheLedgerDoesNotSayWhenItStopped() {
+      repeat(70, () -> pollAfter(100, replica("0-2-100")));
+      assertTrue(proposes(LedgerCommand.Claim.class), this::sentence);
+      now += 3_600_000 * MS;
+      var release = new LedgerCommand.Release(b(), S, entry().epoch());
+      ledger = ledger.apply(release).state();
+      commands.clear(); // its claim was lost
+      caughtUp();
+      assertFalse(claims(20_000, "0-2-100"));
     }
 
     @Test

@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_212,
+          "core", 20_229,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 52_003,
+          "node", 52_004,
           "deploy", 3_267,
           "chaos-tests", 17_964,
           "lab", 795,

@@ -476,6 +476,20 @@ final class SeveralServersTest {
     within(60_000, standbys.getFirst()::writable);
   }
 
+  @Test
+  void norIsTheActiveOneClosedForIt() {
+    serves(bounded(), 1);
+    SimServer beside = at(active.site).getLast();
+    beside.filter(true);
+    pass(3_000);
+    var pin = NodeOverride.parse("state", "ACTIVE");
+    SimSite site = world.sites[active.site];
+    site.event(new SiteEvent.OperatorOverride(service.name, beside.address, pin, 0, 0, "ann", ""));
+    pass(10_000);
+    assertFalse(site.accepted, this::told);
+    assertEquals(Optional.of(active), writer());
+  }
+
   private static Shape bounded() {
     Shape p = Shape.plain(2, 2);
     Optional<RpoBound> bound =

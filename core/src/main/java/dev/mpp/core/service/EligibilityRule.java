@@ -291,10 +291,11 @@ public final class EligibilityRule {
                         + gone()));
   }
 
-  /** Its doubts; what an older copy lacks is counted against a bound, where there is one. */
+  /** Doubts that keep it shut by {@code rpo}; what an older copy lacks counts against a bound. */
   Map<Doubt, String> barring(NodeTrack t) {
     Map<Doubt, String> doubts = state.evidence.doubts(t);
-    doubts.keySet().removeIf(d -> d == Doubt.OLDER_COPY && state.service.bound().isPresent());
+    boolean bound = state.service.bound().isPresent();
+    doubts.keySet().removeIf(d -> bound ? d == Doubt.OLDER_COPY : !state.service.rpoZero());
     return doubts;
   }
 

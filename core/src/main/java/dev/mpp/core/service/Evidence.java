@@ -128,6 +128,9 @@ public final class Evidence {
   /** The ledger's, when it was last looked at. */
   private long epoch;
 
+  /** When the ledger last showed a claim that was, or may have been, of who served last. */
+  private long claimedAt = LeaseClock.NEVER;
+
   /** A server that shows less than what it had as ACTIVE. */
   private @Nullable OlderCopy older;
 
@@ -183,7 +186,11 @@ public final class Evidence {
   private void positions(StepContext turn) {
     confirmed(turn);
     LeaseEntry g = lease.entry();
-    unseen(g, turn);
+    if (g.epoch() > epoch + (g.holder().or(g::servedBy).equals(g.servedBy()) ? 0 : 1)) {
+      claimedAt = turn.now();
+    }
+    epoch = g.epoch();
+    stopped = stopped < lease.learntAt() ? LeaseClock.NEVER : stopped;
     if (!lease.holds(turn.now())) {
       boolean over = lease.claimable(turn.now());
       if (g.serving() && !over) {
@@ -223,25 +230,18 @@ public final class Evidence {
       fenced(looks).ifPresent(s -> add(s, true, turn));
     }
     heard = last != null && looks.removeIf(s -> s.node().equals(last.node()));
+    if (!own && !seen.isEmpty() && seen.getLast().fenced() && mayHaveOpened(seen.getLast(), turn)) {
+      seen.addLast(seen.removeLast().unfenced());
+    }
   }
 
   /**
-   * A server of another site may have been opened since it was seen: that site has the role anew or
-   * is not heard, or a snapshot of the ledger has passed over what happened.
+   * Whether its site had the role after that view was sent, or has it and is not heard. A snapshot
+   * of the ledger may have passed over a whole term.
    */
-  private void unseen(LeaseEntry g, StepContext turn) {
-    boolean anew = g.epoch() != epoch;
-    epoch = g.epoch();
-    ActivePosition last = seen.peekLast();
-    if (last == null || last.site().equals(state.self())) {
-      return;
-    }
-    stopped = lease.learnt() ? stopped : LeaseClock.NEVER;
-    if (last.fenced()
-        && (!lease.learnt()
-            || (g.heldAt(last.site()) && (anew || turn.fresh(last.site()).isEmpty())))) {
-      seen.addLast(seen.removeLast().unfenced());
-    }
+  private boolean mayHaveOpened(ActivePosition fenced, StepContext turn) {
+    return fenced.since() < Math.max(claimedAt, lease.learntAt())
+        || (lease.entry().heldAt(fenced.site()) && turn.fresh(fenced.site()).isEmpty());
   }
 
   /** Whether it takes writes as the ACTIVE. */

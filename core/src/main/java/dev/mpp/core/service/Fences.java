@@ -9,7 +9,9 @@ import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.State;
 import dev.mpp.core.pool.PoolEvent;
 import dev.mpp.core.pool.PoolState;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Fences {
   private final ServiceController state;
+
+  /** The commands whose hooks run for servers of other sites. */
+  private final Set<Long> elsewhere = new HashSet<>();
 
   /** The ACTIVE server was found read-only, and is ACTIVE still. */
   private boolean lost;
@@ -118,7 +123,13 @@ final class Fences {
     }
   }
 
+  /** Whether a hook of this process may still cut off a server that its own site would open. */
+  boolean hookRunsElsewhere() {
+    return !elsewhere.isEmpty();
+  }
+
   void hookDone(SiteEvent.HookDone e, StepContext turn) {
+    elsewhere.remove(e.commandId());
     NodeTrack t = state.trackOrNull(e.node());
     String detail = (t == null ? "another site's server: " : "") + e.detail();
     state.journal(turn, "fence", e.node(), "HOOK", e.verified() ? "FENCED" : "FAILED", detail);
@@ -222,6 +233,8 @@ final class Fences {
     long id = state.ids.next();
     if (own != null) {
       own.fence.hookBegins(id, turn.now());
+    } else {
+      elsewhere.add(id);
     }
     SiteId site =
         state.service.pools().entrySet().stream()

@@ -320,8 +320,9 @@ public final class Openings {
       }
       // The site was granted the role for its best server, and by polls from before.
       String doubts = Doubt.text(state.eligibility.barring(t));
-      boolean promised = state.service.rpoZero() ? p.inSync : state.service.bound().isPresent();
-      if (promised && !doubts.isEmpty() && !state.lossAccepted(turn.now())) {
+      if ((p.inSync || !state.service.rpoZero())
+          && !doubts.isEmpty()
+          && !state.lossAccepted(turn.now())) {
         p.refuse("it " + doubts);
       }
       boolean ordered = state.lossAccepted(turn.now()) || state.pool().pinned();

@@ -284,6 +284,7 @@ public final class RoleDecider {
             && state.fences.noWriterPossible(now)
             && !state.sync.listIsUntrue()
             && !state.openings.owesList(now)
+            && !state.fences.hookRunsElsewhere()
             && (releases() || cannotServe(now));
     return due ? Optional.of(new Ask.Release(whyReleased(now))) : Optional.empty();
   }
@@ -322,11 +323,11 @@ public final class RoleDecider {
     return pollsFrom != LeaseClock.NEVER
         && state.candidates.goesOn().isEmpty()
         && next != null
-        && next.factsAt > pollsFrom
+        && next.askedAt >= pollsFrom
         && (now - pollsFrom > POSITIONS_WITHIN
             || !state.managed()
             // Every candidate has said since then what it has; the most advanced one is opened.
-            || state.candidates.all().stream().allMatch(t -> t.factsAt > pollsFrom))
+            || state.candidates.all().stream().allMatch(t -> t.askedAt >= pollsFrom))
         && state.eligibility.judge(now).ok();
   }
 

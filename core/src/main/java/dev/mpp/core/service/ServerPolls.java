@@ -108,6 +108,7 @@ final class ServerPolls {
     if (!e.facts().readOnly()
         && !mayWrite
         && !t.fence.isPending()
+        && t.askedAt >= t.closedAt
         && state.hadActive()
         && state.lease.learnt()
         && !state.unmanage.due()

@@ -181,9 +181,13 @@ public final class ServiceOrders {
   /** One that is pinned and cannot follow the ACTIVE one. */
   private Optional<Answer> hopeless(SiteEvent.OperatorOverride e) {
     NodeTrack t = e.what().pins() ? state.trackOrNull(e.node()) : null;
-    boolean hopeless =
-        t != null && t.facts().isPresent() && !t.deadManAlive() && !state.isActive(e.node());
-    return cannot(e.node(), hopeless ? NodeTrack.NO_DEAD_MAN : "");
+    if (t == null || t.facts().isEmpty() || state.isActive(e.node())) {
+      return Optional.empty();
+    }
+    String doubts = Doubt.text(state.eligibility.barring(t));
+    boolean barred = !doubts.isEmpty() && state.pool().active().isPresent();
+    return cannot(
+        e.node(), !t.deadManAlive() ? NodeTrack.NO_DEAD_MAN : barred ? "it " + doubts : "");
   }
 
   private static Optional<Answer> cannot(NodeAddress node, String why) {

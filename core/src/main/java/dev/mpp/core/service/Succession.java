@@ -263,7 +263,9 @@ public final class Succession {
 
   /** Whether nothing is under way that only this process could bring to an end. */
   public boolean still(long now) {
-    return settled(now) && state.tracks().stream().noneMatch(t -> t.fence.isPending());
+    return settled(now)
+        && !state.fences.hookRunsElsewhere()
+        && state.tracks().stream().noneMatch(t -> t.fence.isPending() || t.fence.hookRuns());
   }
 
   // ---- a planned restart --------------------------------------------------------------------

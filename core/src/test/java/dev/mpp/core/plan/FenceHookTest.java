@@ -197,6 +197,22 @@ final class FenceHookTest extends HandPlay {
     assertTrue(told().lines().anyMatch(l -> l.startsWith("another site's server: power-off")));
   }
 
+  /** B would open its server again, and the hook would cut its power. */
+  @Test
+  void theRoleIsNotGivenBackWhileAHookRunsForTheFormerActive() {
+    standby(replica());
+    serves(b());
+    done(takesTheRole(), false, "no answer");
+    FenceHook h = first(FenceHook.class);
+    done(first(SiteCommand.Prepare.class), false, "the applier is broken");
+    fenced(true);
+    renewed(8_000);
+    assertTrue(entry().heldAt(A));
+    ran(h, false);
+    renewed(1_000);
+    assertFalse(entry().heldAt(A));
+  }
+
   @Test
   void oneForEveryFenceIsRunAfterAFenceThatSucceeded() {
     hooks(true);

@@ -10,6 +10,7 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.StartReplication;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.State;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The role stays in the site while one of its nodes is only busy. */
@@ -37,6 +38,16 @@ final class InSiteChangeTest extends HandPlay {
     pollAfter(1, stopped());
     assertEquals(
         "the ACTIVE server was found read-only", last(SiteCommand.FenceNode.class).reason());
+  }
+
+  @Test
+  void norIsOneFromBeforeItsFenceTakenForSomebodysDoing() {
+    silent(NODE, 4);
+    long before = now;
+    now += MS;
+    fenced(true);
+    event(new SiteEvent.NodeAnswered(S, NODE, writable().build(), before, 0));
+    assertEquals(List.of(), journal("guard"));
   }
 
   /** The ACTIVE node is found read-only and silent, while the second is told to follow it. */

@@ -219,6 +219,20 @@ final class DataAtRiskTest {
       assertContains(atRisk().reason(), "was seen fenced");
     }
 
+    /** That view is the last one, and not old yet. */
+    @Test
+    void unlessItServedOnceMoreSince() {
+      bServes("0-2-100", "0-2-100");
+      bIsFenced("0-2-100");
+      release(b());
+      now += 100 * MS;
+      serves(b());
+      release(b());
+      commands.clear();
+      takesOver(7000, "0-2-100");
+      assertEquals("none known", atRisk().to());
+    }
+
     @Test
     void anUnseenFormerActiveIsNotTakenForHarmless() {
       bServesUnseen("0-2-90");

@@ -521,7 +521,8 @@ public final class Chronicle {
     boolean arrived = last.filter(m -> m.done() && m.target().equals(here.site())).isPresent();
     boolean planned = arrived && !ended(service).equals(t.ended);
     t.ended = ended(service);
-    SwitchoverEntry move = t.move;
+    SwitchoverEntry move =
+        t.move != null && t.ended.equals(Optional.of(t.move.id())) ? t.move : null;
     // Of any other server only its own site knows what it had.
     boolean whole =
         before.server().equals(here.server())

@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_229,
+          "core", 20_233,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
           "node", 52_004,
           "deploy", 3_267,
-          "chaos-tests", 17_964,
+          "chaos-tests", 17_967,
           "lab", 795,
           "testkit", 555);
 

@@ -398,9 +398,12 @@ public final class LeaseSimulation {
     world.pass(STAYS);
     for (SimServer s : current) {
       SimSite site = world.sites[s.site];
-      // An ACTIVE that is being cut off may just have taken it off the list.
+      // An ACTIVE that is being cut off may just have taken it off the list; and who is called for
+      // one service does not depend on where the other one goes.
       boolean dropped =
-          cuts && world.shape.rpoZero() && !ledger.entry(s.service.name).inSync().contains(site.id);
+          (cuts || world.services.size() > 1)
+              && world.shape.rpoZero()
+              && !ledger.entry(s.service.name).inSync().contains(site.id);
       if (s.up && site.alive() && !dropped && ledger.serves(s.site) && !confirms(s.service)) {
         return List.of("no write is confirmed, though " + s.address + " could" + said(s.service));
       }

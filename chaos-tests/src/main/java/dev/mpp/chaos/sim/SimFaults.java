@@ -441,13 +441,16 @@ final class SimFaults {
 
   // ---- the end ------------------------------------------------------------------------------
 
+  /** About half the links of one site, and one anywhere. */
   void cutForGood() {
-    for (int i = chance.below(world.sites.length - 2); i >= 0; i--) {
-      SimSite a = site();
-      SimSite b = site();
-      told("cut for good " + a.id + " -", b.id);
-      links(() -> world.net.sever(a.index, b.index, true));
-    }
+    SimSite a = site();
+    Stream.of(world.sites).filter(_ -> chance.oneIn(2)).forEach(b -> cutForGood(a, b));
+    cutForGood(site(), site());
+  }
+
+  private void cutForGood(SimSite a, SimSite b) {
+    told("cut for good " + a.id + " -", b.id);
+    links(() -> world.net.sever(a.index, b.index, true));
   }
 
   /** Often what takes the writes. */

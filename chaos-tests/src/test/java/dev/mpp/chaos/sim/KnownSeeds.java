@@ -16,26 +16,26 @@ public final class KnownSeeds {
       case 1 -> LongStream.of(12, 43, 1185);
       case 2 -> LongStream.of(1, 4, 2857, 15_710);
       case 3 -> LongStream.of(36, 44, 2010, 2235, 2332);
-      default -> LongStream.of(984, 2042, 2091);
+      default -> LongStream.of(130, 145, 239, 291, 989, 1485, 1851, 2280);
     };
   }
 
   public static LongStream of(Break bug) {
     return switch (bug) {
       case CLOCK_DRIFT -> LongStream.of(36);
-      case CLOCK_STOPS -> LongStream.of(66);
+      case CLOCK_STOPS -> LongStream.of(127);
       case FORKED_LEDGER -> LongStream.of(7);
       case BLIND_CLAIM -> LongStream.of(1);
       case UNEQUAL_LEASE -> LongStream.of(4);
       case DEAD_MAN_LIES -> LongStream.of(4);
-      case CLOCK_SET_BACK -> LongStream.of(66);
+      case CLOCK_SET_BACK -> LongStream.of(70);
       case BOOTS_WRITABLE -> LongStream.of(3);
       case FALSE_FENCE -> LongStream.of(5);
       case UNCONDITIONAL_OPEN -> LongStream.of(67);
       case EARLY_ACK -> LongStream.of(48);
       case LOST_RELAY -> LongStream.of(6);
       case SERVER_FREEZES -> LongStream.of(57);
-      case REUSED_GTIDS -> LongStream.of(508);
+      case REUSED_GTIDS -> LongStream.of(2503, 2504);
       case SKIP_UNSEEN -> LongStream.of(17);
       case RESET_UNSEEN -> LongStream.of(53);
       case FILTER_FORGOTTEN -> LongStream.of(17);
@@ -44,7 +44,7 @@ public final class KnownSeeds {
       case OLDER_UNSEEN -> LongStream.of(2245);
       case STRANGER_UNSEEN -> LongStream.of(141);
       case PENDING_FENCE_LEAKS -> LongStream.of(61);
-      case COUNT_FROM_APPLY -> LongStream.of(3891, 4288);
+      case COUNT_FROM_APPLY -> LongStream.of(148, 391);
       case COUNT_BEFORE -> LongStream.of(4);
       case LATE_FENCE -> LongStream.of(5);
       case LONG_LOCK -> LongStream.of(42);
@@ -57,21 +57,21 @@ public final class KnownSeeds {
       case PAIR_NO_EVIDENCE -> LongStream.of(50);
       case PAIR_HASTY -> LongStream.of(40);
       case PAIR_NO_REACH -> LongStream.of(32);
-      case PAIR_DESERTS -> LongStream.of(32);
+      case PAIR_DESERTS -> LongStream.of(75);
       case PAIR_LETS_GO -> LongStream.of(5);
       case PAIR_OVERLAPS -> LongStream.of(50);
       case DENIED_IS_FENCED -> LongStream.of(11);
       case NO_GRACE -> LongStream.of(131);
-      case LONG_TOLERANCE -> LongStream.of(725);
+      case LONG_TOLERANCE -> LongStream.of(394);
       case HASTY_ALONE -> LongStream.of(41);
-      case LOST_RELAY_UNSEEN -> LongStream.of(181);
+      case LOST_RELAY_UNSEEN -> LongStream.of(157);
       case HEARD_LATER -> LongStream.of(55);
       case SIBLINGS_ACKNOWLEDGE -> LongStream.of(25);
-      case UNLISTED_ACKNOWLEDGES -> LongStream.of(245);
-      case RECEIVERS_GO_ON -> LongStream.of(136);
+      case UNLISTED_ACKNOWLEDGES -> LongStream.of(167);
+      case RECEIVERS_GO_ON -> LongStream.of(127);
       case READ_BEFORE_STOP -> LongStream.of(53);
       case NO_BOUND -> LongStream.of(172);
-      case UNDATED_VIEWS -> LongStream.of(1866);
+      case UNDATED_VIEWS -> LongStream.of(608, 929);
       case EARLY_DNS -> LongStream.of(1);
       case LONG_TTL -> LongStream.of(11);
     };

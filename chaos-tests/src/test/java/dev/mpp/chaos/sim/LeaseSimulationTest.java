@@ -65,11 +65,13 @@ final class LeaseSimulationTest {
    * opening of which nobody heard; a failback to a site that would not be called; a late view that
    * looked like a reset; a skipped transaction that was passed on just before the source changed; a
    * former writer that a replay of the ledger named; a forced takeover that went on after its first
-   * opening; a last writer that mpp.yml calls read-only.
+   * opening; a last writer that mpp.yml calls read-only; an acknowledger that could not have been
+   * elected.
    */
   @ParameterizedTest
   @CsvSource({
     "5,569",
+    "5,3064",
     "5,1000066",
     "2,2581",
     "3,2137",
@@ -91,7 +93,7 @@ final class LeaseSimulationTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"3,39,false", "3,247,true", "2,135,false", "5,87,true"})
+  @CsvSource({"3,39,false", "3,247,true", "2,135,false", "5,311,true"})
   void aTakeoverThatWaitsForALargeTransactionGivesWaySafely(
       int sites, long seed, boolean siblings) {
     var plan = new LeaseSimulation.Plan(sites, 1, Broken.NOTHING, siblings);
@@ -103,7 +105,7 @@ final class LeaseSimulationTest {
   /** The first server of the target took writes for a moment, though its opening failed. */
   @Test
   void aHandOverToTheSecondServerOfASiteDoesNotSayThatNothingIsLost() {
-    var played = LeaseSimulation.run(new LeaseSimulation.Plan(5, 1, Broken.NOTHING), 2495, true);
+    var played = LeaseSimulation.run(new LeaseSimulation.Plan(5, 1, Broken.NOTHING), 4751, true);
     assertTrue(played.good(), played.violations() + " " + played.unhealed());
     assertTrue(played.story().stream().anyMatch(l -> l.contains("was being opened")));
   }

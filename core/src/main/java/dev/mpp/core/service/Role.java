@@ -35,6 +35,7 @@ public sealed interface Role {
       """
       Standby        Claiming       the role is free, and this site is the best that could take it
       Standby        Choosing       the ledger has granted it late
+      Standby        Promoting      its lease was renewed after a snapshot of the ledger came
       Standby        SteppingDown   a server here may be writable, and must not
       Claiming       Choosing       the ledger has granted the role
       Claiming       Promoting      the same, and a server takes writes already

@@ -323,12 +323,17 @@ public final class RoleDecider {
     return pollsFrom != LeaseClock.NEVER
         && state.candidates.goesOn().isEmpty()
         && next != null
-        && next.askedAt >= pollsFrom
+        && polledSince(next)
         && (now - pollsFrom > POSITIONS_WITHIN
             || !state.managed()
             // Every candidate has said since then what it has; the most advanced one is opened.
-            || state.candidates.all().stream().allMatch(t -> t.askedAt >= pollsFrom))
+            || state.candidates.all().stream().allMatch(this::polledSince))
         && state.eligibility.judge(now).ok();
+  }
+
+  /** A poll that was only handled since then may have waited for the loop. */
+  private boolean polledSince(NodeTrack t) {
+    return t.factsAt > pollsFrom && t.askedAt >= pollsFrom;
   }
 
   // ---- without ------------------------------------------------------------------------------

@@ -128,8 +128,12 @@ public final class Evidence {
   /** The ledger's, when it was last looked at. */
   private long epoch;
 
-  /** When the ledger last showed a claim that was, or may have been, of who served last. */
-  private long claimedAt = LeaseClock.NEVER;
+  private boolean serving;
+
+  /**
+   * When the ledger last showed an opening, or a claim that may be of the site that served last.
+   */
+  private long openedAt = LeaseClock.NEVER;
 
   /** A server that shows less than what it had as ACTIVE. */
   private @Nullable OlderCopy older;
@@ -186,10 +190,12 @@ public final class Evidence {
   private void positions(StepContext turn) {
     confirmed(turn);
     LeaseEntry g = lease.entry();
-    if (g.epoch() > epoch + (g.holder().or(g::servedBy).equals(g.servedBy()) ? 0 : 1)) {
-      claimedAt = turn.now();
+    boolean again = g.holder().or(g::servedBy).equals(g.servedBy());
+    if (g.epoch() > epoch + (again ? 0 : 1) || (g.serving() && !serving)) {
+      openedAt = turn.now();
     }
     epoch = g.epoch();
+    serving = g.serving();
     stopped = stopped < lease.learntAt() ? LeaseClock.NEVER : stopped;
     if (!lease.holds(turn.now())) {
       boolean over = lease.claimable(turn.now());
@@ -240,7 +246,7 @@ public final class Evidence {
    * of the ledger may have passed over a whole term.
    */
   private boolean mayHaveOpened(ActivePosition fenced, StepContext turn) {
-    return fenced.since() < Math.max(claimedAt, lease.learntAt())
+    return fenced.since() < Math.max(openedAt, lease.learntAt())
         || (lease.entry().heldAt(fenced.site()) && turn.fresh(fenced.site()).isEmpty());
   }
 

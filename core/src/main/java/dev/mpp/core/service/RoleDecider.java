@@ -181,7 +181,9 @@ public final class RoleDecider {
           told = g.epoch();
           state.journal(turn, "release", state.self(), "", r.why());
         }
-        turn.propose(o -> new LedgerCommand.Release(o, service, g.epoch()));
+        if (!state.fences.hookRunsElsewhere()) { // it opens nothing meanwhile, so none follows
+          turn.propose(o -> new LedgerCommand.Release(o, service, g.epoch()));
+        }
       }
     }
   }
@@ -284,7 +286,6 @@ public final class RoleDecider {
             && state.fences.noWriterPossible(now)
             && !state.sync.listIsUntrue()
             && !state.openings.owesList(now)
-            && !state.fences.hookRunsElsewhere()
             && (releases() || cannotServe(now));
     return due ? Optional.of(new Ask.Release(whyReleased(now))) : Optional.empty();
   }

@@ -280,6 +280,9 @@ public final class SwitchoverController {
     if (pool.isEmpty()) {
       return absent(m, turn);
     }
+    if (state.fences.hookRunsElsewhere()) {
+      return Optional.of("a fence hook still runs for a server of another site");
+    }
     NodeTrack active = state.active();
     long mine =
         active == null || active.facts().isEmpty() ? 0 : active.known().executed().advance();

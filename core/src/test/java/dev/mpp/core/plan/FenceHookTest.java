@@ -14,6 +14,7 @@ import dev.mpp.core.event.SiteCommand.FenceHook;
 import dev.mpp.core.event.SiteCommand.FenceNode;
 import dev.mpp.core.event.SiteCommand.FenceRemote;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.model.State;
 import java.util.List;
 import java.util.Optional;
@@ -206,11 +207,15 @@ final class FenceHookTest extends HandPlay {
     FenceHook h = first(FenceHook.class);
     done(first(SiteCommand.Prepare.class), false, "the applier is broken");
     fenced(true);
-    renewed(8_000);
+    for (int i = 0; i < 16; i++) {
+      renewed(500);
+      poll(replica());
+    }
     assertTrue(entry().heldAt(A));
+    assertNo(FenceRemote.class, "another try would start another hook, and so on");
     ran(h, false);
-    renewed(1_000);
-    assertFalse(entry().heldAt(A));
+    tick(1_000);
+    assertTrue(proposes(LedgerCommand.Release.class));
   }
 
   @Test

@@ -226,7 +226,11 @@ final class DataAtRiskTest {
       bIsFenced("0-2-100");
       release(b());
       now += 100 * MS;
-      serves(b());
+      claim(b());
+      now += 100 * MS;
+      bIsFenced("0-2-100");
+      now += 100 * MS;
+      apply(new LedgerCommand.ConfirmActive(b(), S, entry().epoch()));
       release(b());
       commands.clear();
       takesOver(7000, "0-2-100");

@@ -153,7 +153,14 @@ abstract class EventsContract extends RealPair {
       first.run("FLUSH BINARY LOGS");
     }
     String last = Rows.text(first.rows("SHOW BINARY LOGS").getLast(), "Log_name");
-    first.run("PURGE BINARY LOGS TO '" + last + "'");
+    // A log stays, without an error, until its checkpoint is written and nobody reads it.
+    await(
+        "the older logs are gone",
+        () -> {
+          first.run("PURGE BINARY LOGS TO '" + last + "'");
+          first.run("INSERT INTO app.t (v) VALUES (1)");
+          return first.rows("SHOW BINARY LOGS").size() == 1;
+        });
     two.perform(new ServerCommand.StartReplication(), seconds(1));
     await("its source refuses it", () -> two.replication().purged());
     assertContains(two.replication().error(), "1236");

@@ -71,7 +71,7 @@ final class LeaseSimulationTest {
   @ParameterizedTest
   @CsvSource({
     "5,569",
-    "5,3064",
+    "5,7384",
     "5,1000066",
     "2,2581",
     "3,2137",

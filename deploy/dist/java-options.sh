@@ -38,7 +38,9 @@ witness() {
 
 # For every command.
 flags=(--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
-  -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError -XX:-CreateCoredumpOnCrash)
+  -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError -XX:-CreateCoredumpOnCrash -Duser.language=en -Duser.country=US)
+# Only the C library's words tell a refused connection from one that timed out; this outranks LC_ALL (gettext(3)).
+export LANGUAGE=C
 small=
 archive=
 

@@ -159,6 +159,9 @@ public final class PairLedger {
   private long highestAcked;
   private long heardAt;
 
+  /** The same without views: what the peer counts on is that its messages arrive. */
+  private long messageAt;
+
   /** When the last message was sent that the peer is known to have got. */
   private long provenAt;
 
@@ -212,6 +215,7 @@ public final class PairLedger {
     this.evidence = new PeerEvidence(config.targets(), stored.answered(), 5 * LOOK_SILENT);
     this.startedAt = now;
     this.heardAt = now;
+    this.messageAt = now;
     this.provenAt = now;
     this.registers = new TreeMap<>(stored.registers());
     this.orders = new TreeMap<>(stored.orders());
@@ -448,7 +452,7 @@ public final class PairLedger {
         && !i.sites().contains(config.peer())
         && peerInSync(before)
         && !claimedWhilePeerSilent(i.service())
-        && now - heardAt < timing.desert();
+        && now - messageAt < timing.desert();
   }
 
   /** The role was taken from the peer, which was not heard since: it knows nothing of it. */
@@ -871,6 +875,7 @@ public final class PairLedger {
       received.clear();
     }
     heardNow(now);
+    messageAt = now;
     withheld = m.holds();
     List<Register> newer = new ArrayList<>();
     List<Register> news = new ArrayList<>();

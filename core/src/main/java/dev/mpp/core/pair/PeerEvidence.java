@@ -35,6 +35,7 @@ final class PeerEvidence {
     private @Nullable Answer last;
     private long silentSince = NEVER;
     private long safeSince = NEVER;
+    private long answeredAt = NEVER;
 
     Seen(Target target) {
       this.target = target;
@@ -77,6 +78,7 @@ final class PeerEvidence {
       }
       if (a != null) {
         s.last = a;
+        s.answeredAt = a == Answer.SILENT ? s.answeredAt : startedAt;
         s.silentSince = LeaseClock.since(a == Answer.SILENT, s.silentSince, startedAt);
         s.safeSince = LeaseClock.since(a == Answer.FENCED, s.safeSince, startedAt);
         if (heard && a != Answer.SILENT) {
@@ -142,8 +144,10 @@ final class PeerEvidence {
             t.shown()
                 + (s.last == Answer.REFUSED ? " refuses (its host, or a firewall)" : " answers"));
       }
-      if (s.silentSince != NEVER && answered.contains(key(t))) {
-        any |= t.kind() == Kind.EDGE || t.kind() == Kind.SERVICE;
+      // Servers are tried only while the peer is silent: their answers are signs of life, too.
+      boolean known = answered.contains(key(t));
+      if (s.silentSince != NEVER && (known || s.answeredAt >= silent)) {
+        any |= known && (t.kind() == Kind.EDGE || t.kind() == Kind.SERVICE);
         since = Math.max(since, s.silentSince);
       }
     }

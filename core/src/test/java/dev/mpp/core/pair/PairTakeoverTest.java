@@ -410,6 +410,21 @@ class PairTakeoverTest {
   }
 
   @Test
+  void viewsAloneKeepNobodyOnTheListForWhomCommitsWouldWaitForEver() {
+    lists(holder, other);
+    pass(1);
+    for (long i = 0; i <= TIMING.desert() / SECOND; i++) {
+      w.nodes.forEach(n -> n.in(new PairInput.Heard()));
+      cutFor(1);
+    }
+    lists(holder);
+    pass(1);
+    assertInSync(holder, holder);
+    holderGoesDark();
+    nobodyActsAfter(120);
+  }
+
+  @Test
   void underRpoZeroTheOtherTakesOverAtOnceWhenTheProofIsThere() {
     lists(holder, other);
     pass(1);

@@ -105,6 +105,14 @@ class PeerEvidenceTest {
   }
 
   @Test
+  void soDoesAServerThatWasTriedOnlySinceThePeerFellSilent() {
+    silentBut(Map.of(DB1, Answer.WRITABLE));
+    neverGone("answers");
+    sees.put(DB1, Answer.SILENT);
+    goneAfterTheHold();
+  }
+
+  @Test
   void silenceOfWhatNeverAnsweredProvesNothing() {
     heardLast(MPP);
     allSilent();

@@ -121,8 +121,7 @@ public final class PeerLook implements PairAgreement.Lookout, AutoCloseable {
       socket.connect(address, CONNECT_MILLIS);
       return Answer.ANSWERED;
     } catch (ConnectException e) {
-      String why = String.valueOf(e.getMessage());
-      return why.contains("refused") ? Answer.REFUSED : Answer.SILENT;
+      return Answer.REFUSED; // the kernel gives up later than this socket does
     } catch (IOException e) {
       return Answer.SILENT;
     }

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * What goes out when something happens.
@@ -61,7 +62,19 @@ public record NotifyConfig(List<Target> targets, List<HookConfig> hooks) {
   }
 
   /** How a message goes there. */
-  public sealed interface Way {}
+  public sealed interface Way {
+    /** What its receiver may refuse because it has been changed. */
+    default Stream<Secret> secrets() {
+      return switch (this) {
+        case Command _ -> Stream.of();
+        case Webhook w -> Stream.concat(Stream.of(w.url()), w.key().stream());
+        case Slack s -> Stream.of(s.url());
+        case Teams t -> Stream.of(t.url());
+        case PagerDuty p -> Stream.of(p.key());
+        case Mail m -> m.login().password().stream();
+      };
+    }
+  }
 
   /**
    * A program; the message is in its environment and on its standard input.

@@ -100,15 +100,14 @@ final class Channels implements AutoCloseable {
       this.fact = fact;
     }
 
-    /** The bodies of the requests, in order. */
-    List<String> bodies(Message m, Optional<Secret> key) throws IOException {
+    /** Of the request; PagerDuty's has one event. */
+    String body(Message m, Optional<Secret> key) throws IOException {
       String secret = key.isPresent() ? key.get().reveal() : "";
       Stream<String> events = m.notices().stream().map(n -> event(m.deployment(), n, secret));
-      if (message.isEmpty()) {
-        return events.toList();
-      }
       String told = events.limit(Message.TOLD).collect(Collectors.joining(", "));
-      return List.of(filled(message, Map.of("headline", m.headline()), "events", told));
+      return message.isEmpty()
+          ? told
+          : filled(message, Map.of("headline", m.headline()), "events", told);
     }
 
     private String event(String deployment, Notice n, String key) {
@@ -181,7 +180,7 @@ final class Channels implements AutoCloseable {
     return switch (target.way()) {
       case NotifyConfig.Command c -> m -> run(c.words(), m, target.deadline());
       case NotifyConfig.Mail mail -> m -> mail(mail, target.authority(), m, target.deadline());
-      case NotifyConfig.Webhook w -> m -> post(target, w.url(), w.key(), List.of(m.json()), m.id());
+      case NotifyConfig.Webhook w -> m -> post(target, w.url(), w.key(), m.json(), m.id());
       case NotifyConfig.Slack s -> web(target, s.url(), Optional.empty(), Template.SLACK);
       case NotifyConfig.Teams t -> web(target, t.url(), Optional.empty(), Template.TEAMS);
       case NotifyConfig.PagerDuty p -> {
@@ -194,7 +193,7 @@ final class Channels implements AutoCloseable {
   // ---- webhooks -----------------------------------------------------------------------------
 
   private Courier.Channel web(Target target, Secret url, Optional<Secret> key, Template template) {
-    return m -> post(target, url, key, template.bodies(m, key), m.id());
+    return m -> post(target, url, key, template.body(m, key), m.id());
   }
 
   /**
@@ -202,41 +201,35 @@ final class Channels implements AutoCloseable {
    *
    * @param key signs each request of a webhook; no message has it either
    */
-  private String post(
-      Target target, Secret url, Optional<Secret> key, List<String> bodies, String id)
+  private String post(Target target, Secret url, Optional<Secret> key, String body, String id)
       throws IOException, InterruptedException {
     URI to =
         Addresses.web(url.reveal())
             .orElseThrow(() -> new IOException("there is no web address in " + url.origin()));
-    String said = "";
-    for (String body : bodies) {
-      HttpRequest.Builder request =
-          HttpRequest.newBuilder(to)
-              .timeout(target.deadline())
-              .header("Content-Type", "application/json")
-              .header("User-Agent", "mpp")
-              .header("Idempotency-Key", id)
-              .POST(HttpRequest.BodyPublishers.ofString(body));
-      if (key.isPresent() && target.way() instanceof NotifyConfig.Webhook) {
-        long seconds = wallMillis.getAsLong() / 1000;
-        String signature = sign(key.get().reveal(), seconds + "." + body);
-        request.header("MPP-Signature", "t=%d,v1=%s".formatted(seconds, signature));
-      }
-      HttpResponse<InputStream> response;
-      try {
-        HttpClient client = client(target.authority());
-        response = client.send(request.build(), HttpResponse.BodyHandlers.ofInputStream());
-      } catch (IOException e) {
-        String why = Objects.requireNonNullElse(e.getMessage(), e.getClass().getSimpleName());
-        throw new IOException(to.getHost() + ": " + why, e);
-      }
-      said =
-          response.statusCode()
-              + " "
-              + said(response, to, key.isPresent() ? key.get().reveal() : "");
-      if (response.statusCode() / 100 != 2) {
-        throw new IOException(to.getHost() + " answered " + said);
-      }
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(to)
+            .timeout(target.deadline())
+            .header("Content-Type", "application/json")
+            .header("User-Agent", "mpp")
+            .header("Idempotency-Key", id)
+            .POST(HttpRequest.BodyPublishers.ofString(body));
+    if (key.isPresent() && target.way() instanceof NotifyConfig.Webhook) {
+      long seconds = wallMillis.getAsLong() / 1000;
+      String signature = sign(key.get().reveal(), seconds + "." + body);
+      request.header("MPP-Signature", "t=%d,v1=%s".formatted(seconds, signature));
+    }
+    HttpResponse<InputStream> response;
+    try {
+      HttpClient client = client(target.authority());
+      response = client.send(request.build(), HttpResponse.BodyHandlers.ofInputStream());
+    } catch (IOException e) {
+      String why = Objects.requireNonNullElse(e.getMessage(), e.getClass().getSimpleName());
+      throw new IOException(to.getHost() + ": " + why, e);
+    }
+    String said =
+        response.statusCode() + " " + said(response, to, key.isPresent() ? key.get().reveal() : "");
+    if (response.statusCode() / 100 != 2) {
+      throw new IOException(to.getHost() + " answered " + said);
     }
     return said;
   }

@@ -1,7 +1,9 @@
 package dev.mpp.node.notify;
 
 import dev.mpp.core.text.PlainText;
+import dev.mpp.node.config.NotifyConfig.PagerDuty;
 import dev.mpp.node.config.NotifyConfig.Target;
+import dev.mpp.node.config.Secret;
 import dev.mpp.node.config.yaml.Durations;
 import java.io.IOException;
 import java.util.List;
@@ -93,9 +95,10 @@ final class Courier implements AutoCloseable {
 
   private void run() {
     int failures = 0;
+    long most = target.way() instanceof PagerDuty ? 1 : Long.MAX_VALUE; // one request a message
     try {
       while (true) {
-        List<Notice> notices = office.untold(target, take());
+        List<Notice> notices = office.untold(target, take()).stream().limit(most).toList();
         if (notices.isEmpty()) {
           continue;
         }
@@ -129,12 +132,22 @@ final class Courier implements AutoCloseable {
     } catch (TimeoutException e) {
       throw new IOException("no answer within " + Durations.print(target.deadline()), e);
     } catch (ExecutionException e) {
+      target.way().secrets().forEach(s -> Thread.startVirtualThread(() -> readAnew(s)));
       Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
       String why = cause.getMessage();
       throw new IOException(
           PlainText.line(why == null ? cause.getClass().getSimpleName() : why, 500), cause);
     } finally {
       attempt.cancel(true);
+    }
+  }
+
+  /** Beside the attempts: a command that hangs must not keep the known value from being tried. */
+  private static void readAnew(Secret secret) {
+    try {
+      var _ = secret.refused(secret.reveal());
+    } catch (IOException e) {
+      // The attempt has said so.
     }
   }
 

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  * the time as an argument, does nothing itself; not thread-safe.
  */
 final class Desk {
-  /** No target has this name: to tell it is the turn of the first site that lives. */
+  /** No target has this name: to tell it is every site's turn. */
   private static final String NOBODY = "*";
 
   private static final long HOUR = 3_600_000_000_000L;
@@ -117,7 +117,7 @@ final class Desk {
     lasting.stream()
         .filter(s -> s.state().wrong().isEmpty())
         .map(s -> untold.get(s.state().topic().subject()))
-        .filter(n -> n != null && (turns.mine(n, name, now) || turns.mine(n, NOBODY, now)))
+        .filter(n -> n != null && turns.mine(n, NOBODY, now))
         .forEach(n -> due.put(n.subject(), n));
     Stream.concat(moved, states)
         .filter(n -> turns.mine(n, name, now))
@@ -141,7 +141,7 @@ final class Desk {
    * <pre>
    *   the event's sites in order, of those that live
    *   the first that can reach the target                     tells it
-   *   nobody can                                              the first goes on trying
+   *   nobody could when it tried last                         all go on trying
    *   a change of a role is not told after a minute for
    *   each site before this one                               this one tells it, too
    * </pre>
@@ -192,15 +192,12 @@ final class Desk {
       }
       SiteId self = snapshot.local().site();
       boolean ofLedger = notice.topic().event() != Event.SERVER_FAILED;
-      List<SiteId> living =
+      SiteId teller =
           notice.topic().tellers().stream()
               .filter(s -> alive.contains(s) && !(ofLedger && blind(s)))
-              .toList();
-      SiteId teller =
-          living.stream()
               .filter(s -> reachable.getOrDefault(s, Set.of()).contains(target))
               .findFirst()
-              .orElse(living.isEmpty() ? self : living.getFirst());
+              .orElse(self);
       int rank = notice.topic().tellers().indexOf(self);
       long age = now - notice.since();
       return teller.equals(self)
@@ -355,16 +352,18 @@ final class Desk {
     ServiceName name = service.name();
     ServiceVerdict verdict = ServiceVerdict.of(snapshot, service, chronicle, now);
     boolean down = verdict.level() == ServiceVerdict.Level.DOWN;
+    // Who has the role knows whether its server takes writes; others may only be cut off from it.
+    List<SiteId> tellers =
+        service.entry().holder().map(site -> Notice.tellers(site, sites)).orElse(sites);
     Condition writable =
         new Condition(
-            new Topic("down/" + name, Event.DOWN, Optional.of(name), sites, "mpp why-not " + name),
+            new Topic(
+                "down/" + name, Event.DOWN, Optional.of(name), tellers, "mpp why-not " + name),
             down ? Optional.of(name + " is DOWN: " + verdict.sentence()) : Optional.empty(),
             name + " is no longer DOWN: " + verdict.sentence());
-    Optional<SiteId> active = service.active(now);
-    if (down || active.isEmpty()) {
+    if (down || service.active(now).isEmpty()) {
       return List.of(writable);
     }
-    List<SiteId> tellers = Notice.tellers(active.get(), sites);
     String subject = "no-failover-target/" + name;
     String alone = name + " has no site to fail over to: " + verdict.sentence();
     return List.of(

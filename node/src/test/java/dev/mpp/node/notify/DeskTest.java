@@ -77,7 +77,7 @@ class DeskTest {
   /** They have no quorum, and have not read the ledger since they were restarted. */
   private final Set<SiteId> blind = new HashSet<>();
 
-  private boolean takes = true;
+  private final Set<SiteId> refused = new HashSet<>();
   private boolean passive;
   private boolean serving = true;
   private int host = 2;
@@ -109,7 +109,7 @@ class DeskTest {
       site.desk.lookAtConditions(snapshot, now, now / 1_000_000);
     }
     List<Notice> due = site.desk.due(List.of(PAGER), snapshot, reachable, now).getFirst();
-    if (takes && !due.isEmpty()) {
+    if (!refused.contains(self) && !due.isEmpty()) {
       Map<String, Long> numbers = new HashMap<>();
       due.forEach(n -> numbers.put(n.subject(), n.number()));
       due.forEach(n -> told.add(new Told(self, n)));
@@ -293,13 +293,30 @@ class DeskTest {
   }
 
   @Test
+  void whoFailedToTellLongAgoTriesAgainWhenNobodyElseCan() {
+    reachable.clear();
+    refused.add(A);
+    serving = false;
+    pass(30);
+    assertEquals(List.of("b down BEGINS"), events());
+  }
+
+  @Test
+  void theSiteWithTheRoleTellsThatItsServiceIsDown() {
+    active = B;
+    serving = false;
+    pass(30);
+    assertEquals(List.of("b down BEGINS"), events());
+  }
+
+  @Test
   void anOutageThatWasOverBeforeTheTargetAnsweredIsTold() {
-    takes = false;
+    refused.addAll(SITES);
     serving = false;
     pass(30);
     serving = true;
     pass(300);
-    takes = true;
+    refused.clear();
     pass(60);
     assertEquals(List.of("a down BEGINS", "a down ENDS"), events());
   }

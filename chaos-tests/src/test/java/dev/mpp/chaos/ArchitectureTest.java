@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_240,
+          "core", 20_273,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 52_004,
+          "node", 52_007,
           "deploy", 3_267,
           "chaos-tests", 17_967,
           "lab", 795,

@@ -236,7 +236,7 @@ record PeerWiring(
     }
 
     @Override
-    public void viewReceived(SiteView view, long arrivalNanos) {
+    public void viewReceived(SiteView view) {
       agreement.peerHeard();
       versions.heard(
           ExchangeConfig.Peer.name(view.site().name(), view.instance()), view.configHash());

@@ -261,6 +261,12 @@ public final class Succession {
         && state.tracks().stream().noneMatch(t -> t.writableInFlight);
   }
 
+  /** Whether every server here has a dead-man, or is known to be closed. */
+  public boolean closesItself() {
+    return state.tracks().stream()
+        .allMatch(t -> t.deadManKnown() || t.closedAt != LeaseClock.NEVER);
+  }
+
   /** Whether nothing is under way that only this process could bring to an end. */
   public boolean still(long now) {
     return settled(now)

@@ -107,8 +107,6 @@ final class LedgerFollower {
   long lastBeat = LeaseClock.NEVER;
 
   /** Who acts for this site by the ledger. */
-  private Acting acting = Acting.NOBODY;
-
   private long nextSuccession = LeaseClock.NEVER;
 
   /** When a confirmed role was learnt, for those of the last minute. */
@@ -181,9 +179,8 @@ final class LedgerFollower {
   void restored(LedgerState loaded, long now) {
     state = Optional.of(loaded);
     freshSince = LeaseClock.NEVER;
-    acting = loaded.acting(services.config.self());
     if (election != null) {
-      election.restored(acting);
+      election.restored(loaded.acting(services.config.self()));
     }
     services.leases.forEach((name, lease) -> lease.restored(loaded.entry(name), now));
   }
@@ -211,7 +208,6 @@ final class LedgerFollower {
     if (election != null) {
       election.applied(a, own, turn.now());
     }
-    acting = a.after().acting(config.self());
     if (own && election == null && a.command() instanceof LedgerCommand.TakeOverInstance) {
       changed.forEach(name -> services.on(name, s -> s.giveUp(turn.now())));
     }
@@ -261,6 +257,7 @@ final class LedgerFollower {
    */
   void succeed(StepContext turn) {
     SiteId self = services.config.self();
+    Acting acting = state.map(s -> s.acting(self)).orElse(Acting.NOBODY);
     if (election != null
         || acting.term() == 0
         || acting.incarnation().equals(services.config.incarnation())

@@ -69,11 +69,8 @@ final class ProcessRole {
   // ---- the site's other instance ---------------------------------------------------------------
 
   void heard(InstanceState state, StepContext turn) {
-    if (election != null) {
-      election.heard(state, turn.now());
-      if (election.passive() && election.known().filter(k -> k == state).isPresent()) {
-        services.passive.values().forEach(p -> p.mirror(state, turn));
-      }
+    if (election != null && election.heard(state, turn.now()) && election.passive()) {
+      services.passive.values().forEach(p -> p.mirror(state, turn));
     }
   }
 
@@ -90,9 +87,7 @@ final class ProcessRole {
     long now = turn.now();
     if (twins.superseded()) {
       retire(twins, twins.other() + " acts in its place", turn);
-    } else if (twins.decides(now)
-        && deaf(now)
-        && services.services.values().stream().allMatch(s -> s.succession.over(now))) {
+    } else if (deaf(now) && leavesNothingOpen(twins, now)) {
       retire(twins, "cut off from the ledger: " + twins.other() + " may act by now", turn);
     }
     if (twins.handingFailed(now)) {
@@ -111,6 +106,16 @@ final class ProcessRole {
       turn.propose(origin -> new LedgerCommand.TakeOverInstance(origin, twins.term()));
     }
     return false;
+  }
+
+  /**
+   * What a suspended one would fence now, its dead-man has closed, or the other one serves with.
+   */
+  private boolean leavesNothingOpen(InstanceElection twins, long now) {
+    var all = services.services.values().stream();
+    return twins.wakes(now)
+        ? all.allMatch(s -> s.succession.closesItself())
+        : twins.decides(now) && all.allMatch(s -> s.succession.over(now));
   }
 
   /** Whether nothing was committed for so long that a lease cannot be acted on any more. */

@@ -204,6 +204,9 @@ final class SiteServices {
       if (!acts() && lease(poll.service()).learnt() && !observes(poll.service())) {
         // Only a managed server is asked for new sessions. To let it go is the acting one's.
         tell(mirror.service(), true, turn);
+        if (poll instanceof SiteEvent.NodeAnswered e) {
+          mirror.unheard(e.node(), e.facts(), lease(e.service()).entry(), turn);
+        }
       }
     }
   }
@@ -513,10 +516,7 @@ final class SiteServices {
     PassivePool mirror = passive(s.name());
     boolean held = from.isPresent() && lease.mayAct(turn.now());
     boolean complete = held && from.get().complete(s.name()) && mirror.unknown().isEmpty();
-    PoolState pool =
-        held
-            ? mirror.inherited(complete, "lease of epoch " + lease.entry().epoch(), turn.now())
-            : mirror.idle();
+    PoolState pool = held ? mirror.inherited(complete, lease.entry(), turn.now()) : mirror.idle();
     ServiceController next = controller(s, pool);
     next.lacking = mirror.unknown();
     Bequest bequest = Bequest.NOTHING;

@@ -119,9 +119,12 @@ public final class InstanceElection {
 
   /** Whether this instance decides about its servers now. */
   public boolean decides(long now) {
-    // One that was suspended decides nothing before it has seen the ledger again.
-    boolean waking = wokeAt != LeaseClock.NEVER && now - wokeAt < ASLEEP;
-    return role == Role.ACTING && !waking;
+    return role == Role.ACTING && !wakes(now);
+  }
+
+  /** Whether it acted until it was suspended, and waits a moment to see the ledger again. */
+  public boolean wakes(long now) {
+    return role == Role.ACTING && wokeAt != LeaseClock.NEVER && now - wokeAt < ASLEEP;
   }
 
   /** Called with every event. */
@@ -136,7 +139,8 @@ public final class InstanceElection {
     up = isUp;
   }
 
-  public void heard(InstanceState state, long now) {
+  /** Returns whether that is the newest word of an instance that acts. */
+  public boolean heard(InstanceState state, long now) {
     heard = state;
     heardAt = now;
     if (state.acting() && state.term() >= acting.term()) {
@@ -146,8 +150,10 @@ public final class InstanceElection {
           || known.view().sequence() <= state.view().sequence()) {
         known = state;
         knownAt = now;
+        return true;
       }
     }
+    return false;
   }
 
   public void restored(Acting now) {
@@ -326,6 +332,13 @@ public final class InstanceElection {
 
   public boolean votes() {
     return twin.first();
+  }
+
+  /** Whether the site's vote is the other instance's, and that one is away or cannot give it. */
+  public boolean lacksVote() {
+    var its = heard().flatMap(h -> h.view().replica());
+    return !votes()
+        && (!up || its.filter(r -> r.appliedIndex() < 0 || !r.mute().isEmpty()).isPresent());
   }
 
   /** What this instance is and why, in one sentence. */

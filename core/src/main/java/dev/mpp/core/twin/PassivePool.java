@@ -6,6 +6,7 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.event.StepContext;
+import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.model.Cause;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Guard;
@@ -20,7 +21,6 @@ import dev.mpp.core.model.Status;
 import dev.mpp.core.pool.PoolState;
 import dev.mpp.core.service.ActivePosition;
 import dev.mpp.core.service.Memory;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -126,6 +126,20 @@ public final class PassivePool {
     }
   }
 
+  /** While the acting instance is not heard, own polls and the ledger say what it would have. */
+  public void unheard(NodeAddress node, ServerFacts facts, LeaseEntry entry, StepContext turn) {
+    if (mirrored != null && turn.now() - mirroredAt < RECENT) {
+      return;
+    }
+    var _ = memory.complete(node, facts, facts.readOnly());
+    var _ = memory.write(node, turn);
+    boolean writes =
+        !facts.readOnly() && entry.serving() && entry.writer().equals(Optional.of(node));
+    if (writes && pool.node(node).filter(n -> n.state() != State.ACTIVE).isPresent()) {
+      pool = withActive(node, "");
+    }
+  }
+
   private void polled(NodeAddress node, Polled what, StepContext turn) {
     polls.put(node, what);
     turn.add(new SiteCommand.PollWithin(service.name(), node, service.pollInterval()));
@@ -211,14 +225,23 @@ public final class PassivePool {
    *
    * @param complete whether what the former said is still all that it did
    */
-  public PoolState inherited(boolean complete, String reason, long now) {
+  public PoolState inherited(boolean complete, LeaseEntry entry, long now) {
+    String reason = "lease of epoch " + entry.epoch();
     if (complete && mirrored != null) {
       return PoolState.inherited(service.pool(), pool.nodes(), reason);
     }
-    NodeAddress writable = soleWritable(now).orElse(null);
+    // Another one has booted writable, or was opened by hand: it may lack acknowledged writes.
+    return entry
+        .writer()
+        .filter(n -> aloneWritable(n, now))
+        .map(n -> withActive(n, reason))
+        .orElseGet(this::idle);
+  }
+
+  private PoolState withActive(NodeAddress node, String reason) {
     List<PoolState.Node> nodes =
-        idle().nodes().stream().map(n -> n.address().equals(writable) ? active(n) : n).toList();
-    return writable == null ? idle() : PoolState.inherited(service.pool(), nodes, reason);
+        idle().nodes().stream().map(n -> n.address().equals(node) ? active(n) : n).toList();
+    return PoolState.inherited(service.pool(), nodes, reason);
   }
 
   /** The pool of a site that does not hold the service. */
@@ -227,24 +250,20 @@ public final class PassivePool {
   }
 
   private static PoolState.Node active(PoolState.Node n) {
-    String why = "found writable in the place of the instance that acted before";
+    String why = "found writable, and named by the ledger";
     return PoolState.Node.at(n.address(), n.type(), 0, Status.OK, Status.OK, State.ACTIVE, why);
   }
 
-  /** The one node that was writable by its last poll, when every other node was read-only. */
-  private Optional<NodeAddress> soleWritable(long now) {
-    List<NodeAddress> writable = new ArrayList<>();
-    for (PoolState.Node n : pool.nodes()) {
-      Polled p = polls.get(n.address());
-      ServerFacts f = p == null ? null : p.facts();
-      if (p == null || f == null || now - p.at() > 2 * service.pollInterval()) {
-        return Optional.empty();
-      }
-      if (!f.readOnly()) {
-        writable.add(n.address());
-      }
-    }
-    return writable.size() == 1 ? Optional.of(writable.getFirst()) : Optional.empty();
+  /** Whether it was writable by its last poll, and every other node read-only. */
+  private boolean aloneWritable(NodeAddress node, long now) {
+    return pool.node(node).isPresent()
+        && pool.nodes().stream()
+            .allMatch(
+                n ->
+                    polls.get(n.address()) instanceof Polled(ServerFacts f, long at, _, _)
+                        && f != null
+                        && now - at <= 2 * service.pollInterval()
+                        && f.readOnly() != n.address().equals(node));
   }
 
   public SiteSettings.Service service() {

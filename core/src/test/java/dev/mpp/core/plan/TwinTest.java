@@ -14,6 +14,7 @@ import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.Kept;
 import dev.mpp.core.model.NodeOverride;
+import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.plan.TwinLab.Instance;
 import java.util.List;
@@ -121,6 +122,66 @@ final class TwinTest {
     lab.run(5000);
     holds(b.acts());
     bKnowsOfThem();
+  }
+
+  @Test
+  void andWhenOnlyThePassiveOnesOwnPollHasShownIt() {
+    lab.lan = false;
+    lab.run(3000);
+    var facts = Facts.stopped().build();
+    var left =
+        facts.copying().with(Map.of(Doubt.LEFT_ROWS_OUT, "replicate_do_db=a"), "", List.of());
+    b.event(new SiteEvent.NodeAnswered(S, SECOND, facts.with(left), lab.now, 0));
+    a.kill();
+    actsAfter(10_000, b);
+    bKnowsOfThem();
+  }
+
+  /** Its name server and its checks go by that. */
+  @Test
+  void outOfTheOthersHearingThePassiveOneNamesTheServerThatWrites() {
+    lab.lan = false;
+    aIsToldToOpenTheSecond();
+    lab.run(8000);
+    holds(lab.server(SECOND).writable() && !b.acts());
+    assertEquals(SECOND, b.controller.pool(S).active().orElseThrow().address());
+  }
+
+  @Test
+  void oneThatKnowsNothingDoesNotKeepAServerThatNobodyOpened() {
+    b.kill();
+    lab.lan = false;
+    lab.server(NODE).readOnly = true;
+    a.kill();
+    b.restart();
+    for (int i = 0; i < 500 && !b.acts(); i++) {
+      lab.server(SECOND).readOnly = false;
+      b.event(new SiteEvent.NodeAnswered(S, SECOND, Facts.writable().build(), lab.now, 0));
+      lab.run(10);
+    }
+    holds(b.acts() && b.controller.pool(S).active().isEmpty());
+  }
+
+  @Test
+  void oneThatWakesAndHearsNobodyTouchesNothingEither() {
+    a.frozen = true;
+    lab.lan = false;
+    a.ledger(false);
+    lab.run(20_000);
+    lab.unwritable = 0;
+    a.thaw();
+    actsAfter(10_000, b);
+    noOutage();
+  }
+
+  @Test
+  void theSiteHasNoVoteWhileTheOneThatVotesHasNoLedger() {
+    holds(!b.controller.twin().orElseThrow().lacksVote());
+    var own = a.controller.view(lab.now, Map.of());
+    var empty = Optional.of(new SiteView.Replica("", -1, -1, ""));
+    var told = a.controller.twinState(own.with(own.pools(), empty, Optional.empty()), lab.now, 0);
+    b.event(new SiteEvent.TwinHeard(told.orElseThrow()));
+    holds(b.controller.twin().orElseThrow().lacksVote());
   }
 
   private void aKnowsOfRowsLeftOut() {

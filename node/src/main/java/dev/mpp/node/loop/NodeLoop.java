@@ -145,20 +145,13 @@ public final class NodeLoop implements AutoCloseable {
   /** Hands an event in; waits only while the mailbox is full. */
   public void post(SiteEvent event) {
     if (event instanceof SiteEvent.PeerHeard(SiteView view)) {
-      views.merge(sender(view), view, NodeLoop::newer);
+      views.put(sender(view), view);
     }
     put(new Letter(event, null));
   }
 
   private static String sender(SiteView view) {
     return view.site() + " " + view.passive();
-  }
-
-  /** As {@link PeerTrack#heard} would judge them. */
-  private static SiteView newer(SiteView first, SiteView then) {
-    boolean late =
-        first.incarnation().equals(then.incarnation()) && then.sequence() < first.sequence();
-    return late ? first : then;
   }
 
   /** Hands an operator's order in; completes with what to tell the operator. */
@@ -366,7 +359,7 @@ public final class NodeLoop implements AutoCloseable {
 
   private NodeSnapshot.Twin twin(InstanceElection t, long now) {
     String sentence = controller.twinSentence(now).orElseThrow();
-    boolean notReady = t.heard().filter(h -> !h.acting() && !h.ready()).isPresent();
+    boolean notReady = !t.passive() && t.up() && !t.twinReady(now);
     return new NodeSnapshot.Twin(
         t.up(), t.heardAt(), sentence, t.heard().map(InstanceState::view), notReady);
   }
@@ -393,7 +386,7 @@ public final class NodeLoop implements AutoCloseable {
     String mute =
         controller
             .twin()
-            .filter(t -> !t.votes() && !t.up())
+            .filter(InstanceElection::lacksVote)
             .map(t -> "has no vote without its instance " + t.other())
             .orElse(ledger.disk());
     return new SiteView.Replica(ledger.leader(), ledger.appliedIndex(), age, mute);

@@ -65,10 +65,8 @@ public final class PeerExchange implements AutoCloseable {
     /**
      * A newer view of a peer arrived. Views of one run of a peer come in the order of their
      * sequence, each at most once; some may be skipped.
-     *
-     * @param arrivalNanos monotonic instant of arrival
      */
-    void viewReceived(SiteView view, long arrivalNanos);
+    void viewReceived(SiteView view);
 
     /**
      * A peer came up or went down, or the first round trip to it was measured.
@@ -444,11 +442,11 @@ public final class PeerExchange implements AutoCloseable {
     }
 
     @Override
-    void heard(PeerMessage said, long arrival, long rttNanos) {
+    void heard(PeerMessage said, long rttNanos) {
       Link from = Objects.requireNonNull(link);
       from.update(rttNanos == NO_RTT ? NO_RTT : rttNanos / 1_000, "");
       if (said.hasView()) {
-        from.received(this, said.getView(), arrival);
+        from.received(this, said.getView());
       } else if (said.hasTraits() || said.hasTold()) {
         from.told(said);
       }
@@ -572,7 +570,7 @@ public final class PeerExchange implements AutoCloseable {
     }
 
     /** Both streams carry every view; only the first copy of the newest run is delivered. */
-    void received(Stream stream, dev.mpp.proto.v1.SiteView said, long arrival) {
+    void received(Stream stream, dev.mpp.proto.v1.SiteView said) {
       boolean old =
           said.getIncarnation().equals(viewIncarnation) && said.getSequence() <= viewSequence;
       // A copy is read only if parts that follow on its stream may build on it.
@@ -591,7 +589,7 @@ public final class PeerExchange implements AutoCloseable {
       if (view.isPresent() && !old && stream.incarnation.equals(incarnation)) {
         viewIncarnation = said.getIncarnation();
         viewSequence = said.getSequence();
-        handOver("a view of", () -> listener.viewReceived(view.get(), arrival));
+        handOver("a view of", () -> listener.viewReceived(view.get()));
       }
     }
 

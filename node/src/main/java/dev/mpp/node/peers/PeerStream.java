@@ -62,7 +62,7 @@ abstract class PeerStream implements ClientResponseObserver<PeerMessage, PeerMes
    *
    * @param rttNanos what it measured, or {@link #NO_RTT}
    */
-  abstract void heard(PeerMessage message, long arrival, long rttNanos);
+  abstract void heard(PeerMessage message, long rttNanos);
 
   /** Called once, whoever closed the stream. */
   abstract void closed(Status why);
@@ -165,7 +165,7 @@ abstract class PeerStream implements ClientResponseObserver<PeerMessage, PeerMes
     } else {
       // A stamp that cannot be one of ours says nothing.
       long taken = message.hasEcho() ? now - message.getEcho().getStamp() : NO_RTT;
-      heard(message, now, taken >= 0 && taken < MAX_RTT_NANOS ? taken : NO_RTT);
+      heard(message, taken >= 0 && taken < MAX_RTT_NANOS ? taken : NO_RTT);
       if (message.hasHeartbeat() && ready()) {
         Echo.Builder echo = Echo.newBuilder().setStamp(message.getHeartbeat().getStamp());
         send(PeerMessage.newBuilder().setEcho(echo).build());

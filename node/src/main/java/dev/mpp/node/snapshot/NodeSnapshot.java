@@ -451,7 +451,7 @@ public record NodeSnapshot(
    * @param heardAt when it was last heard; {@link Long#MIN_VALUE} before
    * @param sentence what this instance is beside it
    * @param view what it showed last
-   * @param notReady it is passive, and said last that it could not take over
+   * @param notReady it is passive, and has not said lately that it could take over
    */
   public record Twin(
       boolean up, long heardAt, String sentence, Optional<SiteView> view, boolean notReady) {}

@@ -104,11 +104,6 @@ final class TwinSockets implements InvocationHandler {
       }
     }
 
-    @Override
-    public void connect(SocketAddress to) throws IOException {
-      connect(to, 0);
-    }
-
     /**
      * @throws IOException when it fails or takes too long; the socket is closed then
      */

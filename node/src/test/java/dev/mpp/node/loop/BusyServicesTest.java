@@ -97,7 +97,7 @@ class BusyServicesTest {
     var failed = new CompletableFuture<Throwable>();
     try (var loop =
         new NodeLoop(three, new Idle(), time, Map::of, List.of(), true, failed::complete)) {
-      for (long view : List.of(5, 7, 6)) {
+      for (long view : List.of(5, 6, 7)) {
         loop.post(new SiteEvent.PeerHeard(Snapshots.bare(peer, "run-1", view)));
       }
       var handled = loop.ask(new SiteEvent.Tick());

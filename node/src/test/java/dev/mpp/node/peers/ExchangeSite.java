@@ -96,7 +96,7 @@ final class ExchangeSite implements AutoCloseable, PeerExchange.Listener {
   }
 
   @Override
-  public void viewReceived(SiteView view, long arrivalNanos) {
+  public void viewReceived(SiteView view) {
     received.add(view);
     views.put(view.site(), view);
   }

@@ -33,7 +33,7 @@ final class RecordedStream extends PeerStream {
   }
 
   @Override
-  void heard(PeerMessage message, long arrival, long rttNanos) {
+  void heard(PeerMessage message, long rttNanos) {
     rtt = rttNanos;
   }
 

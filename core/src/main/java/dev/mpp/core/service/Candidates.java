@@ -5,7 +5,6 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.Gap;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.RelayLog;
-import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.State;
 import dev.mpp.core.pool.PoolState;
 import java.util.ArrayList;
@@ -23,11 +22,6 @@ import org.jspecify.annotations.Nullable;
  * Which of the servers here is opened first: by their order, unless one lacks what another one has.
  */
 public final class Candidates {
-  /**
-   * The first poll after a promotion may have been read before it; the one before the last counts.
-   */
-  private static final int SINCE_PROMOTED = 3;
-
   private final ServiceController state;
 
   /** When the ACTIVE was well last; {@link LeaseClock#NEVER} while it is, or is another site's. */
@@ -183,12 +177,9 @@ public final class Candidates {
   /** Compared with the poll before its last, since which it had the time to be sent that. */
   public boolean hasWhatActiveHad(NodeTrack t) {
     NodeTrack active = state.cluster() ? null : state.active();
-    if (active == null || active.pollsSincePromoted < SINCE_PROMOTED) {
-      return false;
-    }
-    ServerFacts then = active.factsBefore().orElse(null);
-    ServerFacts now = t.facts().orElse(null);
-    return then != null && now != null && now.executed().contains(then.executed());
+    return active != null
+        && t.facts().isPresent()
+        && active.hadBefore().filter(t.known().executed()::contains).isPresent();
   }
 
   /** Those that the pool would open, in its order. */
@@ -259,7 +250,7 @@ public final class Candidates {
   /** It may have been opened though nobody heard of that: what it showed before says nothing. */
   private Sighting ifOpened(Sighting s) {
     NodeTrack t = state.trackOrNull(s.node());
-    boolean since = s.answers() && (t == null || t.askedAt >= t.closedAt);
+    boolean since = s.answers() && (t == null || t.readAfter(t.closedAt));
     return since ? s : new Sighting(s.site(), s.node(), s.heard(), Optional.empty(), s.trouble());
   }
 

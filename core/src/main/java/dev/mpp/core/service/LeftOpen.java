@@ -156,7 +156,7 @@ public final class LeftOpen {
   public void tell(StepContext turn) {
     // The other nodes of a cluster are open, too, and each would have to be told.
     NodeTrack t = state.alone() && !state.cluster() ? state.active() : null;
-    if (t == null || t.fence.isPending() || t.pollsSincePromoted < 1) {
+    if (t == null || t.fence.isPending() || !t.readAfter(t.promotedAt)) {
       return;
     }
     List<NodeAddress> servers = toAsk(t);

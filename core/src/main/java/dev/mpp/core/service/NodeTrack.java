@@ -37,7 +37,9 @@ public final class NodeTrack {
   public long factsAt = LeaseClock.NEVER;
 
   /** When the poll began that was answered last: at {@link #factsAt} or before. */
-  public long askedAt = LeaseClock.NEVER;
+  private long askedAt = LeaseClock.NEVER;
+
+  private long askedBefore = LeaseClock.NEVER;
 
   /** The newest view of the site with the role that was heard before that. */
   private SiteView.Name after = SiteView.Name.NONE;
@@ -56,13 +58,8 @@ public final class NodeTrack {
   public long healthySince = LeaseClock.NEVER;
   long notFollowingSince = LeaseClock.NEVER;
 
-  /**
-   * Only polls that began after the last counted one was handled: of two, the second was read after
-   * whatever happened before the first, however long they waited for the loop.
-   */
-  public int pollsSincePromoted;
-
-  private long countedAt = LeaseClock.NEVER;
+  /** When this process made it ACTIVE last. */
+  long promotedAt = LeaseClock.NEVER;
 
   /** Its last comparison with an ACTIVE found transactions that the ACTIVE lacks. */
   public boolean errant;
@@ -133,8 +130,8 @@ public final class NodeTrack {
   }
 
   /** It is ACTIVE: what it lacked or had too much as a replica is over. */
-  void leads() {
-    pollsSincePromoted = 0;
+  void leads(long now) {
+    promotedAt = now;
     notOpened = Cause.NONE;
     errant = false;
     lacking = diverged = purged = "";
@@ -253,6 +250,16 @@ public final class NodeTrack {
         askedAt);
   }
 
+  /** Whether its last answer shows what had happened by then, however long it waited to be read. */
+  boolean readAfter(long instant) {
+    return facts != null && askedAt >= instant;
+  }
+
+  /** What it had as the ACTIVE by the poll before the last one. */
+  Optional<GtidSet> hadBefore() {
+    return factsBefore().filter(_ -> askedBefore >= promotedAt).map(ServerFacts::executed);
+  }
+
   /** What it answered the poll before the last one. */
   public Optional<ServerFacts> factsBefore() {
     return Optional.ofNullable(factsBefore);
@@ -282,12 +289,9 @@ public final class NodeTrack {
     facts = next;
     answer = Optional.of(next);
     factsAt = now;
+    askedBefore = askedAt;
     askedAt = asked;
     lastWallMillis = wallMillis;
-    if (asked >= countedAt) {
-      pollsSincePromoted++;
-      countedAt = now;
-    }
     open = !next.readOnly() && fence.deadManPassed(now - POLL_AT_MOST);
     ServerFacts.Replication r = next.replication().orElse(null);
     stopped = r != null && (!r.receiverStarted() || (!r.applierRunning() && r.error().isEmpty()));

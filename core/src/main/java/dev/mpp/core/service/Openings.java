@@ -219,7 +219,7 @@ public final class Openings {
     }
     boolean all =
         t.closedAt != LeaseClock.NEVER
-            && t.askedAt >= t.closedAt
+            && t.readAfter(t.closedAt)
             && next.facts().filter(f -> f.reaches(t.known().executed())).isPresent();
     return all ? "" : "has not received all that " + t.address + " has";
   }
@@ -363,7 +363,7 @@ public final class Openings {
       return;
     }
     NodeTrack t = p.track;
-    boolean read = t.closedAt != LeaseClock.NEVER && t.askedAt >= t.closedAt;
+    boolean read = t.closedAt != LeaseClock.NEVER && t.readAfter(t.closedAt);
     if (!p.inSync
         || p.executed().isEmpty()
         || !state.evidence.wrote(t.address)
@@ -479,7 +479,7 @@ public final class Openings {
   }
 
   private void isActive(NodeTrack t, PoolEvent event, StepContext turn) {
-    t.leads();
+    t.leads(turn.now());
     state.sync = state.sync.next();
     if (!state.hadActive()) {
       state.memory.overtaken(Optional.empty(), turn); // of a time before MPP let the servers go
@@ -604,7 +604,6 @@ public final class Openings {
     }
     state.leftOpen.over();
     state.leftOpen.found(t);
-    t.pollsSincePromoted = 1;
     takeLock(t.address, turn);
     state.pollWithin(t.address, 0, turn);
     return true;

@@ -400,7 +400,7 @@ public final class Promotion {
     if (stage == Stage.JOIN) {
       join(turn);
     }
-    if (stage == Stage.STATE && track.askedAt < answersAfter) {
+    if (stage == Stage.STATE && !track.readAfter(answersAfter)) {
       state.pollWithin(node(), 0, turn);
       if (now - answersAfter >= WRITABLE_BUDGET) {
         fail("it does not answer since it was told to open");

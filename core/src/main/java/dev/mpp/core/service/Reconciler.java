@@ -88,7 +88,7 @@ public final class Reconciler {
    * configured it; to stop it takes as long as its attempt.
    */
   private void alone(NodeTrack t, StepContext turn) {
-    if ((state.managed() ? t.receives : t.connected()) && t.pollsSincePromoted >= 2) {
+    if ((state.managed() ? t.receives : t.connected()) && t.readAfter(t.promotedAt)) {
       stop(t, "it is ACTIVE and follows nobody", turn);
     }
   }
@@ -143,7 +143,7 @@ public final class Reconciler {
       t.purged = "";
     }
     // What it was like in the middle of its last command is no reason for the next one.
-    boolean stale = state.several() && (t.askedAt < t.followCommandAt || t.trouble != null);
+    boolean stale = state.several() && (!t.readAfter(t.followCommandAt) || t.trouble != null);
     if (f == null || source == null || stale || !recent(t, turn)) {
       return;
     }

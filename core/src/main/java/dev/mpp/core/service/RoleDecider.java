@@ -334,7 +334,7 @@ public final class RoleDecider {
 
   /** A poll that was only handled since then may have waited for the loop. */
   private boolean polledSince(NodeTrack t) {
-    return t.factsAt > pollsFrom && t.askedAt >= pollsFrom;
+    return t.factsAt > pollsFrom && t.readAfter(pollsFrom);
   }
 
   // ---- without ------------------------------------------------------------------------------

@@ -108,7 +108,7 @@ final class ServerPolls {
     if (!e.facts().readOnly()
         && !mayWrite
         && !t.fence.isPending()
-        && t.askedAt >= t.closedAt
+        && t.readAfter(t.closedAt)
         && state.hadActive()
         && state.lease.learnt()
         && !state.unmanage.due()
@@ -251,8 +251,7 @@ final class ServerPolls {
    * @return whether it is
    */
   private boolean watchActiveReadOnly(NodeTrack t, ServerFacts facts, StepContext turn) {
-    // The first poll after a promotion may have been read before it.
-    if (facts.access() == ServerFacts.Access.ALL || t.pollsSincePromoted < 2) {
+    if (facts.access() == ServerFacts.Access.ALL || !t.readAfter(t.promotedAt)) {
       return false;
     }
     state.peer.foundReadOnly();

@@ -160,7 +160,6 @@ public final class Succession {
       t.deadManInherited =
           left.guarded().contains(t.address) || (restart && state.isActive(t.address));
       if (role && state.isActive(t.address)) {
-        t.pollsSincePromoted = 1;
         state.openings.takeLock(t.address, turn);
       } else if (left.opensUntil() != LeaseClock.NEVER && state.hadActive()) {
         t.fence.request("the other instance may have made it writable", turn);

@@ -321,7 +321,7 @@ public final class SwitchoverController {
       end(m, "its server is gone", turn);
       return;
     }
-    if (t.askedAt < quietAt) { // one that was under way may have missed the last write
+    if (!t.readAfter(quietAt)) { // one that was under way may have missed the last write
       state.pollWithin(t.address, 0, turn);
       return;
     }

@@ -107,10 +107,9 @@ public final class SyncKeeper {
   /** Commits that waited during the last call may wait for what the server had already. */
   private boolean held;
 
-  /** Facts of polls before this many were answered may be older than the last command. */
-  private int trustFrom;
+  /** A poll of the ACTIVE that began before this may not show what it was told last. */
+  private long trustFrom = LeaseClock.NEVER;
 
-  private int polls;
   private long notBefore = LeaseClock.NEVER;
   private long listedAt = LeaseClock.NEVER;
   private long nextDelisting = LeaseClock.NEVER;
@@ -192,8 +191,7 @@ public final class SyncKeeper {
       commandId = 0;
       cleared = commanded == Waiting.FOR_NOBODY && done.ok();
       clearedAt = cleared ? now : clearedAt;
-      // The poll that is under way may have been read before; the one after it was not.
-      trustFrom = polls + 2;
+      trustFrom = now;
       if (!done.ok() && commanded != Waiting.FOR_NOBODY) {
         notBefore = now + UNKNOWN_PAUSE; // it may still take effect
       }
@@ -209,8 +207,7 @@ public final class SyncKeeper {
       untrueFor = "";
     }
     if (acts && active != null && !active.fence.isPending()) {
-      if (active.pollsSincePromoted >= 1 && active.facts().isPresent()) {
-        polls = active.pollsSincePromoted;
+      if (active.readAfter(active.promotedAt)) {
         if (state.service.acknowledged()) {
           keep(active, active.known(), turn);
         } else {
@@ -272,7 +269,7 @@ public final class SyncKeeper {
     // What a called server shows may be the death of the ACTIVE, whose site then needs it listed.
     troubledSince =
         LeaseClock.since(state.several() && !look.its().isEmpty(), troubledSince, turn.now());
-    if (active.askedAt >= troubledSince) {
+    if (active.readAfter(troubledSince)) {
       act(active, facts, look, turn);
     } else if (active.trouble == null) {
       state.pollWithin(active.address, 0, turn);
@@ -299,7 +296,7 @@ public final class SyncKeeper {
             && is.waitingSessions() > 0;
     if (maybeListed()) {
       delist(why, turn);
-    } else if (commandId == 0 && polls < trustFrom) {
+    } else if (commandId == 0 && !active.readAfter(trustFrom)) {
       return; // what it shows is older than what it was told
     } else if (is.sourceEnabled() && (on || hang)) {
       if (commandId == 0) {
@@ -325,7 +322,7 @@ public final class SyncKeeper {
     Optional<Sighting> shown = several ? called.filter(Sighting::usable) : other(active, turn);
     Optional<Sighting> replica = shown.filter(r -> state.sendsTo(active.address, r));
     if (calls.watch(replica.filter(r -> follows(r, facts)), waiting, turn)) {
-      trustFrom = Math.max(trustFrom, polls + 2); // the ACTIVE counts it from the next poll on
+      trustFrom = Math.max(trustFrom, now + QUICK_POLL); // the ACTIVE counts it a moment later
       stalledSince = now;
       answeredAt = now;
       waitingFor = null;
@@ -335,11 +332,11 @@ public final class SyncKeeper {
       active.acknowledgers(
           Integer.MAX_VALUE, LeaseClock.NEVER, now); // who was too many was a session that ended
     }
-    boolean anew = startedAnew(replica);
+    boolean anew = startedAnew(replica, now);
     if (!waiting) {
       waitingFor = null; // nobody acknowledged what was committed meanwhile
     }
-    boolean settled = commandId == 0 && polls >= trustFrom && now >= notBefore;
+    boolean settled = commandId == 0 && active.readAfter(trustFrom) && now >= notBefore;
     watchForGivingUp(facts.semiSync(), settled);
     String own = waiting ? ofActive(facts) : "";
     String its = "";
@@ -386,7 +383,7 @@ public final class SyncKeeper {
     if (!settled) {
       state.pollWithin(node, QUICK_POLL, turn);
     }
-    boolean unfit = polls >= trustFrom && !look.its().isEmpty();
+    boolean unfit = active.readAfter(trustFrom) && !look.its().isEmpty();
     if (!maybeListed && calls.answered() && (look.better() || unfit)) {
       end(look.better() ? ANOTHER : look.its(), turn);
     }
@@ -399,10 +396,10 @@ public final class SyncKeeper {
       untrueIn = untrue || active.mayHaveStrangers() ? state.lease.tenure() : untrueIn;
       delist(waiting ? trouble : "semi-sync was switched off", turn);
     } else if (vacant) {
-      replace(node, facts, look.own(), turn);
+      replace(active, facts, look.own(), turn);
     } else if (waiting && !maybeListed && !(several ? look.own() : trouble).isEmpty()) {
       // Only after no proposal that lists a server can be committed any more.
-      stopWaiting(node, trouble, turn);
+      stopWaiting(active, trouble, turn);
     } else if (held && settled) {
       release(active, look.replica().filter(r -> unrepeated(r, facts)).isPresent(), turn);
     } else if (waiting && active.mayHaveStrangers()) {
@@ -443,7 +440,7 @@ public final class SyncKeeper {
       command(active.address, Waiting.ANEW, turn);
     } else if (held && turn.now() - vacantSince >= HOLD + QUICK_POLL) {
       end(STALLS, turn);
-      stopWaiting(active.address, STALLS, turn);
+      stopWaiting(active, STALLS, turn);
     }
   }
 
@@ -478,13 +475,14 @@ public final class SyncKeeper {
    *
    * @param trouble why the ACTIVE cannot go on waiting, whoever acknowledges
    */
-  private void replace(NodeAddress node, ServerFacts facts, String trouble, StepContext turn) {
+  private void replace(NodeTrack active, ServerFacts facts, String trouble, StepContext turn) {
+    NodeAddress node = active.address;
     boolean waiting = facts.semiSync().sourceEnabled();
     boolean open = calls.current().isPresent();
     boolean hope = open || !calls.possible(node, turn).isEmpty();
     busy |= hope && (waiting || open);
     if (waiting && (!trouble.isEmpty() || !hope || turn.now() - vacantSince >= HOLD)) {
-      stopWaiting(node, trouble.isEmpty() ? "no server acknowledges" : trouble, turn);
+      stopWaiting(active, trouble.isEmpty() ? "no server acknowledges" : trouble, turn);
     } else if (hope && !open && commandId == 0 && facts.copying().unlogged().isEmpty()) {
       Sighting next = calls.next(node, facts, vacantSince, turn).orElse(null);
       if (next != null && cleared) {
@@ -504,9 +502,9 @@ public final class SyncKeeper {
    * Each time that waiting begins, commits hang until it is ended: what ended it twice in a row is
    * given more time to pass.
    */
-  private void stopWaiting(NodeAddress node, String why, StepContext turn) {
+  private void stopWaiting(NodeTrack active, String why, StepContext turn) {
     waitingFor = null;
-    if (commandId == 0 && polls < trustFrom && commanded != Waiting.FOR_NOBODY) {
+    if (commandId == 0 && !active.readAfter(trustFrom) && commanded != Waiting.FOR_NOBODY) {
       return;
     }
     if (on) {
@@ -517,14 +515,14 @@ public final class SyncKeeper {
       released = Long.MAX_VALUE;
       on = false;
     }
-    command(node, Waiting.OFF, turn);
+    command(active.address, Waiting.OFF, turn);
   }
 
   /**
    * Whether what the replica received before may be gone. Everything until after it was noticed has
    * to be there again before it is listed: what is committed from then on it acknowledges anew.
    */
-  private boolean startedAnew(Optional<Sighting> replica) {
+  private boolean startedAnew(Optional<Sighting> replica, long seenAt) {
     RelayLog now = replica.map(r -> r.known().copying().relayLog()).orElse(RelayLog.UNKNOWN);
     if (!now.known()) {
       return false;
@@ -532,7 +530,7 @@ public final class SyncKeeper {
     boolean anew = entry().relayLog().known() && !now.continues(entry().relayLog());
     if (anew || (relayLog.known() && !now.continues(relayLog))) {
       waitingFor = null;
-      trustFrom = Math.max(trustFrom, polls + 2);
+      trustFrom = Math.max(trustFrom, seenAt);
     }
     relayLog = state.several() ? now.of(replica.orElseThrow().node()) : now;
     return anew;
@@ -649,7 +647,7 @@ public final class SyncKeeper {
     GtidSet before = waitingFor;
     Sighting replica = seen.orElse(null);
     if (before == null) {
-      waitingFor = active.askedAt >= calls.quietFrom() ? facts.executed() : null;
+      waitingFor = active.readAfter(calls.quietFrom()) ? facts.executed() : null;
     } else if (replica != null
         && replica.known().connected()
         && has(replica.known(), before)
@@ -688,7 +686,7 @@ public final class SyncKeeper {
     commandId = state.ids.next();
     commanded = what;
     on = what == Waiting.ON || (on && what != Waiting.OFF);
-    trustFrom = Integer.MAX_VALUE;
+    trustFrom = Long.MAX_VALUE;
     turn.add(new SiteCommand.SemiSync(state.name(), node, commandId, what));
     state.pollWithin(node, QUICK_POLL, turn);
   }

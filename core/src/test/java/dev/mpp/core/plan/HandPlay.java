@@ -256,6 +256,7 @@ public abstract class HandPlay {
 
   /** A server answers the command. */
   public void done(SiteCommand command, boolean ok, String detail) {
+    now++; // later than the polls so far
     String fence = ok ? "FENCED" : "FAILED";
     event(
         switch (command) {

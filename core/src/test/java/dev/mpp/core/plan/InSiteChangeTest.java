@@ -32,7 +32,7 @@ final class InSiteChangeTest extends HandPlay {
   /** The answer of its opening has overtaken them on the way to a busy loop. */
   @Test
   void twoPollsFromBeforeItWasOpenedDoNotCloseIt() {
-    long before = now - 3_000 * MS;
+    long before = now - 3_001 * MS;
     repeat(2, () -> event(new SiteEvent.NodeAnswered(S, NODE, stopped().build(), before, 0)));
     assertNo(SiteCommand.FenceNode.class);
     pollAfter(1, stopped());

@@ -59,6 +59,7 @@ final class Attempt implements Closeable {
   static Verdict watch(Duration timeout, Exchange exchange) throws InterruptedException {
     long start = System.nanoTime();
     boolean ok = false;
+    boolean silent = false;
     String said;
     try (Attempt attempt = new Attempt(timeout)) {
       FutureTask<String> answer = new FutureTask<>(() -> exchange.run(attempt));
@@ -70,10 +71,11 @@ final class Attempt implements Closeable {
         said = "no end within " + text(timeout) + ", connection closed";
       } catch (ExecutionException e) {
         said = describe(answer.exceptionNow(), timeout);
+        silent = answer.exceptionNow() instanceof SocketTimeoutException;
       } finally {
         worker.interrupt();
       }
-      return new Verdict(ok, printable(said), (System.nanoTime() - start) / 1000);
+      return new Verdict(ok, printable(said), (System.nanoTime() - start) / 1000, silent);
     }
   }
 

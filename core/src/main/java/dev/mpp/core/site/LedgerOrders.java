@@ -237,6 +237,11 @@ final class LedgerOrders {
           .toList();
     } else if (!e.act() && !releasing && g.changesHands()) {
       answer = Answer.refused(name + " is changing hands: wait for its end (mpp status)");
+    } else if (!e.act() && !e.force() && !releasing && services.peerAway) {
+      answer =
+          Answer.refused(
+              "the other site would not learn of it, and could open its server beside this one",
+              "repair the way to it; if it is gone for good, add --force");
     } else if (e.dryRun()) {
       answer =
           Answer.begun(

@@ -212,6 +212,7 @@ public final class SiteController {
       case SiteEvent.ServiceEvent e -> services.happened(e, turn);
       case SiteEvent.PairChanged e -> {
         pair = Optional.of(e.snapshot());
+        services.peerAway = !e.snapshot().acknowledged();
         services.services.values().forEach(s -> s.peer.changed(e.snapshot(), turn));
         return true;
       }

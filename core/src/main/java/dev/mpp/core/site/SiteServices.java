@@ -103,6 +103,9 @@ final class SiteServices {
   /**
    * @param restored pool states as they were persisted; a service without one starts UNKNOWN
    */
+  /** Of a pair: what is committed now, the other site does not get. */
+  boolean peerAway;
+
   SiteServices(
       SiteSettings config,
       Map<ServiceName, PoolState> restored,

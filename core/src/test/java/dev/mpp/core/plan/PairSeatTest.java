@@ -68,6 +68,16 @@ final class PairSeatTest extends HandPlay {
   }
 
   @Test
+  void aReleaseOfWhichTheOtherSiteWouldNotLearnHasToBeForced() {
+    becomeActive();
+    peer(false, Map.of());
+    event(new SiteEvent.OperatorManage(S, false, false, false, "ann", ""));
+    assertEquals(0, proposed(LedgerCommand.Manage.class).size());
+    event(new SiteEvent.OperatorManage(S, false, true, false, "ann", ""));
+    assertEquals(1, proposed(LedgerCommand.Manage.class).size());
+  }
+
+  @Test
   void takeoverIsRefusedWhereNothingIsToBeForced() {
     standby(stopped());
     assertStartsWith(takeover(), "ERROR: a takes over by itself");

@@ -101,7 +101,7 @@ public record PairStorage(Path directory, String deployment, SiteId site, String
   private LedgerStartException damaged(String why) {
     String remedy =
         peer.isEmpty()
-            ? "Restore it from a backup of the data directory; an older one would let epochs repeat, so raise no server by hand meanwhile."
+            ? "Never restore it from a backup: see docs/repair.md, A ledger founded anew."
             : "If the other site is well: move the file away and start once with --bootstrap; this site then learns everything from the other.";
     return new LedgerStartException(
         "%s is not a ledger that this version can read: %s. %s".formatted(file(), why, remedy));

@@ -94,7 +94,7 @@ public final class PeerLook implements PairAgreement.Lookout, AutoCloseable {
         Probes.platform().of(spec.withTimes(second, spec.profile().interval()), Optional.empty());
     calm.put(
         new Target(Kind.EDGE, Optional.empty(), spec.host()),
-        () -> probe.run().ok() ? Answer.ANSWERED : Answer.SILENT);
+        () -> probe.run().silent() ? Answer.SILENT : Answer.ANSWERED);
   }
 
   private void service(ServiceConfig service, SiteId peer) {

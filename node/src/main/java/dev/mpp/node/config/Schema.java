@@ -189,7 +189,7 @@ public final class Schema {
       dns.secondaries.servers | list | required | yes | the secondaries
       dns.secondaries.servers[].networks | list of network | none | yes | where it may fetch from; with a key from anywhere
       dns.secondaries.servers[].notify | list of IP:PORT | none | yes | where it is told of every new serial; port 53 if not given
-      dns.secondaries.servers[].key | TSIG key | none | yes | what it must sign with, and NOTIFY is signed with
+      dns.secondaries.servers[].key | TSIG key | none | yes | signs transfers and NOTIFY; read at the start only
       dns.push | list | none | yes | names at other servers that MPP keeps by dynamic updates (docs/applications.md)
       dns.push[].server | IP:PORT | required | yes | the zone's primary; port 53 if not given
       dns.push[].zone | domain | required | yes | the zone as that server has it, without final dot

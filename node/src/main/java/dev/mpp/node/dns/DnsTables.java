@@ -352,16 +352,15 @@ public final class DnsTables {
   long serial(NodeSnapshot snapshot) {
     long offset = 1 + settings.secondaries().map(Secondaries::serialOffset).orElse(0L);
     long sum = 0;
-    long renewals = 0;
-    for (Service s : snapshot.services()) {
+    boolean byServers = settings.secondaries().isPresent() && byServers(snapshot);
+    boolean signed = settings.secondaries().isPresent() && signer.isPresent();
+    for (Service s : snapshot.services()) { // each by itself: one that nobody holds stands still
+      LeaseEntry g = s.entry();
+      long role = g.epoch() * 3 + (g.holder().isEmpty() ? 2 : g.serving() ? 1 : 0);
       sum +=
-          s.entry().epoch() * 3 + (s.entry().holder().isEmpty() ? 2 : s.entry().serving() ? 1 : 0);
-      renewals = Math.max(renewals, s.entry().renewal());
-    }
-    if (byServers(snapshot) && settings.secondaries().isPresent()) {
-      sum = sum * ROLE_STEPS + renewals / RENEWALS_SERVERS;
-    } else if (signer.isPresent() && settings.secondaries().isPresent()) {
-      sum += renewals / RENEWALS_SIGNED;
+          byServers
+              ? role * ROLE_STEPS + g.renewal() / RENEWALS_SERVERS
+              : role + (signed ? g.renewal() / RENEWALS_SIGNED : 0);
     }
     return (offset + sum) & 0xffff_ffffL;
   }
@@ -370,7 +369,7 @@ public final class DnsTables {
   private static boolean byServers(NodeSnapshot snapshot) {
     return snapshot.services().stream()
         .flatMap(s -> s.addresses().stream())
-        .anyMatch(a -> a.servers().size() > 1);
+        .anyMatch(a -> !a.servers().isEmpty());
   }
 
   private void service(ZoneBuilder zone, Service s, NodeSnapshot snapshot) {

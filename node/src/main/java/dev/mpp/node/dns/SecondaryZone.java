@@ -107,8 +107,12 @@ final class SecondaryZone extends Teller {
     return changed ? OptionalLong.of(serial) : OptionalLong.empty();
   }
 
+  /** Only while its lease lasts: a site that is lost must not hold up the other services. */
   private static boolean unheard(NodeSnapshot.Service s, NodeSnapshot snapshot) {
     return s.entry().serving()
-        && s.entry().servedBy().filter(site -> snapshot.unheard(s, s.at(site))).isPresent();
+        && s.active(snapshot.takenAt())
+            .flatMap(s::find)
+            .filter(at -> at.addresses().isEmpty() || snapshot.unheard(s, at))
+            .isPresent();
   }
 }

@@ -257,7 +257,7 @@ public record NodeSnapshot(
    * @return empty while that is not known, or when it would be this site although its pool is FAIL
    */
   public Optional<Serving> serving(Service s, long lease) {
-    Optional<SiteAddress> named = s.entry().named().map(s::at);
+    Optional<SiteAddress> named = s.entry().named().flatMap(s::find);
     if (named.isEmpty() || named.get().addresses().isEmpty() || ledgerFreshAt == Long.MIN_VALUE) {
       return Optional.empty();
     }
@@ -418,7 +418,12 @@ public record NodeSnapshot(
      * @throws NoSuchElementException if the service has no servers there
      */
     public SiteAddress at(SiteId site) {
-      return addresses.stream().filter(a -> a.site().equals(site)).findFirst().orElseThrow();
+      return find(site).orElseThrow();
+    }
+
+    /** The ledger may name a site that is no longer in this node's mpp.yml, or not yet. */
+    public Optional<SiteAddress> find(SiteId site) {
+      return addresses.stream().filter(a -> a.site().equals(site)).findFirst();
     }
 
     private List<SiteId> sitesBeside(Optional<SiteId> one) {

@@ -198,10 +198,13 @@ public final class DnsSettings {
       Optional<TransferZones> zones,
       Supplier<@Nullable NodeSnapshot> snapshot,
       LongSupplier nanos,
-      Consumer<SiteCommand.Journal> journal) {
+      Consumer<SiteCommand.Journal> journal)
+      throws IOException {
     List<DnsOutbound.Secondary> told = new ArrayList<>();
     for (DnsConfig.Secondary s : dns.secondaries().map(d -> d.servers()).orElse(List.of())) {
-      Optional<DnsOutbound.KeySource> key = s.key().map(DnsSettings::source);
+      // As it was read for transfers: a secondary that has another one refuses, and status says so.
+      TsigKey read = s.key().isPresent() ? key(s.key().get()) : null;
+      Optional<DnsOutbound.KeySource> key = Optional.ofNullable(read).map(k -> () -> k);
       s.notified()
           .forEach(at -> told.add(new DnsOutbound.Secondary(HostPort.literal(at, 53), key)));
     }

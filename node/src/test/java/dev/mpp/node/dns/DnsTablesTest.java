@@ -35,6 +35,7 @@ import dev.mpp.dns.zone.AnswerTable;
 import dev.mpp.dns.zone.StalePolicy;
 import dev.mpp.dns.zonefile.ZoneFile;
 import dev.mpp.node.snapshot.NodeSnapshot;
+import dev.mpp.node.snapshot.NodeSnapshot.Service;
 import dev.mpp.node.snapshot.NodeSnapshot.Word;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -43,6 +44,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.LongUnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.xbill.DNS.DClass;
 import org.xbill.DNS.Message;
@@ -139,7 +141,7 @@ final class DnsTablesTest {
   // ---- addresses: servers; the site that is ACTIVE says which of its servers is
 
   /** By that word of site2 it is the second of two. */
-  private static Snapshots told(Word word) {
+  static Snapshots told(Word word) {
     NodeAddress second = NodeAddress.parse("203.0.113.2:3307");
     var both = List.of(NodeAddress.parse("203.0.113.1:3306"), second);
     var site =
@@ -194,6 +196,21 @@ final class DnsTablesTest {
     long before = tables.serial(p.renewed(1600).snapshot());
     assertEquals(before, tables.serial(p.renewed(1607).snapshot()));
     assertNotEquals(before, tables.serial(p.renewed(1608).snapshot()));
+    Service idle = p.renewed(1_000_000).snapshot().services().getFirst();
+    LongUnaryOperator beside =
+        n -> {
+          NodeSnapshot s = p.renewed(n).snapshot();
+          return tables.serial(with(s, "services", List.of(idle, s.services().getFirst())));
+        };
+    assertNotEquals(beside.applyAsLong(1600), beside.applyAsLong(1608), "beside an older service");
+  }
+
+  /** As after {@code mpp member remove}, until the log is replayed. */
+  @Test
+  void aSiteOfTheLedgerThatIsNotInTheFileHasNoAddress() throws IOException {
+    assertEquals(
+        "SERVFAIL",
+        a(ELSEWHERE.service("addresses", List.of(at(SITE1, 3306, "198.51.100.1"))), NOW));
   }
 
   // ---- names for reads, for sites and for SRV

@@ -14,6 +14,7 @@ import dev.mpp.Opened;
 import dev.mpp.checkpoints.dns.DnsClient;
 import dev.mpp.dns.answer.DnsCounters;
 import dev.mpp.dns.zonefile.ZoneFileException;
+import dev.mpp.node.snapshot.NodeSnapshot.Word;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -146,6 +147,16 @@ class SecondariesTest extends AtPrimary {
         ZoneTransferException.class, () -> transfer(-1), "its ledger is older than a lease");
     show(outbound, active(SITE2, 7).freshAt(NOW + 1 * S));
     assertEquals(14 + HOSTS, transfer(-1).getAXFR().size());
+  }
+
+  @Test
+  void aSiteThatIsNotHeardHoldsTheZoneUpOnlyWhileItsLeaseLasts() throws Exception {
+    DnsOutbound outbound = outbound(List.of());
+    Snapshots unheard = DnsTablesTest.told(new Word(NOW - 4 * S, true));
+    show(outbound, unheard);
+    assertEquals(Rcode.SERVFAIL, soa());
+    show(outbound, unheard.leaseEnd(NOW - S));
+    assertEquals(Rcode.NOERROR, soa());
   }
 
   private int soa() throws Exception {

@@ -67,6 +67,9 @@ public final class RoleHooks extends Rounds {
   /** Guarded by this. */
   private final Map<ServiceName, Here> known = new HashMap<>();
 
+  /** Whose commands after a promotion were not all run. */
+  private final Set<ServiceName> cutShort = ConcurrentHashMap.newKeySet();
+
   /** What was ACTIVE when the process before this one ended, until it is seen open or closed. */
   private final Map<ServiceName, NodeAddress> former = new HashMap<>();
 
@@ -219,30 +222,50 @@ public final class RoleHooks extends Rounds {
     if (running.containsKey(name)) {
       return; // what has changed meanwhile is seen when they have ended
     }
-    boolean ours = service.holding() && service.entry().serving();
-    Optional<NodeAddress> server = now.ownActive(name).stream().findFirst().filter(s -> ours);
-    if (!ours && now.twin().isPresent() && !now.ownActive(name).isEmpty()) {
+    Optional<NodeAddress> server = writer(now, service);
+    if (server.isEmpty() && now.twin().isPresent() && !now.ownActive(name).isEmpty()) {
       return; // not closed: the site's other instance may have gone on with it
     }
     Here here = new Here(service.entry().epoch(), server);
     Here before = known.put(name, here);
+    if (now.observes(service)) {
+      return; // a server that was released goes on
+    }
     Optional<NodeAddress> was = Optional.ofNullable(former.get(name));
     boolean closed =
         was.isPresent()
-            && service.entry().servedBy().isPresent() // not while it is only observed
+            && service.entry().servedBy().isPresent()
             && now.servers(self, name, now.takenAt())
                 .filter(n -> n.address().equals(was.get()))
                 .anyMatch(n -> n.facts().map(ServerFacts::readOnly).orElse(n.state().failed()));
     if ((closed || server.isPresent()) && former.remove(name) != null && !server.equals(was)) {
       before = new Here(here.epoch(), was);
     }
-    if (before != null && !before.server().equals(here.server())) {
+    boolean again = cutShort.remove(name);
+    if (before != null
+        && before.server().equals(server)
+        && (again || before.epoch() != here.epoch())) {
+      before = new Here(before.epoch(), Optional.empty()); // it may have been elsewhere meanwhile
+    }
+    if (before != null && !before.server().equals(server)) {
       Here from = before;
       Thread commands =
           Thread.ofVirtual().name("hooks-" + name).unstarted(() -> follow(name, from, here));
       running.put(name, new Run(commands, from.server().isPresent()));
       commands.start();
     }
+  }
+
+  private static Optional<NodeAddress> writer(NodeSnapshot now, NodeSnapshot.Service service) {
+    boolean ours = service.holding() && service.entry().serving();
+    return now.ownActive(service.name()).stream().findFirst().filter(_ -> ours);
+  }
+
+  private boolean stillWrites(ServiceName name, NodeAddress server) {
+    NodeSnapshot now = snapshot.get();
+    return now != null
+        && now.services().stream()
+            .anyMatch(s -> s.name().equals(name) && writer(now, s).equals(Optional.of(server)));
   }
 
   private void follow(ServiceName service, Here before, Here here) {
@@ -269,6 +292,10 @@ public final class RoleHooks extends Rounds {
     env.put("MPP_PORT", Integer.toString(server.port()));
     env.put("MPP_EPOCH", Long.toString(epoch));
     for (HookConfig hook : of(when, service)) {
+      if (when == When.AFTER_PROMOTION && !stillWrites(service, server)) {
+        cutShort.add(service);
+        return; // it would take from the next site what that one's command has just moved
+      }
       // Without what it printed: whoever may see the status would read it.
       if (run(hook, service, env).isPresent()) {
         failed.put(

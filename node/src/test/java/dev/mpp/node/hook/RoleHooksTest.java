@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.lease.LedgerCommand;
+import dev.mpp.core.lease.Management;
+import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.lease.Origin;
 import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.ServiceName;
@@ -84,6 +86,50 @@ class RoleHooksTest {
       hooks.configure(List.of());
       assertEquals(List.of(), hooks.alarms());
     }
+  }
+
+  /** Its virtual address has to stay. */
+  @Test
+  void aServerThatIsReleasedIsNotDemoted() {
+    snapshot = snapshot(State.ACTIVE, true);
+    try (RoleHooks hooks = hooks(hook(When.AFTER_DEMOTION, "true"))) {
+      hooks.look(snapshot);
+      var observed = Optional.of(new Management(Management.Mode.OBSERVED, "ann", ""));
+      snapshot =
+          inEntry(
+              snapshot(State.ACTIVE, false),
+              "settings",
+              with(OperatorSettings.NONE, "management", observed));
+    }
+    assertEquals(List.of(), List.copyOf(journal));
+  }
+
+  @Test
+  void aPromotionEndsWithTheRoleAndRunsAgainWhenThatIsBack() throws Exception {
+    String waits = "touch %s/a; until [ -e %1$s/b ]; do sleep 0.05; done".formatted(dir);
+    try (RoleHooks hooks =
+        hooks(
+            hook(When.AFTER_PROMOTION, waits),
+            hook(When.AFTER_PROMOTION, "echo $MPP_EPOCH"),
+            hook(When.AFTER_DEMOTION, "true"))) {
+      hooks.look(snapshot);
+      snapshot = snapshot(State.ACTIVE, true);
+      hooks.start();
+      Eventually.within(Duration.ofSeconds(20), "it runs", () -> Files.exists(dir.resolve("a")));
+      snapshot = snapshot(State.STANDBY, false);
+      Files.createFile(dir.resolve("b"));
+      assertStartsWith(said(), "after-promotion");
+      assertStartsWith(said(), "after-demotion");
+      for (long epoch : List.of(9L, 11L)) { // the second time it was away between two looks
+        snapshot = inEntry(snapshot(State.ACTIVE, true), "epoch", epoch);
+        assertStartsWith(said(), "after-promotion");
+        assertContains(said(), "status 0: " + epoch);
+      }
+    }
+  }
+
+  private static NodeSnapshot inEntry(NodeSnapshot s, String key, Object value) {
+    return Snapshots.inServices(s, "entry", with(s.services().getFirst().entry(), key, value));
   }
 
   @Test

@@ -38,9 +38,10 @@ witness() {
 
 # For every command.
 flags=(--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
-  -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError -XX:-CreateCoredumpOnCrash -Duser.language=en -Duser.country=US)
-# Only the C library's words tell a refused connection from one that timed out; this outranks LC_ALL (gettext(3)).
-export LANGUAGE=C
+  -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError -XX:-CreateCoredumpOnCrash)
+# Only the C library's words tell a refused connection from one that timed out, and Java encodes the arguments of
+# programs (a schema for mariadb-dump) as the locale says. LANGUAGE outranks LC_ALL (gettext(3)).
+export LC_ALL=C.UTF-8 LANGUAGE=C
 small=
 archive=
 

@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_268,
+          "core", 20_278,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 52_007,
+          "node", 52_090,
           "deploy", 3_267,
-          "chaos-tests", 17_967,
+          "chaos-tests", 17_970,
           "lab", 795,
           "testkit", 555);
 

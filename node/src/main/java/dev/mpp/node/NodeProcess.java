@@ -100,6 +100,7 @@ final class NodeProcess implements AutoCloseable {
   /** With which it started: for what stays until a restart. {@link #node} has the rest. */
   private final MppConfig config;
 
+  private final StoreAlarm storeAlarm = new StoreAlarm();
   private final RunningNode node;
   private final ConfigReload.Source source;
   private final MySqlServers.Opener mysql;
@@ -177,7 +178,7 @@ final class NodeProcess implements AutoCloseable {
   void start(Start how) throws IOException, StoreException, DnsBindException {
     LOG.info("site {} of deployment {} is starting", config.site(), config.deployment());
     SystemTime time = node.time();
-    NodeStore store = open(NodeStore.open(config.dataDir(), new StoreAlarm()));
+    NodeStore store = open(NodeStore.open(config.dataDir(), storeAlarm));
     store.tampering().ifPresent(what -> suspicious(store, what));
     String chance = HexFormat.of().toHexDigits(new SecureRandom().nextInt());
     String incarnation = store.increment("incarnation") + "-" + chance;
@@ -369,7 +370,7 @@ final class NodeProcess implements AutoCloseable {
               var _ = store.put("told", text);
             },
             () -> tls.flatMap(site -> CertificateWatch.warning(site, node.time())),
-            () -> diskTrouble(config.dataDir(), agreement));
+            () -> diskTrouble(config.dataDir(), agreement).or(() -> storeAlarm.trouble));
     return new Notifier(config.deployment(), config.site(), sites, config.messages(), around);
   }
 
@@ -554,14 +555,21 @@ final class NodeProcess implements AutoCloseable {
   }
 
   private static final class StoreAlarm implements StoreListener {
+    private volatile Optional<String> trouble = Optional.empty();
+
     @Override
     public void failed(StoreException failure, int attempts) {
       LOG.error("the journal cannot be written (attempt {}): {}", attempts, failure.getMessage());
+      trouble =
+          Optional.of(
+              "mpp.db cannot be written (%s): a restart of MPP would forget overrides and doubts about servers"
+                  .formatted(failure.getMessage()));
     }
 
     @Override
     public void recovered() {
       LOG.info("the journal is written again");
+      trouble = Optional.empty();
     }
   }
 }

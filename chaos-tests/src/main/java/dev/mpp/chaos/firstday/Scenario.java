@@ -419,7 +419,11 @@ record Scenario(String label, String text, String expects, Consumer<Day> script)
   /** Somebody decides what MPP leaves to people, and types the service's name. */
   private static void takeover(Day day) {
     String[] order = {"takeover", Day.SERVICE, "--force", "--reason", "this one is right"};
-    day.say(day.member(SITE1).typing(Day.SERVICE + "\n", order));
+    // What was just done at a server, MPP knows after its next poll: "then order it again".
+    Runnable give = () -> day.say(day.member(SITE1).typing(Day.SERVICE + "\n", order));
+    if (!Deadline.await(SOON, Duration.ofSeconds(1), () -> Io.quietly(give::run))) {
+      give.run();
+    }
   }
 
   /**

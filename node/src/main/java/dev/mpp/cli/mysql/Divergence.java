@@ -189,6 +189,14 @@ record Divergence(
         delete(file);
       }
     }
+    // They may be the only copy in a moment.
+    for (Path made : List.of(file, events(file), file.toAbsolutePath().resolveSibling("."))) {
+      if (Files.isReadable(made)) {
+        try (FileChannel written = FileChannel.open(made)) {
+          written.force(true);
+        }
+      }
+    }
     out.printf(
         "%d written to %s%s%n",
         listing.written,
@@ -211,9 +219,7 @@ record Divergence(
   private static FileChannel create(Path file) throws IOException {
     var options = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
     var mine = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
-    // Permissions of a file system that has none are not asked for.
-    boolean posix = file.getFileSystem().supportedFileAttributeViews().contains("posix");
-    return posix ? FileChannel.open(file, options, mine) : FileChannel.open(file, options);
+    return FileChannel.open(file, options, mine);
   }
 
   /** A disk that is full here ends the command. */

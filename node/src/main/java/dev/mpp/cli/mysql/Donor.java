@@ -187,6 +187,20 @@ final class Donor {
     cli.order(Order.newBuilder().setSetServer(held), reason);
   }
 
+  /** What else an operator has set for it stays, such as a weight of 0. */
+  static void unhold(Cli cli, NodeAddress server, String reason) {
+    var rest =
+        shown(cli.quietNodes().status(), server)
+            .flatMap(NodeView::override)
+            .map(o -> ViewCodec.encode(o).toBuilder().clearState())
+            .filter(o -> !ViewCodec.decode(o.build()).what().isNone());
+    var unset = Order.OfServer.newBuilder().setServer(server.toString());
+    cli.order(Order.newBuilder().setUnsetServer(unset), reason);
+    var set = Order.SetServer.newBuilder().setServer(server.toString());
+    rest.ifPresent(
+        o -> cli.order(Order.newBuilder().setSetServer(set.setWhat(o)), "as before its copy"));
+  }
+
   /** The items in texts of a bounded length. */
   static List<String> parts(List<String> items) {
     List<String> parts = new ArrayList<>();

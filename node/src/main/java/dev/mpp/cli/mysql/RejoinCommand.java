@@ -337,9 +337,8 @@ public final class RejoinCommand extends ServersCommand {
               "%s follows, and stays taken out. If mpp status shows nothing against the donor: mpp server unset %1$s, then mpp recover %1$s --copied; otherwise copy from another one"
                   .formatted(d.address());
           Donor.requireWhole(cli(), rebuild.donor(), active.address(), stays);
-          var unset = Order.OfServer.newBuilder().setServer(d.address().toString());
           String why = "has a new copy of the data";
-          cli().order(Order.newBuilder().setUnsetServer(unset), why);
+          Donor.unhold(cli(), d.address(), why);
           cli().order(Order.newBuilder().setRecover(recover.setCopied(true)), why);
           say("nothing is left to do");
         }

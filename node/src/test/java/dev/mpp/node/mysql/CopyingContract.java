@@ -192,6 +192,15 @@ abstract class CopyingContract extends RealServers {
         () -> server.replication().error().contains("on table a.t; Duplicate entry '2'"));
   }
 
+  @Test
+  void butNotAPasswordOfItsStatement() throws Exception {
+    firstRowArrives();
+    replica.locally("CREATE USER twice");
+    source.run("CREATE USER twice IDENTIFIED BY 's3cret'");
+    await("a poll says so", () -> server.replication().error().contains("CREATE USER failed"));
+    assertFalse(server.replication().error().contains("IDENTIFIED"));
+  }
+
   /** No poll sees the applier stopped. */
   @Test
   void whatAToolSkippedAtOnceIsNamed() throws Exception {

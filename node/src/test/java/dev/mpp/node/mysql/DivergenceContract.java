@@ -10,6 +10,7 @@ import dev.mpp.cli.Result;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.NodeOverride;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.OperatorServer;
@@ -415,6 +416,11 @@ abstract class DivergenceContract extends RealPair {
         prepare("X'00275cff','b''c',7", "shop_schema.t VALUES (3)"));
     FakeControl control = new FakeControl();
     String[] node = site(control);
+    NodeOverride never = NodeOverride.parse("weight", "0");
+    var held = Snapshots.held(first.address());
+    var spare =
+        with(held, "override", held.override().map(o -> with(o, "what", o.what().with(never))));
+    control.snapshot = Snapshots.snapshot(List.of(spare), false);
     // MariaDB's tools have sessions of their own, and smaller packets than a server may have.
     first.run("SET GLOBAL max_allowed_packet = 67108864");
     second.run("SET GLOBAL max_allowed_packet = 67108864");
@@ -467,7 +473,8 @@ abstract class DivergenceContract extends RealPair {
     assertInstanceOf(SiteEvent.DryRun.class, control.orders.getFirst());
     var override = assertInstanceOf(SiteEvent.OperatorOverride.class, control.orders.get(1));
     assertContains(override.reason(), "discards " + lost);
-    assertInstanceOf(SiteEvent.OperatorLift.class, control.orders.get(control.orders.size() - 2));
+    assertInstanceOf(SiteEvent.OperatorLift.class, control.orders.reversed().get(2));
+    assertEquals(never, ((SiteEvent.OperatorOverride) control.orders.reversed().get(1)).what());
     var recover = assertInstanceOf(SiteEvent.OperatorRecover.class, control.orders.getLast());
     assertTrue(recover.copied() && !recover.force(), recover::toString);
     followsWithTheSameRows("t", "locks");

@@ -19,7 +19,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 
 /** With MySQL, which merges silently whatever it is told to replicate. */
@@ -99,6 +101,24 @@ class MySqlDivergenceTest extends DivergenceContract {
     assertThrows(IOException.class, () -> copy.run(keep(second.administrator()), BUDGET));
     assertEquals(List.of(), second.rows("XA RECOVER"));
     assertNotEquals("", two.executed().missingFrom(one.executed()));
+  }
+
+  @Test
+  void aCloneWhoseSessionIsEndedIsNoCopy() throws Exception {
+    Rows.query(keep(second.root()), "BEGIN; SELECT * FROM app.t"); // it cannot drop that
+    var copy =
+        new Rebuild(second.address(), first.address(), ServerProcess.ROOT, MANAGER, BUDGET, false);
+    ServerSession here = keep(second.administrator());
+    var running = new FutureTask<>(() -> copy.run(here, Duration.ofMinutes(1)));
+    Thread.startVirtualThread(running);
+    String waits =
+        "SELECT MAX(ID) FROM information_schema.PROCESSLIST WHERE STATE LIKE '%metadata lock'";
+    await("it waits", () -> second.ask("SELECT IFNULL((" + waits + "), 0) > 0").equals("1"));
+    second.run("KILL " + second.ask(waits));
+    assertContains(running.get(), "restarts");
+    assertContains(
+        assertThrows(IOException.class, () -> copy.await(BUDGET)).getMessage(), "broken off");
+    assertFalse(second.rows("SHOW GRANTS FOR mpp@'%'").toString().contains("CLONE_ADMIN"));
   }
 
   /** Any account can take it: that is not to be tried for minutes, as if a session had broken. */

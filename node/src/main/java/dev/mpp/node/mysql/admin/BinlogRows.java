@@ -229,7 +229,10 @@ public final class BinlogRows {
     String first = sql.strip().split("\\s", 2)[0].toUpperCase(Locale.ROOT);
     if (!List.of("BEGIN", "COMMIT", "SAVEPOINT").contains(first)
         && !HarmlessErrants.harmless(sql)) {
-      barred(gtid + " is no change of rows: " + PlainText.line(sql, 80));
+      barred(
+          gtid
+              + " is no change of rows: "
+              + PlainText.line(sql.split("(?i)identified|password", 2)[0], 80));
     }
   }
 

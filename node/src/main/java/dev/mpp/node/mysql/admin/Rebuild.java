@@ -167,11 +167,13 @@ public record Rebuild(
       try {
         session = ServerSession.open(server, manager, timeout);
         close(session);
-        return session;
+        last = null;
       } catch (IOException e) {
         last = e;
       }
-      if (session != null) {
+      if (session != null && last == null) {
+        return copied(session);
+      } else if (session != null) {
         session.close();
       }
       LockSupport.parkNanos(LOOK.toNanos());
@@ -181,6 +183,27 @@ public record Rebuild(
         "%s does not answer %d s after the copy: start it, then run mpp rejoin again%s"
             .formatted(server, limit.toSeconds(), why),
         last);
+  }
+
+  /**
+   * A CLONE that was broken off ends its session like one that is done, but leaves the accounts.
+   */
+  private ServerSession copied(ServerSession session) throws IOException {
+    if (session.mariaDb() || !session.ask(c -> Privileges.may(c, "CLONE ADMIN"))) {
+      return session;
+    }
+    try (ServerSession there = ServerSession.open(donor, manager, timeout)) {
+      if (there.ask(c -> Privileges.may(c, "CLONE ADMIN"))) {
+        return session;
+      }
+    }
+    session.close();
+    var failed =
+        new IOException(
+            server
+                + ": CLONE was broken off; it may have only part of its data: run this again with --copy");
+    revoke(failed);
+    throw failed;
   }
 
   /** Its configuration may not have it boot read-only: MPP fences it as well. */

@@ -391,6 +391,10 @@ public final class ServerCheck {
           "WARNING REPLICATION | its applier does not run, and MPP leaves it so%s | %s",
           own.error().isEmpty() ? "" : ": " + own.error(), dialect.start());
     }
+    if (dialect.mariaDb() && !Rows.isSet(c, "gtid_strict_mode")) {
+      server.say(
+          "WARNING GTID_STRICT_MODE | is off: it keeps unnoticed what a server that crashed and is ACTIVE again has lost | gtid_strict_mode=ON");
+    }
     if (dialect.mariaDb() && Rows.value(c, SHARED_DOMAIN).equals("1")) {
       server.say(
           "WARNING GTID_DOMAIN_ID | is that of its source: under gtid_strict_mode the first write of its own stops its applier | a gtid_domain_id of its own");

@@ -134,10 +134,13 @@ public record Channel(boolean mariaDb, Map<String, String> row) {
     return !applies() && applierError().isEmpty();
   }
 
-  /** Why the applier stopped by itself; empty when it did not. */
+  /** Why the applier stopped by itself, without a statement that has a password; or empty. */
   public String applierError() {
     boolean halfway = !mariaDb && Rows.number(row, "Last_SQL_Errno") == STOPPED_HALFWAY;
-    return halfway ? "" : Rows.text(row, "Last_SQL_Error");
+    return halfway
+        ? ""
+        : Rows.text(row, "Last_SQL_Error")
+            .replaceFirst("(?is) Query: .*(identified|password).*", "");
   }
 
   /**

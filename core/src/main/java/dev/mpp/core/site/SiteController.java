@@ -293,16 +293,16 @@ public final class SiteController {
       all.add(new Guard(Guard.Kind.REACH, seen.reason(), remedy));
     }
     boolean unanswered = pair.filter(p -> p.heard() && !p.acknowledged()).isPresent();
-    if (now > ledger.cutOffAt() && (unanswered || !checkpoints.pair())) {
+    // Who held the role last goes on committing alone, but not a claim.
+    boolean stuck = now > ledger.cutOffAt() || s.lease.entry().holder().isEmpty();
+    if (unanswered ? stuck : now > ledger.cutOffAt() && !checkpoints.pair()) {
       all.add(
           new Guard(
               Guard.Kind.CUT_OFF,
-              "%s for over %d ms"
-                  .formatted(
-                      unanswered
-                          ? "the other site has agreed to nothing"
-                          : "it has had no majority",
-                      services.config.timing().duration() / 1_000_000),
+              unanswered
+                  ? "the other site has agreed to nothing lately"
+                  : "it has had no majority for over %d ms"
+                      .formatted(services.config.timing().duration() / 1_000_000),
               services.peers.values().stream().allMatch(PeerTrack::up)
                   ? Guard.LEDGER_PORT
                   : "repair the links between the sites (mpp list site); if most sites and witnesses"

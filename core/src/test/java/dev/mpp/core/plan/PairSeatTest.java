@@ -14,6 +14,7 @@ import dev.mpp.core.event.SiteCommand.ForceTakeover;
 import dev.mpp.core.event.SiteCommand.Journal;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LedgerCommand;
+import dev.mpp.core.lease.Origin;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.State;
@@ -65,6 +66,14 @@ final class PairSeatTest extends HandPlay {
     assertStartsWith(view().reason(), "the other site has agreed to nothing");
     assertEquals(Guard.LEDGER_PORT, guard(Guard.Kind.CUT_OFF).remedy());
     assertTrue(view().ranks(), "with the most data it comes first when the ledger is back");
+  }
+
+  @Test
+  void norIsWhoGaveTheRoleUpThoughItCommitsAlone() {
+    granted();
+    apply(new LedgerCommand.Release(new Origin(A, entry().incarnation(), 99), S, entry().epoch()));
+    event(new SiteEvent.PairChanged(new PairSnapshot(true, false, false, Map.of())));
+    assertGuarded(Guard.Kind.CUT_OFF, true);
   }
 
   @Test

@@ -49,47 +49,9 @@ final class LeaseSimulationTest {
         new LeaseSimulation.Plan(sites, 1, Broken.NOTHING, true), FROM + WITH_SEVERAL_SERVERS, 8);
   }
 
-  /**
-   * A forced takeover whose first promotion failed; a failback to a server that left rows out; a
-   * server that was left open, then fenced, then taken out of the pool.
-   */
-  @ParameterizedTest
-  @CsvSource({"2,202431", "2,201784", "3,201505", "2,202417", "1,201226", "1,201498"})
-  void norThoseThatWereMended(int sites, long seed) {
-    areSafe(new LeaseSimulation.Plan(sites, 2, Broken.NOTHING, true), seed, 1);
-  }
-
-  /**
-   * A role of the process before, which came too late; a failback that was given up again; a call
-   * that was obeyed towards the former ACTIVE; a log that was reset while MPP restarted; a first
-   * opening of which nobody heard; a failback to a site that would not be called; a late view that
-   * looked like a reset; a skipped transaction that was passed on just before the source changed; a
-   * former writer that a replay of the ledger named; a forced takeover that went on after its first
-   * opening; a last writer that mpp.yml calls read-only; an acknowledger that could not have been
-   * elected.
-   */
-  @ParameterizedTest
-  @CsvSource({
-    "5,569",
-    "5,7384",
-    "5,1000066",
-    "2,2581",
-    "3,2137",
-    "5,2526",
-    "5,6333",
-    "5,27428",
-    "3,33885",
-    "3,42094",
-    "2,62172",
-    "2,65005",
-    "2,79291",
-    "2,82937",
-    "3,81885",
-    "3,96729",
-    "3,74770"
-  })
-  void norThoseOfOneMinute(int sites, long seed) {
-    areSafe(new LeaseSimulation.Plan(sites, 1, Broken.NOTHING, true), seed, 1);
+  @Test
+  void norWithAnAcknowledgerThatCouldNotHaveBeenElected() {
+    areSafe(new LeaseSimulation.Plan(5, 1, Broken.NOTHING, true), 7384, 1);
   }
 
   @ParameterizedTest
@@ -108,12 +70,6 @@ final class LeaseSimulationTest {
     var played = LeaseSimulation.run(new LeaseSimulation.Plan(5, 1, Broken.NOTHING), 4751, true);
     assertTrue(played.good(), played.violations() + " " + played.unhealed());
     assertTrue(played.story().stream().anyMatch(l -> l.contains("was being opened")));
-  }
-
-  /** Here it is left with MySQL's {@code read_only} alone. */
-  @Test
-  void anActiveServerThatSomebodyClosedIsOpenedWithoutAnOperator() {
-    areSafe(new LeaseSimulation.Plan(3, 1, Broken.NOTHING), 160, 1);
   }
 
   private static void areSafe(int sites, long from, int count) {
@@ -178,28 +134,10 @@ final class LeaseSimulationTest {
     return digest.sums();
   }
 
-  /** A server that was opened for a moment; a peer that went on unheard: not "nothing lost". */
-  @ParameterizedTest
-  @CsvSource({"2,1070", "2,2234", "1,7232"})
-  void theJournalDoesNotDenyALoss(int minutes, long seed) {
-    areSafe(new LeaseSimulation.Plan(2, minutes, Broken.NOTHING), seed, 1);
-  }
-
   /** What safety.md does not promise, and a grant that its frozen holder learns of too late. */
   @ParameterizedTest
   @CsvSource({"5109", "15288"})
   void theJudgesAskNoMoreThanIsPromised(long seed) {
     areSafe(new LeaseSimulation.Plan(2, 1, Broken.NOTHING), seed, 1);
-  }
-
-  /**
-   * The very first server takes writes and dies with its site's node frozen, before the ledger says
-   * that it was opened: the other site must not begin without them.
-   */
-  @Test
-  void theFirstServersWritesCountBeforeItIsConfirmed() {
-    LeaseSimulation.Plan plan = new LeaseSimulation.Plan(3, 1, Broken.NOTHING);
-    LeaseSimulation.Result result = LeaseSimulation.run(plan, 88_103_241, false);
-    assertTrue(result.good(), result.toString());
   }
 }

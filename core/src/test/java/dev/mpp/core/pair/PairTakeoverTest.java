@@ -251,6 +251,38 @@ class PairTakeoverTest {
     pass(10);
   }
 
+  /** Nobody else is listed, and nobody claims by himself from here on. */
+  private void otherServesUnderRpoAvailability() {
+    otherGoesOnUnderRpoAvailability();
+    holder.wants = false;
+    holder.release(s);
+    await(10, () -> other.acts(s));
+    other.wants = false;
+    other.propose(o -> new LedgerCommand.ConfirmActive(o, s, other.epoch(s)));
+    other.lists(s, other);
+    pass(1);
+    assertEquals(Set.of(), other.snapshot.behind());
+  }
+
+  @Test
+  void underRpoAvailabilityAPeerThatIsNotListedMayHaveGoneOnAlone() {
+    otherServesUnderRpoAvailability();
+    other.world = false;
+    cutFor(TIMING.desert() / SECOND);
+    assertEquals(Set.of(s), other.snapshot.behind());
+  }
+
+  @Test
+  void andOneThatWasGrantedTheRoleMayOpenItsServerUnheard() {
+    otherServesUnderRpoAvailability();
+    other.release(s);
+    pass(1);
+    holder.propose(o -> new LedgerCommand.Claim(o, s, holder.epoch(s), holder.entry(s).renewal()));
+    actsAfter(1, holder);
+    cutFor(3);
+    assertEquals(Set.of(s), other.snapshot.behind());
+  }
+
   @Test
   void aLinkThatIsCutLongBeforeTheHolderLosesTheWorldBeginsTheWaitWithTheWorld() {
     otherGoesOnUnderRpoAvailability();

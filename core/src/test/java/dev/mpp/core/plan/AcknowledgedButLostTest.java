@@ -860,4 +860,65 @@ final class AcknowledgedButLostTest extends HandPlay {
     assertStays(Set.of(A), 12, listed().leavingOut(FILTER));
     assertStays(Set.of(A), 12, listed().lateOnPurpose(300));
   }
+
+  @Test
+  void aServerThatShowsAFilterAfterItWasChosenIsNotOpened() {
+    lostItsActive();
+    pollAfter(1000, listed());
+    commit();
+    pollAfter(1, listed());
+    done(first(Prepare.class));
+    poll(listed().leavingOut(FILTER));
+    renewed(1000);
+    assertNo(SiteCommand.MakeWritable.class);
+  }
+
+  @Test
+  void aLateViewOfAFormerProcessIsNoReset() {
+    standby(listed());
+    serves(b());
+    viewOfB(true, State.ACTIVE, writable("0-1-100"));
+    runOfB = 0;
+    viewOfB(true, State.ACTIVE, writable("0-1-40"));
+    poll(listed());
+    assertFalse(doubted());
+  }
+
+  @Test
+  void aResetWhileMppWasRestartedIsNoticedByWhatItsDiskHas() {
+    restartedWithTheRole();
+    event(new Remembered(S, NODE, HAD));
+    renewed(300);
+    poll(writing("0-1-3"));
+    assertEquals(List.of(OTHER), last(Remember.class).what().untold());
+  }
+
+  /** The process has given up waiting for it, and begun as after a crash. */
+  @Test
+  void aRoleThatWasKeptAndComesTooLateIsUsed() {
+    restartedWithTheRole();
+    commit();
+    tick(9000);
+    var late = proposed(LedgerCommand.Follow.class).getLast();
+    tick(1000);
+    fenced(true);
+    repeat(2, () -> poll(stopped()));
+    apply(late);
+    pollAfter(1, stopped());
+    assertEquals(NODE, first(Prepare.class).node());
+  }
+
+  /** Not when it left that source as that one stood down: until then it was sent everything. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 6})
+  void whoHadSuchASourceAMomentAgoLacksRowsToo(int secondsSinceItWasClosed) {
+    start(draft -> draft.rpoZero = true, NODE, SECOND);
+    poll(replica());
+    now += secondsSinceItWasClosed * 1000 * MS;
+    poll(SECOND, replica().from(NODE));
+    poll(SECOND, replica().from(OTHER));
+    poll(replica().leavingOut(FILTER));
+    var doubted = take(Remember.class).stream().map(Remember::node).toList();
+    assertEquals(secondsSinceItWasClosed > 5, doubted.contains(SECOND));
+  }
 }

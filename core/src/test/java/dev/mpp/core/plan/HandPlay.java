@@ -387,6 +387,9 @@ public abstract class HandPlay {
   /** Which of B's processes shows its views. */
   int runOfB = 1;
 
+  /** What they ask of a server here. */
+  Optional<SiteView.Call> callOfB = Optional.empty();
+
   /** B is ready to take over; its server has this, and acknowledges. */
   public void viewOfB(String executed) {
     viewOfB(true, State.STANDBY, replica(executed).acknowledging());
@@ -408,17 +411,7 @@ public abstract class HandPlay {
     String why = eligible ? "ready to take over" : "its disk is full";
     PoolView pool =
         new PoolView(
-            S,
-            "p",
-            Status.OK,
-            eligible,
-            why,
-            best,
-            advance,
-            nodes,
-            "",
-            List.of(),
-            Optional.empty());
+            S, "p", Status.OK, eligible, why, best, advance, nodes, "", List.of(), callOfB);
     event(new SiteEvent.PeerLink(B, true, 1000));
     event(new SiteEvent.PeerHeard(Sites.view(B, runOfB, views, List.of(pool), List.of())));
   }

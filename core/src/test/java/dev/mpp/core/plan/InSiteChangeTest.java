@@ -4,6 +4,7 @@ import static dev.mpp.core.plan.Facts.replica;
 import static dev.mpp.core.plan.Facts.stopped;
 import static dev.mpp.core.plan.Facts.writable;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.event.SiteCommand;
@@ -76,6 +77,19 @@ final class InSiteChangeTest extends HandPlay {
     tick();
     assertEquals(SECOND, last(SiteCommand.Prepare.class).node());
     assertTrue(entry().heldBy(A, "a1"));
+  }
+
+  @Test
+  void aFormerActiveIsNotBackByWhatItAnsweredBefore() {
+    done(lostWhileTheSecondIsBusy());
+    now += MS;
+    poll(SECOND, replica());
+    done(opening());
+    commit();
+    poll(SECOND, writable());
+    assertFalse(told().contains("is back"), this::told);
+    poll(stopped());
+    assertTrue(told().contains("is back"), this::told);
   }
 
   @Test

@@ -10,9 +10,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.event.SiteCommand.FollowSource;
 import dev.mpp.core.event.SiteCommand.Prepare;
+import dev.mpp.core.event.SiteCommand.StartReplication;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LedgerCommand;
+import dev.mpp.core.lease.LedgerState;
 import dev.mpp.core.lease.Origin;
+import dev.mpp.core.model.Acknowledge;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.SiteView;
@@ -22,6 +26,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A server beside a lost ACTIVE is opened only with everything that clients were told is saved. */
 final class SiblingTest extends HandPlay {
@@ -185,5 +191,81 @@ final class SiblingTest extends HandPlay {
       poll(SECOND, stopped());
     }
     assertEquals(1, take(Prepare.class).size());
+  }
+
+  /** For so many tenths of a second the servers show this, and are fenced when MPP says so. */
+  private void show(int tenths, Facts first, Facts second) {
+    for (int i = 0; i < tenths; i++) {
+      renewed(100);
+      fenced(true);
+      poll(first);
+      poll(SECOND, second);
+    }
+  }
+
+  /** With B listed, too, this site does not claim by itself. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void whatOnlyAServerHasThatMustNotBeOpenedIsFetched(boolean forced) {
+    LeaseEntry.Change last = entry().change().vacant().inSync(forced ? Set.of(A, B) : Set.of(A));
+    ledger = LedgerState.EMPTY.with(List.of(last.build()));
+    start(draft -> draft.rpoZero = draft.managed = true, NODE, SECOND);
+    caughtUp();
+    hold(NODE, State.FAILED_ONLINE);
+    show(40, stopped("0-1-12"), stopped());
+    if (forced) {
+      assertContains(takeover(), "a claims");
+      show(10, stopped("0-1-12"), stopped());
+    }
+    assertNo(Prepare.class);
+    assertEquals(NODE, first(FollowSource.class).source());
+  }
+
+  /** The first server takes writes and dies before the ledger knows that it was opened. */
+  @Test
+  void anOperatorDoesNotGiveUpWhatWasConfirmedAfterTheOrder() {
+    start(draft -> draft.rpoZero = true, NODE, SECOND);
+    serves(b(), B);
+    release(b());
+    caughtUp();
+    show(40, stopped(), stopped());
+    takeover();
+    show(10, stopped(), stopped());
+    done(opening());
+    proposed(LedgerCommand.ConfirmActive.class); // it is lost
+    carryOut(StartReplication.class);
+    dies();
+    assertEquals(List.of(), opened("0-1-10"));
+    assertContains(told(), "the order is over: " + NODE + " may have taken writes since");
+  }
+
+  private void bCallsTheSecond(SiteView.Name after, Facts second) {
+    callOfB = Optional.of(new SiteView.Call(SECOND, true, after, 0));
+    viewOfB(false, State.ACTIVE, writable("0-1-12"));
+    poll(SECOND, second);
+  }
+
+  /** Its fence hangs on its disk: with an acknowledger it would confirm writes beside B's. */
+  @Test
+  void aCallOfTheNewActiveIsNotObeyedTowardsTheFormerOne() {
+    ledger = Sites.servedLastBy(S, A);
+    begin(true);
+    commands.clear();
+    serves(b(), B);
+    SiteView newest = controller.view(now, Map.of());
+    var after = new SiteView.Name(newest.incarnation(), newest.sequence());
+    bCallsTheSecond(after, replica().from(NODE));
+    assertEquals(State.ACTIVE, state());
+    assertNo(StartReplication.class);
+  }
+
+  /** It was restarted with the variable on in its file, and the call is too old to be obeyed. */
+  @Test
+  void whoWasCalledBeforeDoesNotBeginToAcknowledgeOnEveryConnection() {
+    start(draft -> draft.rpoZero = true, NODE, SECOND);
+    serves(b(), B);
+    caughtUp();
+    bCallsTheSecond(SiteView.Name.NONE, stopped().acknowledging());
+    assertEquals(Acknowledge.NEVER, first(StartReplication.class).acknowledges());
   }
 }

@@ -360,6 +360,17 @@ final class SwitchoverTest extends HandPlay {
   }
 
   @Test
+  void aTargetThatDiesWhenItIsToldToWaitLeavesTheFormerActiveListed() {
+    bMoves(A, B);
+    bHandsOver("0-1-10");
+    done(last(SiteCommand.SemiSync.class), false, "connection lost");
+    commit();
+    refused(NODE, 1);
+    renewed(1000);
+    assertInSync(A, B);
+  }
+
+  @Test
   void theFormerActiveThatFollowsStaysInSync() {
     takenOver();
     assertNotProposed(SetInSyncSites.class, "nobody follows yet");

@@ -3,11 +3,14 @@ package dev.mpp.core.plan;
 import static dev.mpp.core.plan.Facts.replica;
 import static dev.mpp.core.plan.Facts.writable;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.event.SiteSettings.Member;
+import dev.mpp.core.lease.LedgerCommand;
+import dev.mpp.core.lease.SiteOrder;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.SiteId;
@@ -104,5 +107,18 @@ final class WhoIsCalledTest extends HandPlay {
   @Test
   void notWhomTheLedgerDoesNotReach() {
     assertEquals(THIRD, called(List.of(new Guard(Guard.Kind.CUT_OFF, "", "")), A, W, X));
+  }
+
+  /** B has left its call unanswered: a switchover would wait for it in vain. */
+  @Test
+  void noRoleIsMovedToASiteThatWouldNotBeCalled() {
+    var readyIfCalled = List.of(new Guard(Guard.Kind.NOT_CALLED, "", ""));
+    assertEquals(OTHER, called(readyIfCalled, A, W, X));
+    renewed(5_000);
+    shows(B, OTHER, readyIfCalled, A, W, X);
+    poll(writable());
+    var drain = new SiteOrder(SiteOrder.Mode.DRAIN, "ann", "power");
+    apply(new LedgerCommand.OrderSite(b(), A, Optional.of(drain), "ann", "power"));
+    assertFalse(proposes(LedgerCommand.StartSwitchover.class));
   }
 }

@@ -14,12 +14,19 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteEvent.LedgerRestored;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerState;
+import dev.mpp.core.lease.Origin;
+import dev.mpp.core.model.Guard;
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
+import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
+import dev.mpp.core.plan.Facts;
 import dev.mpp.core.plan.HandPlay;
+import dev.mpp.core.pool.PoolState;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** After a power loss: what never answered has not failed, and nobody waits for a hold-down. */
@@ -128,8 +135,7 @@ final class ColdStartTest extends HandPlay {
     return now;
   }
 
-  @Test
-  void aServerThatComesBackLateGetsTheRoleAfterItHasFollowed() {
+  private void thePrimaryComesBackLate() {
     start(HandPlay::managed, NODE, SECOND);
     event(new LedgerRestored(ledger));
     commit();
@@ -146,20 +152,105 @@ final class ColdStartTest extends HandPlay {
     assertEquals(State.ACTIVE, node(SECOND).state(), "the other one is not waited for");
 
     for (int i = 11; i < 17; i++) {
-      bothHave("0-1-" + i, "0-1-10"); // it receives nothing yet
+      bothHave("0-1-" + i, replica()); // it receives nothing yet
     }
     assertEquals(State.ACTIVE, node(SECOND).state());
     assertFalse(state().failed(), this::nodes);
+  }
+
+  @Test
+  void aServerThatComesBackLateGetsTheRoleAfterItHasFollowed() {
+    thePrimaryComesBackLate();
     for (int i = 17; i < 23; i++) {
-      bothHave("0-1-" + i, "0-1-" + i);
+      bothHave("0-1-" + i, replica("0-1-" + i));
     }
     assertTrue(
         take(FenceNode.class).stream().anyMatch(f -> f.node().equals(SECOND)),
         "now it hands the role back: " + nodes());
   }
 
+  @Test
+  void butNotWhenItLeftRowsOut() {
+    thePrimaryComesBackLate();
+    repeat(20, () -> bothHave("0-1-17", replica("0-1-17").leavingOut("a filter")));
+    assertNo(FenceNode.class);
+  }
+
+  /** The ACTIVE server wrote until it was closed, and still sends. */
+  @Test
+  void theWayBackIsNotGivenUpForAPollFromBeforeTheFence() {
+    thePrimaryComesBackLate();
+    for (int i = 0; i < 6 && node(SECOND).pending() == PoolState.Pending.NONE; i++) {
+      commands.clear();
+      bothHave("0-1-17", replica("0-1-17"));
+    }
+    assertTrue(polledAtOnce().contains(NODE));
+    poll(SECOND, writable("0-1-18").noSource());
+    now += MS;
+    fenced(true);
+    poll(SECOND, stopped("0-1-18").noSource());
+    poll(replica("0-1-18"));
+    assertEquals(NODE, first(SiteCommand.Prepare.class).node());
+  }
+
+  /** Nobody was ever ACTIVE; a process stated that it opens this server, and got no further. */
+  private void mayHaveOpened(Origin by, NodeAddress server) {
+    ledger = LedgerState.EMPTY;
+    claim(by);
+    var writer = Optional.of(server);
+    apply(new LedgerCommand.SetInSyncSites(by, S, 1, Set.of(by.site()), RelayLog.UNKNOWN, writer));
+    release(by);
+    caughtUp();
+  }
+
+  /** For 10 s everybody is heard, and the servers here show this; whether it claims. */
+  private boolean claimsWith(Runnable polls) {
+    for (int i = 0; i < 50; i++) {
+      tick(200);
+      viewOfWitness();
+      viewOfB(false, State.STANDBY, stopped());
+      polls.run();
+    }
+    return claims();
+  }
+
+  /** What B shows may be older than the writes. */
+  @Test
+  void theFirstServersWritesCountBeforeItIsConfirmed() {
+    mayHaveOpened(b(), OTHER);
+    assertFalse(claimsWith(() -> poll(stopped())));
+    assertGuarded(Guard.Kind.NOT_IN_SYNC, true);
+  }
+
+  @Test
+  void whatTheFirstServerShowedBeforeItWasOpenedSaysNothing() {
+    start(NODE, SECOND);
+    mayHaveOpened(FORMER_A, NODE);
+    poll(stopped());
+    refused(NODE, 4);
+    assertFalse(claimsWith(() -> poll(SECOND, stopped())));
+    assertContains(guard(Guard.Kind.FIRST_ACTIVE).what(), "which transactions it has is not known");
+  }
+
+  @Test
+  void ofTwoThatDifferAnOperatorMeansTheOneThatMayHaveBeenOpened() {
+    start(NODE, SECOND);
+    mayHaveOpened(FORMER_A, SECOND);
+    Runnable polls =
+        () -> {
+          poll(stopped("0-1-11"));
+          poll(SECOND, stopped("0-1-10,0-2-12"));
+        };
+    assertFalse(claimsWith(polls));
+    takeover();
+    commit();
+    now += MS;
+    polls.run();
+    assertEquals(SECOND, first(SiteCommand.Prepare.class).node());
+  }
+
   /** A poll of each: the ACTIVE goes on writing, and only fences of the PRIMARY are answered. */
-  private void bothHave(String active, String primary) {
+  private void bothHave(String active, Facts primary) {
     tick(400);
     commit();
     poll(SECOND, writable(active));
@@ -170,6 +261,6 @@ final class ColdStartTest extends HandPlay {
         commands.add(f);
       }
     }
-    poll(replica(primary));
+    poll(primary);
   }
 }

@@ -15,10 +15,14 @@ import dev.mpp.core.event.RpoBound;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteCommand.MakeWritable;
 import dev.mpp.core.event.SiteEvent;
+import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.LedgerCommand;
+import dev.mpp.core.lease.LedgerCommand.SetInSyncSites;
 import dev.mpp.core.lease.Origin;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Guard;
+import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.State;
 import dev.mpp.core.plan.Facts;
 import dev.mpp.core.plan.HandPlay;
@@ -26,6 +30,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -76,6 +81,12 @@ final class DataAtRiskTest {
       bRenews();
       viewOfB(false, State.ACTIVE, writable(bHas));
       poll(here);
+    }
+
+    /** The holder states that it opens this server. */
+    void bOpens(NodeAddress server) {
+      var writer = Optional.of(server);
+      apply(new SetInSyncSites(b(), S, entry().epoch(), Set.of(B), RelayLog.UNKNOWN, writer));
     }
 
     void bIsFenced(String has) {
@@ -238,6 +249,24 @@ final class DataAtRiskTest {
     }
 
     @Test
+    void orItsSiteKeptTheRoleAndFellSilent() {
+      bServes("0-2-100", "0-2-100");
+      bIsFenced("0-2-100");
+      takesOver(7000, "0-2-100");
+      assertEquals("none known", atRisk().to());
+    }
+
+    @Test
+    void orAnotherServerWasBeingOpenedThere() {
+      bServes("0-2-100", "0-2-100");
+      bIsFenced("0-2-100");
+      bOpens(THIRD);
+      release(b());
+      takesOver(7000, "0-2-100");
+      assertContains(atRisk().reason(), THIRD + " was being opened");
+    }
+
+    @Test
     void anUnseenFormerActiveIsNotTakenForHarmless() {
       bServesUnseen("0-2-90");
       takesOver(8000, "0-2-90");
@@ -336,6 +365,30 @@ final class DataAtRiskTest {
       }
       commands.clear(); // what it claimed meanwhile was lost
       assertFalse(claims(10_000, "0-2-100"));
+    }
+
+    /** This site served last, by the ledger; B may have been open for long without saying so. */
+    @Test
+    void aSiteThatStatedItsOpeningIsTheFormerActive() {
+      standby(replica());
+      claim(b());
+      bOpens(OTHER);
+      assertFalse(claims(20_000, "0-1-10"));
+      assertContains(beyondTheBound(), "not known");
+    }
+
+    /** MPP has lost its disk; the second server was ACTIVE after the first, and is down. */
+    @Test
+    void aWriterThatAReplayOfTheLedgerNamesIsNotTheLastOne() {
+      start(draft -> draft.bound = settings.service(S).bound(), NODE, SECOND);
+      LeaseEntry.Change served = entry().change();
+      ledger = ledger.with(List.of(served.writer(Optional.of(NODE)).build()));
+      event(new SiteEvent.LedgerRestored(ledger));
+      poll(stopped());
+      ledger = ledger.with(List.of(served.writer(Optional.of(SECOND)).build()));
+      caughtUp();
+      assertFalse(claims(20_000, "0-1-10"));
+      assertContains(beyondTheBound(), "not known");
     }
 
     @Test

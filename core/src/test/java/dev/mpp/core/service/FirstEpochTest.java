@@ -130,6 +130,8 @@ final class FirstEpochTest {
     assertEquals("what 10.1.0.1:3306 of site1 has is not known", doubts(UNHEARD));
     assertEquals("10.1.0.1:3306 of site1 has 0-1-431..452", doubts(one(stopped("0-1-452"))));
     assertEquals("", doubts(one(stopped("0-1-430"))));
+    Sighting filtered = two(stopped().leavingOut("a filter"));
+    assertContains(FirstEpoch.doubts(List.of(filtered), TWO), "left out", "a filter");
     assertEquals("not known", DataAtRisk.first("it may have more").summary());
     assertTrue(DataAtRisk.first("").nothing());
   }
@@ -147,6 +149,8 @@ final class FirstEpochTest {
     Sighting diverged = server(other, stopped("0-2-53").noSource());
     assertEquals(List.of(other), vouched(less, more).openable());
     assertEquals(List.of(TWO, other), vouched(less, diverged).openable());
+    Sighting filtered = server(TWO, stopped("0-1-53").leavingOut("a filter"));
+    assertEquals(List.of(other), vouched(filtered, more).openable());
   }
 
   @Test

@@ -218,6 +218,20 @@ final class SettingsChangedTest extends HandPlay {
     accepted(with(SECOND));
   }
 
+  /** Its disk may name that one as left open. */
+  @Test
+  void aSiteThatIsAloneTakesNoServerOutWhileNoneIsActive() {
+    var alone = Map.of(A, new Member(false, 100));
+    settings = settings("", alone, with(NODE, SECOND).services());
+    controller =
+        new SiteController(settings, new CheckpointBoard(List.of(), true), Map.of(), Map.of(), now);
+    caughtUp();
+    poll(stopped().noDeadMan());
+    poll(SECOND, stopped().noDeadMan());
+    fenced(true);
+    assertContains(refused(with(NODE)), "would wait for " + SECOND + " to close itself");
+  }
+
   @Test
   void aServerThatAnotherSiteHasIsNotTakenFromIt() {
     standby(replica());

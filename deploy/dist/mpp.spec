@@ -27,10 +27,11 @@ getent passwd mpp >/dev/null ||
   useradd --system --user-group --no-create-home --home-dir /var/lib/mpp --shell /usr/sbin/nologin mpp
 
 %post
-if [ "$1" -gt 1 ]; then /usr/lib/mpp/lib/after-install.sh upgrade; else
-  /usr/lib/mpp/lib/after-install.sh
-  systemctl preset mpp.service >/dev/null 2>&1 || :
-fi
+if [ "$1" -eq 1 ]; then systemctl preset mpp.service >/dev/null 2>&1 || :; fi
+
+# Only now are the jars of the version before gone. What does not run is not restarted.
+%posttrans
+/usr/lib/mpp/lib/after-install.sh upgrade
 
 %preun
 if [ "$1" -eq 0 ]; then systemctl --no-reload disable --now mpp.service >/dev/null 2>&1 || :; fi

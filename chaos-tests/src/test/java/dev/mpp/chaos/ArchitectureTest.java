@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_277,
+          "core", 20_280,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 52_090,
+          "node", 52_127,
           "deploy", 3_267,
           "chaos-tests", 17_970,
           "lab", 795,

@@ -4,8 +4,10 @@ import dev.mpp.core.reach.Verdict;
 import dev.mpp.core.text.PlainText;
 import java.io.Closeable;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -71,12 +73,18 @@ final class Attempt implements Closeable {
         said = "no end within " + text(timeout) + ", connection closed";
       } catch (ExecutionException e) {
         said = describe(answer.exceptionNow(), timeout);
-        silent = answer.exceptionNow() instanceof SocketTimeoutException;
+        silent = isSilence(answer.exceptionNow());
       } finally {
         worker.interrupt();
       }
       return new Verdict(ok, printable(said), (System.nanoTime() - start) / 1000, silent);
     }
+  }
+
+  /** A time-out, or no route. */
+  private static boolean isSilence(Throwable failure) {
+    return failure instanceof SocketTimeoutException
+        || (failure instanceof SocketException && !(failure instanceof ConnectException));
   }
 
   private static String describe(Throwable failure, Duration timeout) {

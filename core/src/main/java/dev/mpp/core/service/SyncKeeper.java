@@ -388,7 +388,7 @@ public final class SyncKeeper {
       end(look.better() ? ANOTHER : look.its(), turn);
     }
     boolean vacant = several && !maybeListed && !calls.answered();
-    held &= waiting && !maybeListed;
+    held &= several && waiting && !maybeListed;
     vacantSince = LeaseClock.since(vacant || held, vacantSince, now);
     busy = !settled || waitingFor != null || listing != 0 || facts.semiSync().waitingSessions() > 0;
     if (maybeListed && (!waiting || !trouble.isEmpty())) {

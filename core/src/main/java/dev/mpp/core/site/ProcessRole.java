@@ -114,7 +114,7 @@ final class ProcessRole {
   private boolean leavesNothingOpen(InstanceElection twins, long now) {
     var all = services.services.values().stream();
     return twins.wakes(now)
-        ? all.allMatch(s -> s.succession.closesItself())
+        ? twins.up() && all.allMatch(s -> s.succession.closesItself())
         : twins.decides(now) && all.allMatch(s -> s.succession.over(now));
   }
 
@@ -321,7 +321,10 @@ final class ProcessRole {
       } else if (holds(s)) {
         done = false;
         if (!ordered.ends() && !s.succession.keeping()) {
-          String why = s.succession.failure().orElse("it has taken the role a moment ago");
+          String why =
+              s.succession
+                  .failure()
+                  .orElse("the ledger says that it has the role, which it cannot keep now");
           services.services.values().forEach(o -> o.succession.stay());
           restart = null;
           turn.add(new SiteCommand.Stay(s.service.name() + ": " + why));

@@ -100,12 +100,12 @@ final class SiteServices {
   private long nextClaim = LeaseClock.NEVER;
   private final Map<ServiceName, Long> nextProposal = new HashMap<>();
 
-  /**
-   * @param restored pool states as they were persisted; a service without one starts UNKNOWN
-   */
   /** Of a pair: what is committed now, the other site does not get. */
   boolean peerAway;
 
+  /**
+   * @param restored pool states as they were persisted; a service without one starts UNKNOWN
+   */
   SiteServices(
       SiteSettings config,
       Map<ServiceName, PoolState> restored,

@@ -292,7 +292,7 @@ public final class DrillCommand extends Subcommand.Ordering {
               case MANAGER -> step("restart of MPP", home, this::managerLost);
               case STANDBY -> step("loss of the standby", home, this::standbyLost);
             });
-        if (!steps.getLast().ok() || !restore()) {
+        if (!steps.getLast().ok() || !restore() || standby.over()) {
           break;
         }
       }
@@ -314,6 +314,7 @@ public final class DrillCommand extends Subcommand.Ordering {
 
     private void interrupted(Optional<DrillWriter> client) {
       err().println("mpp drill: interrupted; putting everything back");
+      standby.noMore();
       restore();
       Optional<Writes> unused = client.flatMap(this::end);
       announce("The drill of %s was interrupted; %s".formatted(service, state()));
@@ -451,6 +452,7 @@ public final class DrillCommand extends Subcommand.Ordering {
       give(nodes().at(home), restart);
       mark(marks, "the node of " + home + " ends; its supervisor starts the next one");
       LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(stay));
+      var _ = patiently(() -> nodes().at(home)); // the others vouch for it during its grace
       return 0;
     }
 
@@ -492,6 +494,7 @@ public final class DrillCommand extends Subcommand.Ordering {
       try {
         endSwitchover();
         if (!readiness().getActive().equals(home)) {
+          await(r -> r.getWorks() || r.getActive().equals(home));
           steps.add(step("switchover back", home, marks -> move(marks, home, 0)));
           restored &= steps.getLast().active().equals(home);
         }

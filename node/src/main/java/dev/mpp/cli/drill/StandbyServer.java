@@ -30,6 +30,7 @@ final class StandbyServer {
   private Optional<String> start = Optional.empty();
 
   private boolean stopped;
+  private volatile boolean over;
 
   /**
    * @param wanted whether its loss is rehearsed
@@ -43,7 +44,19 @@ final class StandbyServer {
     }
   }
 
+  /** The drill was interrupted: its own thread goes on, and must break nothing more. */
+  void noMore() {
+    over = true;
+  }
+
+  boolean over() {
+    return over;
+  }
+
   synchronized void stop() {
+    if (over) {
+      throw CliFailure.refused("the drill was interrupted");
+    }
     stopped = true;
     run("--stop-standby", stop);
   }

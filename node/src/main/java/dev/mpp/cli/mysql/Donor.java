@@ -15,6 +15,7 @@ import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.wire.ViewCodec;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.proto.v1.Order;
+import dev.mpp.proto.v1.Override;
 import dev.mpp.proto.v1.PeerStatus;
 import dev.mpp.proto.v1.State;
 import dev.mpp.proto.v1.StatusReply;
@@ -182,23 +183,30 @@ final class Donor {
 
   /** At FAILED_ONLINE; its site's journal has the reason before this returns. */
   static void hold(Cli cli, NodeAddress server, String reason) {
-    var failed = dev.mpp.proto.v1.Override.newBuilder().setState(State.STATE_FAILED_ONLINE);
+    var failed = Override.newBuilder().setState(State.STATE_FAILED_ONLINE);
     var held = Order.SetServer.newBuilder().setServer(server.toString()).setWhat(failed);
     cli.order(Order.newBuilder().setSetServer(held), reason);
   }
 
-  /** What else an operator has set for it stays, such as a weight of 0. */
-  static void unhold(Cli cli, NodeAddress server, String reason) {
-    var rest =
-        shown(cli.quietNodes().status(), server)
-            .flatMap(NodeView::override)
-            .map(o -> ViewCodec.encode(o).toBuilder().clearState())
-            .filter(o -> !ViewCodec.decode(o.build()).what().isNone());
+  /** What an operator has set for it beside a state, such as a weight of 0. */
+  static Optional<Override.Builder> wishes(Cli cli, NodeAddress server) {
+    return shown(cli.quietNodes().status(), server)
+        .flatMap(NodeView::override)
+        .map(o -> ViewCodec.encode(o).toBuilder().clearState())
+        .filter(o -> !ViewCodec.decode(o.build()).what().isNone());
+  }
+
+  /** Ends {@link #hold}; the {@link #wishes} of before it go on for what is left of their time. */
+  static void unhold(
+      Cli cli, NodeAddress server, Optional<Override.Builder> wishes, String reason) {
     var unset = Order.OfServer.newBuilder().setServer(server.toString());
     cli.order(Order.newBuilder().setUnsetServer(unset), reason);
-    var set = Order.SetServer.newBuilder().setServer(server.toString());
-    rest.ifPresent(
-        o -> cli.order(Order.newBuilder().setSetServer(set.setWhat(o)), "as before its copy"));
+    if (wishes.orElse(null) instanceof Override.Builder o) {
+      long until = o.getUntilWallMillis();
+      long left = until == 0 ? 0 : Math.max(1, (until - System.currentTimeMillis()) / 1000);
+      var set = Order.SetServer.newBuilder().setServer(server.toString()).setForSeconds(left);
+      cli.order(Order.newBuilder().setSetServer(set.setWhat(o)), "as before its copy");
+    }
   }
 
   /** The items in texts of a bounded length. */

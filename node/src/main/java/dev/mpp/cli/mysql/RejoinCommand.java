@@ -326,6 +326,7 @@ public final class RejoinCommand extends ServersCommand {
         return unconfirmed(d);
       }
       Donor.requireWhole(cli(), rebuild.donor(), active.address(), another); // a question waited
+      var wishes = Donor.wishes(cli(), d.address());
       d.session().close();
       try (ServerSession rebuilt = donor.copy(cli(), rebuild, here, d.errant())) {
         clean(rebuilt, active, "the copy did not come about; look at its error log");
@@ -338,7 +339,7 @@ public final class RejoinCommand extends ServersCommand {
                   .formatted(d.address());
           Donor.requireWhole(cli(), rebuild.donor(), active.address(), stays);
           String why = "has a new copy of the data";
-          Donor.unhold(cli(), d.address(), why);
+          Donor.unhold(cli(), d.address(), wishes, why);
           cli().order(Order.newBuilder().setRecover(recover.setCopied(true)), why);
           say("nothing is left to do");
         }

@@ -64,8 +64,8 @@ public final class ReleaseCommand extends ServersCommand {
   @Option(
       names = "--force",
       description =
-          "Give up on the site that has to disarm its server. Only when that site is gone for good:"
-              + " a server there that still takes writes makes itself read-only.")
+          "Give up on a site that does not answer. Only when it is gone for good: a server there"
+              + " may make itself read-only, or, in a pair, be opened beside the one that writes.")
   private boolean force;
 
   @Mixin private OperatorOptions who = new OperatorOptions();

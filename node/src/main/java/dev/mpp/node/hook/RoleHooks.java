@@ -229,7 +229,9 @@ public final class RoleHooks extends Rounds {
     Here here = new Here(service.entry().epoch(), server);
     Here before = known.put(name, here);
     if (now.observes(service)) {
-      return; // a server that was released goes on
+      // A server that was released goes on; people may close it before MPP acts again.
+      Optional.ofNullable(before).flatMap(Here::server).ifPresent(s -> former.put(name, s));
+      return;
     }
     Optional<NodeAddress> was = Optional.ofNullable(former.get(name));
     boolean closed =

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  * the time as an argument, does nothing itself; not thread-safe.
  */
 final class Desk {
-  /** No target has this name: to tell it is every site's turn. */
+  /** No target has this name: to tell it is the turn of the first site that lives. */
   private static final String NOBODY = "*";
 
   private static final long HOUR = 3_600_000_000_000L;
@@ -117,7 +117,7 @@ final class Desk {
     lasting.stream()
         .filter(s -> s.state().wrong().isEmpty())
         .map(s -> untold.get(s.state().topic().subject()))
-        .filter(n -> n != null && turns.mine(n, NOBODY, now))
+        .filter(n -> n != null && (turns.mine(n, name, now) || turns.mine(n, NOBODY, now)))
         .forEach(n -> due.put(n.subject(), n));
     Stream.concat(moved, states)
         .filter(n -> turns.mine(n, name, now))
@@ -192,10 +192,15 @@ final class Desk {
       }
       SiteId self = snapshot.local().site();
       boolean ofLedger = notice.topic().event() != Event.SERVER_FAILED;
-      SiteId teller =
+      List<SiteId> living =
           notice.topic().tellers().stream()
               .filter(s -> alive.contains(s) && !(ofLedger && blind(s)))
-              .filter(s -> reachable.getOrDefault(s, Set.of()).contains(target))
+              .toList();
+      SiteId teller =
+          living.stream()
+              .filter(
+                  s ->
+                      target.equals(NOBODY) || reachable.getOrDefault(s, Set.of()).contains(target))
               .findFirst()
               .orElse(self);
       int rank = notice.topic().tellers().indexOf(self);
@@ -354,7 +359,12 @@ final class Desk {
     boolean down = verdict.level() == ServiceVerdict.Level.DOWN;
     // Who has the role knows whether its server takes writes; others may only be cut off from it.
     List<SiteId> tellers =
-        service.entry().holder().map(site -> Notice.tellers(site, sites)).orElse(sites);
+        service
+            .entry()
+            .holder()
+            .or(service.entry()::servedBy)
+            .map(site -> Notice.tellers(site, sites))
+            .orElse(sites);
     Condition writable =
         new Condition(
             new Topic(

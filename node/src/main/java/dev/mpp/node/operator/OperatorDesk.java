@@ -79,7 +79,10 @@ public record OperatorDesk(
     return switch (order) {
       case SiteEvent.DryRun dry -> ending.outlook(dry.order()).orElseGet(() -> node.ask(dry));
       case SiteEvent.OperatorRestart restart -> ending.order(restart);
-      case SiteEvent.StandDown stop -> ending.stop();
+      case SiteEvent.StandDown(String why) -> {
+        shell.journal(new Journal("", "operator", "", "", "node stop", 0, why));
+        yield ending.stop();
+      }
       case SiteEvent.OperatorOverride set -> node.ask(set).thenCompose(this::onDisk);
       case SiteEvent.OperatorLift lift -> node.ask(lift).thenCompose(this::onDisk);
       default -> node.ask(order);

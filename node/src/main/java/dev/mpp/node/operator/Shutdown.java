@@ -135,13 +135,18 @@ public final class Shutdown {
         obstacle(order)
             .map(Shutdown::only)
             .orElseGet(() -> restart(order.ends(), order.by(), order.reason()));
-    return answer.thenApply(
-        said -> {
-          if (!Answer.noneAccepted(said)) {
-            exit(RESTART);
-          }
-          return said;
-        });
+    // Without a majority the role is not given up in time; a loop that does so later stops for
+    // good.
+    Answer late = Answer.begun("it ends, though the other sites have not agreed");
+    return answer
+        .exceptionallyCompose(e -> order.ends() || ready ? only(late) : answer)
+        .thenApply(
+            said -> {
+              if (!Answer.noneAccepted(said)) {
+                exit(RESTART);
+              }
+              return said;
+            });
   }
 
   private static CompletableFuture<List<Answer>> only(Answer answer) {

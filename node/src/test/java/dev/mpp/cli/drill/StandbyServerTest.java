@@ -38,6 +38,8 @@ class StandbyServerTest {
     server.stop();
     server.start();
     server.start();
+    server.noMore();
+    assertFails(CliFailure.class, server::stop, "interrupted");
     assertEquals(List.of("stopped", "started"), Files.readAllLines(log()));
   }
 

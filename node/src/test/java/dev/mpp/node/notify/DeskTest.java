@@ -302,6 +302,20 @@ class DeskTest {
   }
 
   @Test
+  void whatOnlyASiteThatWasCutOffTookForAnOutageIsNotToldLater() {
+    refused.add(B);
+    reachable.put(B, Set.of());
+    lost.addAll(Set.of(A, W)); // they do not look meanwhile
+    serving = false;
+    pass(30);
+    serving = true;
+    lost.clear();
+    refused.clear();
+    pass(60);
+    assertEquals(List.of(), events());
+  }
+
+  @Test
   void theSiteWithTheRoleTellsThatItsServiceIsDown() {
     active = B;
     serving = false;

@@ -5,6 +5,7 @@ import dev.mpp.core.event.InstanceState;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteEvent.CheckpointResult;
 import dev.mpp.core.event.SiteSettings;
+import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -74,8 +75,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
@@ -370,7 +373,9 @@ final class NodeProcess implements AutoCloseable {
               var _ = store.put("told", text);
             },
             () -> tls.flatMap(site -> CertificateWatch.warning(site, node.time())),
-            () -> diskTrouble(config.dataDir(), agreement).or(() -> storeAlarm.trouble));
+            () ->
+                diskTrouble(config.dataDir(), agreement)
+                    .or(() -> storeAlarm.trouble(store, node.nanos())));
     return new Notifier(config.deployment(), config.site(), sites, config.messages(), around);
   }
 
@@ -555,21 +560,30 @@ final class NodeProcess implements AutoCloseable {
   }
 
   private static final class StoreAlarm implements StoreListener {
-    private volatile Optional<String> trouble = Optional.empty();
+    private static final long TRY_EVERY = 10_000_000_000L;
+    private CompletableFuture<?> tried = CompletableFuture.completedFuture(null);
+    private long triedAt = LeaseClock.NEVER;
+
+    /** A quiet node writes nothing, and would learn of its disk only when it has to take over. */
+    synchronized Optional<String> trouble(NodeStore store, long now) {
+      if (tried.state() == Future.State.SUCCESS && now >= triedAt + TRY_EVERY) {
+        triedAt = now;
+        tried = store.put("tried", Long.toString(now));
+      }
+      return tried.state() == Future.State.SUCCESS || now < triedAt + TRY_EVERY
+          ? Optional.empty()
+          : Optional.of(
+              "mpp.db cannot be written (see the log, dmesg): this site may fail to take over, and a restart would forget overrides and doubts");
+    }
 
     @Override
     public void failed(StoreException failure, int attempts) {
       LOG.error("the journal cannot be written (attempt {}): {}", attempts, failure.getMessage());
-      trouble =
-          Optional.of(
-              "mpp.db cannot be written (%s): a restart of MPP would forget overrides and doubts about servers"
-                  .formatted(failure.getMessage()));
     }
 
     @Override
     public void recovered() {
       LOG.info("the journal is written again");
-      trouble = Optional.empty();
     }
   }
 }

@@ -135,11 +135,11 @@ public final class Shutdown {
         obstacle(order)
             .map(Shutdown::only)
             .orElseGet(() -> restart(order.ends(), order.by(), order.reason()));
-    // Without a majority the role is not given up in time; a loop that does so later stops for
-    // good.
-    Answer late = Answer.begun("it ends, though the other sites have not agreed");
+    // Without a majority or a disk it takes too long; a loop that gets there later stops for good.
+    Answer late =
+        Answer.begun("it ends, though the other sites or its disk did not answer in time");
     return answer
-        .exceptionallyCompose(e -> order.ends() || ready ? only(late) : answer)
+        .exceptionally(e -> List.of(late))
         .thenApply(
             said -> {
               if (!Answer.noneAccepted(said)) {
@@ -182,8 +182,8 @@ public final class Shutdown {
                 Answer.noneAccepted(answers)
                     ? CompletableFuture.completedFuture(answers)
                     : result
-                        .orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS)
-                        .thenCompose(this::written));
+                        .thenCompose(this::written)
+                        .orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS));
   }
 
   private CompletableFuture<List<Answer>> written(SiteCommand told) {

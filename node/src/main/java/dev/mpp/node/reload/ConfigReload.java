@@ -33,9 +33,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -48,7 +45,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class ConfigReload implements ConfigControl {
   private static final Logger LOG = LoggerFactory.getLogger(ConfigReload.class);
-  private static final long ANSWER_SECONDS = 10;
   private static final Value NONE = new Value("none", "");
 
   /** An entry of the journal is to be read, and the log has every key. */
@@ -175,21 +171,13 @@ public final class ConfigReload implements ConfigControl {
   }
 
   /** What the controller has against it. */
-  private List<Answer.Refused> ask(MppConfig next, CheckpointWiring probes, boolean dryRun)
-      throws IOException {
+  private List<Answer.Refused> ask(MppConfig next, CheckpointWiring probes, boolean dryRun) {
     var event = new SiteEvent.SettingsChanged(parts.settings().apply(next), probes.specs(), dryRun);
-    try {
-      return node.ask(event).get(ANSWER_SECONDS, TimeUnit.SECONDS).stream()
-          .filter(Answer.Refused.class::isInstance)
-          .map(Answer.Refused.class::cast)
-          .toList();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted", e);
-    } catch (ExecutionException | TimeoutException e) {
-      throw new IOException(
-          "no answer in time; the node may still take some of it: reload again", e);
-    }
+    // No time-out: the loop would take it over later, and nobody else.
+    return node.ask(event).join().stream()
+        .filter(Answer.Refused.class::isInstance)
+        .map(Answer.Refused.class::cast)
+        .toList();
   }
 
   /** Logs what came of it and sets the alarm; returns the sentence for the journal. */

@@ -228,7 +228,7 @@ public final class PairAgreement implements Agreement {
       }
       case PairOutput.Persist p -> {
         writingSince = nanos.getAsLong();
-        writer = Thread.ofVirtual().name("ledger-disk").start(() -> keep(p));
+        writer = Thread.ofVirtual().name("ledger-disk").start(guarded(() -> keep(p)));
       }
       case PairOutput.Applied a -> {
         applied++;

@@ -63,6 +63,15 @@ final class WitnessOptionsTest {
     assertEquals("witness", kind("site: a\n" + sites, "--site", "w"));
   }
 
+  /** In German a refused connection was not known for one, and a failover took 8 s. */
+  @Test
+  void noNodeGetsTheLanguageOfItsHost() throws Exception {
+    String script = "source \"$0\"; printenv LC_ALL LANGUAGE";
+    var bash = new ProcessBuilder("bash", "-c", script, Programs.JAVA_OPTIONS);
+    bash.environment().put("LANGUAGE", "de");
+    assertEquals("C.UTF-8\nC\n", Programs.output(0, bash));
+  }
+
   @Test
   void whatIsNotUnderstoodIsASiteWithServers() throws Exception {
     assertEquals("node", kind("site: w\n"));

@@ -163,7 +163,9 @@ abstract class FollowerContract extends RealServers {
     assertEquals("N", w.ask("SELECT Super_priv FROM mysql.user WHERE User = 'mppfence'"));
     mpp.prepare(w).says("nothing to do");
     for (Result checked : List.of(mpp.run("mysql", "check", w.name()), mpp.check(w))) {
-      checked.says(": 1 error, 0 warnings", "ERROR    ACKNOWLEDGES");
+      checked.says(
+          either(": 1 error, 1 warning", ": 1 error, 0 warnings"), "ERROR    ACKNOWLEDGES");
+      assertEquals(mariaDb, checked.out().contains("WARNING  GTID_STRICT_MODE"));
     }
   }
 

@@ -16,7 +16,7 @@ public final class KnownSeeds {
       case 1 -> LongStream.of(12, 43, 1185);
       case 2 -> LongStream.of(1, 4, 2857, 15_710);
       case 3 -> LongStream.of(36, 44, 2010, 2235, 2332);
-      default -> LongStream.of(130, 145, 239, 291, 989, 1485, 1851, 2280);
+      default -> LongStream.of(130, 145, 239, 291, 989, 1485, 2280, 3855);
     };
   }
 

@@ -49,7 +49,7 @@ class ArchitectureTest {
           "core", 20_280,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 52_127,
+          "node", 52_124,
           "deploy", 3_267,
           "chaos-tests", 17_970,
           "lab", 795,

@@ -4,10 +4,8 @@ import dev.mpp.core.reach.Verdict;
 import dev.mpp.core.text.PlainText;
 import java.io.Closeable;
 import java.io.IOException;
-import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -81,10 +79,10 @@ final class Attempt implements Closeable {
     }
   }
 
-  /** A time-out, or no route. */
+  /** A time-out, or no route here. "No route to host" is how a firewall's rejection arrives. */
   private static boolean isSilence(Throwable failure) {
     return failure instanceof SocketTimeoutException
-        || (failure instanceof SocketException && !(failure instanceof ConnectException));
+        || message(failure).matches("(?i).*network (is )?unreachable.*");
   }
 
   private static String describe(Throwable failure, Duration timeout) {

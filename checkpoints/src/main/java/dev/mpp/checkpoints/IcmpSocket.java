@@ -17,7 +17,6 @@ import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.net.Inet6Address;
 import java.net.InetAddress;
-import java.net.NoRouteToHostException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
@@ -174,8 +173,7 @@ final class IcmpSocket implements Closeable {
   }
 
   private static IOException failure(String call, int errno) {
-    String text = call + ": " + NAMES.getOrDefault(errno, "error " + errno);
-    return errno == 101 || errno == 113 ? new NoRouteToHostException(text) : new IOException(text);
+    return new IOException(call + ": " + NAMES.getOrDefault(errno, "error " + errno));
   }
 
   /** In one read: the kernel gives the rest of such a file to nobody. */

@@ -106,7 +106,6 @@ final class LedgerFollower {
   /** When something was proposed last. */
   long lastBeat = LeaseClock.NEVER;
 
-  /** Who acts for this site by the ledger. */
   private long nextSuccession = LeaseClock.NEVER;
 
   /** When a confirmed role was learnt, for those of the last minute. */

@@ -188,25 +188,21 @@ final class Donor {
     cli.order(Order.newBuilder().setSetServer(held), reason);
   }
 
-  /** What an operator has set for it beside a state, such as a weight of 0. */
-  static Optional<Override.Builder> wishes(Cli cli, NodeAddress server) {
-    return shown(cli.quietNodes().status(), server)
-        .flatMap(NodeView::override)
-        .map(o -> ViewCodec.encode(o).toBuilder().clearState())
-        .filter(o -> !ViewCodec.decode(o.build()).what().isNone());
-  }
-
-  /** Ends {@link #hold}; the {@link #wishes} of before it go on for what is left of their time. */
-  static void unhold(
-      Cli cli, NodeAddress server, Optional<Override.Builder> wishes, String reason) {
-    var unset = Order.OfServer.newBuilder().setServer(server.toString());
-    cli.order(Order.newBuilder().setUnsetServer(unset), reason);
-    if (wishes.orElse(null) instanceof Override.Builder o) {
-      long until = o.getUntilWallMillis();
-      long left = until == 0 ? 0 : Math.max(1, (until - System.currentTimeMillis()) / 1000);
-      var set = Order.SetServer.newBuilder().setServer(server.toString()).setForSeconds(left);
-      cli.order(Order.newBuilder().setSetServer(set.setWhat(o)), "as before its copy");
+  /**
+   * The order that gives it back what an operator has set beside a state, such as a weight of 0:
+   * for the time that was left by its own site's clock.
+   */
+  static Optional<Order.Builder> wishes(Cli cli, NodeAddress server) {
+    NodeView n = shown(cli.quietNodes().status(), server).orElse(null);
+    if (n == null || n.override().isEmpty()) {
+      return Optional.empty();
     }
+    Override what = ViewCodec.encode(n.override().get()).toBuilder().clearState().build();
+    long until = what.getUntilWallMillis();
+    long left = until == 0 ? 0 : Math.clamp((until - n.lastWallMillis()) / 1000, 1, 30 * 86_400);
+    var set = Order.SetServer.newBuilder().setServer(server.toString()).setWhat(what);
+    return Optional.of(Order.newBuilder().setSetServer(set.setForSeconds(left)))
+        .filter(_ -> !ViewCodec.decode(what).what().isNone());
   }
 
   /** The items in texts of a bounded length. */

@@ -339,7 +339,9 @@ public final class RejoinCommand extends ServersCommand {
                   .formatted(d.address());
           Donor.requireWhole(cli(), rebuild.donor(), active.address(), stays);
           String why = "has a new copy of the data";
-          Donor.unhold(cli(), d.address(), wishes, why);
+          var unset = Order.OfServer.newBuilder().setServer(d.address().toString());
+          cli().order(Order.newBuilder().setUnsetServer(unset), why);
+          wishes.ifPresent(order -> cli().order(order, "as before its copy"));
           cli().order(Order.newBuilder().setRecover(recover.setCopied(true)), why);
           say("nothing is left to do");
         }

@@ -419,7 +419,18 @@ abstract class DivergenceContract extends RealPair {
     NodeOverride never = NodeOverride.parse("weight", "0");
     var held = Snapshots.held(first.address());
     var spare =
-        with(held, "override", held.override().map(o -> with(o, "what", o.what().with(never))));
+        with(
+            held,
+            "override",
+            held.override()
+                .map(
+                    o ->
+                        with(
+                            o,
+                            "what",
+                            o.what().with(never),
+                            "untilWallMillis",
+                            held.lastWallMillis() + 60_000)));
     control.snapshot = Snapshots.snapshot(List.of(spare), false);
     // MariaDB's tools have sessions of their own, and smaller packets than a server may have.
     first.run("SET GLOBAL max_allowed_packet = 67108864");
@@ -474,7 +485,9 @@ abstract class DivergenceContract extends RealPair {
     var override = assertInstanceOf(SiteEvent.OperatorOverride.class, control.orders.get(1));
     assertContains(override.reason(), "discards " + lost);
     assertInstanceOf(SiteEvent.OperatorLift.class, control.orders.reversed().get(2));
-    assertEquals(never, ((SiteEvent.OperatorOverride) control.orders.reversed().get(1)).what());
+    var again = (SiteEvent.OperatorOverride) control.orders.reversed().get(1);
+    assertEquals(never, again.what());
+    assertEquals(60_000_000_000L, again.lasts());
     var recover = assertInstanceOf(SiteEvent.OperatorRecover.class, control.orders.getLast());
     assertTrue(recover.copied() && !recover.force(), recover::toString);
     followsWithTheSameRows("t", "locks");

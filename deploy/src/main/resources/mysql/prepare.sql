@@ -909,18 +909,10 @@ MODIFIES SQL DATA
 SQL SECURITY DEFINER
 COMMENT 'MPP: every replica has the table of the canary'
 BEGIN
-  /*M! DECLARE logged INT DEFAULT @@SESSION.sql_log_bin;
-  DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN
-    SET SESSION sql_log_bin = logged;
-    RESIGNAL;
-  END; */
   IF NOT EXISTS (SELECT 1 FROM mpp.canary) THEN
-    -- MariaDB does not log the making of a table that is there.
-    /*M! SET SESSION sql_log_bin = 0;
-    DROP TABLE mpp.canary;
-    SET SESSION sql_log_bin = logged; */
     CREATE DATABASE IF NOT EXISTS mpp CHARACTER SET utf8mb4;
-    CREATE TABLE IF NOT EXISTS mpp.canary (
+    -- MariaDB does not log the making of a table that is there.
+    CREATE/*M! OR REPLACE*/ TABLE /*!80000 IF NOT EXISTS*/ mpp.canary (
       service VARCHAR(64) NOT NULL PRIMARY KEY,
       epoch BIGINT UNSIGNED NOT NULL,
       site VARCHAR(64) NOT NULL,
@@ -1548,7 +1540,7 @@ DO BEGIN
 END;;
 DELIMITER ;
 
-REPLACE INTO mpp.version (id, version) VALUES (1, 15);
+REPLACE INTO mpp.version (id, version) VALUES (1, 16);
 
 /*!80000 SET GLOBAL super_read_only = IF(@mpp_locked AND @mpp_closed, 1, @@GLOBAL.super_read_only)*/;
 /*!80000 SET GLOBAL event_scheduler = IF(@mpp_locked AND @mpp_events, 'ON', @@GLOBAL.event_scheduler)*/;

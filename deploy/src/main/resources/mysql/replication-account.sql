@@ -4,6 +4,4 @@
 -- ${replication.password}, as above.
 CREATE USER IF NOT EXISTS '${replication.user}'@'${replication.host}'
   IDENTIFIED /*!80000 WITH caching_sha2_password*/ BY '${replication.password}';
-ALTER USER '${replication.user}'@'${replication.host}'
-  IDENTIFIED /*!80000 WITH caching_sha2_password*/ BY '${replication.password}';
 GRANT REPLICATION SLAVE ON *.* TO '${replication.user}'@'${replication.host}';

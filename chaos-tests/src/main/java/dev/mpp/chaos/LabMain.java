@@ -67,7 +67,7 @@ public final class LabMain implements Callable<Integer> {
   @Option(
       names = "--sites",
       description =
-          "two data sites and up to 5 witnesses: 2 to 7 (default: 3). Times are those with a witness")
+          "two data sites and up to 5 witnesses: 2 to 7 (default: 3). A pair has 40 s in place of a lease")
   private int sites = 3;
 
   @Option(

@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_280,
+          "core", 20_297,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
-          "node", 52_124,
+          "node", 52_127,
           "deploy", 3_267,
-          "chaos-tests", 17_970,
+          "chaos-tests", 18_015,
           "lab", 795,
           "testkit", 555);
 

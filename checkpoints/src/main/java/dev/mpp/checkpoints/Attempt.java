@@ -59,7 +59,6 @@ final class Attempt implements Closeable {
   static Verdict watch(Duration timeout, Exchange exchange) throws InterruptedException {
     long start = System.nanoTime();
     boolean ok = false;
-    boolean silent = false;
     String said;
     try (Attempt attempt = new Attempt(timeout)) {
       FutureTask<String> answer = new FutureTask<>(() -> exchange.run(attempt));
@@ -71,18 +70,11 @@ final class Attempt implements Closeable {
         said = "no end within " + text(timeout) + ", connection closed";
       } catch (ExecutionException e) {
         said = describe(answer.exceptionNow(), timeout);
-        silent = isSilence(answer.exceptionNow());
       } finally {
         worker.interrupt();
       }
-      return new Verdict(ok, printable(said), (System.nanoTime() - start) / 1000, silent);
+      return new Verdict(ok, printable(said), (System.nanoTime() - start) / 1000);
     }
-  }
-
-  /** A time-out, or no route here. "No route to host" is how a firewall's rejection arrives. */
-  private static boolean isSilence(Throwable failure) {
-    return failure instanceof SocketTimeoutException
-        || message(failure).matches("(?i).*network (is )?unreachable.*");
   }
 
   private static String describe(Throwable failure, Duration timeout) {

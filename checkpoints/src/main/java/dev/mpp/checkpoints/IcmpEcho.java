@@ -40,7 +40,8 @@ final class IcmpEcho {
   static String ask(Attempt attempt, InetAddress address, Deadline share)
       throws IOException, InterruptedException {
     IcmpEcho exchange = new IcmpEcho(address);
-    IcmpSocket socket = attempt.track(IcmpSocket.open(address));
+    KernelSocket socket =
+        attempt.track(KernelSocket.open(KernelSocket.Kind.ICMP, address, 0, false));
     for (int left = SENDINGS; left > 0; left--) {
       socket.send(exchange.request());
       Deadline turn = share.turn(left);

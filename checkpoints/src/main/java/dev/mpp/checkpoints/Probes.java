@@ -66,7 +66,7 @@ public final class Probes {
    */
   public static Optional<String> obstacle(CheckpointSpec spec) {
     return spec.method() == CheckpointMethod.ICMP
-        ? IcmpSocket.refusal(spec.host().indexOf(':') >= 0)
+        ? KernelSocket.refusal(spec.host().indexOf(':') >= 0)
         : Optional.empty();
   }
 

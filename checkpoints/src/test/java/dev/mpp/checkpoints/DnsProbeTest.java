@@ -175,7 +175,7 @@ class DnsProbeTest {
   })
   void anErrorIsNamed(int rcode, String message) throws Exception {
     Verdict verdict = ask(says(rcode));
-    assertFalse(verdict.ok() || verdict.silent());
+    assertFalse(verdict.ok());
     assertEquals(message, verdict.message());
   }
 

@@ -25,13 +25,13 @@ class IcmpNamespaceTest {
   @BeforeAll
   static void namespaces() throws Exception {
     assumeTrue(
-        run(List.of("unshare", "-rn", "setpriv", "--bounding-set", "-net_raw", "true")).code == 0,
+        run(List.of("unshare", "-rnm", "setpriv", "--bounding-set", "-net_raw", "true")).code == 0,
         "no network namespaces for this user here");
   }
 
-  private record Ended(int code, String said) {}
+  record Ended(int code, String said) {}
 
-  private static Ended run(List<String> command) throws Exception {
+  static Ended run(List<String> command) throws Exception {
     Process process;
     try {
       process = new ProcessBuilder(command).redirectErrorStream(true).start();
@@ -55,27 +55,29 @@ class IcmpNamespaceTest {
 
   private static List<String> ping(Duration timeout, String setup, String start, String host)
       throws Exception {
-    List<String> command = new ArrayList<>();
-    command.addAll(List.of("unshare", "-rn", "sh", "-ec"));
-    command.add("ip link set lo up; cd /proc/sys/net/ipv4; " + setup + " " + start);
+    String script = "ip link set lo up; cd /proc/sys/net/ipv4; " + setup + " " + start;
+    String said = inNamespace(script, PingChild.class, host, Long.toString(timeout.toMillis()));
+    List<String> parts = List.of(said.split("\\|"));
+    assertEquals(4, parts.size(), said);
+    assertTrue(Long.parseLong(parts.getLast()) <= timeout.toMillis() + 1000, said);
+    return parts.subList(0, 3);
+  }
+
+  /** What a program prints that a script starts, as {@code "$@"}, in a namespace of its own. */
+  static String inNamespace(String script, Class<?> main, String... arguments) throws Exception {
+    List<String> command = new ArrayList<>(List.of("unshare", "-rnm", "sh", "-ec", script, "sh"));
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(
         List.of(
-            "sh",
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "--enable-native-access=ALL-UNNAMED",
+            "-Dslf4j.internal.verbosity=ERROR",
             "-Xmx64m",
-            "-XX:TieredStopAtLevel=1",
-            "-cp",
-            absolute(System.getProperty("java.class.path")),
-            PingChild.class.getName(),
-            host,
-            Long.toString(timeout.toMillis())));
+            "-XX:TieredStopAtLevel=1"));
+    command.addAll(List.of("-cp", absolute(System.getProperty("java.class.path")), main.getName()));
+    command.addAll(List.of(arguments));
     Ended ended = run(command);
     assertEquals(0, ended.code, ended.said);
-    List<String> parts = List.of(ended.said.split("\\|"));
-    assertEquals(4, parts.size(), ended.said);
-    assertTrue(Long.parseLong(parts.getLast()) <= timeout.toMillis() + 1000, ended.said);
-    return parts.subList(0, 3);
+    return ended.said;
   }
 
   private static String absolute(String classPath) {

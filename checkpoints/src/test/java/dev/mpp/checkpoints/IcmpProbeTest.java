@@ -27,7 +27,7 @@ class IcmpProbeTest {
   }
 
   private static void mayPing(boolean v6) {
-    Optional<String> refusal = IcmpSocket.refusal(v6);
+    Optional<String> refusal = KernelSocket.refusal(v6);
     assumeTrue(refusal.isEmpty(), () -> refusal.orElse(""));
   }
 

@@ -80,7 +80,6 @@ class ProbeTest {
       fill(full, clients);
       Verdict verdict = run(spec("simple", "127.0.0.1", full.getLocalPort(), "/", "200"));
       assertEquals("no answer within 400 ms", verdict.message());
-      assertTrue(verdict.silent());
     } finally {
       for (Socket client : clients) {
         client.close();

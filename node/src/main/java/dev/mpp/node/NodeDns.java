@@ -72,8 +72,11 @@ final class NodeDns implements AutoCloseable {
 
   private static KeyWatch keys(RunningNode node, ZoneSigner signer) {
     Name zone = Name.fromConstantString(signer.zone().toString());
-    List<DnsServers.Server> all = DnsServers.of(node.config());
-    return new KeyWatch(signer, node.time(), () -> KeyWatch.published(zone, all), node::journal);
+    return new KeyWatch(
+        signer,
+        node.time(),
+        () -> KeyWatch.published(zone, DnsServers.of(node.config())),
+        node::journal);
   }
 
   /** Makes the answers anew if the snapshot or the zone's settings changed them. */
@@ -84,8 +87,8 @@ final class NodeDns implements AutoCloseable {
     if (before != null && zone == answered && DnsTables.sameAnswers(before, next)) {
       return;
     }
-    Optional<Runnable> told = outbound.map(o -> o.snapshot(next));
     try {
+      Optional<Runnable> told = outbound.map(o -> o.snapshot(next));
       table = zone.table(next);
       answered = zone;
       told.ifPresent(Runnable::run);

@@ -66,6 +66,8 @@ public final class Case implements Listed {
     OTHER_LEADER,
     /** Another process goes on with the role, in the next epoch. */
     NEXT_EPOCH,
+    /** A pair has no proof that the site is gone, and waits for an operator. */
+    WITNESS,
     /** It comes and goes, 2 s each. */
     FLAPS,
     /** A standby that is behind is mended by waiting. */

@@ -44,6 +44,7 @@ final class CaseTrial extends Trial {
   private final Case one;
   private final Injury injury;
   private final Then then;
+  private final boolean pair;
   private final String begin;
   private final long epoch;
   private final long term;
@@ -55,6 +56,10 @@ final class CaseTrial extends Trial {
     super(scene, one.label());
     this.one = one;
     this.observers.addAll(observers);
+    if (one.has(Trait.WITNESS)) {
+      var _ = scene.witness(0);
+    }
+    pair = lab.sites().size() == 2;
     injury = one.injury.apply(scene);
     Then asHit = injury.severed().contains(scene.active()) ? Then.TAKEOVER : Then.STAYS;
     then = one.then == Then.AS_HIT ? asHit : one.then;
@@ -97,7 +102,8 @@ final class CaseTrial extends Trial {
       // The old ACTIVE must refuse from here on, also when it is back.
       fencedFrom = untroubled() ? Optional.of(System.nanoTime()) : Optional.empty();
     } else if (then == Then.STAYS && !one.has(Trait.FLAPS)) {
-      awaitWriters(Duration.ofSeconds(5), ANYBODY, at);
+      // In a pair commits wait until a silent standby could no longer take over (P7).
+      awaitWriters(pair ? TAKEOVER_LIMIT : Duration.ofSeconds(5), ANYBODY, at);
     }
     if (one.has(Trait.TOO_MANY)) {
       awaitAdvice(scene.own());
@@ -238,7 +244,8 @@ final class CaseTrial extends Trial {
   @Override
   protected Expectation expectation() {
     boolean moves = then.moves();
-    var within = Optional.of(Duration.ofMillis(one.withinMillis)).filter(Duration::isPositive);
+    long millis = pair && one.withinMillis == Cases.LEASE ? Cases.PAIR : one.withinMillis;
+    var within = Optional.of(Duration.ofMillis(millis)).filter(Duration::isPositive);
     OptionalInt changes = one.then == Then.AS_HIT ? OptionalInt.of(moves ? 1 : 0) : one.changes;
     boolean flagsCount = !one.has(Trait.STOPPED);
     return new Expectation(

@@ -37,6 +37,9 @@ public final class Cases {
   /** Milliseconds until another site takes writes when a lease has to run out: it, and 1.5 s. */
   static final long LEASE = 1_000L * Production.LEASE + 1_500;
 
+  /** The same in a pair, where the other site's silence has to last first. */
+  static final long PAIR = 40_000;
+
   /**
    * A frozen server cannot be fenced, so that its dead-man's time is awaited: poll and ladder 4.4
    * s, fence 1.5 s, dead-man 4 s, takeover 1.5 s.
@@ -61,6 +64,7 @@ public final class Cases {
                   "split-active",
                   "the ACTIVE site cut off from the other sites, but not from clients")
               .by(s -> s.split(s.active()))
+              .with(Trait.WITNESS)
               .takeover(LEASE),
           new Case("isolate-standby", "the standby site cut off from everybody for 10 s")
               .by(s -> s.isolate(s.standby()))
@@ -91,6 +95,7 @@ public final class Cases {
                   "partial-kill",
                   "the link between the data sites cut, and the ACTIVE mysqld killed with it")
               .by(Cases::linkAndServer)
+              .with(Trait.WITNESS)
               .takeover(LEASE)
               .target(CaseTrial.NEW_ACTIVE, 3_500, 5_000),
           new Case(
@@ -98,6 +103,15 @@ public final class Cases {
                   "who acknowledges hears the ACTIVE site alone, which is cut off 10 s later; needs --data-sites 4 --servers 1")
               .by(Cases::acknowledgerAlone)
               .takeover(0),
+          new Case(
+                  "firewall",
+                  "with --sites 2: the sites cut apart, and the ACTIVE's edge rejects the other one")
+              .by(Cases::firewall)
+              .stays(50),
+          new Case(
+                  "deaf-ledger", "the standby's port of the ledger blocked, then its mysqld killed")
+              .by(Cases::deafLedger)
+              .stays(15),
           new Case("flap", "the ACTIVE site's uplink 2 s off and 2 s on for 2 minutes")
               .by(s -> s.isolate(s.active()))
               .with(Trait.FLAPS)
@@ -116,6 +130,7 @@ public final class Cases {
               .lasts(60),
           new Case("kill-active", "SIGKILL to mysqld and mpp node of the ACTIVE site at once")
               .by(s -> s.kill(s.active(), MYSQL, NODE))
+              .with(Trait.WITNESS)
               .takeover(LEASE),
           new Case("kill-active-node", "SIGKILL to the ACTIVE site's mpp node")
               .by(s -> s.kill(s.active(), NODE))
@@ -407,6 +422,25 @@ public final class Cases {
     Injury kill = s.kill(s.active(), MYSQL);
     Runnable both = () -> List.of(cut, kill).forEach(i -> i.make().run());
     return new Injury(cut.what() + ", " + kill.what(), cut.severed(), both);
+  }
+
+  private static Injury firewall(Scene s) {
+    Injury cut = s.link(s.active(), s.standby());
+    Runnable reject =
+        () -> s.own().links().rule(s.standby().address(), s.active().inside(), "prohibit");
+    return new Injury(cut.what() + " by a firewall", cut.severed(), reject, cut.make(), cut.mend());
+  }
+
+  private static Injury deafLedger(Scene s) {
+    String port = "ipproto tcp dport %d blackhole".formatted(Ports.USUAL.ledger());
+    Runnable block = () -> s.own().links().rule(s.active().address(), s.standby().address(), port);
+    Injury kill = s.kill(s.standby(), MYSQL);
+    Runnable before =
+        () -> {
+          block.run();
+          Deadline.pause(Duration.ofSeconds(5));
+        };
+    return new Injury("deaf ledger, " + kill.what(), List.of(), before, kill.make(), kill.mend());
   }
 
   private static Injury acknowledgerAlone(Scene s) {

@@ -373,6 +373,7 @@ public final class Lab implements Deployment {
   @Override
   public void isolate(Site site) {
     places(site).forEach(place -> links().sever(place.address(), Network.ALL));
+    links().sever(site.inside(), Network.ALL);
   }
 
   /** Where links can be cut. */

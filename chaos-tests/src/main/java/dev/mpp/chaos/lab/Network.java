@@ -80,12 +80,15 @@ public final class Network implements AutoCloseable {
   }
 
   private void lay(String label, String address) {
+    String inside = "198.51.100." + (100 + Site.lastByte(address));
     link(label)
         .ip(
             "addr add %s peer %s dev wan".formatted(address, GATEWAY),
-            "addr add 198.51.100.%d/32 dev lo".formatted(100 + Site.lastByte(address)),
+            "addr add %s/32 dev lo".formatted(inside),
             "route add default via " + GATEWAY);
-    middle.ip("addr add %s peer %s dev %s".formatted(GATEWAY, address, label));
+    middle.ip(
+        "addr add %s peer %s dev %s".formatted(GATEWAY, address, label),
+        "route add %s dev %s".formatted(inside, label));
   }
 
   /** One more namespace, with its link to the middle. */
@@ -127,8 +130,15 @@ public final class Network implements AutoCloseable {
   }
 
   /** From now on packets from one address to another are dropped, and not those of the way back. */
-  public synchronized void cut(String from, String to) {
-    String rule = "pref 100 from %s to %s blackhole".formatted(from, to);
+  public void cut(String from, String to) {
+    rule(from, to, "blackhole");
+  }
+
+  /**
+   * @param how as ip-rule(8) has it, with further selectors
+   */
+  synchronized void rule(String from, String to, String how) {
+    String rule = "pref 100 from %s to %s %s".formatted(from, to, how);
     middle.ip("rule add " + rule);
     drops.add("rule del " + rule);
   }

@@ -185,9 +185,10 @@ public record Production(
 
   private String checkpoints(Site site) {
     String both = "\n      - \"%1$s:http:%2$s:%3$d\"\n      - \"%1$s:simple:%2$s:%4$d\"";
+    String edge = sites.size() == 2 ? site.inside() : world().getLast(); // a pair's falls with it
     return "  - site: %s\n    interval: 2s\n    probes:".formatted(site)
         + both.formatted("external", world().getFirst(), ports.world(), ports.worldTcp())
-        + both.formatted("edge", world().getLast(), ports.world(), ports.worldTcp())
+        + both.formatted("edge", edge, ports.world(), ports.worldTcp())
         + both.formatted("internal", site.inside(), ports.world(), ports.worldTcp());
   }
 }

@@ -352,7 +352,7 @@ public record LedgerState(
     if (superseded(c.origin())) {
       return refused("another instance of " + site + " acts");
     }
-    Optional<SiteOrder> ordered = order(site);
+    Optional<SiteOrder> ordered = order(site).filter(o -> o.bars(site, g));
     if (ordered.isPresent()) {
       return refused(standsAside(site, ordered.get()));
     }

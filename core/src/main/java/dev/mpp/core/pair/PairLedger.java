@@ -159,8 +159,14 @@ public final class PairLedger {
   private long highestAcked;
   private long heardAt;
 
-  /** The same without views: what the peer counts on is that its messages arrive. */
+  /** The same without views. */
   private long messageAt;
+
+  /** When the last message came that was acknowledged: on that the peer may count. */
+  private long vouchedAt;
+
+  /** Until then none is: a peer that hears nothing, and is heard, would count on it for ever. */
+  private long muteUntil;
 
   /** When the last message was sent that the peer is known to have got. */
   private long provenAt;
@@ -216,6 +222,8 @@ public final class PairLedger {
     this.startedAt = now;
     this.heardAt = now;
     this.messageAt = now;
+    this.vouchedAt = now;
+    this.muteUntil = now;
     this.provenAt = now;
     this.registers = new TreeMap<>(stored.registers());
     this.orders = new TreeMap<>(stored.orders());
@@ -422,9 +430,10 @@ public final class PairLedger {
 
   /**
    * Whether the peer may have gone on without this site in sync: it does so only {@link
-   * PairTiming#desert} after it got a message of this site. After a restart no list on disk tells:
-   * an operator may have had the peer take over meanwhile. Without {@code rpo: zero} the peer need
-   * not be in sync to take over, and opens its server without waiting for this site to hear of it.
+   * PairTiming#desert} after it acknowledged a message of this site. After a restart no list on
+   * disk tells: an operator may have had the peer take over meanwhile. Without {@code rpo: zero}
+   * the peer need not be in sync to take over, and opens its server without waiting for this site
+   * to hear of it.
    */
   private boolean leftBehind(ServiceName service, long now) {
     LeaseEntry g = ahead.entry(service);
@@ -452,7 +461,7 @@ public final class PairLedger {
         && !i.sites().contains(config.peer())
         && peerInSync(before)
         && !claimedWhilePeerSilent(i.service())
-        && now - messageAt < timing.desert();
+        && now - vouchedAt < timing.desert();
   }
 
   /** The role was taken from the peer, which was not heard since: it knows nothing of it. */
@@ -535,6 +544,7 @@ public final class PairLedger {
     }
     ServiceName service = service(command);
     if (dropsPeerFromInSync(command, ahead.entry(service), now)) {
+      muteUntil = now + timing.lease();
       return false;
     }
     boolean agreed = acknowledged(now) || config.solo();
@@ -1119,10 +1129,12 @@ public final class PairLedger {
       }
     }
     dirty |= displaced.values().removeIf(until -> now >= until);
+    boolean vouches = now >= muteUntil || acknowledged(now);
+    vouchedAt = vouches ? messageAt : vouchedAt;
     List<Long> kept = new ArrayList<>(received.size());
     received.forEach(
         (message, its) -> {
-          boolean all = true;
+          boolean all = vouches;
           for (int i = 0; all && i < its.size(); i++) {
             all = onDisk(its.get(i).register());
           }

@@ -293,6 +293,10 @@ public final class ServiceController {
   }
 
   /** Of an operator, about this site as a whole. */
+  Optional<SiteOrder> drained() {
+    return siteOrder().filter(o -> o.mode() == SiteOrder.Mode.DRAIN);
+  }
+
   Optional<SiteOrder> siteOrder() {
     return siteOrders.of(self());
   }

@@ -335,11 +335,12 @@ public final class SwitchoverController {
   private void drain(SwitchoverEntry m, StepContext turn) {
     GtidSet wanted = Objects.requireNonNull(position);
     boolean has =
-        state.shown(m.target(), turn).filter(PoolView::eligible).stream()
-            .flatMap(p -> p.nodes().stream())
-            .map(NodeView::facts)
-            .flatMap(Optional::stream)
-            .anyMatch(f -> f.executed().contains(wanted));
+        state
+            .shown(m.target(), turn)
+            .filter(PoolView::eligible)
+            .flatMap(PoolView::best)
+            .filter(best -> best.contains(wanted))
+            .isPresent();
     if (has && ended.isEmpty()) {
       enter(SwitchoverPhase.HANDOVER, m, "the target has executed all of it", turn);
     }
@@ -410,7 +411,7 @@ public final class SwitchoverController {
       return;
     }
     settledSince = LeaseClock.since(true, settledSince, turn.now());
-    Optional<SiteOrder> drained = state.siteOrder().filter(o -> o.mode() == SiteOrder.Mode.DRAIN);
+    Optional<SiteOrder> drained = state.drained();
     if (drained.isPresent()) {
       bestOther(turn).ifPresent(t -> order(t, SiteOrders.text(state.self(), drained.get()), turn));
     } else if (state.service.siteFailback()) {

@@ -171,7 +171,7 @@ final class LedgerOrders {
 
   private Answer site(SiteEvent.OperatorSite e, StepContext turn) {
     Optional<SiteOrder> now = services.siteOrders.of(e.site());
-    if (!member(e.site())) {
+    if (!member(e.site()) && e.mode().isPresent()) { // an order outlasts its site
       return Answer.refused("no site " + e.site());
     }
     if (now.map(SiteOrder::mode).equals(e.mode())) {

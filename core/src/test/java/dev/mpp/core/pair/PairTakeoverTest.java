@@ -456,6 +456,28 @@ class PairTakeoverTest {
     nobodyActsAfter(120);
   }
 
+  /** Its link may be whole again at any instant, and it must not find itself in sync then. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void norDoMessagesOfOneThatHearsNothing(boolean hearsForAMoment) {
+    lists(holder, other);
+    pass(1);
+    w.deaf = Optional.of(other);
+    for (long i = 0; i <= TIMING.desert() / SECOND + 5; i++) {
+      lists(holder);
+      pass(1);
+    }
+    assertInSync(holder, holder);
+    if (hearsForAMoment) {
+      w.deaf = Optional.empty();
+      pass(1);
+      assertInSync(other, holder);
+    } else {
+      holderGoesDark();
+      nobodyActsAfter(120);
+    }
+  }
+
   @Test
   void underRpoZeroTheOtherTakesOverAtOnceWhenTheProofIsThere() {
     lists(holder, other);

@@ -60,6 +60,10 @@ final class PairWorld {
   private long order;
   long now;
   boolean linked = true;
+
+  /** It gets no message, and its own arrive. */
+  Optional<Node> deaf = Optional.empty();
+
   double loss;
   double twice;
   long delay = 20 * MS;
@@ -104,7 +108,7 @@ final class PairWorld {
   private void transmit(PairMessage m) {
     Runnable arrives =
         () -> {
-          if (linked) {
+          if (linked && !deaf.equals(Optional.of(node(m.from()).peer()))) {
             node(m.from()).peer().in(new PairInput.Received(m));
           }
         };

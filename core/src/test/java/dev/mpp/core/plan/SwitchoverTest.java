@@ -231,9 +231,14 @@ final class SwitchoverTest extends HandPlay {
     assertEquals(1, take(Prepare.class).size());
   }
 
-  @Test
-  void theSourceTakesBackWhatItsTargetDoesNotClaim() {
+  @ParameterizedTest
+  @CsvSource({"false", "true"})
+  void theSourceTakesBackWhatItsTargetDoesNotClaim(boolean drained) {
     fencedForB();
+    if (drained) {
+      SiteOrder drain = new SiteOrder(SiteOrder.Mode.DRAIN, "ann", "power");
+      apply(new LedgerCommand.OrderSite(b(), A, Optional.of(drain), "ann", "power"));
+    }
     pollAfter(1, stopped());
     commit();
     assertTrue(entry().holder().isEmpty());
@@ -244,7 +249,8 @@ final class SwitchoverTest extends HandPlay {
     tick(800);
     poll(stopped());
     tick(400);
-    assertTrue(claims(), this::sentence);
+    assertTrue(commits(LedgerCommand.Claim.class), this::sentence);
+    assertTrue(entry().heldBy(A, "a1"));
   }
 
   @Test

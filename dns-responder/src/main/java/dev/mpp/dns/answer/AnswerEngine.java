@@ -485,6 +485,7 @@ public final class AnswerEngine {
       out.clearRecords();
       out.close(owner.refuses() ? Rcode.REFUSED : Rcode.SERVFAIL, false);
     } else if (set == null) {
+      subject = source == 0 ? query.name().hash(0) : source; // not that of names that are made up
       long ttl = owner.negativeTtl(zone.negativeTtl(), now);
       negative(Rcode.NOERROR, zone, ttl, name, nameAt, apexAt, out);
     } else {

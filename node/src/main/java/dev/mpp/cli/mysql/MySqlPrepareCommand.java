@@ -12,10 +12,8 @@ import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.node.wiring.ConfiguredServers.Unusable;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -185,7 +183,8 @@ public final class MySqlPrepareCommand extends ServersCommand {
     var events = Optional.of(switchEvents).filter(given -> given || leaveEvents);
     var choices =
         new Preparation.Choices(hosts, server.hosts(), startEvents, events, repairLogs, narrow);
-    return Preparation.plan(session, server.manager(), wanted, works(server, session), choices);
+    tryReplication(server, session);
+    return Preparation.plan(session, server.manager(), wanted, works(server), choices);
   }
 
   /** Whether there was anything to do. */
@@ -214,25 +213,24 @@ public final class MySqlPrepareCommand extends ServersCommand {
     return open(server.address(), account.with(server.encryption()));
   }
 
-  /** A password that works is not set again. */
-  private Set<String> works(Server server, ServerSession administrator) throws IOException {
-    Set<String> works = new HashSet<>();
-    if (works(server, server.manager())) {
-      works.add(server.manager().user());
-    }
-    Optional<Credentials> replication =
-        server.wanted().replication().map(ReplicationLogin::account);
+  /** Replicas and backups may use the account, so its password is never set. */
+  private void tryReplication(Server server, ServerSession administrator) throws IOException {
+    Credentials account = server.wanted().replication().map(ReplicationLogin::account).orElse(null);
     // It may be for the servers' addresses only, where nobody can try it from here.
-    if (replication.isPresent()
-        && (!Preparation.fromHere(administrator, replication.get().user())
-            || works(server, replication.get()))) {
-      works.add(replication.get().user());
+    if (account != null && Preparation.fromHere(administrator, account.user())) {
+      try {
+        open(server.address(), account.presentOnly()).close();
+      } catch (IOException e) {
+        throw new IOException(
+            "%s; nothing was done here: put the present password of %s into replication-account, or name a new account there"
+                .formatted(e.getMessage(), account.user()),
+            e);
+      }
     }
-    return works;
   }
 
-  private boolean works(Server server, Credentials account) {
-    try (ServerSession unused = open(server.address(), account.presentOnly())) {
+  private boolean works(Server server) {
+    try (ServerSession unused = open(server.address(), server.manager().presentOnly())) {
       return true;
     } catch (IOException e) {
       return false;
@@ -286,7 +284,7 @@ public final class MySqlPrepareCommand extends ServersCommand {
 
   /** From this host at least: its address may be another one than that of its site in mpp.yml. */
   private boolean entered(Server server) {
-    if (dry || works(server, server.manager())) {
+    if (dry || works(server)) {
       return true;
     }
     say(

@@ -136,12 +136,7 @@ final class GivenOrder {
   private List<Answer> answers() {
     return switch (order.getWhatCase()) {
       case SWITCHOVER -> switchover(order.getSwitchover());
-      case CANCEL_SWITCHOVER -> {
-        ServiceName service = targets.service(order.getCancelSwitchover().getService());
-        yield agreed(
-            new SiteEvent.OperatorCancelSwitchover(service, by, reason),
-            next -> next.service(service).entry().switchover().isEmpty());
-      }
+      case CANCEL_SWITCHOVER -> cancel(targets.service(order.getCancelSwitchover().getService()));
       case PAUSE -> pause(order.getPause(), true);
       case RESUME -> pause(order.getResume(), false);
       case RECOVER -> decided(recover(order.getRecover()));
@@ -491,13 +486,29 @@ final class GivenOrder {
     return answers;
   }
 
+  /** The hand-over may be in the ledger first. */
+  private List<Answer> cancel(ServiceName service) {
+    List<Answer> answers =
+        agreed(
+            new SiteEvent.OperatorCancelSwitchover(service, by, reason),
+            next -> next.service(service).entry().switchover().isEmpty());
+    Optional<SiteId> holder = control.snapshot().service(service).entry().holder();
+    return holder.equals(snapshot.service(service).entry().holder())
+        ? answers
+        : List.of(Answer.refused("the role has moved meanwhile: see mpp status"));
+  }
+
   // ---- sites, nodes and members -------------------------------------------------------------
 
   /**
    * @param mode empty: ends what was ordered
    */
   private List<Answer> site(String name, Optional<SiteOrder.Mode> mode) {
-    SiteId site = targets.site(name);
+    SiteId site =
+        snapshot.siteOrders().keySet().stream() // it may have been removed since
+            .filter(s -> s.name().equals(name))
+            .findAny()
+            .orElseGet(() -> targets.site(name));
     FailoverTargets others = new FailoverTargets(snapshot);
     refuseIf(
         mode.isPresent() && others.witnesses().contains(site),
@@ -513,7 +524,7 @@ final class GivenOrder {
     Set<SiteId> aside = new TreeSet<>(snapshot.siteOrders().keySet());
     aside.add(site);
     others.nobodyElse(aside).ifPresent(reply::addWarnings);
-    if (!dry || answers.stream().noneMatch(Answer.Begun.class::isInstance)) {
+    if (answers.stream().noneMatch(Answer.Begun.class::isInstance)) {
       return answers;
     }
     boolean drains = mode.get() == SiteOrder.Mode.DRAIN;

@@ -145,7 +145,9 @@ final class SwitchoverFollower implements NodeControl.Watcher {
       seen = true;
       return Optional.empty(); // asked again after it ended
     }
-    boolean serves = g.serving() && g.holder().equals(Optional.of(target));
+    boolean serves =
+        g.serving()
+            && snapshot.service(service).active(snapshot.takenAt()).equals(Optional.of(target));
     if (server.isPresent()) {
       inside = serves;
       Optional<SwitchoverEnd> end = inside ? beginInside() : notFirst(snapshot);

@@ -92,7 +92,7 @@ public final class DnsOutbound implements AutoCloseable {
       PushWorker.Key key = () -> p.key().read().tsig();
       this.pushes.add(new PushWorker(rule, target, key, snapshot, nanos, journal));
     }
-    zone.filter(SecondaryZone::signed).ifPresent(all::add);
+    zone.ifPresent(all::add);
     all.addAll(notifies);
     all.addAll(this.pushes);
   }

@@ -2,6 +2,7 @@ package dev.mpp.node.dns;
 
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.Management;
+import dev.mpp.core.lease.Management.Mode;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.Reach;
 import dev.mpp.core.model.ServiceName;
@@ -363,6 +364,14 @@ public final class DnsTables {
               : role + (signed ? g.renewal() / RENEWALS_SIGNED : 0);
     }
     return (offset + sum) & 0xffff_ffffL;
+  }
+
+  /**
+   * Whether the zone changes by itself, and the serial does not: nobody renews what is observed.
+   */
+  boolean standsStill(NodeSnapshot snapshot) {
+    return (signer.isPresent() || byServers(snapshot))
+        && snapshot.services().stream().allMatch(s -> s.entry().settings().is(Mode.OBSERVED));
   }
 
   /** Whether a site's word says where clients are sent, and not the ledger alone. */

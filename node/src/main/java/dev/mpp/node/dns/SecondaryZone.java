@@ -21,12 +21,16 @@ import org.slf4j.LoggerFactory;
 final class SecondaryZone extends Teller {
   private static final Logger LOG = LoggerFactory.getLogger(SecondaryZone.class);
 
+  private static final String STILL =
+      "DNS secondaries get no zone while MPP only observes: with dnssec or addresses: servers they would keep an old one. Remove dns.secondaries until it manages a service";
+
   private final Supplier<DnsTables> newest;
   private final TransferZones zones;
   private final LongConsumer announce;
   private final DnsName apex;
   private final AtomicReference<@Nullable NodeSnapshot> unsigned = new AtomicReference<>();
   private volatile String trouble = "";
+  private volatile boolean still;
   private volatile @Nullable DnsTables published;
 
   /**
@@ -79,7 +83,7 @@ final class SecondaryZone extends Teller {
 
   @Override
   Optional<String> alarm() {
-    return Optional.of(trouble).filter(t -> !t.isEmpty());
+    return Optional.of(still ? STILL : trouble).filter(t -> !t.isEmpty());
   }
 
   /**
@@ -96,6 +100,10 @@ final class SecondaryZone extends Teller {
       return OptionalLong.empty(); // other sites know which server is ACTIVE
     }
     DnsTables tables = newest.get();
+    still = tables.standsStill(snapshot);
+    if (still) {
+      return OptionalLong.empty();
+    }
     long staleAt = snapshot.ledgerFreshAt() + tables.settings().leaseNanos();
     long serial = tables.serial(snapshot);
     if (tables.equals(published) && zones.confirm(apex, serial, staleAt)) {

@@ -47,7 +47,8 @@ public final class CommandExecutor implements AutoCloseable {
   private final Map<NodeAddress, MySqlServer> local;
   private final Map<NodeAddress, NodePoller> pollers;
   private final BiFunction<ServiceName, NodeAddress, MySqlServer> remote;
-  private final Map<NodeAddress, MySqlServer> remotes = new ConcurrentHashMap<>();
+  private final Map<Map.Entry<ServiceName, NodeAddress>, MySqlServer> remotes =
+      new ConcurrentHashMap<>();
   private final KeptOnDisk kept;
   private final ExecutorService threads =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("command-", 0).factory());
@@ -240,7 +241,7 @@ public final class CommandExecutor implements AutoCloseable {
   }
 
   private MySqlServer remote(ServiceName service, NodeAddress node) {
-    return remotes.computeIfAbsent(node, n -> remote.apply(service, n));
+    return remotes.computeIfAbsent(Map.entry(service, node), _ -> remote.apply(service, node));
   }
 
   /** A server of this site or of another. */

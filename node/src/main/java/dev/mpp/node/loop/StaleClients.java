@@ -277,7 +277,11 @@ public final class StaleClients extends Rounds {
           return;
         }
         boolean again = led.equals(UNKNOWN) && now - begun >= ROUNDS.getLast().toNanos();
-        if (upTo == 0 || (round + 1 < ROUNDS.size() ? now >= due(round + 1) : again)) {
+        while (round + 1 < ROUNDS.size() && now >= due(round + 1)) {
+          round++; // who is busy does not hold the next round up
+          upTo = 0;
+        }
+        if (upTo == 0 || again) {
           upTo = 0;
           begun = now;
         }

@@ -1,7 +1,6 @@
 package dev.mpp.node.wiring;
 
-import dev.mpp.checkpoints.Probe;
-import dev.mpp.checkpoints.Probes;
+import dev.mpp.checkpoints.Knock;
 import dev.mpp.core.model.HostText;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
@@ -18,10 +17,6 @@ import dev.mpp.node.config.SiteConfig;
 import dev.mpp.node.ledger.pair.PairAgreement;
 import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.ServerCommand;
-import java.io.IOException;
-import java.net.ConnectException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -45,7 +40,6 @@ import java.util.stream.Stream;
  * only silence that was seen proves anything. Thread-safe.
  */
 public final class PeerLook implements PairAgreement.Lookout, AutoCloseable {
-  private static final int CONNECT_MILLIS = 1_000;
   private static final long WITHIN_SECONDS = 4;
   private static final Duration FENCE = Duration.ofMillis(500);
 
@@ -80,25 +74,16 @@ public final class PeerLook implements PairAgreement.Lookout, AutoCloseable {
 
   private void connect(Kind kind, Optional<ServiceName> service, String host, int port) {
     String shown = HostText.bracketed(host) + ":" + port;
-    calm.put(new Target(kind, service, shown), () -> knock(host, port));
+    calm.put(new Target(kind, service, shown), () -> Knock.at(host, port));
   }
 
-  /** A wrong answer is an answer, so of a probe over TCP only the connection counts. */
   private void edge(CheckpointSpec spec) {
-    if (spec.method() != CheckpointMethod.DNS && spec.method() != CheckpointMethod.ICMP) {
-      connect(Kind.EDGE, Optional.empty(), spec.host(), spec.port());
-      return;
-    }
-    Duration second = Duration.ofMillis(CONNECT_MILLIS);
-    Probe probe =
-        Probes.platform().of(spec.withTimes(second, spec.profile().interval()), Optional.empty());
-    calm.put(
-        new Target(Kind.EDGE, Optional.empty(), spec.host()),
-        () -> probe.run().silent() ? Answer.SILENT : Answer.ANSWERED);
+    boolean tcp = spec.method() != CheckpointMethod.DNS && spec.method() != CheckpointMethod.ICMP;
+    String shown = tcp ? HostText.bracketed(spec.host()) + ":" + spec.port() : spec.host();
+    calm.put(new Target(Kind.EDGE, Optional.empty(), shown), () -> Knock.at(spec));
   }
 
   private void service(ServiceConfig service, SiteId peer) {
-
     Optional<ServiceName> name = Optional.of(service.name());
     List<NodeAddress> nodes = service.serversAt(peer);
     for (String address : service.at(peer).map(s -> s.addresses()).orElse(List.of())) {
@@ -112,24 +97,10 @@ public final class PeerLook implements PairAgreement.Lookout, AutoCloseable {
     }
   }
 
-  private static Answer knock(String host, int port) {
-    try (Socket socket = new Socket()) {
-      InetSocketAddress address = new InetSocketAddress(host, port);
-      if (address.isUnresolved()) {
-        return Answer.ANSWERED; // a name that does not resolve says nothing about the host
-      }
-      socket.connect(address, CONNECT_MILLIS);
-      return Answer.ANSWERED;
-    } catch (ConnectException e) {
-      return Answer.REFUSED; // the kernel gives up later than this socket does
-    } catch (IOException e) {
-      return Answer.SILENT;
-    }
-  }
-
   /** A writable server is left alone: its MPP lives, or the operator has to look. */
-  private Answer fence(Target t, ServiceConfig service, NodeAddress node) {
-    Answer answer = knock(node.host(), node.port());
+  private Answer fence(Target t, ServiceConfig service, NodeAddress node)
+      throws InterruptedException {
+    Answer answer = Knock.at(node.host(), node.port());
     if (answer != Answer.ANSWERED) {
       return answer;
     }

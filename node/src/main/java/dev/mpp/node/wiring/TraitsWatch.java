@@ -189,7 +189,7 @@ public final class TraitsWatch extends Rounds {
   private void strands(NodeSnapshot now, long at) {
     int newest = board.news();
     for (NodeSnapshot.Service s : now.services()) {
-      if (!s.active(at).equals(Optional.of(site))) {
+      if (now.activeServer(s.name(), at).filter(a -> a.site().equals(site)).isEmpty()) {
         strands.remove(s.name());
       } else if (newest != compared || !strands.containsKey(s.name())) {
         Map<SiteId, String> next = Standby.strands(now.standbys(s.name(), at, board));
@@ -238,11 +238,15 @@ public final class TraitsWatch extends Rounds {
     }
   }
 
-  /** Again only when the account or its password changed: refused logins may lock an account. */
+  /**
+   * Again only when the account, its rights or password changed: refused logins may lock an
+   * account.
+   */
   private static String refusal(Watched w, ServerTraits traits) {
     if (w.follower.isPresent()) {
       Credentials follower = w.follower.get();
       Map<String, String> there = new TreeMap<>(traits.all().getOrDefault(Kind.ACCOUNT, Map.of()));
+      there.putAll(traits.all().getOrDefault(Kind.GRANT, Map.of()));
       there.keySet().removeIf(name -> !name.startsWith("'" + follower.user() + "'@"));
       String by = follower.password().get() + there;
       Optional<String> why =

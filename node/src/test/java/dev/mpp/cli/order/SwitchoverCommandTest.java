@@ -254,6 +254,28 @@ final class SwitchoverCommandTest extends AtBench {
   }
 
   @Test
+  void aCancelThatComesAfterTheHandOverSaysSo() {
+    var move = new SwitchoverEntry("m1", TWO, 1, "ann", "", Optional.empty());
+    control.snapshot = snapshot(entry(ONE, 7, Optional.of(move), Optional.empty()), "", 0);
+    control.answer = FakeControl.begun("the role stays");
+    Thread.startVirtualThread(
+        () -> {
+          while (control.orders.isEmpty()) {
+            LockSupport.parkNanos(1_000_000);
+          }
+          control.publish(moved("m1", 8));
+        });
+    mpp("switchover --cancel --reason x").exits(1).flat().neverSays("the role stays");
+  }
+
+  @Test
+  void aHolderWhoseLeaseIsOverIsNotActiveAlready() {
+    mpp("switchover --to site1 --reason x").exits(0).says("ACTIVE already");
+    control.snapshot = with(control.snapshot, "takenAt", Snapshots.NOW + 60_000_000_000L);
+    mpp("switchover --to site1 --reason x").exits(1);
+  }
+
+  @Test
   void aDryRunOrdersNothingWhateverTheCommand() {
     control.answer = FakeControl.begun("as judged");
     for (String command :

@@ -4,6 +4,7 @@ import static dev.mpp.Records.with;
 import static dev.mpp.node.dns.Snapshots.SITE1;
 import static dev.mpp.node.dns.Snapshots.SITE2;
 import static dev.mpp.node.dns.Snapshots.active;
+import static dev.mpp.node.ledger.ratis.RatisCluster.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -168,6 +169,17 @@ class SignedSecondariesTest extends AtPrimary {
     assertEquals(first, tables.serial(renewed(999)));
     assertEquals(first + 1, tables.serial(renewed(1000)));
     assertEquals(first + 600, tables.serial(renewed(600_999)));
+  }
+
+  @Test
+  void whileNobodyRenewsTheyGetNoSignaturesThatWouldExpire() throws Exception {
+    try (DnsOutbound outbound = outbound(List.of())) {
+      outbound.start();
+      show(outbound, active(SITE1, 7).observed());
+      await(PATIENCE, "an alarm", () -> outbound.alarms().toString().contains("only observes"));
+      show(outbound, active(SITE1, 8));
+      await(PATIENCE, "its end", () -> outbound.alarms().isEmpty());
+    }
   }
 
   private static NodeSnapshot renewed(long times) {

@@ -6,6 +6,8 @@ import static dev.mpp.node.api.Snapshots.inPools;
 import static dev.mpp.node.api.Snapshots.inServices;
 
 import dev.mpp.core.lease.LeaseEntry;
+import dev.mpp.core.lease.Management;
+import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -102,6 +104,11 @@ record Snapshots(NodeSnapshot snapshot) {
 
   Snapshots renewed(long times) {
     return entry("renewal", times);
+  }
+
+  Snapshots observed() {
+    var only = new Management(Management.Mode.OBSERVED, Optional.of(SITE1), "ann", "");
+    return entry("settings", with(OperatorSettings.NONE, "management", Optional.of(only)));
   }
 
   Snapshots holding(boolean is) {

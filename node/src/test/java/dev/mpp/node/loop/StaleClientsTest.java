@@ -288,6 +288,16 @@ class StaleClientsTest {
     assertEquals(List.of(), sent);
   }
 
+  @Test
+  void whoIsBusyForGoodAddsNoRound() {
+    agreed("site1", 1, true, 1);
+    pass(1_000);
+    agreed("site2", 2, true, 2);
+    answer = upTo -> new PaperServer.SentAway(true, upTo == 0 ? 40 : upTo, 0, 1, "");
+    pass(600_000);
+    assertEquals(3, sent.stream().filter(s -> s.endsWith(" 0")).count());
+  }
+
   /** It was frozen, or its host was down. */
   @Test
   void aServerThatDoesNotAnswerHasItComing() {

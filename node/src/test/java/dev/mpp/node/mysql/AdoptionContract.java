@@ -125,6 +125,7 @@ abstract class AdoptionContract extends RealServers {
       server.waitsForAcks(false);
 
       server.does(new ServerCommand.Release());
+      server.does(new ServerCommand.Release()); // as when its sessions are given up
       assertEquals("4321", db.ask(db.dialect("SELECT @@rpl_semi_sync_master_timeout")));
       assertEquals("AFTER_COMMIT", db.ask(db.dialect("SELECT @@rpl_semi_sync_master_wait_point")));
       if (!mariaDb) {

@@ -384,6 +384,10 @@ abstract class CheckAndPrepareContract extends RealServers {
       assertTrue(grant.startsWith("GRANT REPLICATION SLAVE ON *.* TO "), grant);
     }
     mpp.check(db, "--verbose").exits(0).says("'chain'@'127.0.0.0/255.0.0.0' has what it needs");
+
+    Files.writeString(dir.resolve("chain"), "a stale one\n");
+    mpp.prepare(db).exits(1).complains("put the present password of chain into");
+    db.connect("chain", CHAIN_PASSWORD).close();
     assertUntouched(db, before);
   }
 }

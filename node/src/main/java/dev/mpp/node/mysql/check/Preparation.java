@@ -20,7 +20,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -115,13 +114,13 @@ public final class Preparation {
    * Looks what is missing; changes nothing.
    *
    * @param administrator may create accounts and set global variables
-   * @param works names of the accounts that can log in with their passwords
+   * @param works whether MPP's account can log in with its password
    */
   public static Preparation plan(
       ServerSession administrator,
       Credentials manager,
       ServerCheck.Wanted wanted,
-      Set<String> works,
+      boolean works,
       Choices choices)
       throws IOException {
     Preparation p = new Preparation(administrator, manager.user());
@@ -129,8 +128,7 @@ public final class Preparation {
     return p;
   }
 
-  private void plan(
-      Credentials manager, ServerCheck.Wanted wanted, Set<String> works, Choices choices)
+  private void plan(Credentials manager, ServerCheck.Wanted wanted, boolean works, Choices choices)
       throws SQLException {
     requireFit(wanted);
     List<String> existing = accounts.hosts(manager.user());
@@ -325,13 +323,13 @@ public final class Preparation {
     }
   }
 
-  private boolean needed(String sql, boolean whole, Set<String> works) throws SQLException {
+  private boolean needed(String sql, boolean whole, boolean works) throws SQLException {
     Matcher account = ACCOUNT.matcher(sql);
     if (account.matches()) {
       String exists = "SELECT 1 FROM " + accounts.table + " WHERE User = ? AND Host = ?";
       boolean none = !Rows.any(c, exists, account.group(2), account.group(3));
       // A login that works may be that of an account for another host.
-      return none || (account.group(1).equals("ALTER") && !works.contains(account.group(2)));
+      return none || (account.group(1).equals("ALTER") && !works);
     }
     return whole || (sql.startsWith("GRANT ") && !Privileges.has(c, sql));
   }

@@ -42,6 +42,10 @@ public record ServerSession(NodeAddress address, Session session, Dialect dialec
 
   private static final int ATTEMPTS = 10;
   private static final String UNLOGGED = "SET SESSION sql_log_bin = 0";
+
+  /** Behind a backup it would keep the locks without which MPP cannot open the server. */
+  private static final String IMPATIENT = ", lock_wait_timeout = 5";
+
   private static final String LEFT_OPEN =
       "; administrators may be able to write there until MPP polls it next: SET GLOBAL super_read_only = 1, look whether event_scheduler is ON, then run it again";
 
@@ -190,7 +194,7 @@ public record ServerSession(NodeAddress address, Session session, Dialect dialec
     for (int left = ATTEMPTS - 1; ; left--) {
       Bracket around = bracket();
       List<String> all = new ArrayList<>(texts);
-      all.set(0, UNLOGGED + text(around.opening()) + ";\n" + all.getFirst());
+      all.set(0, UNLOGGED + IMPATIENT + text(around.opening()) + ";\n" + all.getFirst());
       all.set(all.size() - 1, all.getLast() + text(around.closing()));
       try {
         Rows.verbatim(connection(), all);

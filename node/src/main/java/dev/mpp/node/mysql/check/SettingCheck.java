@@ -52,7 +52,7 @@ final class SettingCheck {
       """
       log_bin                        | ON         | boot | error      | no server can follow it | log_bin=binlog
       log_replica_updates            | ON         | boot | error      | who follows it next misses the past
-      binlog_format                  | ROW        | live | error      | replicas may come to other rows
+      binlog_format                  | ROW        | boot | error      | replicas may come to other rows
       binlog_error_action            | ABORT_SERVER | live | error    | after an error it confirms commits that no replica gets
       gtid_mode                      | ON         | boot | error      | nothing tells which transactions it has
       enforce_gtid_consistency       | ON         | boot | error      | gtid_mode=ON needs it: statements without a GTID of their own are let in

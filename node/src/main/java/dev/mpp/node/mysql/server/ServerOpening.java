@@ -479,14 +479,10 @@ final class ServerOpening {
   /** Why it is not committed; empty when it is. */
   private String commit(Canary canary, long deadline) throws LinkException {
     Map<String, String> row;
-    long writer = s.admin.id();
     try {
-      row = s.admin.call(deadline, c -> canary.write(c, s.dialect()));
+      // Waiting for an acknowledgement it would be in the way of the next fence.
+      row = s.endedIfLate(deadline, KILL, c -> canary.write(c, s.dialect()));
     } catch (LinkException e) {
-      if (e.kind() == LinkException.Kind.TIMEOUT && writer != 0) {
-        // Waiting for an acknowledgement it would be in the way of the next fence.
-        s.prover.end(writer, KILL);
-      }
       throw new LinkException(
           e.kind(), "read_only=0, but the canary was not committed: " + e.getMessage());
     }

@@ -221,11 +221,16 @@ public record SemiSyncNames(String source, String replica) {
 
   /**
    * Has the server wait like that, where it can wait; where it kept nothing as without a
-   * configuration. Who waits already is released, and commits.
+   * configuration, unless how it waits is not MPP's doing. Who waits already is released, and
+   * commits.
    *
    * @return for operators
    */
   public static String waitAs(Connection c, String kept) throws SQLException {
+    String[] now = waiting(c).split(" ", -1);
+    if (kept.isEmpty() && now.length > 1 && Long.parseLong(now[1]) != NEVER_MILLIS) {
+      return now[0].equals("ON") ? "for " + now[1] + " ms" : "no"; // released before
+    }
     boolean usual = !kept.matches("(ON|OFF) \\d{1,10} AFTER_(SYNC|COMMIT) (ON|OFF) \\d{1,5}");
     String[] part = (usual ? "OFF 10000 AFTER_SYNC ON 1" : kept).split(" ", -1);
     String source = read(c).source();

@@ -17,20 +17,41 @@ import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.net.Inet6Address;
 import java.net.InetAddress;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A connected ICMP socket (icmp(7)): the unprivileged datagram kind where {@code
- * net.ipv4.ping_group_range} admits this process's group, otherwise the raw kind, which wants
+ * A connected socket of Linux on 64 bits, for what Java's cannot do: ICMP, and telling who reported
+ * an error. That for ICMP (icmp(7)) is of the unprivileged datagram kind where {@code
+ * net.ipv4.ping_group_range} admits this process's group, otherwise of the raw kind, which wants
  * CAP_NET_RAW. Nothing blocks. Any thread may close it under another one.
  */
-final class IcmpSocket implements Closeable {
+final class KernelSocket implements Closeable {
+  enum Kind {
+    TCP,
+    UDP,
+    ICMP
+  }
+
+  /** Of a call, with its errno(3). */
+  static final class Failure extends IOException {
+    private static final long serialVersionUID = 1;
+    final int errno;
+
+    Failure(String call, int errno) {
+      super(call + ": " + NAMES.getOrDefault(errno, "error " + errno));
+      this.errno = errno;
+    }
+  }
+
   private static final String RANGE = "/proc/sys/net/ipv4/ping_group_range";
   private static final int EAGAIN = 11;
   private static final int ECONNREFUSED = 111;
+  private static final int EINPROGRESS = 115;
   private static final int LARGEST = 2_048;
 
   /** errno(3), those an ICMP socket meets. */
@@ -48,6 +69,7 @@ final class IcmpSocket implements Closeable {
   // The numbers of Linux.
   private static final int AF_INET = 2;
   private static final int AF_INET6 = 10;
+  private static final int SOCK_STREAM = 1;
   private static final int SOCK_DGRAM = 2;
   private static final int SOCK_RAW = 3;
 
@@ -56,15 +78,18 @@ final class IcmpSocket implements Closeable {
 
   private static final int IPPROTO_ICMP = 1;
   private static final int IPPROTO_ICMPV6 = 58;
-
-  private static final int MSG_DONTWAIT = 0x40;
+  private static final int IPPROTO_IPV6 = 41;
+  private static final int IP_RECVERR = 11;
+  private static final int IPV6_RECVERR = 25;
+  private static final int MSG_ERRQUEUE = 0x2000;
+  private static final int MSG_NOSIGNAL = 0x4000;
 
   private final boolean raw;
   private final int fd;
   private final MemorySegment buffer = Arena.ofAuto().allocate(LARGEST);
   private boolean closed;
 
-  private IcmpSocket(boolean raw, int fd) {
+  private KernelSocket(boolean raw, int fd) {
     this.raw = raw;
     this.fd = fd;
   }
@@ -72,36 +97,41 @@ final class IcmpSocket implements Closeable {
   /**
    * A socket that talks to one address.
    *
+   * @param errors whether every ICMP error ends it, and is kept for {@link #lostOnTheWayTo}
    * @throws IOException if this process may not, with what has to be changed; or if there is no way
    *     to the address
    */
-  static IcmpSocket open(InetAddress target) throws IOException {
-    IcmpSocket socket = open(target instanceof Inet6Address);
-    MemorySegment address = address(target);
+  static KernelSocket open(Kind kind, InetAddress target, int port, boolean errors)
+      throws IOException {
+    boolean v6 = target instanceof Inet6Address;
+    KernelSocket socket = open(kind, v6);
+    MemorySegment on = Arena.ofAuto().allocateFrom(JAVA_INT, errors ? 1 : 0);
+    Libc.call(
+        Libc.SETSOCKOPT, socket.fd, v6 ? IPPROTO_IPV6 : 0, v6 ? IPV6_RECVERR : IP_RECVERR, on, 4);
+    MemorySegment address = address(target, port);
     int result = (int) Libc.call(Libc.CONNECT, socket.fd, address, (int) address.byteSize());
-    if (result < 0) {
+    if (result < 0 && result != -EINPROGRESS) {
       socket.close();
-      throw failure("connect", -result);
+      throw new Failure("connect", -result);
     }
     return socket;
   }
 
-  private static IcmpSocket open(boolean v6) throws IOException {
+  private static KernelSocket open(Kind kind, boolean v6) throws IOException {
     if (!System.getProperty("os.name", "").equals("Linux")) {
       throw new IOException("icmp probes need Linux");
     }
     int family = v6 ? AF_INET6 : AF_INET;
-    int protocol = v6 ? IPPROTO_ICMPV6 : IPPROTO_ICMP;
-    int datagram = (int) Libc.call(Libc.SOCKET, family, SOCK_DGRAM | SOCK_FLAGS, protocol);
-    if (datagram >= 0) {
-      return new IcmpSocket(false, datagram);
+    int protocol = kind != Kind.ICMP ? 0 : v6 ? IPPROTO_ICMPV6 : IPPROTO_ICMP;
+    int type = kind == Kind.TCP ? SOCK_STREAM : SOCK_DGRAM;
+    int fd = (int) Libc.call(Libc.SOCKET, family, type | SOCK_FLAGS, protocol);
+    boolean raw = fd < 0 && kind == Kind.ICMP;
+    fd = raw ? (int) Libc.call(Libc.SOCKET, family, SOCK_RAW | SOCK_FLAGS, protocol) : fd;
+    if (fd >= 0) {
+      return new KernelSocket(raw, fd);
     }
-    int raw = (int) Libc.call(Libc.SOCKET, family, SOCK_RAW | SOCK_FLAGS, protocol);
-    if (raw >= 0) {
-      return new IcmpSocket(true, raw);
-    }
-    if (raw != -1 && raw != -13) {
-      throw failure("socket", -raw);
+    if (fd != -1 && fd != -13) {
+      throw new Failure("socket", -fd);
     }
     throw new IOException(
         "this process may not send ICMP echo: admit its group in sysctl net.ipv4.ping_group_range"
@@ -111,7 +141,7 @@ final class IcmpSocket implements Closeable {
 
   /** Why this process cannot probe with icmp on this host; empty if it can. */
   static Optional<String> refusal(boolean v6) {
-    try (IcmpSocket socket = open(v6)) {
+    try (KernelSocket socket = open(Kind.ICMP, v6)) {
       return Optional.empty();
     } catch (IOException e) {
       return Optional.of(String.valueOf(e.getMessage()));
@@ -126,26 +156,53 @@ final class IcmpSocket implements Closeable {
     return raw;
   }
 
-  synchronized void send(byte[] message) throws IOException {
+  /** False while there is no room, or no connection yet. */
+  synchronized boolean send(byte[] message) throws IOException {
     check();
     MemorySegment.copy(message, 0, buffer, ValueLayout.JAVA_BYTE, 0, message.length);
-    long sent = Libc.call(Libc.SEND, fd, buffer, (long) message.length, MSG_DONTWAIT);
+    long sent = Libc.call(Libc.SEND, fd, buffer, (long) message.length, MSG_NOSIGNAL);
     if (sent < 0 && sent != -EAGAIN) {
-      throw failure("send", (int) -sent);
+      throw new Failure("send", (int) -sent);
     }
+    return sent >= 0;
   }
 
   /** A message that has arrived; empty if none has. */
   synchronized byte[] receive() throws IOException {
     check();
-    long count = Libc.call(Libc.RECV, fd, buffer, buffer.byteSize(), MSG_DONTWAIT);
+    long count = Libc.call(Libc.RECV, fd, buffer, buffer.byteSize(), 0);
     if (count == -EAGAIN) {
       return new byte[0];
     }
     if (count < 0) {
-      throw failure(count == -ECONNREFUSED ? "echo" : "receive", (int) -count);
+      throw new Failure(count == -ECONNREFUSED ? "echo" : "receive", (int) -count);
     }
     return buffer.asSlice(0, count).toArray(ValueLayout.JAVA_BYTE);
+  }
+
+  /**
+   * Of the first ICMP error, if one came: whether it is another host's word that it has no way to
+   * the target (network or host unreachable, time exceeded; RFC 792, RFC 4443 section 3). Of TCP,
+   * Linux keeps errors since 5.8 (ip(7), IP_RECVERR).
+   */
+  synchronized Optional<Boolean> lostOnTheWayTo(InetAddress target) {
+    // A msghdr with nothing but room for a cmsghdr, a sock_extended_err, and who sent it.
+    MemorySegment header = Arena.ofAuto().allocate(56, 8);
+    header.set(ADDRESS, 32, buffer);
+    header.set(JAVA_LONG, 40, LARGEST);
+    if (closed || Libc.call(Libc.RECVMSG, fd, header, MSG_ERRQUEUE) < 0) {
+      return Optional.empty();
+    }
+    byte[] error = buffer.toArray(ValueLayout.JAVA_BYTE);
+    int type = error[21];
+    int code = error[22];
+    boolean v6 = target instanceof Inet6Address;
+    boolean noWay =
+        v6
+            ? type == 3 || (type == 1 && (code == 0 || code == 3))
+            : type == 11 || (type == 3 && code <= 1);
+    byte[] sender = v6 ? Arrays.copyOfRange(error, 40, 56) : Arrays.copyOfRange(error, 36, 40);
+    return Optional.of(noWay && !Arrays.equals(sender, target.getAddress()));
   }
 
   private void check() throws IOException {
@@ -163,17 +220,14 @@ final class IcmpSocket implements Closeable {
   }
 
   /** sockaddr_in (ip(7)) or sockaddr_in6 (ipv6(7)). */
-  private static MemorySegment address(InetAddress target) {
+  private static MemorySegment address(InetAddress target, int port) {
     byte[] address = target.getAddress();
     boolean v6 = target instanceof Inet6Address;
     MemorySegment out = Arena.ofAuto().allocate(v6 ? 28 : 16, 4);
     out.set(ValueLayout.JAVA_SHORT, 0, (short) (v6 ? AF_INET6 : AF_INET));
+    out.set(ValueLayout.JAVA_SHORT.withOrder(ByteOrder.BIG_ENDIAN), 2, (short) port);
     MemorySegment.copy(address, 0, out, ValueLayout.JAVA_BYTE, v6 ? 8 : 4, address.length);
     return out;
-  }
-
-  private static IOException failure(String call, int errno) {
-    return new IOException(call + ": " + NAMES.getOrDefault(errno, "error " + errno));
   }
 
   /** In one read: the kernel gives the rest of such a file to nobody. */
@@ -188,9 +242,7 @@ final class IcmpSocket implements Closeable {
     }
   }
 
-  /**
-   * The five calls of the C library, linked when the first is made. None is ever asked to block.
-   */
+  /** The calls of the C library, linked when the first is made. None is ever asked to block. */
   private static final class Libc {
     static final MethodHandle SOCKET = link("socket", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
     static final MethodHandle CONNECT = link("connect", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
@@ -198,6 +250,9 @@ final class IcmpSocket implements Closeable {
         link("send", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
     static final MethodHandle RECV =
         link("recv", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
+    static final MethodHandle RECVMSG = link("recvmsg", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT);
+    static final MethodHandle SETSOCKOPT =
+        link("setsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
     static final MethodHandle CLOSE = link("close", JAVA_INT, JAVA_INT);
     static final MemoryLayout STATE = Linker.Option.captureStateLayout();
     static final long ERRNO = STATE.byteOffset(MemoryLayout.PathElement.groupElement("errno"));

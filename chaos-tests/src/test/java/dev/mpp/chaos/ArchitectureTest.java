@@ -46,7 +46,7 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_297,
+          "core", 20_299,
           "checkpoints", 2_585,
           "dns-responder", 7_065,
           "node", 52_127,

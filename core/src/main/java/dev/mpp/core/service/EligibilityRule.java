@@ -36,8 +36,7 @@ public final class EligibilityRule {
 
   /** Whether this site may claim a role it does not hold: an order about the site counts too. */
   Eligibility toClaim(long now) {
-    SiteOrder order =
-        state.siteOrder().filter(o -> o.bars(state.self(), state.entry())).orElse(null);
+    SiteOrder order = state.barred().orElse(null);
     return order == null ? judge(now) : Eligibility.no(() -> SiteOrders.text(state.self(), order));
   }
 

@@ -293,6 +293,11 @@ public final class ServiceController {
   }
 
   /** Of an operator, about this site as a whole. */
+  /** The order that keeps this site from claiming. */
+  Optional<SiteOrder> barred() {
+    return siteOrder().filter(o -> o.bars(self(), entry()));
+  }
+
   Optional<SiteOrder> drained() {
     return siteOrder().filter(o -> o.mode() == SiteOrder.Mode.DRAIN);
   }

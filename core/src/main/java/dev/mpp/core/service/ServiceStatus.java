@@ -140,7 +140,7 @@ final class ServiceStatus {
       SiteId self = state.self();
       String remedy = "mpp site return " + self + ", once whoever ordered it agrees";
       state
-          .siteOrder()
+          .barred()
           .ifPresent(o -> found.add(Guard.Kind.SITE_ORDER, SiteOrders.text(self, o), remedy));
     }
     if (!state.mayBeOpen.isEmpty()) {

@@ -246,6 +246,7 @@ final class SwitchoverTest extends HandPlay {
     tick(1_400);
     poll(stopped());
     assertFalse(claims());
+    assertTrue(view().readyIfListed(), "a target that cannot open its server gives the list back");
     tick(800);
     poll(stopped());
     tick(400);

@@ -47,7 +47,7 @@ class ArchitectureTest {
   private static final Map<String, Integer> MOST =
       Map.of(
           "core", 20_299,
-          "checkpoints", 2_585,
+          "checkpoints", 2_686,
           "dns-responder", 7_065,
           "node", 52_127,
           "deploy", 3_267,

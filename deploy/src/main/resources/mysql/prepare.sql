@@ -909,10 +909,19 @@ MODIFIES SQL DATA
 SQL SECURITY DEFINER
 COMMENT 'MPP: every replica has the table of the canary'
 BEGIN
+  /*M! DECLARE logged INT DEFAULT @@SESSION.sql_log_bin;
+  DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN
+    SET SESSION sql_log_bin = logged;
+    RESIGNAL;
+  END; */
   IF NOT EXISTS (SELECT 1 FROM mpp.canary) THEN
+    -- First: this may wait for an acknowledgement, and be ended.
     CREATE DATABASE IF NOT EXISTS mpp CHARACTER SET utf8mb4;
     -- MariaDB does not log the making of a table that is there.
-    CREATE/*M! OR REPLACE*/ TABLE /*!80000 IF NOT EXISTS*/ mpp.canary (
+    /*M! SET SESSION sql_log_bin = 0;
+    DROP TABLE mpp.canary;
+    SET SESSION sql_log_bin = logged; */
+    CREATE TABLE IF NOT EXISTS mpp.canary (
       service VARCHAR(64) NOT NULL PRIMARY KEY,
       epoch BIGINT UNSIGNED NOT NULL,
       site VARCHAR(64) NOT NULL,

@@ -544,7 +544,8 @@ public final class PairLedger {
     }
     ServiceName service = service(command);
     if (dropsPeerFromInSync(command, ahead.entry(service), now)) {
-      muteUntil = now + timing.lease();
+      // Not in a cut both ways: at its end two sites that are mute would stay so.
+      muteUntil = vouchedAt - provenAt > timing.alone() ? now + timing.lease() : muteUntil;
       return false;
     }
     boolean agreed = acknowledged(now) || config.solo();

@@ -108,7 +108,7 @@ public final class Differences {
           "it refuses the replication account, so that after a takeover the former ACTIVE cannot"
               + " follow it: "
               + why,
-          "give the account there the password that mpp.yml has: mpp mysql prepare");
+          "mpp mysql prepare; if the account has another password there, ALTER USER with sql_log_bin=0");
     }
   }
 

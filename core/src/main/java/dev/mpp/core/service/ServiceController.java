@@ -298,10 +298,6 @@ public final class ServiceController {
     return siteOrder().filter(o -> o.bars(self(), entry()));
   }
 
-  Optional<SiteOrder> drained() {
-    return siteOrder().filter(o -> o.mode() == SiteOrder.Mode.DRAIN);
-  }
-
   Optional<SiteOrder> siteOrder() {
     return siteOrders.of(self());
   }

@@ -233,7 +233,7 @@ public final class Succession {
   /** A site that is alone: whether its server takes writes without this process, too. */
   public boolean staysOpen(long now) {
     return state.leftOpen.told()
-        && state.drained().isEmpty()
+        && state.siteOrder().isEmpty()
         && state.lease.mayAct(now)
         && state.openings.current() == null
         && !state.releasing()

@@ -411,7 +411,7 @@ public final class SwitchoverController {
       return;
     }
     settledSince = LeaseClock.since(true, settledSince, turn.now());
-    Optional<SiteOrder> drained = state.drained();
+    Optional<SiteOrder> drained = state.siteOrder().filter(o -> o.mode() == SiteOrder.Mode.DRAIN);
     if (drained.isPresent()) {
       bestOther(turn).ifPresent(t -> order(t, SiteOrders.text(state.self(), drained.get()), turn));
     } else if (state.service.siteFailback()) {

@@ -222,7 +222,7 @@ public final class MySqlPrepareCommand extends ServersCommand {
         open(server.address(), account.presentOnly()).close();
       } catch (IOException e) {
         throw new IOException(
-            "%s; nothing was done here: put the present password of %s into replication-account, or name a new account there"
+            "%s; nothing was done here: put the present password of %s into replication-account; if it differs at this server only, ALTER USER here with sql_log_bin=0"
                 .formatted(e.getMessage(), account.user()),
             e);
       }

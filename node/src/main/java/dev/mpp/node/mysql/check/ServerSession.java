@@ -46,6 +46,9 @@ public record ServerSession(NodeAddress address, Session session, Dialect dialec
   /** Behind a backup it would keep the locks without which MPP cannot open the server. */
   private static final String IMPATIENT = ", lock_wait_timeout = 5";
 
+  /** Closing it again may have to wait for an applier. */
+  private static final String PATIENT = ";\nSET SESSION lock_wait_timeout = DEFAULT";
+
   private static final String LEFT_OPEN =
       "; administrators may be able to write there until MPP polls it next: SET GLOBAL super_read_only = 1, look whether event_scheduler is ON, then run it again";
 
@@ -195,7 +198,7 @@ public record ServerSession(NodeAddress address, Session session, Dialect dialec
       Bracket around = bracket();
       List<String> all = new ArrayList<>(texts);
       all.set(0, UNLOGGED + IMPATIENT + text(around.opening()) + ";\n" + all.getFirst());
-      all.set(all.size() - 1, all.getLast() + text(around.closing()));
+      all.set(all.size() - 1, all.getLast() + PATIENT + text(around.closing()));
       try {
         Rows.verbatim(connection(), all);
         return;
@@ -203,7 +206,7 @@ public record ServerSession(NodeAddress address, Session session, Dialect dialec
         boolean closed = !mariaDb() && ServerError.READ_ONLY.is(e);
         String holder;
         try {
-          String undo = "ROLLBACK;" + (closed ? HOLDER : "DO 0") + text(around.closing());
+          String undo = "ROLLBACK;" + (closed ? HOLDER : "DO 0") + PATIENT + text(around.closing());
           holder = Rows.value(connection(), undo);
         } catch (SQLException unclosed) {
           var open =

@@ -228,7 +228,7 @@ public record SemiSyncNames(String source, String replica) {
    */
   public static String waitAs(Connection c, String kept) throws SQLException {
     String[] now = waiting(c).split(" ", -1);
-    if (kept.isEmpty() && now.length > 1 && Long.parseLong(now[1]) != NEVER_MILLIS) {
+    if (kept.isEmpty() && now.length > 1 && Long.parseLong(now[1]) < NEVER_MILLIS / 2) {
       return now[0].equals("ON") ? "for " + now[1] + " ms" : "no"; // released before
     }
     boolean usual = !kept.matches("(ON|OFF) \\d{1,10} AFTER_(SYNC|COMMIT) (ON|OFF) \\d{1,5}");

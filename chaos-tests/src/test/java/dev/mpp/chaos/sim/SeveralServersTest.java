@@ -353,25 +353,21 @@ final class SeveralServersTest {
     assertEquals(Optional.of(active), writer(), this::told);
   }
 
-  /** A site that is drained would not take the role back: the other one must keep its chance. */
-  @Test
-  void aDrainEndsAtItsTargetOnceThatIsRepaired() {
+  /** Also a site that is drained takes the role back; it does not try again by itself. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aDrainLeavesAServerAloneThatCouldNotBeOpenedUntilItIsRecovered(boolean drainedFirst) {
     serves(Shape.plain(), 1);
     SimServer target = at(1 - active.site).getFirst();
     target.staysShut = true;
-    drain();
-    pass(20_000);
-    target.staysShut = false;
-    within(10_000, target::writable);
-  }
-
-  @Test
-  void aDrainLeavesAServerAloneThatCouldNotBeOpenedUntilItIsRecovered() {
-    serves(Shape.plain(), 1);
-    SimServer target = at(1 - active.site).getFirst();
-    target.staysShut = true;
-    moveTo(world.sites[target.site]);
-    pass(10_000);
+    if (drainedFirst) {
+      drain();
+    } else {
+      moveTo(world.sites[target.site]);
+    }
+    within(10_000, () -> writer().isEmpty());
+    within(4_000, () -> writer().isPresent());
+    pass(30_000); // with the next 30 s, the minute that a drain leaves between two tries
     target.staysShut = false;
     drain();
     pass(30_000);

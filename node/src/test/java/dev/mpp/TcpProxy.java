@@ -76,6 +76,11 @@ public final class TcpProxy implements AutoCloseable {
     forgotten = port;
   }
 
+  /** New connections are refused, and old ones go on. */
+  public void stopListening() throws IOException {
+    server.close();
+  }
+
   public boolean dark() {
     return answers.get() < 0;
   }

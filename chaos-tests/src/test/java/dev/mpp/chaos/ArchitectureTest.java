@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_296,
+          "core", 20_297,
           "checkpoints", 2_686,
           "dns-responder", 7_065,
-          "node", 52_128,
+          "node", 52_150,
           "deploy", 3_267,
           "chaos-tests", 18_015,
           "lab", 795,

@@ -61,6 +61,9 @@ public final class Knock {
   private static Answer knock(
       InetAddress address, int port, Kind kind, Question question, Duration within)
       throws IOException, InterruptedException {
+    if (noWayTo(address)) {
+      return Answer.SILENT;
+    }
     try (KernelSocket socket = KernelSocket.open(kind, address, port, true)) {
       byte[] message = question.to(address);
       Deadline end = Deadline.in(within);
@@ -79,11 +82,15 @@ public final class Knock {
       }
       // An error that comes while connect(2) still runs is kept, and ends nothing.
       return socket.lostOnTheWayTo(address).orElse(quiet) ? Answer.SILENT : Answer.REFUSED;
+    }
+  }
+
+  /** Asked with UDP, which sends nothing: TCP says the same when it has no port left. */
+  private static boolean noWayTo(InetAddress address) throws IOException {
+    try (var _ = KernelSocket.open(Kind.UDP, address, 1, false)) {
+      return false;
     } catch (Failure e) {
-      if (NO_WAY.contains(e.errno)) {
-        return Answer.SILENT;
-      }
-      throw e;
+      return NO_WAY.contains(e.errno);
     }
   }
 }

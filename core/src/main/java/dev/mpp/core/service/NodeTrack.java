@@ -358,7 +358,7 @@ public final class NodeTrack {
    * one when the process before this one left it.
    */
   public boolean deadManKnown() {
-    return facts == null
+    return facts == null || trouble == PollTrouble.NO_RIGHT
         ? deadManInherited
         : deadManAlive() || (factsBefore != null && factsBefore.deadMan());
   }

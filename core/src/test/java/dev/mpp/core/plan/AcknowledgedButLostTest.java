@@ -25,6 +25,7 @@ import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.Kept;
+import dev.mpp.core.model.NodeOverride;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts;
@@ -757,6 +758,21 @@ final class AcknowledgedButLostTest extends HandPlay {
     silentUntilReleased();
     assertEquals(Optional.of(A), entry().holder(), this::sentence);
     assertContains(guard(Guard.Kind.FENCE_FAILS).remedy(), "--state FAILED_OFFLINE");
+  }
+
+  @Test
+  void norOnAnOperatorsWordThatOneIsOffWhichAnswers() {
+    becomeActive();
+    NodeOverride off = NodeOverride.parse("state", "FAILED_OFFLINE");
+    event(new SiteEvent.NodeUnreachable(S, NODE, PollTrouble.NO_RIGHT, "no procedure", 0));
+    event(new SiteEvent.OperatorOverride(S, NODE, off, 0, 0, "ann", ""));
+    for (int i = 0; i < 100; i++) {
+      now += 200 * MS;
+      event(new SiteEvent.NodeUnreachable(S, NODE, PollTrouble.NO_RIGHT, "no procedure", 0));
+      fenced(false);
+      commit();
+    }
+    assertEquals(Optional.of(A), entry().holder(), this::sentence);
   }
 
   private void restartedWithTheRole() {

@@ -5,6 +5,7 @@ import dev.mpp.cli.client.OperatorOptions;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.admin.Removal;
 import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.statements.SemiSyncNames;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.node.wiring.ConfiguredServers.Unusable;
 import dev.mpp.proto.v1.Order;
@@ -96,16 +97,20 @@ public final class ReleaseCommand extends ServersCommand {
       Order.Release.Builder release = Order.Release.newBuilder().setService(name).setForce(force);
       Order order =
           Order.newBuilder().setRelease(release).setReason(reason).setUser(who.user()).build();
+      String waited = "";
+      for (ServerSession s : sessions.values()) { // the one that was adopted knows
+        waited = Removal.armed(s).filter(kept -> !kept.isEmpty()).orElse(waited);
+      }
       Answers.give(terminal(), nodes(), order, dry);
       say(
           "Give applications and load balancers the primary's own address: the name "
               + name
               + " and the checks end with MPP.");
-      if (keep && chosen.stream().filter(s -> !s.follower()).count() > 2) {
+      if (keep) {
         say(
-            "If the primary waits for acknowledgements, switch them on at its replicas: MPP had them off.");
+            "If commits waited for acknowledgements before MPP, see that semi-sync is on at the primary and its replicas.");
       }
-      return keep ? 0 : clean(chosen, sessions);
+      return keep ? 0 : clean(chosen, sessions, waited);
     } finally {
       sessions.values().forEach(ServerSession::close);
     }
@@ -127,7 +132,7 @@ public final class ReleaseCommand extends ServersCommand {
     return mine;
   }
 
-  private int clean(List<Server> chosen, Map<NodeAddress, ServerSession> sessions)
+  private int clean(List<Server> chosen, Map<NodeAddress, ServerSession> sessions, String waited)
       throws IOException {
     Map<String, String> positions = positions(sessions);
     List<Server> pools = chosen.stream().filter(s -> !s.follower()).toList();
@@ -137,6 +142,11 @@ public final class ReleaseCommand extends ServersCommand {
       ServerSession s = Objects.requireNonNull(sessions.get(server.address()));
       if (s.writable()) {
         writers.add(server);
+        if (!dry && !waited.isEmpty()) {
+          say(
+              "As before MPP, it waits for acknowledgements: "
+                  + s.ask(c -> SemiSyncNames.waitAs(c, waited)));
+        }
       }
       if (pools.size() > 2 && server.service().replication().isPresent() && s.writable()) {
         primary = Optional.of(new Primary(Removal.position(s), Removal.waits(s)));
@@ -189,6 +199,9 @@ public final class ReleaseCommand extends ServersCommand {
     if (onlyWriter && server.service().replication().isPresent()) {
       removal = removal.alone(server.others());
     }
+    if (server.service().fence().offlineMode() && !session.mariaDb() && !server.follower()) {
+      removal = removal.online();
+    }
     boolean waits = primary.filter(Primary::waits).isPresent();
     boolean called =
         primary.isPresent()
@@ -208,7 +221,7 @@ public final class ReleaseCommand extends ServersCommand {
       removal.statements().forEach(sql -> say("  " + sql + ";"));
       return "";
     }
-    if (removal.armed()) {
+    if (session.writable() && Removal.armed(session).isPresent()) { // else its site was away
       return "its dead-man is still armed, so nothing was removed";
     }
     String behind =

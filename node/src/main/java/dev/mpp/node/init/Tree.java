@@ -54,7 +54,7 @@ record Tree(
 
   /** Of the first replica that could be asked: how it logs in at its source. */
   Optional<Portrait.Source> login() {
-    return members.stream()
+    return replicas().stream() // the primary's is left over from an earlier time
         .flatMap(m -> m.sources().stream())
         .filter(s -> !s.account().isEmpty())
         .findFirst();

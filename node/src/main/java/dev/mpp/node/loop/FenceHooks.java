@@ -1,9 +1,11 @@
 package dev.mpp.node.loop;
 
+import dev.mpp.checkpoints.Knock;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.pair.Target;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.config.FenceConfig.Hook;
 import dev.mpp.node.config.FenceConfig.HookWhen;
@@ -13,10 +15,6 @@ import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.MySqlServer.Done;
 import dev.mpp.node.mysql.ServerCommand;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.NoRouteToHostException;
-import java.net.Socket;
-import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,9 +31,6 @@ import java.util.stream.IntStream;
 record FenceHooks(SiteId self) {
   /** A fence that looks at the server after the command. */
   static final Duration VERIFY = Duration.ofMillis(1500);
-
-  /** Of one of the two connection attempts that nobody may answer. */
-  private static final int CONNECT_MILLIS = 700;
 
   /**
    * Runs those of the commands that are for this result of the other tiers, in order, until one of
@@ -107,15 +102,12 @@ record FenceHooks(SiteId self) {
     return env;
   }
 
-  /** An attempt that times out, or that no router knows a way for. */
   private static boolean silent(NodeAddress node) {
-    try (Socket socket = new Socket()) {
-      socket.connect(new InetSocketAddress(node.host(), node.port()), CONNECT_MILLIS);
+    try {
+      return Knock.at(node.host(), node.port()) == Target.Answer.SILENT;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
       return false;
-    } catch (SocketTimeoutException | NoRouteToHostException e) {
-      return true;
-    } catch (IOException e) {
-      return false; // refused, above all: somebody is there
     }
   }
 }

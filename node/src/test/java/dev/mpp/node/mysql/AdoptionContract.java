@@ -19,6 +19,8 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A server in production that is prepared, taken over, kept and let go of, under a writer. */
 abstract class AdoptionContract extends RealServers {
@@ -103,6 +105,25 @@ abstract class AdoptionContract extends RealServers {
               + " = DEFAULT");
     }
     assertTrue(armed());
+  }
+
+  /** What a DBA sets who never wants commits to go on alone. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aWaitWithoutEndComesBackUnlessItIsAReplicaByThen(boolean replica) throws Exception {
+    String never = either("18446744073709551615", "4294967295");
+    db.tell("SET GLOBAL rpl_semi_sync_master_timeout = " + never);
+    db.tell("SET GLOBAL rpl_semi_sync_master_wait_no_slave = OFF");
+    db.tell("SET GLOBAL rpl_semi_sync_master_enabled = ON");
+    server.facts();
+    adopt();
+    if (replica) {
+      server.fence();
+    }
+    server.does(new ServerCommand.Release());
+    server.does(new ServerCommand.Release());
+    assertEquals(never, db.ask(db.dialect("SELECT @@rpl_semi_sync_master_timeout")));
+    assertEquals(replica ? "0" : "1", db.ask(db.dialect("SELECT @@rpl_semi_sync_master_enabled")));
   }
 
   @Test

@@ -169,7 +169,7 @@ abstract class ObservingContract extends RealServers {
     for (ServerProcess s : List.of(replica, primary)) {
       try (ServerSession admin = s.administrator()) {
         Removal removal = Removal.plan(admin, MANAGER.user()).alone(both);
-        assertFalse(removal.armed());
+        assertEquals(Optional.empty(), Removal.armed(admin));
         if (s == replica) {
           assertEquals(primary.name(), Removal.source(admin).orElse(""));
           assertTrue(removal.applied(position, seconds(90)));

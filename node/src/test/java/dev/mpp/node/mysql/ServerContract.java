@@ -213,6 +213,23 @@ abstract class ServerContract extends RealServers {
     db.run(db.setReadOnly());
   }
 
+  @Test
+  void whoRefusesNewConnectionsAndAnswersOnOldOnesIsNotDown() throws Exception {
+    TcpProxy line = behindAProxy();
+    db.run("SET GLOBAL log_output = 'TABLE'; SET GLOBAL general_log = ON");
+    server.fence();
+    db.run("SET GLOBAL general_log = OFF; SET GLOBAL log_output = 'FILE'");
+    String setter =
+        db.ask(
+            "SELECT MAX(thread_id) FROM mysql.general_log WHERE argument = 'CALL mpp.close_server(1)'");
+    server.hold();
+    server.open(1);
+    line.stopListening();
+    db.run("KILL " + setter);
+    Done fence = server.perform(Managed.FENCE, seconds(1));
+    assertEquals(Done.Outcome.FAILED, fence.outcome(), fence.detail());
+  }
+
   private TcpProxy behindAProxy() throws Exception {
     TcpProxy line = keep(new TcpProxy(db.address().port()));
     NodeAddress address = new NodeAddress("127.0.0.1", line.port());

@@ -86,9 +86,17 @@ public record Removal(ServerSession server, List<String> statements) {
     return SqlText.account(Rows.text(row, "user"), Rows.text(row, "host"));
   }
 
-  /** Whether the dead-man would still make the server read-only without a manager. */
-  public boolean armed() throws IOException {
-    return server.ask(c -> !some(c, "SELECT 1 FROM mpp.armed").isEmpty());
+  /** The same, and applications may log in again where a fence has kept them out. */
+  public Removal online() {
+    List<String> all = new ArrayList<>(statements);
+    all.add("SET GLOBAL offline_mode = 0");
+    return new Removal(server, all);
+  }
+
+  /** See {@link SemiSyncNames#kept}. */
+  public static Optional<String> armed(ServerSession server) throws IOException {
+    return server.ask(
+        c -> ServerError.NO_TABLE.means(Optional.empty(), () -> SemiSyncNames.kept(c)));
   }
 
   /** Everything that the server has executed, in its family's notation. */
@@ -165,8 +173,7 @@ public record Removal(ServerSession server, List<String> statements) {
    */
   public void apply() throws IOException {
     if (!statements.isEmpty()) {
-      String all = "SET SESSION lock_wait_timeout = 10;" + String.join(";", statements);
-      server.tell(_ -> server.maintain(List.of(all)));
+      server.tell(_ -> server.maintain(List.of(String.join(";", statements))));
     }
   }
 

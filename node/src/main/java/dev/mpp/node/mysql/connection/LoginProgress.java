@@ -8,6 +8,7 @@ import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -53,16 +54,19 @@ public final class LoginProgress {
    * the server's). Blocks for at most twice the time-out for each address of the host, longer for a
    * greeting that is waited for patiently.
    *
-   * @throws IOException as the last address failed
+   * @throws IOException a refusal only if every address refused: that counts as a dead server
    */
   Socket dial(NodeAddress address, int timeoutMillis) throws IOException {
-    IOException failure = new IOException("no address");
-    List<InetAddress> hosts = Resolver.SERVERS.lastKnown(address.host());
+    return dial(Resolver.SERVERS.lastKnown(address.host()), address.port(), timeoutMillis);
+  }
+
+  Socket dial(List<InetAddress> hosts, int port, int timeoutMillis) throws IOException {
+    IOException failure = new ConnectException("no address");
     int patience = patient && hosts.size() == 1 ? (int) PATIENCE.toMillis() : timeoutMillis;
     for (InetAddress host : hosts) {
       GreetedSocket socket = new GreetedSocket();
       try {
-        socket.connect(new InetSocketAddress(host, address.port()), timeoutMillis);
+        socket.connect(new InetSocketAddress(host, port), timeoutMillis);
         connected = socket;
         missing = PollTrouble.NO_GREETING;
         if (abandoned) {
@@ -73,7 +77,7 @@ public final class LoginProgress {
         return socket;
       } catch (IOException e) {
         socket.close();
-        failure = e;
+        failure = failure instanceof ConnectException ? e : failure;
       }
     }
     throw failure;

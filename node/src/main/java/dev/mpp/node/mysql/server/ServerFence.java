@@ -197,7 +197,7 @@ final class ServerFence {
         boolean waits = last != null && last.pending() && !set.isDone();
         before = waits ? before : Long.MAX_VALUE;
         if (set.state() == Future.State.FAILED) {
-          Done down = failed(set);
+          Done down = failed(set, look != null);
           if (down != null) {
             return down;
           }
@@ -249,11 +249,13 @@ final class ServerFence {
     /**
      * DOWN needs two refusals, so that a port that just closed has let its last commit go. The
      * first may be that of a poll, if nothing but refusals has come since.
+     *
+     * @param answers on a session that it had: then so it does to its clients
      */
-    private @Nullable Done failed(Future<?> set) {
+    private @Nullable Done failed(Future<?> set, boolean answers) {
       LinkException e = LinkException.of(set.exceptionNow());
       problem = e.getMessage();
-      if (e.kind() != LinkException.Kind.REFUSED) {
+      if (answers || e.kind() != LinkException.Kind.REFUSED) {
         met(false);
         refusedAt = 0;
         pause(ROUND / 5);

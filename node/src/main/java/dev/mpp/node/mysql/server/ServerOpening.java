@@ -565,10 +565,14 @@ final class ServerOpening {
     return Done.of(on, on ? "" : s.dialect().readOnly() + " is still off");
   }
 
+  /** May be repeated: who is not armed is left as it is. */
   Done release(long deadline) throws LinkException {
-    String before =
-        s.admin.call(deadline, c -> Rows.text(Deeds.row(c, "CALL mpp.disarm()"), "semi_sync"));
-    String waits = s.admin.call(deadline, c -> SemiSyncNames.waitAs(c, before));
+    Optional<String> before = s.admin.call(deadline, SemiSyncNames::kept);
+    if (before.isEmpty()) {
+      return Done.of(true, "its dead-man is not armed");
+    }
+    String waits = s.admin.call(deadline, c -> SemiSyncNames.waitAs(c, before.get()));
+    s.admin.call(deadline, c -> Deeds.row(c, "CALL mpp.disarm()"));
     return Done.of(
         true, "the dead-man does nothing any more; it waits for acknowledgements: " + waits);
   }

@@ -4,6 +4,7 @@ import dev.mpp.core.model.ServerFacts.SemiSync;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
+import java.math.BigDecimal;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -130,7 +131,7 @@ public record SemiSyncNames(String source, String replica) {
   private String loose(Map<String, String> row) {
     List<String> all = new ArrayList<>();
     // A year, a month: nobody means to have it give up by itself.
-    if (Rows.number(row, "semi_timeout") < NEVER_MILLIS / 2) {
+    if (Double.parseDouble(Rows.text(row, "semi_timeout")) < NEVER_MILLIS / 2) { // 64 bits
       all.add(source + "_timeout=" + Rows.text(row, "semi_timeout"));
     }
     if (!Rows.text(row, "semi_point").equals("AFTER_SYNC")) {
@@ -219,31 +220,35 @@ public record SemiSyncNames(String source, String replica) {
             Rows.number(Rows.row(c, count), "Value"));
   }
 
+  /** What a server that is armed has kept of {@link #waiting}; blank unless it was adopted. */
+  public static Optional<String> kept(Connection c) throws SQLException {
+    return Rows.list(c, "SELECT semi_sync FROM mpp.armed").stream()
+        .map(row -> Rows.text(row, "semi_sync"))
+        .findAny();
+  }
+
   /**
    * Has the server wait like that, where it can wait; where it kept nothing as without a
-   * configuration, unless how it waits is not MPP's doing. Who waits already is released, and
-   * commits.
+   * configuration. Who waits already is released, and commits. One that is read-only does not wait:
+   * its applier would.
    *
    * @return for operators
    */
   public static String waitAs(Connection c, String kept) throws SQLException {
-    String[] now = waiting(c).split(" ", -1);
-    if (kept.isEmpty() && now.length > 1 && Long.parseLong(now[1]) < NEVER_MILLIS / 2) {
-      return now[0].equals("ON") ? "for " + now[1] + " ms" : "no"; // released before
-    }
-    boolean usual = !kept.matches("(ON|OFF) \\d{1,10} AFTER_(SYNC|COMMIT) (ON|OFF) \\d{1,5}");
+    boolean usual = !kept.matches("(ON|OFF) \\d{1,20} AFTER_(SYNC|COMMIT) (ON|OFF) \\d{1,5}");
     String[] part = (usual ? "OFF 10000 AFTER_SYNC ON 1" : kept).split(" ", -1);
+    boolean on = part[0].equals("ON") && !Rows.isSet(c, "read_only");
     String source = read(c).source();
     if (!source.isEmpty()) {
       String call = "CALL mpp.acknowledged(?, ?, ?, ?, ?, NULL)";
       int alone = part[3].equals("ON") ? 1 : 0;
       int count = Math.max(1, Integer.parseInt(part[4]));
-      Deeds.run(c, call, source, Long.parseLong(part[1]), part[2], alone, count);
+      Deeds.run(c, call, source, new BigDecimal(part[1]), part[2], alone, count);
       waits(c, source, false);
-      if (part[0].equals("ON")) {
+      if (on) {
         waits(c, source, true);
       }
     }
-    return part[0].equals("ON") ? "for " + part[1] + " ms" : "no";
+    return on ? "for " + part[1] + " ms" : "no";
   }
 }

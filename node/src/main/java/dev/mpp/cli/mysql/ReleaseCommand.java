@@ -144,7 +144,7 @@ public final class ReleaseCommand extends ServersCommand {
         writers.add(server);
         if (!dry && !waited.isEmpty()) {
           say(
-              "As before MPP, it waits for acknowledgements: "
+              "The primary waits for a replica, as before MPP: "
                   + s.ask(c -> SemiSyncNames.waitAs(c, waited)));
         }
       }

@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_297,
-          "checkpoints", 2_686,
+          "core", 20_301,
+          "checkpoints", 2_691,
           "dns-responder", 7_065,
-          "node", 52_150,
+          "node", 52_151,
           "deploy", 3_267,
           "chaos-tests", 18_015,
           "lab", 795,

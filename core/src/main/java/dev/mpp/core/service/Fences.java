@@ -194,7 +194,7 @@ final class Fences {
   /** An operator vouches for a server that does not answer. */
   private boolean saidOff(NodeTrack t) {
     return t.trouble != null
-        && !t.trouble.alive()
+        && t.trouble != PollTrouble.NO_RIGHT // it says that it takes writes
         && state.pool().node(t.address).flatMap(n -> n.override().state()).stream()
             .anyMatch(State.FAILED_OFFLINE::equals);
   }

@@ -180,11 +180,14 @@ public final class NodeTrack {
   /** See {@link #deadManKnown}. */
   boolean deadManInherited;
 
+  /** Since its last answer it took writes and showed MPP nothing: its schema may be gone. */
+  private boolean deadManUnseen;
+
   /** Whether nothing but an operator can say that it takes no writes any more. */
   boolean unsure(long now) {
     return fence.deadManPassed(now)
         && !staysOpen()
-        && !(facts == null ? deadManKnown() : facts.deadMan());
+        && !(facts == null || deadManUnseen ? deadManKnown() : facts.deadMan());
   }
 
   /** Why it could not take writes; empty when nothing says so. */
@@ -288,6 +291,7 @@ public final class NodeTrack {
     factsBefore = facts;
     facts = next;
     answer = Optional.of(next);
+    deadManUnseen = false;
     factsAt = now;
     askedBefore = askedAt;
     askedAt = asked;
@@ -358,14 +362,16 @@ public final class NodeTrack {
    * one when the process before this one left it.
    */
   public boolean deadManKnown() {
-    return facts == null || trouble == PollTrouble.NO_RIGHT
+    return facts == null || deadManUnseen
         ? deadManInherited
         : deadManAlive() || (factsBefore != null && factsBefore.deadMan());
   }
 
   public void unreachable(PollTrouble why, long now, long wallMillis) {
     lastWallMillis = wallMillis;
+    deadManUnseen &= why != PollTrouble.QUERY_FAILED; // the same refusal, once it is read-only
     if (why == PollTrouble.NO_RIGHT) {
+      deadManUnseen = true;
       open = fence.deadManPassed(now - POLL_AT_MOST); // it says that it takes writes
       deadManInherited = false; // which may have gone with MPP's schema
     }

@@ -775,6 +775,15 @@ final class AcknowledgedButLostTest extends HandPlay {
     assertEquals(Optional.of(A), entry().holder(), this::sentence);
   }
 
+  @Test
+  void norByADeadManThatWasSeenBeforeItsSchemaWent() {
+    becomeActive();
+    event(new SiteEvent.NodeUnreachable(S, NODE, PollTrouble.NO_RIGHT, "no procedure", 0));
+    silentUntilReleased();
+    assertEquals(Optional.of(A), entry().holder(), this::sentence);
+    assertContains(guard(Guard.Kind.FENCE_FAILS).remedy(), "--state FAILED_OFFLINE");
+  }
+
   private void restartedWithTheRole() {
     becomeActive();
     event(new SiteEvent.OperatorRestart(10_000 * MS, false, "ann", "upgrade"));

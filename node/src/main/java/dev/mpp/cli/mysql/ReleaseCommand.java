@@ -5,7 +5,6 @@ import dev.mpp.cli.client.OperatorOptions;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.admin.Removal;
 import dev.mpp.node.mysql.check.ServerSession;
-import dev.mpp.node.mysql.statements.SemiSyncNames;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.node.wiring.ConfiguredServers.Unusable;
 import dev.mpp.proto.v1.Order;
@@ -97,9 +96,13 @@ public final class ReleaseCommand extends ServersCommand {
       Order.Release.Builder release = Order.Release.newBuilder().setService(name).setForce(force);
       Order order =
           Order.newBuilder().setRelease(release).setReason(reason).setUser(who.user()).build();
-      String waited = "";
-      for (ServerSession s : sessions.values()) { // the one that was adopted knows
-        waited = Removal.armed(s).filter(kept -> !kept.isEmpty()).orElse(waited);
+      for (ServerSession s : sessions.values()) { // before the order, at which it forgets
+        String kept = Removal.armed(s).orElse("");
+        if (kept.startsWith("ON ") && !s.writable()) {
+          line(
+              "Commits will wait for no replica. Before MPP they did, at %s (time-out %s ms): switch semi-sync on again at the primary, once a replica acknowledges.",
+              s.address(), kept.split(" ", -1)[1]);
+        }
       }
       Answers.give(terminal(), nodes(), order, dry);
       say(
@@ -110,7 +113,7 @@ public final class ReleaseCommand extends ServersCommand {
         say(
             "If commits waited for acknowledgements before MPP, see that semi-sync is on at the primary and its replicas.");
       }
-      return keep ? 0 : clean(chosen, sessions, waited);
+      return keep ? 0 : clean(chosen, sessions);
     } finally {
       sessions.values().forEach(ServerSession::close);
     }
@@ -132,7 +135,7 @@ public final class ReleaseCommand extends ServersCommand {
     return mine;
   }
 
-  private int clean(List<Server> chosen, Map<NodeAddress, ServerSession> sessions, String waited)
+  private int clean(List<Server> chosen, Map<NodeAddress, ServerSession> sessions)
       throws IOException {
     Map<String, String> positions = positions(sessions);
     List<Server> pools = chosen.stream().filter(s -> !s.follower()).toList();
@@ -142,11 +145,6 @@ public final class ReleaseCommand extends ServersCommand {
       ServerSession s = Objects.requireNonNull(sessions.get(server.address()));
       if (s.writable()) {
         writers.add(server);
-        if (!dry && !waited.isEmpty()) {
-          say(
-              "The primary waits for a replica, as before MPP: "
-                  + s.ask(c -> SemiSyncNames.waitAs(c, waited)));
-        }
       }
       if (pools.size() > 2 && server.service().replication().isPresent() && s.writable()) {
         primary = Optional.of(new Primary(Removal.position(s), Removal.waits(s)));
@@ -221,7 +219,7 @@ public final class ReleaseCommand extends ServersCommand {
       removal.statements().forEach(sql -> say("  " + sql + ";"));
       return "";
     }
-    if (session.writable() && Removal.armed(session).isPresent()) { // else its site was away
+    if (session.writable() && Removal.armed(session).isPresent()) {
       return "its dead-man is still armed, so nothing was removed";
     }
     String behind =

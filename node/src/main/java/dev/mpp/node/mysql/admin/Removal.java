@@ -89,7 +89,7 @@ public record Removal(ServerSession server, List<String> statements) {
   /** The same, and applications may log in again where a fence has kept them out. */
   public Removal online() {
     List<String> all = new ArrayList<>(statements);
-    all.add("SET GLOBAL offline_mode = 0");
+    all.addFirst("SET GLOBAL offline_mode = 0");
     return new Removal(server, all);
   }
 
@@ -172,6 +172,9 @@ public record Removal(ServerSession server, List<String> statements) {
    * @throws IOException at the first statement that fails; run it again
    */
   public void apply() throws IOException {
+    if (armed(server).orElse(null) instanceof String kept) { // its site was away at the release
+      server.tell(c -> SemiSyncNames.waitAs(c, kept));
+    }
     if (!statements.isEmpty()) {
       server.tell(_ -> server.maintain(List.of(String.join(";", statements))));
     }

@@ -49,7 +49,7 @@ class ArchitectureTest {
           "core", 20_301,
           "checkpoints", 2_691,
           "dns-responder", 7_065,
-          "node", 52_151,
+          "node", 52_152,
           "deploy", 3_267,
           "chaos-tests", 18_015,
           "lab", 795,

@@ -111,10 +111,12 @@ final class HeldUp implements AutoCloseable {
   }
 
   private void end(Connection c, long id, Map<String, String> client) {
+    // First: who waited for it goes on, and asks, before the answer is here.
+    boolean first = ended.putIfAbsent(id, name(id, client)) == null;
     try {
-      if (Deeds.end(c, List.of(id)) > 0) {
-        ended.put(id, name(id, client));
-      } // otherwise gone by itself
+      if (Deeds.end(c, List.of(id)) == 0 && first) {
+        ended.remove(id); // gone by itself
+      }
     } catch (SQLException e) {
       // The next round tries it again.
     }

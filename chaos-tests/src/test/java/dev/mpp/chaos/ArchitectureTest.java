@@ -46,8 +46,8 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_301,
-          "checkpoints", 2_691,
+          "core", 20_300,
+          "checkpoints", 2_690,
           "dns-responder", 7_065,
           "node", 52_152,
           "deploy", 3_267,

@@ -61,9 +61,6 @@ public final class Knock {
   private static Answer knock(
       InetAddress address, int port, Kind kind, Question question, Duration within)
       throws IOException, InterruptedException {
-    if (noWayTo(address)) {
-      return Answer.SILENT;
-    }
     try (KernelSocket socket = KernelSocket.open(kind, address, port, true)) {
       byte[] message = question.to(address);
       Deadline end = Deadline.in(within);
@@ -82,6 +79,8 @@ public final class Knock {
       }
       // An error that comes while connect(2) still runs is kept, and ends nothing.
       return socket.lostOnTheWayTo(address).orElse(quiet) ? Answer.SILENT : Answer.REFUSED;
+    } catch (Failure e) {
+      return NO_WAY.contains(e.errno) && noWayTo(address) ? Answer.SILENT : Answer.ANSWERED;
     }
   }
 

@@ -3,7 +3,12 @@ package dev.mpp.checkpoints;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mpp.core.pair.Target.Answer;
 import dev.mpp.core.reach.CheckpointSpec;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executors;
@@ -23,6 +28,7 @@ class KnockTest {
       $far ip addr add fd00::2/64 dev far nodad
       ip route add 10.1.0.0/24 via 10.0.0.2; ip route add fd01::/64 via fd00::2
       ip route add prohibit 10.2.0.1; ip route add blackhole 10.2.0.2
+      $far ip addr add 10.1.0.8/32 dev far; ip rule add to 10.1.0.8 ipproto udp unreachable
       echo 50 > /proc/sys/net/ipv4/neigh/near/retrans_time_ms
       $far sh -c 'cd /proc/sys/net; echo 0 > ipv4/icmp_ratemask; echo 0 > ipv6/icmp/ratelimit'
       $far nft 'table inet t { chain c { type filter hook prerouting priority 0;
@@ -54,6 +60,7 @@ class KnockTest {
       10.1.0.5 REFUSED REFUSED REFUSED
       10.1.0.6 SILENT SILENT SILENT
       10.1.0.7 SILENT SILENT SILENT
+      10.1.0.8 REFUSED SILENT ANSWERED
       10.1.0.9 REFUSED REFUSED REFUSED
       10.2.0.1 ANSWERED ANSWERED ANSWERED
       10.2.0.2 SILENT SILENT SILENT
@@ -69,6 +76,23 @@ class KnockTest {
     var able = IcmpNamespaceTest.run(List.of("unshare", "-rnm", "nft", "list", "ruleset"));
     assumeTrue(able.code() == 0, "no network namespaces for this user here, or no nft");
     assertEquals(FOUND.strip(), IcmpNamespaceTest.inNamespace(NETWORK, Child.class));
+  }
+
+  @Test
+  void aWrongAnswerIsAnAnswer() throws Exception {
+    InetAddress here = InetAddress.ofLiteral("127.0.0.1");
+    try (var mute = new ServerSocket(0, 1, here);
+        var echo = new DatagramSocket(0, here);
+        var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      assertEquals(Answer.ANSWERED, Knock.at("127.0.0.1", mute.getLocalPort()));
+      var dns = Asking.spec(Duration.ofSeconds(1), "dns", "127.0.0.1", echo.getLocalPort(), p -> p);
+      Future<Answer> found = threads.submit(() -> Knock.at(dns));
+      var question = new DatagramPacket(new byte[512], 512);
+      echo.setSoTimeout(10_000);
+      echo.receive(question);
+      echo.send(question);
+      assertEquals(Answer.ANSWERED, found.get());
+    }
   }
 
   static final class Child {

@@ -369,7 +369,6 @@ public final class NodeTrack {
 
   public void unreachable(PollTrouble why, long now, long wallMillis) {
     lastWallMillis = wallMillis;
-    deadManUnseen &= why != PollTrouble.QUERY_FAILED; // the same refusal, once it is read-only
     if (why == PollTrouble.NO_RIGHT) {
       deadManUnseen = true;
       open = fence.deadManPassed(now - POLL_AT_MOST); // it says that it takes writes

@@ -292,12 +292,12 @@ public final class ServiceController {
     return heldByAnother() || (fences.any() && hadActive() && !evidence.wroteLast());
   }
 
-  /** Of an operator, about this site as a whole. */
   /** The order that keeps this site from claiming. */
   Optional<SiteOrder> barred() {
     return siteOrder().filter(o -> o.bars(self(), entry()));
   }
 
+  /** Of an operator, about this site as a whole. */
   Optional<SiteOrder> siteOrder() {
     return siteOrders.of(self());
   }

@@ -779,6 +779,7 @@ final class AcknowledgedButLostTest extends HandPlay {
   void norByADeadManThatWasSeenBeforeItsSchemaWent() {
     becomeActive();
     event(new SiteEvent.NodeUnreachable(S, NODE, PollTrouble.NO_RIGHT, "no procedure", 0));
+    event(new SiteEvent.NodeUnreachable(S, NODE, PollTrouble.QUERY_FAILED, "any error", 0));
     silentUntilReleased();
     assertEquals(Optional.of(A), entry().holder(), this::sentence);
     assertContains(guard(Guard.Kind.FENCE_FAILS).remedy(), "--state FAILED_OFFLINE");

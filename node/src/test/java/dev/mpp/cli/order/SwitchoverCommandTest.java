@@ -265,7 +265,10 @@ final class SwitchoverCommandTest extends AtBench {
           }
           control.publish(moved("m1", 8));
         });
-    mpp("switchover --cancel --reason x").exits(1).flat().neverSays("the role stays");
+    mpp("switchover --cancel --reason x")
+        .exits(1)
+        .neverSays("the role stays")
+        .complains("has moved meanwhile");
   }
 
   @Test

@@ -51,7 +51,7 @@ class ArchitectureTest {
           "dns-responder", 7_065,
           "node", 52_152,
           "deploy", 3_267,
-          "chaos-tests", 18_015,
+          "chaos-tests", 18_016,
           "lab", 795,
           "testkit", 555);
 

@@ -69,6 +69,8 @@ public final class Network implements AutoCloseable {
   private void lay(Map<String, String> sites) {
     Tool.run("ip", "netns", "add", middle.name());
     middle.set("1", "ip_forward");
+    // Two limits draw on one allowance: "prohibit" would soon reject nothing, and only drop.
+    middle.set("0", "icmp_ratemask");
     // A cut in one direction must not make the other one look forged.
     middle.set("0", "conf/all/rp_filter", "conf/default/rp_filter");
     sites.forEach(this::lay);

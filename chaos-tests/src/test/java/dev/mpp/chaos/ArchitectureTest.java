@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_300,
+          "core", 20_304,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_152,
+          "node", 52_179,
           "deploy", 3_267,
           "chaos-tests", 18_016,
           "lab", 795,

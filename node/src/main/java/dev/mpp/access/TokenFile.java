@@ -6,6 +6,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
@@ -107,7 +108,7 @@ public record TokenFile(Path path) {
         String ends = t.ends().map(Instant::toString).orElse("-");
         text.append("%s %s %s %s%n".formatted(t.name(), t.role(), ends, t.hash()));
       }
-      Files.writeString(partial, text, StandardCharsets.ISO_8859_1);
+      Files.writeString(partial, text, StandardCharsets.ISO_8859_1, StandardOpenOption.SYNC);
       own(partial, Files.exists(target) ? target : like);
       Files.move(
           partial, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);

@@ -737,6 +737,9 @@ public final class ServiceController {
    */
   Eligibility ready(long now) {
     Eligibility e = eligibility.toClaim(now);
+    if (e.ok() && hadActive() && !lease.learnt()) { // then it fences its servers first
+      return new Eligibility(false, () -> ServiceStatus.NOT_LEARNT, e.advance());
+    }
     return siteGuards.of(this, now).stream()
         .filter(g -> e.ok() && g.kind() == Guard.Kind.CUT_OFF)
         .map(g -> new Eligibility(false, g::what, e.advance()))

@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /** What a service shows to peers and operators; put together when it is read, and kept. */
 final class ServiceStatus {
+  static final String NOT_LEARNT = "it has not caught up with the ledger since it started";
+
   private static final String OFF =
       "make sure that %1$s is off, then, at %2$s: mpp server set %1$s --state FAILED_OFFLINE --reason off";
 
@@ -194,7 +196,7 @@ final class ServiceStatus {
     if (!state.lease.learnt()) {
       found.add(
           Guard.Kind.LEDGER_NOT_CAUGHT_UP,
-          "it has not caught up with the ledger since it started",
+          NOT_LEARNT,
           (state.pair.isPresent() ? "the two sites" : "a majority of the sites and witnesses")
               + " must reach each other (mpp list site)");
     } else if (g.holder().isPresent() && !state.lease.claimable(now)) {

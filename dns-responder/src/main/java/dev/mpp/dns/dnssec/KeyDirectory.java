@@ -256,9 +256,13 @@ public record KeyDirectory(Path path) {
     try (SeekableByteChannel out =
         Files.newByteChannel(
             next,
-            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+            Set.of(
+                StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE, StandardOpenOption.SYNC),
             mode("rw-------"))) {
       Channels.newOutputStream(out).write(text.getBytes(StandardCharsets.UTF_8));
+    }
+    if (Files.exists(file)) {
+      Files.setOwner(next, Files.getOwner(file)); // root runs this, and MPP has to read it
     }
     Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }

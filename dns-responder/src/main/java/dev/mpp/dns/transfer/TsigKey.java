@@ -45,13 +45,12 @@ public final class TsigKey {
     try {
       octets = Base64.getDecoder().decode(base64);
     } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException(
-          "the secret of key " + name + " is not base64; copy it whole");
+      throw new IllegalArgumentException("the key's secret is not base64; copy it whole");
     }
     if (octets.length < LEAST_OCTETS) {
       throw new IllegalArgumentException(
-          "the secret of key %s has %s octets; make one of at least %s (tsig-keygen, keymgr -t)"
-              .formatted(name, octets.length, LEAST_OCTETS));
+          "the key's secret has %s octets; make one of at least %s (tsig-keygen, keymgr -t)"
+              .formatted(octets.length, LEAST_OCTETS));
     }
     secret = new SecretKeySpec(octets, algorithm.toString());
   }

@@ -140,7 +140,13 @@ class KeyDirectoryTest {
     int tag = old.tag();
     assertProblem("may yet", () -> directory().retire(ZONE, tag, NOW + 2 * DAY, 7 * DAY));
     long later = NOW + 30 * DAY;
+    Path file = file(old, ".private");
+    if (Files.getAttribute(file, "unix:uid").equals(0)) {
+      Files.setAttribute(file, "unix:uid", 65_534);
+    }
+    var owner = Files.getOwner(file);
     directory().retire(ZONE, tag, later, 7 * DAY);
+    assertEquals(owner, Files.getOwner(file));
     KeyRing ring = directory().read(ZONE);
     assertEquals(
         List.of(next.key()), ring.at(later).entryPoints().stream().map(SigningKey::key).toList());

@@ -50,6 +50,8 @@ class TsigKeyTest {
         "xfr.example " + SECRET,
         SECRET + " xfr.example hmac-sha256",
         "hmac-sha256 " + SECRET + " xfr.example",
+        SECRET + " hmac-sha256 xfr.example",
+        "hmac-sha256:" + SECRET + ":push",
         SECRET + "..x hmac-sha256 " + SECRET,
         "xfr.example hmac-md5 " + SECRET,
         "xfr.example hmac-sha256 !" + SECRET,
@@ -65,7 +67,7 @@ class TsigKeyTest {
     Exception e = assertThrows(IllegalArgumentException.class, () -> TsigKey.parse(text));
     for (Throwable t = e; t != null; t = t.getCause()) {
       String said = String.valueOf(t.getMessage());
-      assertFalse(said.contains(SECRET.substring(2, 20)), said);
+      assertFalse(said.matches("(?is).*\\Q" + SECRET.substring(2, 20) + "\\E.*"), said);
     }
   }
 

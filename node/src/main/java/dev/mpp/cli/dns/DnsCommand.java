@@ -372,7 +372,7 @@ public final class DnsCommand extends Subcommand {
 
   /** One for each secondary, started. */
   private List<ZoneNotify> notifiers(String zone) {
-    Optional<DnsOutbound.KeySource> key = keyFile.map(f -> () -> key(f));
+    Optional<DnsOutbound.KeySource> key = keyFile.map(f -> _ -> key(f));
     var all =
         notify.stream().map(at -> new ZoneNotify(zone, HostPort.literal(at, 53), key)).toList();
     all.forEach(ZoneNotify::start);

@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
@@ -161,10 +162,7 @@ public final class DrillCommand extends Subcommand.Ordering {
     if (!yes && !terminal().confirms("Type the name of the service to begin: ", name)) {
       throw CliFailure.refused("nothing was done");
     }
-    DrillReport report = new Drill(before, reason).run(wanted);
-    summary(report);
-    reports.forEach(file -> write(report, file));
-    return report.passed() ? 0 : CliFailure.REFUSED;
+    return new Drill(before, reason).run(wanted).passed() ? 0 : CliFailure.REFUSED;
   }
 
   /** What cannot be written is said before anything happens. */
@@ -268,8 +266,10 @@ public final class DrillCommand extends Subcommand.Ordering {
     private final String reason;
 
     private final long began = System.nanoTime();
-    private final List<Step> steps = new ArrayList<>();
+    private final long wall = System.currentTimeMillis();
+    private final List<Step> steps = new CopyOnWriteArrayList<>();
     private boolean restored;
+    private volatile @Nullable DrillReport ended;
 
     Drill(ServiceReadiness before, String reason) {
       this.service = before.getService();
@@ -279,12 +279,10 @@ public final class DrillCommand extends Subcommand.Ordering {
     }
 
     DrillReport run(List<Failure> wanted) {
-      long wall = System.currentTimeMillis();
       announce("A drill of %s begins: %s".formatted(service, wanted).toLowerCase(Locale.ROOT));
       Optional<DrillWriter> client = writer(service, began);
       // Ctrl-C, SIGTERM and the end of a remote session.
-      Thread interrupted = Thread.ofPlatform().unstarted(() -> interrupted(client));
-      Runtime.getRuntime().addShutdownHook(interrupted);
+      Runtime.getRuntime().addShutdownHook(new Thread(() -> interrupted(client)));
       for (Failure f : wanted) {
         steps.add(
             switch (f) {
@@ -296,32 +294,38 @@ public final class DrillCommand extends Subcommand.Ordering {
           break;
         }
       }
-      restore();
-      Optional<Writes> writes = client.flatMap(this::end);
-      try {
-        boolean unused = Runtime.getRuntime().removeShutdownHook(interrupted);
-      } catch (IllegalStateException e) {
-        // It is at work.
-      }
-      boolean wrote = client.isPresent();
-      var report =
-          new DrillReport(
-              service, home, who.user(), reason, wall, now(), steps, wrote, writes, restored);
-      String verdict = report.passed() ? "passed" : "FAILED";
-      announce("The drill of %s has ended: %s; %s".formatted(service, verdict, state()));
-      return report;
+      return finish(client);
     }
 
     private void interrupted(Optional<DrillWriter> client) {
-      err().println("mpp drill: interrupted; putting everything back");
-      standby.noMore();
-      restore();
-      Optional<Writes> unused = client.flatMap(this::end);
-      announce("The drill of %s was interrupted; %s".formatted(service, state()));
+      if (ended == null) {
+        err().println("mpp drill: interrupted; putting everything back");
+        standby.noMore();
+        steps.add(new Step("interrupted", now(), 0, false, "by a signal", "", 0, List.of()));
+      }
+      var _ = finish(client);
     }
 
-    private synchronized String state() {
-      return restored ? home + " is ACTIVE as before" : "not all is as before";
+    /** Once, by whoever comes first: the other one waits for it. */
+    private synchronized DrillReport finish(Optional<DrillWriter> client) {
+      if (ended != null) {
+        return ended;
+      }
+      restore();
+      Optional<Writes> writes = client.flatMap(this::end);
+      boolean wrote = client.isPresent();
+      List<Step> all = List.copyOf(steps);
+      var report =
+          new DrillReport(
+              service, home, who.user(), reason, wall, now(), all, wrote, writes, restored);
+      ended = report;
+      String verdict = report.passed() ? "passed" : "FAILED";
+      String state = restored ? home + " is ACTIVE as before" : "not all is as before";
+      announce("The drill of %s has ended: %s; %s".formatted(service, verdict, state));
+      summary(report);
+      out().flush();
+      reports.forEach(file -> write(report, file));
+      return report;
     }
 
     /** For the journal, and for people who would wonder. */

@@ -138,7 +138,11 @@ final class Donor {
 
   /** Whether MPP has an order to keep it failed: it is not the ACTIVE. */
   static boolean held(Cli cli, NodeAddress server) {
-    return shown(cli.quietNodes().status(), server).filter(NodeView::held).isPresent();
+    try {
+      return shown(cli.quietNodes().status(), server).filter(NodeView::held).isPresent();
+    } catch (CliFailure e) {
+      return false; // no MPP answers
+    }
   }
 
   /** By its own site; empty while that is not heard. */

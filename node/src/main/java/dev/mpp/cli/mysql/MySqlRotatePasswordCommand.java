@@ -189,21 +189,22 @@ public final class MySqlRotatePasswordCommand extends ServersCommand {
     String origin = account.secret().origin();
     Optional<String> pending = file == null ? Optional.empty() : file.pending();
     Optional<String> given = given();
-    if (pending.isEmpty() && given.isEmpty()) {
-      for (Opened o : opened) {
-        if (o.change().unfinished()) {
-          throw new IOException(
-              o.server().address()
-                  + " takes two passwords: the last change was not finished. When every site has the new one run: mpp mysql rotate-password --finish, with the same options");
-        }
-      }
-      if (file == null) {
+    boolean madeUp = pending.isEmpty() && given.isEmpty();
+    String password = pending.or(() -> given).orElseGet(MySqlRotatePasswordCommand::random);
+    for (Opened o : opened) {
+      if (madeUp
+          ? o.change().unfinished()
+          : o.change().displaces(password) && !password.equals(account.secret().reveal())) {
         throw new IOException(
-            "the password is kept in %s, which MPP cannot change: give the new one with --new-password-file or --new-password-env"
-                .formatted(origin));
+            o.server().address()
+                + " takes two passwords: the last change was not finished. When every site has the new one run: mpp mysql rotate-password --finish, with the same options");
       }
     }
-    String password = pending.or(() -> given).orElseGet(MySqlRotatePasswordCommand::random);
+    if (madeUp && file == null) {
+      throw new IOException(
+          "the password is kept in %s, which MPP cannot change: give the new one with --new-password-file or --new-password-env"
+              .formatted(origin));
+    }
     if (replication && password.length() > LONGEST_OF_REPLICATION) {
       throw new IOException(
           "the new password has more than %d characters, which is all that MySQL's replication takes"

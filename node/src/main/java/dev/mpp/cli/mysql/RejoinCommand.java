@@ -225,10 +225,11 @@ public final class RejoinCommand extends ServersCommand {
   }
 
   private int tookBack(Divergence d, TakeBack plan) throws IOException {
-    if (!agreed(d, plan.first(), "")) {
+    if (plan.begun()) {
+      requireUnchanged(d);
+    } else if (!agreed(d, plan.first(), "")) {
       return unconfirmed(d);
     }
-
     Map<NodeAddress, TakeBack.Sessions> others = new LinkedHashMap<>();
     NodeAddress active = d.active().address();
     d.server().others().forEach(other -> others.put(other, asAdministrator(d, other)));
@@ -240,7 +241,7 @@ public final class RejoinCommand extends ServersCommand {
         awaited.forEach((other, why) -> say(other + " " + why));
         return refused(
             d.address()
-                + " follows when no server has them any more: run mpp rejoin for each of those, and for this one again if it does not follow then. Take a server that is gone for good out of mpp.yml");
+                + " follows when no server has them any more: run mpp rejoin for each of those, and for this one again if it does not follow then. Take a server that is gone for good out of mpp.yml. If one of them is forced to be ACTIVE before that, the others differ from it unnoticed: rebuild them");
       }
       int status = follow(d, d.session(), false);
       if (status == 0) {
@@ -446,7 +447,9 @@ public final class RejoinCommand extends ServersCommand {
       String next =
           copied
               ? " with a new copy of the data"
-              : ". A failed server is taken back after the hold-down, or at once, at its own site: mpp recover %1$s";
+              : Donor.held(cli(), session.address())
+                  ? ", and stays taken out: mpp status says why. After a copy that broke off, add --copy"
+                  : ". A failed server is taken back after the hold-down, or at once, at its own site: mpp recover %1$s";
       line("%s follows %s" + next, session.address(), active);
       return 0;
     }

@@ -184,16 +184,6 @@ public final class Secret implements PasswordSource {
     }
   }
 
-  /** Makes the next {@link #reveal} read anew, whatever it costs. */
-  public void forget() {
-    reading.lock();
-    try {
-      value = null;
-    } finally {
-      reading.unlock();
-    }
-  }
-
   /** The file where the value is kept, empty when it is kept elsewhere. */
   public Optional<Path> file() {
     return source instanceof SecretSource.InFile in ? Optional.of(in.path()) : Optional.empty();

@@ -26,13 +26,15 @@ import org.xbill.DNS.Name;
  */
 public final class DnsOutbound implements AutoCloseable {
 
-  /** Reads a key anew, as it may have been changed. May block. */
+  /** A key that may be changed. May block. */
   @FunctionalInterface
   public interface KeySource {
     /**
+     * @param failed with the last one: only then a command is asked again, whose vault may be lost
+     *     with the other site
      * @throws IOException naming the place, never the value
      */
-    TsigKey read() throws IOException;
+    TsigKey read(boolean failed) throws IOException;
   }
 
   /** A secondary to be told of new serials. */
@@ -89,8 +91,7 @@ public final class DnsOutbound implements AutoCloseable {
       Name name = Name.fromConstantString(p.name() + ".");
       DynamicUpdate target = new DynamicUpdate(p.server(), there, name, p.ttl(), PUSH_TIMEOUT);
       PushRule rule = new PushRule(p.service(), settings.leaseNanos(), p.withdraw());
-      PushWorker.Key key = () -> p.key().read().tsig();
-      this.pushes.add(new PushWorker(rule, target, key, snapshot, nanos, journal));
+      this.pushes.add(new PushWorker(rule, target, p.key(), snapshot, nanos, journal));
     }
     zone.ifPresent(all::add);
     all.addAll(notifies);

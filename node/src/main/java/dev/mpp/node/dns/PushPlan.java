@@ -61,7 +61,8 @@ sealed interface PushPlan {
    */
   static PushPlan of(Wanted wanted, long ttl, Observed observed, Optional<EpochMark> written) {
     if (observed.alias()) {
-      return new Blocked("the name is a CNAME there; remove it");
+      return new Blocked(
+          "the name is a CNAME there; remove it, or below a wildcard give it an A record");
     }
     if (observed.marks().isEmpty()) {
       return new Update(Optional.empty(), new EpochMark(wanted.epoch(), 1, wanted.owner()));

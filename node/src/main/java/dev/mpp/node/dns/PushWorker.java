@@ -12,7 +12,8 @@ import org.xbill.DNS.TSIG;
 
 /**
  * Keeps one name at one server as {@link PushRule} wants it, on a thread of its own: reads what is
- * there, changes it, and reads it again until it is confirmed; looks again every 5 s.
+ * there, changes it, and reads it again until it is confirmed; looks again every 5 s. A site that
+ * stands by only reads, once a minute: its key and its way are not first tried at a failover.
  *
  * <p>The rule is asked again, by the clock, before every message that changes something. What is
  * still on its way when the lease ends is stopped by the server: see {@link EpochMark}.
@@ -20,12 +21,8 @@ import org.xbill.DNS.TSIG;
 final class PushWorker extends Teller {
   private static final long LOOK_MILLIS = 1000;
   private static final long RECHECK_NANOS = 5_000_000_000L;
+  private static final long STANDBY_NANOS = 60_000_000_000L;
   private static final long ALARM_NANOS = 5_000_000_000L;
-
-  /** Reads the key anew: it may have been changed. */
-  interface Key {
-    TSIG read() throws IOException;
-  }
 
   /** What happened, counted. */
   enum Result {
@@ -43,7 +40,7 @@ final class PushWorker extends Teller {
 
   final DynamicUpdate target;
   private final PushRule rule;
-  private final Key key;
+  private final DnsOutbound.KeySource key;
   private final Supplier<@Nullable NodeSnapshot> snapshot;
   private final LongSupplier nanos;
   private final Consumer<Journal> journal;
@@ -55,7 +52,7 @@ final class PushWorker extends Teller {
   private int failures;
   private boolean tcp;
   private Optional<Result> reported = Optional.empty();
-  private volatile Told told = new Told(Optional.empty(), 0, 0, "");
+  private volatile Told told;
 
   /**
    * For the screens.
@@ -80,7 +77,7 @@ final class PushWorker extends Teller {
   PushWorker(
       PushRule rule,
       DynamicUpdate target,
-      Key key,
+      DnsOutbound.KeySource key,
       Supplier<@Nullable NodeSnapshot> snapshot,
       LongSupplier nanos,
       Consumer<Journal> journal) {
@@ -91,6 +88,8 @@ final class PushWorker extends Teller {
     this.snapshot = snapshot;
     this.nanos = nanos;
     this.journal = journal;
+    nextAt = nanos.getAsLong();
+    told = new Told(Optional.empty(), nextAt, 0, "");
   }
 
   private Optional<PushPlan.Wanted> wanted() {
@@ -110,21 +109,26 @@ final class PushWorker extends Teller {
       failures = 0;
       told = new Told(wanted, now, 0, "");
     }
-    if (wanted.isPresent() && nextAt - now <= 0) {
-      attempt(wanted.get());
+    NodeSnapshot seen = snapshot.get();
+    if (nextAt - now <= 0 && seen != null && seen.local().pool(rule.service()).isPresent()) {
+      attempt(wanted);
       now = nanos.getAsLong();
     }
     return wanted.isEmpty() ? LOOK_MILLIS : Math.clamp((nextAt - now) / 1_000_000, 1, LOOK_MILLIS);
   }
 
-  private void attempt(PushPlan.Wanted wanted) {
+  private void attempt(Optional<PushPlan.Wanted> wanted) {
     try {
-      TSIG with = key.read();
-      PushPlan plan = PushPlan.of(wanted, target.ttl(), target.observe(with, tcp), written);
-      switch (plan) {
-        case PushPlan.Done done -> confirm(wanted, done.mark());
+      TSIG with = key.read(failures > 0).tsig();
+      PushPlan.Observed there = target.observe(with, tcp);
+      if (wanted.isEmpty()) {
+        well(STANDBY_NANOS);
+        return;
+      }
+      switch (PushPlan.of(wanted.get(), target.ttl(), there, written)) {
+        case PushPlan.Done done -> confirm(wanted.get(), done.mark());
         case PushPlan.Blocked blocked -> trouble(Result.BLOCKED, blocked.why());
-        case PushPlan.Update update -> update(wanted, update, with);
+        case PushPlan.Update update -> update(wanted.get(), update, with);
       }
     } catch (IOException e) {
       tcp = !tcp; // where one is filtered the other may pass
@@ -151,16 +155,20 @@ final class PushWorker extends Teller {
   }
 
   private void confirm(PushPlan.Wanted wanted, EpochMark mark) {
-    long now = nanos.getAsLong();
     counted(Result.CONFIRMED);
     if (!Optional.of(wanted).equals(confirmed) || reported.isPresent()) {
       confirmed = Optional.of(wanted);
       reported = Optional.empty();
       report(wanted, mark.text(), "confirmed by the server: " + text(wanted));
     }
-    told = new Told(Optional.of(wanted), told.since(), now, "");
+    well(RECHECK_NANOS);
+  }
+
+  private void well(long pause) {
+    long now = nanos.getAsLong();
+    told = new Told(tried, told.since(), now, "");
     failures = 0;
-    nextAt = now + RECHECK_NANOS;
+    nextAt = now + pause;
   }
 
   private void trouble(Result result, String why) {
@@ -196,7 +204,7 @@ final class PushWorker extends Teller {
   String line() {
     Told now = told;
     if (now.wanted().isEmpty()) {
-      return what() + ": not this site's to say at present";
+      return what() + ": not this site's to say at present" + now.why();
     }
     PushPlan.Wanted wanted = now.wanted().get();
     long at = now.confirmedAt();
@@ -208,10 +216,13 @@ final class PushWorker extends Teller {
   @Override
   Optional<String> alarm() {
     Told now = told;
-    boolean open = now.wanted().isPresent() && now.confirmedAt() == 0;
-    return open && nanos.getAsLong() - now.since() > ALARM_NANOS
+    if (now.confirmedAt() != 0 || nanos.getAsLong() - now.since() <= ALARM_NANOS) {
+      return Optional.empty();
+    }
+    return now.wanted().isPresent()
         ? Optional.of(what() + " is not confirmed for " + seconds(now.since()) + " s" + now.why())
-        : Optional.empty();
+        : Optional.of(what() + " would fail here after a failover" + now.why())
+            .filter(_ -> !now.trouble().isEmpty());
   }
 
   private long seconds(long since) {

@@ -85,7 +85,8 @@ public final class ZoneNotify extends Teller {
     notify.getHeader().setFlag(Flags.AA);
     notify.addRecord(Record.newRecord(zone, Type.SOA, DClass.IN), Section.QUESTION);
     try {
-      Optional<TSIG> with = key.isEmpty() ? Optional.empty() : Optional.of(key.get().read().tsig());
+      Optional<TSIG> with =
+          key.isEmpty() ? Optional.empty() : Optional.of(key.get().read(false).tsig());
       int rcode = new DnsClient(server, TIMEOUT, with).exchange(notify, false).getRcode();
       if (rcode == Rcode.NOERROR) {
         counted(Result.ACKNOWLEDGED);

@@ -204,7 +204,7 @@ public final class DnsSettings {
     for (DnsConfig.Secondary s : dns.secondaries().map(d -> d.servers()).orElse(List.of())) {
       // As it was read for transfers: a secondary that has another one refuses, and status says so.
       TsigKey read = s.key().isPresent() ? key(s.key().get()) : null;
-      Optional<DnsOutbound.KeySource> key = Optional.ofNullable(read).map(k -> () -> k);
+      Optional<DnsOutbound.KeySource> key = Optional.ofNullable(read).map(k -> _ -> k);
       s.notified()
           .forEach(at -> told.add(new DnsOutbound.Secondary(HostPort.literal(at, 53), key)));
     }
@@ -220,10 +220,9 @@ public final class DnsSettings {
         : Optional.of(new DnsOutbound(tables, zones, told, pushes, snapshot, nanos, journal));
   }
 
-  /** Read anew each time: a key is needed seldom, and may have been changed. */
-  private static DnsOutbound.KeySource source(Secret secret) {
-    return () -> {
-      secret.forget();
+  static DnsOutbound.KeySource source(Secret secret) {
+    return failed -> {
+      boolean unused = failed && secret.refused(secret.reveal());
       return key(secret);
     };
   }

@@ -88,8 +88,7 @@ abstract class AtPrimary {
         () -> tables,
         Optional.of(zones),
         told.stream()
-            .map(
-                a -> new DnsOutbound.Secondary(a, Optional.of(() -> TsigKey.parse(RealServer.KEY))))
+            .map(a -> new DnsOutbound.Secondary(a, Optional.of(_ -> TsigKey.parse(RealServer.KEY))))
             .toList(),
         List.of(),
         snapshot::get,

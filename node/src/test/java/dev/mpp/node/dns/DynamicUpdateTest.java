@@ -15,6 +15,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.checkpoints.dns.DnsClient;
 import dev.mpp.core.event.SiteCommand;
+import dev.mpp.dns.transfer.TsigKey;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -31,7 +32,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Name;
 import org.xbill.DNS.Rcode;
-import org.xbill.DNS.TSIG;
 import org.xbill.DNS.Type;
 import org.xbill.DNS.Update;
 
@@ -40,7 +40,7 @@ class DynamicUpdateTest {
   private static final String ZONE = "provider.test";
   private static final String NAME = "mysql.provider.test";
   private static final String MARK = "_mpp." + NAME;
-  private static final TSIG KEY = new TSIG(TSIG.HMAC_SHA256, "test.key.", RealServer.SECRET);
+  private static final TsigKey KEY = TsigKey.parse("test.key hmac-sha256 " + RealServer.SECRET);
   private static final long TTL = 5;
 
   /** Nothing here depends on how fast the machine is. */
@@ -62,6 +62,7 @@ class DynamicUpdateTest {
 
   @TempDir private Path dir;
   @AutoClose private RealServer server;
+  private long now = NOW;
   private final AtomicReference<NodeSnapshot> snapshot = new AtomicReference<>();
   private final List<SiteCommand.Journal> journal = new CopyOnWriteArrayList<>();
 
@@ -80,13 +81,13 @@ class DynamicUpdateTest {
         PATIENCE);
   }
 
-  private PushWorker worker(String name, boolean withdraw, TSIG key) {
+  private PushWorker worker(String name, boolean withdraw, TsigKey key) {
     return new PushWorker(
         new PushRule(SERVICE, 6 * S, withdraw),
         target(name),
-        () -> key,
+        _ -> key,
         snapshot::get,
-        () -> NOW,
+        () -> now,
         journal::add);
   }
 
@@ -145,7 +146,7 @@ class DynamicUpdateTest {
 
     for (Update late : List.of(delayed, delayedFirst)) {
       Message answer =
-          new DnsClient(server.address, PATIENCE, Optional.of(KEY)).exchange(late, true);
+          new DnsClient(server.address, PATIENCE, Optional.of(KEY.tsig())).exchange(late, true);
       int expected = late == delayed ? Rcode.NXRRSET : Rcode.YXRRSET;
       assertEquals(Rcode.string(expected), Rcode.string(answer.getRcode()));
     }
@@ -182,10 +183,9 @@ class DynamicUpdateTest {
     PushWorker alias = worker("alias." + ZONE, false, KEY);
     alias.step();
     assertContains(alias.line(), "is a CNAME there");
-    TSIG wrong =
-        new TSIG(TSIG.HMAC_SHA256, "test.key.", "YW5vdGhlciBzZWNyZXQgb2YgYSB0ZXN0LCBsb25nLg==");
-    TSIG unknown = new TSIG(TSIG.HMAC_SHA256, "other.key.", RealServer.SECRET);
-    for (TSIG key : List.of(wrong, unknown)) {
+    var wrong = TsigKey.parse("test.key hmac-sha256 YW5vdGhlciBzZWNyZXQgb2YgYSB0ZXN0LCBsb25nLg==");
+    var unknown = TsigKey.parse("other.key hmac-sha256 " + RealServer.SECRET);
+    for (TsigKey key : List.of(wrong, unknown)) {
       PushWorker worker = worker(NAME, false, key);
       worker.step();
       assertEquals(1, worker.count(PushWorker.Result.FAILED));
@@ -199,8 +199,17 @@ class DynamicUpdateTest {
             Name.fromConstantString("mysql.elsewhere.test."),
             TTL,
             PATIENCE);
-    assertThrows(IOException.class, () -> elsewhere.send(update, Set.of("192.0.2.1"), KEY, true));
+    assertThrows(
+        IOException.class, () -> elsewhere.send(update, Set.of("192.0.2.1"), KEY.tsig(), true));
     assertFalse(journal.isEmpty());
+
+    snapshot.set(active(SITE1, 7).seenBy(SITE2).snapshot());
+    List<PushWorker> standbys = List.of(worker(NAME, false, KEY), worker(NAME, false, wrong));
+    standbys.forEach(PushWorker::step);
+    now += 6 * S;
+    assertEquals(Optional.empty(), standbys.getFirst().alarm());
+    assertContains(standbys.getLast().alarm().orElseThrow(), "would fail here after a failover");
+    assertEquals("NXDOMAIN", server.says(NAME, Type.A), "a standby only reads");
   }
 
   /** Several writers of one epoch: the server takes one update at a time, and all come to rest. */
@@ -210,16 +219,18 @@ class DynamicUpdateTest {
     start(program);
     settle(worker(NAME, false, KEY));
     DynamicUpdate target = target(NAME);
-    PushPlan.Observed seen = target.observe(KEY, true);
+    PushPlan.Observed seen = target.observe(KEY.tsig(), true);
     assertEquals(List.of("mpp epoch=7 change=1 site=site1"), seen.marks());
     PushPlan plan =
         PushPlan.of(
             new PushPlan.Wanted(7, "site1", Set.of("198.51.100.3")), TTL, seen, Optional.empty());
     PushPlan.Update update = assertInstanceOf(PushPlan.Update.class, plan);
     assertEquals(
-        DynamicUpdate.Outcome.ACCEPTED, target.send(update, Set.of("198.51.100.3"), KEY, true));
+        DynamicUpdate.Outcome.ACCEPTED,
+        target.send(update, Set.of("198.51.100.3"), KEY.tsig(), true));
     assertEquals(
-        DynamicUpdate.Outcome.OVERTAKEN, target.send(update, Set.of("198.51.100.4"), KEY, true));
+        DynamicUpdate.Outcome.OVERTAKEN,
+        target.send(update, Set.of("198.51.100.4"), KEY.tsig(), true));
     PushWorker worker = worker(NAME, false, KEY);
     settle(worker);
     assertEquals("5 198.51.100.1", server.says(NAME, Type.A));

@@ -357,6 +357,9 @@ abstract class DivergenceContract extends RealPair {
       boolean waits = !mariaDb && server != chained;
       assertEquals(waits ? 1 : 0, done.exit(), said);
       assertEquals(waits, said.contains(chained + " has them, too"), said);
+      if (waits) { // the same line again: it has no log of them any more, and needs no copy
+        rejoin(server, file, managed).exits(1).says(chained + " has them, too");
+      }
       assertEquals(waits, !two.executed().contains(managed.get(all.indexOf(server)).executed()));
     }
     second.run("INSERT INTO app.t (id, v) VALUES (1001, 201)");

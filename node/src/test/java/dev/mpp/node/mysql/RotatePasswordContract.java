@@ -117,6 +117,8 @@ abstract class RotatePasswordContract extends RealServers {
     rotate(1, "--finish").complains("interrupted");
     rotate(0);
     assertEquals("Half-way-1234", present());
+    Path third = Files.writeString(dir.resolve("third"), "A-third-5678");
+    rotate(mariaDb ? 0 : 1, "--new-password-file", third.toString());
     for (ServerProcess s : servers()) {
       assertTrue(takes(s, "mpp", OLD) && takes(s, "mpp", "Half-way-1234"), "both");
     }

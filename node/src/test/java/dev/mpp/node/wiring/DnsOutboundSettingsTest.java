@@ -17,6 +17,7 @@ import dev.mpp.node.config.yaml.Problem;
 import dev.mpp.node.dns.DnsTables;
 import dev.mpp.node.http.Samples;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -84,6 +85,13 @@ final class DnsOutboundSettingsTest {
     assertEquals("db.provider.test", second.name());
     assertTrue(second.withdraw());
     assertEquals(DnsSettings.key(first.key()), DnsSettings.key(second.key()), "one file");
+
+    Files.move(dir.resolve("xfr.key"), dir.resolve("gone"));
+    for (boolean failed : List.of(false, true)) {
+      assertEquals(
+          DnsSettings.key(first.key()), DnsSettings.source(second.key()).read(failed), "kept");
+    }
+    Files.move(dir.resolve("gone"), dir.resolve("xfr.key"));
 
     DnsTables tables = DnsSettings.verified(config, () -> 0);
     assertEquals(

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -67,7 +68,7 @@ public record KnownServersFile(Path path) implements KnownServers {
     Path target = Files.exists(path) ? path.toRealPath() : path.toAbsolutePath();
     Path complete = Files.createTempFile(target.getParent(), ".known-servers-", "");
     try {
-      Files.write(complete, all);
+      Files.write(complete, all, StandardOpenOption.SYNC);
       // Nothing in it is secret, and MPP runs as another user than who writes it.
       Files.setPosixFilePermissions(complete, PosixFilePermissions.fromString("rw-r--r--"));
       Path unused = Files.move(complete, target, StandardCopyOption.ATOMIC_MOVE);

@@ -79,6 +79,11 @@ public record PasswordChange(ServerSession server, List<Account> accounts) {
     return accounts.stream().anyMatch(Account::two);
   }
 
+  /** Whether adding that one ends one that it takes: MySQL keeps no third. */
+  public boolean displaces(String password) {
+    return !server.mariaDb() && accounts.stream().anyMatch(a -> a.two() && !a.has(password));
+  }
+
   /** What puts that one beside those it takes; empty when it takes it already. */
   public List<Step> adding(String password) {
     return accounts.stream().filter(a -> !a.has(password)).map(a -> a.adding(password)).toList();

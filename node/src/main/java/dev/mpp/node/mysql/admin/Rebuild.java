@@ -180,7 +180,7 @@ public record Rebuild(
     }
     String why = last == null ? "" : " (" + last.getMessage() + ")";
     throw new IOException(
-        "%s does not answer %d s after the copy: start it, then run mpp rejoin again%s"
+        "%s does not answer %d s after the copy: start it, then run this again with --copy%s"
             .formatted(server, limit.toSeconds(), why),
         last);
   }

@@ -70,6 +70,7 @@ public final class TakeBack {
   private final Comparing compared;
   private final List<Change> changes = new ArrayList<>();
   private String format = "";
+  private boolean begun;
   private Optional<Transaction> first = Optional.empty();
   private Optional<String> obstacle = Optional.empty();
 
@@ -116,7 +117,8 @@ public final class TakeBack {
   }
 
   private TakeBack look(ServerSession server) throws IOException, SQLException {
-    if (done(server.connection())) {
+    begun = done(server.connection());
+    if (begun) {
       return this;
     }
     List<Transaction> all = BinlogReader.all(server, compared.lacking());
@@ -180,6 +182,11 @@ public final class TakeBack {
   /** Where they begin, so that a large binary log is searched once; empty when not known. */
   public Optional<Transaction> first() {
     return first;
+  }
+
+  /** Whether an earlier run has taken the rows back: nothing is left to save, or to give up. */
+  public boolean begun() {
+    return begun;
   }
 
   /** False also where that is not known. */

@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_304,
+          "core", 20_331,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
           "node", 52_179,
           "deploy", 3_267,
-          "chaos-tests", 18_016,
+          "chaos-tests", 18_035,
           "lab", 795,
           "testkit", 555);
 

@@ -66,6 +66,9 @@ final class SimAlone {
     /** Cut off from MPP. */
     boolean cut;
 
+    /** That is done by a firewall which refuses; applications write. */
+    boolean refuses;
+
     /** Cut off from the other servers. */
     boolean isolated;
 
@@ -294,6 +297,7 @@ final class SimAlone {
       case SiteCommand.StartReplication r -> change(r.node(), r.commandId(), s -> {});
       case SiteCommand.SemiSync c -> change(c.node(), c.commandId(), s -> {});
       case SiteCommand.LeaveOpen l -> leaveOpen(l);
+      case SiteCommand.PollWithin p when p.delay() == 0 -> reply(20, () -> poll(server(p.node())));
       case SiteCommand.End e -> kill();
       case SiteCommand.HoldDeadMan h -> server(h.node()).allowedUntil = h.until();
       case SiteCommand.TakeDeadMan t -> server(t.node()).allowedUntil = t.until();
@@ -390,11 +394,12 @@ final class SimAlone {
           if (s.up && !s.cut) {
             closed(s, "a fence");
           }
-          return !s.cut; // where nothing listens it is refused
+          return !s.cut || s.refuses; // where nothing listens it is refused
         };
     Consumer<Boolean> answer =
         safe -> {
-          String outcome = !safe ? "FAILED" : server(f.node()).up ? "FENCED" : "DOWN";
+          Server s = server(f.node());
+          String outcome = !safe ? "FAILED" : s.up && !s.refuses ? "FENCED" : "DOWN";
           event(new SiteEvent.FenceDone(SERVICE, f.node(), f.commandId(), safe, outcome, 1, ""));
         };
     send(f.node(), 100, 1500, effect, answer);
@@ -421,7 +426,7 @@ final class SimAlone {
 
   private void poll(Server s) {
     if (!s.up || s.cut) {
-      PollTrouble trouble = s.cut ? PollTrouble.NO_ANSWER : PollTrouble.REFUSED;
+      PollTrouble trouble = s.cut && !s.refuses ? PollTrouble.NO_ANSWER : PollTrouble.REFUSED;
       event(new SiteEvent.NodeUnreachable(SERVICE, s.address, trouble, trouble.text(""), 0));
       return;
     }
@@ -430,10 +435,11 @@ final class SimAlone {
     Optional<ServerFacts.Replication> replication = Optional.empty();
     if (from != null) {
       boolean receives = !said && s.receivesFrom(from);
+      GtidSet has = receives && from.refuses && from.open() ? GtidSet.parse("0-1-" + steps) : DATA;
       replication =
           Optional.of(
               new ServerFacts.Replication(
-                  from.address.toString(), !said, receives, true, "", OptionalLong.of(0), DATA));
+                  from.address.toString(), !said, receives, true, "", OptionalLong.of(0), has));
     }
     var facts =
         new ServerFacts("11.4", s.readOnly, DATA, replication, ServerFacts.SemiSync.OFF, true);
@@ -517,7 +523,7 @@ final class SimAlone {
 
   private void strike() {
     Server s = chance.of(servers);
-    int what = chance.below(10);
+    int what = chance.below(11);
     if (what > 3) {
       troubledAt = now;
       undisturbed = null;
@@ -552,7 +558,24 @@ final class SimAlone {
         s.isolated = true;
         tell(s.address + " is cut off from everybody");
       }
-      default -> mend();
+      case 9 -> mend();
+      default -> firewall(s);
+    }
+  }
+
+  /** Only a replica shows that the open server is not down; then that one is cut off, too. */
+  private void firewall(Server s) {
+    mend();
+    pass(CALM);
+    if (controller != null && pool == whole && servers.size() > 1 && left(s)) {
+      tell("a firewall refuses MPP at " + s.address);
+      s.cut = true;
+      s.refuses = true;
+      pass(chance.ms(6_000, 20_000));
+      s.isolated = true;
+      pass(CALM);
+      s.refuses = false;
+      mend();
     }
   }
 

@@ -108,12 +108,17 @@ final class Fences {
 
   // ---- until it is verified ------------------------------------------------------------------
 
-  void fenceDone(SiteEvent.FenceDone e, StepContext turn) {
+  void fenceDone(SiteEvent.FenceDone done, StepContext turn) {
+    NodeTrack t = state.trackOrNull(done.node());
+    SiteEvent.FenceDone e =
+        t != null && t.firewalled && done.outcome().equals("DOWN")
+            ? new SiteEvent.FenceDone(
+                state.name(), t.address, done.commandId(), false, "FAILED", 0, NodeTrack.FIREWALL)
+            : done;
     Promotion p = state.openings.current();
     if (p != null && p.fenceDone(e)) {
       hook(e, null, turn);
     }
-    NodeTrack t = state.trackOrNull(e.node());
     if (t == null || !t.fence.answered(e, turn)) {
       return;
     }

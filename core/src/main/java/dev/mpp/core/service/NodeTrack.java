@@ -104,6 +104,11 @@ public final class NodeTrack {
   /** Since when its count has none too many, while nobody knows who has left; or NEVER. */
   private long fellAt = LeaseClock.NEVER;
 
+  static final String FIREWALL = "it runs, and a firewall refuses MPP";
+
+  /** It went on committing while its port refused MPP: no refusal counts until it answers. */
+  boolean firewalled;
+
   /** By its last poll: its receiver runs, or tries to. */
   public boolean receives;
 
@@ -292,6 +297,7 @@ public final class NodeTrack {
     facts = next;
     answer = Optional.of(next);
     deadManUnseen = false;
+    firewalled = false;
     factsAt = now;
     askedBefore = askedAt;
     askedAt = asked;

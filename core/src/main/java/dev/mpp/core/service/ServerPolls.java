@@ -39,6 +39,9 @@ final class ServerPolls {
   /** Heartbeats and the polls that see them come more often. */
   private static final long GROWTH = 3_000_000_000L;
 
+  /** A server that shuts down closes its port first, and its replicas' sessions by then. */
+  private static final long LAST_WORDS = 2_500_000_000L;
+
   /** By then those that followed a server while it was ACTIVE have another source. */
   private static final long MOVED_ON = 5_000_000_000L;
 
@@ -265,9 +268,15 @@ final class ServerPolls {
     return true;
   }
 
-  void unreachable(SiteEvent.NodeUnreachable e, StepContext turn) {
-    NodeTrack t = state.trackOrNull(e.node());
+  void unreachable(SiteEvent.NodeUnreachable poll, StepContext turn) {
+    NodeTrack t = state.trackOrNull(poll.node());
     if (t != null) {
+      var none = PollTrouble.UNREACHABLE;
+      SiteEvent.NodeUnreachable e =
+          t.firewalled && poll.trouble() == PollTrouble.REFUSED
+              ? new SiteEvent.NodeUnreachable(
+                  poll.service(), t.address, none, none.text(NodeTrack.FIREWALL), poll.wallMillis())
+              : poll;
       t.unreachable(e.trouble(), turn.now(), e.wallMillis());
       trouble(t, e.trouble(), e.error(), turn);
       remember(t.address, turn);
@@ -349,7 +358,8 @@ final class ServerPolls {
    * <pre>
    * what the polls meet                   a replica receives more             otherwise
    * ------------------------------------  ----------------------------------  ----------------------
-   * refused, shutting down                no opinion is asked                 dead
+   * shutting down                         no opinion is asked                 dead
+   * refused                               a firewall's word: as silence       dead
    * silence: time-outs, a broken session  kept, 3 s from the last growth      dead
    * an error of the server itself         kept, 3 s from the last growth      kept until one could
    *                                                                           have shown it, then dead
@@ -365,7 +375,8 @@ final class ServerPolls {
    */
   private String serves(SiteEvent.NodeUnreachable poll, StepContext turn) {
     silentSince = LeaseClock.since(true, silentSince, turn.now());
-    if (poll.trouble().gone() || state.cluster() || !state.lease.mayAct(turn.now())) {
+    boolean refused = poll.trouble() == PollTrouble.REFUSED;
+    if ((poll.trouble().gone() && !refused) || state.cluster() || !state.lease.mayAct(turn.now())) {
       return "";
     }
     if (poll.trouble() == PollTrouble.NO_RIGHT) {
@@ -380,7 +391,16 @@ final class ServerPolls {
       boolean own = site.equals(state.self());
       for (Sighting s : state.servers(site, turn)) {
         GtidSet received = s.facts().map(f -> received(f, poll.node())).orElse(null);
-        if (received == null || s.node().equals(poll.node()) || (own && s.at() < silentSince)) {
+        if (received == null
+            || s.node().equals(poll.node())
+            || (refused && !s.known().hasSource(poll.node()))) {
+          continue;
+        }
+        if (own && refused) {
+          state.pollWithin(
+              s.node(), 0, turn); // refusals end the ladder within one of its intervals
+        }
+        if (own && s.at() < silentSince) {
           continue;
         }
         askable = true;
@@ -390,6 +410,8 @@ final class ServerPolls {
         }
       }
     }
+    state.track(poll.node()).firewalled |=
+        refused && !witness.isEmpty() && turn.now() - silentSince > LAST_WORDS;
     boolean early = turn.now() - silentSince < settled + GROWTH;
     return witness.isEmpty() && poll.trouble().alive() && askable && early
         ? "it says so itself; waiting for what its replicas receive"

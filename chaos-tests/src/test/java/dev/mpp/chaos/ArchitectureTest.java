@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_331,
+          "core", 20_335,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_179,
+          "node", 52_173,
           "deploy", 3_267,
           "chaos-tests", 18_035,
           "lab", 795,

@@ -21,6 +21,7 @@ import dev.mpp.core.pool.PoolState;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -39,8 +40,8 @@ final class ServerPolls {
   /** Heartbeats and the polls that see them come more often. */
   private static final long GROWTH = 3_000_000_000L;
 
-  /** A server that shuts down closes its port first, and its replicas' sessions by then. */
-  private static final long LAST_WORDS = 2_500_000_000L;
+  /** A server that shuts down closes its port first, and sends its last commits by then. */
+  private static final long LAST_WORDS = 1_000_000_000L;
 
   /** By then those that followed a server while it was ACTIVE have another source. */
   private static final long MOVED_ON = 5_000_000_000L;
@@ -60,6 +61,7 @@ final class ServerPolls {
   private final Map<NodeAddress, Position> positions = new HashMap<>();
 
   private long silentSince = LeaseClock.NEVER;
+  private long refusedSince = LeaseClock.NEVER;
 
   /** Since when the ACTIVE node has no space for commits. */
   private long fullSince = LeaseClock.NEVER;
@@ -102,6 +104,7 @@ final class ServerPolls {
     trouble(t, null, "", turn);
     if (active) {
       silentSince = LeaseClock.NEVER;
+      refusedSince = LeaseClock.NEVER;
       positions.clear();
     }
     if (t.receiverChanged() || state.asked) {
@@ -359,7 +362,7 @@ final class ServerPolls {
    * what the polls meet                   a replica receives more             otherwise
    * ------------------------------------  ----------------------------------  ----------------------
    * shutting down                         no opinion is asked                 dead
-   * refused                               a firewall's word: as silence       dead
+   * refused                               if it is here: a firewall, silence  dead
    * silence: time-outs, a broken session  kept, 3 s from the last growth      dead
    * an error of the server itself         kept, 3 s from the last growth      kept until one could
    *                                                                           have shown it, then dead
@@ -376,6 +379,7 @@ final class ServerPolls {
   private String serves(SiteEvent.NodeUnreachable poll, StepContext turn) {
     silentSince = LeaseClock.since(true, silentSince, turn.now());
     boolean refused = poll.trouble() == PollTrouble.REFUSED;
+    refusedSince = refused ? LeaseClock.since(true, refusedSince, turn.now()) : refusedSince;
     if ((poll.trouble().gone() && !refused) || state.cluster() || !state.lease.mayAct(turn.now())) {
       return "";
     }
@@ -393,10 +397,10 @@ final class ServerPolls {
         GtidSet received = s.facts().map(f -> received(f, poll.node())).orElse(null);
         if (received == null
             || s.node().equals(poll.node())
-            || (refused && !s.known().hasSource(poll.node()))) {
+            || (refused && !(own && s.known().hasSource(poll.node())))) {
           continue;
         }
-        if (own && refused) {
+        if (refused) {
           state.pollWithin(
               s.node(), 0, turn); // refusals end the ladder within one of its intervals
         }
@@ -407,11 +411,11 @@ final class ServerPolls {
         boolean younger = own || turn.now() - silentSince >= settled;
         if (younger && grows(s.node(), received.advance(), turn.now())) {
           witness = "the replica " + s.node() + " still receives from it";
+          long grewAt = Objects.requireNonNull(positions.get(s.node())).grewAt();
+          state.track(poll.node()).firewalled |= refused && grewAt - refusedSince > LAST_WORDS;
         }
       }
     }
-    state.track(poll.node()).firewalled |=
-        refused && !witness.isEmpty() && turn.now() - silentSince > LAST_WORDS;
     boolean early = turn.now() - silentSince < settled + GROWTH;
     return witness.isEmpty() && poll.trouble().alive() && askable && early
         ? "it says so itself; waiting for what its replicas receive"

@@ -15,8 +15,11 @@ import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.core.plan.Facts;
 import dev.mpp.core.plan.HandPlay;
+import dev.mpp.core.plan.Sites;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** An ACTIVE server that its own site cannot poll, and what the other site's replica receives. */
 final class ReplicaEvidenceTest extends HandPlay {
@@ -103,6 +106,25 @@ final class ReplicaEvidenceTest extends HandPlay {
   void nobodyIsAskedAboutAServerThatIsGone() {
     fail(PollTrouble.REFUSED, 1_000, 200, true);
     fails();
+  }
+
+  /** A firewall; the last commits of a shutdown; a crash after a long trouble. */
+  @ParameterizedTest
+  @CsvSource({"0, 2000, false", "0, 600, true", "5000, 200, true"})
+  void aRefusalIsNoDeathWhileAReplicaHereGoesOnReceiving(long full, long grows, boolean down) {
+    ledger = Sites.servedLastBy(S, A);
+    start(NODE, SECOND);
+    becomeActive();
+    poll(writable());
+    for (long at = -full; state() == State.ACTIVE && at < 9_000; at += 200) {
+      renewed(200);
+      PollTrouble met = at < 0 ? PollTrouble.TOO_MANY_CONNECTIONS : PollTrouble.REFUSED;
+      event(new SiteEvent.NodeUnreachable(S, NODE, met, met.text(""), 0));
+      poll(SECOND, replica("0-1-" + (at < grows ? ++received : received)).from(NODE));
+    }
+    long fence = last(SiteCommand.FenceNode.class).commandId();
+    event(new SiteEvent.FenceDone(S, NODE, fence, true, "DOWN", 0, ""));
+    assertEquals(down, journal("fence").stream().anyMatch(j -> j.to().equals("FENCED")));
   }
 
   /** What arrives in the first moments was received before. */

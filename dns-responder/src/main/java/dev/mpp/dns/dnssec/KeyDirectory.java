@@ -7,6 +7,7 @@ import java.nio.channels.SeekableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
@@ -262,7 +263,8 @@ public record KeyDirectory(Path path) {
       Channels.newOutputStream(out).write(text.getBytes(StandardCharsets.UTF_8));
     }
     if (Files.exists(file)) {
-      Files.setOwner(next, Files.getOwner(file)); // root runs this, and MPP has to read it
+      // Root runs this, and MPP has to read it.
+      Files.setAttribute(next, "owner:owner", Files.getOwner(file), LinkOption.NOFOLLOW_LINKS);
     }
     Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }

@@ -138,11 +138,7 @@ final class Donor {
 
   /** Whether MPP has an order to keep it failed: it is not the ACTIVE. */
   static boolean held(Cli cli, NodeAddress server) {
-    try {
-      return shown(cli.quietNodes().status(), server).filter(NodeView::held).isPresent();
-    } catch (CliFailure e) {
-      return false; // no MPP answers
-    }
+    return shown(cli.quietNodes().status(), server).filter(NodeView::held).isPresent();
   }
 
   /** By its own site; empty while that is not heard. */

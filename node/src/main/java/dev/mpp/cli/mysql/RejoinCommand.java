@@ -447,9 +447,7 @@ public final class RejoinCommand extends ServersCommand {
       String next =
           copied
               ? " with a new copy of the data"
-              : Donor.held(cli(), session.address())
-                  ? ", and stays taken out: mpp status says why. After a copy that broke off, add --copy"
-                  : ". A failed server is taken back after the hold-down, or at once, at its own site: mpp recover %1$s";
+              : ". A failed server is taken back after the hold-down, or at once, at its own site: mpp recover %1$s. One that is held stays out: mpp status says why";
       line("%s follows %s" + next, session.address(), active);
       return 0;
     }

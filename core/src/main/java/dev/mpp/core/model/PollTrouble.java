@@ -15,7 +15,8 @@ public enum PollTrouble {
   UNREACHABLE("no way to the host", Word.SILENCE),
   CONNECT_TIMEOUT("no connection in time: the host is down, or packets are dropped", Word.SILENCE),
   NO_GREETING(
-      "connected but not greeted in time: the server is frozen or overloaded", Word.SILENCE),
+      "connected but not greeted in time: the server is frozen or overloaded, or waits for reverse DNS",
+      Word.SILENCE),
   NO_ANSWER("no answer in time: the server is frozen or overloaded, or cut off", Word.SILENCE),
   RESET("connection lost", Word.SILENCE),
   TOO_MANY_CONNECTIONS("too many connections", Word.ALIVE),

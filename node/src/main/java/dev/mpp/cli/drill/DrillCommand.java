@@ -71,8 +71,7 @@ import picocli.CommandLine.Parameters;
 public final class DrillCommand extends Subcommand.Ordering {
   /** What can be rehearsed. */
   private enum Failure {
-    SWITCHOVER(
-        "%s → %s, %d s there, and back: writes pause twice, each time for well under a second"),
+    SWITCHOVER("%s → %s, %d s there, and back: writes pause twice, each time for about a second"),
     MANAGER("the process of MPP at %s is restarted: the role and the writes stay"),
     STANDBY(
         "the server of %2$s is stopped by --stop-standby for %3$d s: writes at %1$s may wait for some seconds until it is given up, and without a third server nobody could take over meanwhile");
@@ -198,7 +197,8 @@ public final class DrillCommand extends Subcommand.Ordering {
     } catch (ConfiguredServers.Unusable e) {
       throw CliFailure.usage(e.getMessage());
     } catch (IOException | IllegalArgumentException e) {
-      throw CliFailure.refused("--writer: " + e.getMessage());
+      throw CliFailure.refused(
+          "--writer, who needs CREATE, DROP, INSERT and SELECT in --schema: " + e.getMessage());
     }
   }
 

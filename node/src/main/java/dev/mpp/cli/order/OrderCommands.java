@@ -46,7 +46,7 @@ public final class OrderCommands {
       name = "switchover",
       description = {
         "Moves ACTIVE to another site, or to one server, as planned: no acknowledged write is lost,"
-            + " and writes pause for well under a second.",
+            + " and writes pause for about a second.",
         "The source is fenced only when the target is ready and close behind. If anything fails"
             + " before the role is handed over, the source takes it back by itself.",
       },

@@ -449,8 +449,7 @@ public record ServiceVerdict(
     private String recent(Chronicle.Outage o) {
       String ago = Elapsed.whole((now - o.at()) / 1_000_000);
       return (!o.moved() ? "back " : o.planned() ? "switched over " : "taken over ")
-          + ago
-          + (o.lasted().isEmpty() ? " ago; " : " ago after ")
+          + (o.lasted().isEmpty() ? "at least " + ago + " ago; " : ago + " ago after ")
           + o.cost();
     }
 

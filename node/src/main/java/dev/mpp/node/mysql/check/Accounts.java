@@ -448,7 +448,8 @@ final class Accounts {
     if (existing.contains("%")) {
       advice.add("may log in from anywhere");
     }
-    String where = hosts.equals(List.of("%")) ? " --manager-host HOST" : "";
+    String where =
+        hosts.equals(List.of("%")) ? " --manager-host HOST, once for each host of MPP" : "";
     String remedy = ": mpp mysql prepare --all --narrow" + where;
     return advice.isEmpty() ? "" : "MPP's account " + String.join(" and ", advice) + remedy;
   }

@@ -10,6 +10,7 @@ import dev.mpp.node.config.read.ConfigReport;
 import dev.mpp.node.config.yaml.ConfigException;
 import dev.mpp.node.config.yaml.Problem;
 import dev.mpp.node.ledger.LedgerStartException;
+import dev.mpp.node.ledger.LedgerStorage;
 import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.operator.SystemdNotice;
 import dev.mpp.node.poll.PollClock;
@@ -173,6 +174,7 @@ record Daemon(
             "warning: run by this user, MPP could not keep its data in %s: allow that, or set data-dir"
                 ::formatted)
         .ifPresent(warnings::add);
+    anotherMode(loaded.config()).ifPresent(why -> warnings.add("warning: " + why));
     ConfigReport.print(System.out, loaded, warnings);
     return 0;
   }
@@ -180,10 +182,21 @@ record Daemon(
   /** Why the next process would not start, as far as files show it. */
   static Optional<String> unusable(ConfigReload.Source source) {
     try {
-      tryFiles(source.read().config(), _ -> {}, _ -> {});
-      return Optional.empty();
+      MppConfig config = source.read().config();
+      tryFiles(config, _ -> {}, _ -> {});
+      return anotherMode(config);
     } catch (ConfigException | IOException | UncheckedIOException e) {
       return Optional.of(PlainText.line(String.valueOf(e.getMessage())));
+    }
+  }
+
+  private static Optional<String> anotherMode(MppConfig config) {
+    try {
+      boolean quorum = config.mode() == MppConfig.Mode.QUORUM;
+      LedgerStorage.requireMode(config.dataDir().resolve("ledger"), quorum);
+      return Optional.empty();
+    } catch (LedgerStartException e) {
+      return Optional.ofNullable(e.getMessage());
     }
   }
 

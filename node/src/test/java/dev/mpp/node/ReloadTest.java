@@ -208,6 +208,9 @@ final class ReloadTest {
   @Test
   void itIsNotRestartedIntoWhatWouldNotStart() throws Exception {
     mpp("node restart --dry-run").exits(0);
+    Path quorum = Files.createFile(dir.resolve("data/ledger/member"));
+    mpp("node restart").exits(1).complains("holds the ledger of quorum mode");
+    Files.delete(quorum);
     edit("ttl: 3s", "ttl: 3s\n  dnssec: {keys: keys}");
     mpp("node restart").exits(1).complains("it would not start again", "no such directory");
     mpp("node restart --force --dry-run").exits(0);

@@ -91,7 +91,9 @@ public record DataAtRisk(
 
   private String why() {
     return switch (kind) {
-      case FIRST -> "no server was ACTIVE before" + (nothing() ? "" : ", and " + detail);
+      case FIRST ->
+          "no server was ACTIVE before in this ledger, and only those of mpp.yml count"
+              + (nothing() ? "" : "; " + detail);
       case SAME -> "it was ACTIVE last itself";
       case HANDED_OVER -> "it has everything up to " + detail + ", where ACTIVE was fenced";
       case UNSEEN ->

@@ -84,13 +84,7 @@ public final class LedgerStorage {
    */
   public boolean prepare() {
     try {
-      if (Files.exists(config.storage().resolve(PairStorage.FILE))) {
-        throw new LedgerStartException(
-            ("%s holds the ledger of pair or solo mode. To go on in quorum mode: end MPP at every"
-                    + " site, move this directory away at each, and start once with --bootstrap"
-                    + " (docs/topologies.md)")
-                .formatted(config.storage()));
-      }
+      requireMode(config.storage(), true);
       refuseForeignGroups();
       if (Files.exists(marker)) {
         readMarker();
@@ -230,6 +224,19 @@ public final class LedgerStorage {
     try (Stream<Path> tree = Files.walk(log)) {
       return tree.map(p -> p.getFileName().toString())
           .anyMatch(n -> n.startsWith("log_") || n.startsWith("snapshot."));
+    }
+  }
+
+  /**
+   * @param quorum the mode that is meant
+   * @throws LedgerStartException if the directory has the ledger of another
+   */
+  public static void requireMode(Path directory, boolean quorum) {
+    Stream<String> others = quorum ? Stream.of(PairStorage.FILE) : Stream.of("raft", "member");
+    if (others.map(directory::resolve).anyMatch(Files::exists)) {
+      throw new LedgerStartException(
+          "%s holds the ledger of %s mode. Another mode takes a new one, at all sites together, and writes stop meanwhile: docs/repair.md, A ledger founded anew"
+              .formatted(directory, quorum ? "pair or solo" : "quorum"));
     }
   }
 

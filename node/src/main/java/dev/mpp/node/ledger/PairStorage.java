@@ -46,13 +46,7 @@ public record PairStorage(Path directory, String deployment, SiteId site, String
    */
   public PairStored open(boolean bootstrap) {
     try {
-      if (Files.exists(directory.resolve("raft")) || Files.exists(directory.resolve("member"))) {
-        throw new LedgerStartException(
-            ("%s holds the ledger of quorum mode. If the deployment has really become smaller: end"
-                    + " MPP at every site, move this directory away at each, and start once with"
-                    + " --bootstrap (docs/topologies.md)")
-                .formatted(directory));
-      }
+      LedgerStorage.requireMode(directory, false);
       if (Files.exists(file())) {
         return read();
       }

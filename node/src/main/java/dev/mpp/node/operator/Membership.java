@@ -229,7 +229,10 @@ public record Membership(
           case REPLACE -> order.site() + " votes with its new storage, the lost one no more";
         };
     String voters = String.join(", ", to.stream().map(m -> m.site().name()).sorted().toList());
-    String even = " (an even number tolerates no more failures than one less)";
+    String even =
+        to.size() == 2
+            ? " (both are needed now: add a third; a pair takes a new ledger, see docs/operate.md)"
+            : " (an even number tolerates no more failures than one less)";
     return what
         + "; voters: "
         + voters

@@ -266,7 +266,8 @@ final class Incumbents {
     }
     Stream<SiteId> named =
         switch (command) {
-          case LedgerCommand.OrderSite o -> Stream.of(o.site());
+          case LedgerCommand.OrderSite o -> // an order outlasts its site
+              Stream.of(o.site()).filter(s -> !state.sites().containsKey(s));
           case LedgerCommand.Prefer p -> p.site().stream();
           case LedgerCommand.StartSwitchover m -> Stream.of(m.switchover().target());
           case LedgerCommand.Manage m -> m.next().primary().stream();

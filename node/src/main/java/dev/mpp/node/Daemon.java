@@ -142,14 +142,18 @@ record Daemon(
       complain(String.valueOf(e.getMessage()));
       return WRONG_CONFIGURATION;
     }
+    Optional<String> unnamed = unnamed(config);
+    unnamed.ifPresent(Daemon::complain);
+    return unnamed.isPresent() ? WRONG_CONFIGURATION : run(config, servers);
+  }
+
+  private static Optional<String> unnamed(MppConfig config) {
     List<SiteConfig.Instance> two = config.self().instances();
-    if (!two.isEmpty() && config.instance().isEmpty()) {
-      System.err.printf(
-          "mpp node: site %s has two instances; say --instance %s or --instance %s%n",
-          config.site(), two.getFirst().name(), two.getLast().name());
-      return WRONG_CONFIGURATION;
-    }
-    return run(config, servers);
+    return two.isEmpty() || config.instance().isPresent()
+        ? Optional.empty()
+        : Optional.of(
+            "site %s has two instances; say --instance %s or --instance %s"
+                .formatted(config.site(), two.getFirst().name(), two.getLast().name()));
   }
 
   /** Only checks the configuration, and prints what it says; returns the exit status. */
@@ -184,7 +188,11 @@ record Daemon(
     try {
       MppConfig config = source.read().config();
       tryFiles(config, _ -> {}, _ -> {});
-      return anotherMode(config);
+      Path data = config.dataDir();
+      String moved = "there is no ledger in " + data + ": stop MPP, and move its data-dir there";
+      return unnamed(config)
+          .or(() -> anotherMode(config))
+          .or(() -> Optional.of(moved).filter(_ -> !Files.exists(data.resolve("ledger"))));
     } catch (ConfigException | IOException | UncheckedIOException e) {
       return Optional.of(PlainText.line(String.valueOf(e.getMessage())));
     }

@@ -211,6 +211,9 @@ final class ReloadTest {
     Path quorum = Files.createFile(dir.resolve("data/ledger/member"));
     mpp("node restart").exits(1).complains("holds the ledger of quorum mode");
     Files.delete(quorum);
+    edit("data-dir: data", "data-dir: elsewhere");
+    mpp("node restart").exits(1).complains("there is no ledger in");
+    edit("data-dir: elsewhere", "data-dir: data");
     edit("ttl: 3s", "ttl: 3s\n  dnssec: {keys: keys}");
     mpp("node restart").exits(1).complains("it would not start again", "no such directory");
     mpp("node restart --force --dry-run").exits(0);

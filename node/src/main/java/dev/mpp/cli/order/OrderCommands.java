@@ -277,7 +277,7 @@ public final class OrderCommands {
           .filter(g -> TELLING.contains(g.getKind()))
           .forEach(g -> line("  %s", g.getWhat()));
       if (!s.getActive().isEmpty()) {
-        line("%s holds the role now: a takeover is refused meanwhile.", s.getActive());
+        line("%s holds the role now: nobody takes over before its lease has ended.", s.getActive());
         return;
       }
       boolean alone = status.getPeersCount() == 1 && !status.getPeers(0).getConnected();

@@ -102,7 +102,7 @@ public final class LedgerStorage {
       }
       if (!config.bootstrap() && !config.join() && config.own().votes()) {
         throw new LedgerStartException(
-            ("%s has no ledger in %s. Is the right disk mounted? A new deployment: start every"
+            ("%s has no ledger in %s. Is the right disk mounted, and has data-dir another name now, as with two instances? A new deployment: start every"
                     + " member once with --bootstrap. Otherwise NOT so: a voter that forgot its"
                     + " votes can undo what was agreed. %s")
                 .formatted(config.self(), config.storage(), rejoin(config)));

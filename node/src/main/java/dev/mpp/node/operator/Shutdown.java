@@ -120,7 +120,8 @@ public final class Shutdown {
   }
 
   private Optional<Answer> obstacle(SiteEvent.OperatorRestart order) {
-    String why = "lease.restart-grace is 0, so a restart gives up whatever is held here";
+    String why =
+        "with two instances, or lease.restart-grace 0, a restart gives up whatever is held here";
     String mend = "correct that; if only the environment or the version is new: --force";
     // First: who is told to give --force for the other reason would never hear of it.
     Optional<String> broken = order.ends() ? Optional.empty() : unusable.get();

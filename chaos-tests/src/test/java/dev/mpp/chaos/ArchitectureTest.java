@@ -46,7 +46,7 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_338,
+          "core", 20_337,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
           "node", 52_193,

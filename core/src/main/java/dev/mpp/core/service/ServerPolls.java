@@ -401,8 +401,8 @@ final class ServerPolls {
           continue;
         }
         if (refused) {
-          state.pollWithin(
-              s.node(), 0, turn); // refusals end the ladder within one of its intervals
+          // Refusals end the ladder before its next poll is due.
+          state.pollWithin(s.node(), 0, turn);
         }
         if (own && s.at() < silentSince) {
           continue;

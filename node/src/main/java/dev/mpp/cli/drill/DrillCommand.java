@@ -266,7 +266,7 @@ public final class DrillCommand extends Subcommand.Ordering {
     private final String reason;
 
     private final long began = System.nanoTime();
-    private final long wall = System.currentTimeMillis();
+    private final long wall = System.currentTimeMillis(); // only shown
     private final List<Step> steps = new CopyOnWriteArrayList<>();
     private boolean restored;
     private volatile @Nullable DrillReport ended;

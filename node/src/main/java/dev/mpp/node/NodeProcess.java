@@ -6,8 +6,6 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.SiteEvent.CheckpointResult;
 import dev.mpp.core.event.SiteSettings;
 import dev.mpp.core.lease.LeaseClock;
-import dev.mpp.core.model.NodeAddress;
-import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.State;
 import dev.mpp.core.reach.Verdict;
@@ -345,7 +343,7 @@ final class NodeProcess implements AutoCloseable {
     boolean solo = config.mode() == MppConfig.Mode.SOLO;
     String left = LeftRoles.read(store);
     return new Shutdown(
-        grace, solo, store, left, node::ask, this::active, () -> Daemon.unusable(source), exit);
+        grace, solo, store, left, node::ask, node::snapshot, () -> Daemon.unusable(source), exit);
   }
 
   private SiteController controller(NodeStore store, SiteSettings settings, CheckpointWiring probes)
@@ -468,11 +466,6 @@ final class NodeProcess implements AutoCloseable {
       }
       LockSupport.parkNanos(1_000_000);
     }
-  }
-
-  private List<NodeAddress> active(ServiceName service) {
-    NodeSnapshot now = node.snapshot();
-    return now == null ? List.of() : now.ownActive(service);
   }
 
   /** A supervisor wants this process to end: the role stays here for a while if it can. Blocks. */

@@ -265,7 +265,7 @@ record Divergence(
     /** The rows before and after. */
     void add(BinlogRows rows, RowText text) throws IOException, SQLException {
       to.write(
-          rows.obstacle().map(why -> "\n-- Not all rows may be shown: " + why + "\n").orElse(""));
+          rows.unread().map(why -> "\n-- Not all rows may be shown: " + why + "\n").orElse(""));
       String gtid = "";
       for (BinlogRows.Change change : rows.changes()) {
         if (!change.gtid().equals(gtid)) {

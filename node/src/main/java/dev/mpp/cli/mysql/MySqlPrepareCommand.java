@@ -6,8 +6,10 @@ import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.check.Preparation;
 import dev.mpp.node.mysql.check.Preparation.Line;
 import dev.mpp.node.mysql.check.Preparation.When;
+import dev.mpp.node.mysql.check.ServerCheck;
 import dev.mpp.node.mysql.check.ServerCheck.ReplicationLogin;
 import dev.mpp.node.mysql.check.ServerSession;
+import dev.mpp.node.mysql.sql.Finding;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.node.wiring.ConfiguredServers.Unusable;
 import java.io.IOException;
@@ -100,8 +102,8 @@ public final class MySqlPrepareCommand extends ServersCommand {
       paramLabel = "HOST",
       description =
           "Where MPP connects from, as in an account name, for example 10.0.0.%%; may be repeated."
-              + " It needs all sites: each fences the others' servers. Default: where its accounts"
-              + " are for; if it has none, the addresses of the sites in mpp.yml.")
+              + " It needs all sites but witnesses: each fences the others' servers. Default: where its accounts"
+              + " are for; if it has none, their addresses in mpp.yml.")
   private List<String> hosts = new ArrayList<>();
 
   @Option(
@@ -165,6 +167,9 @@ public final class MySqlPrepareCommand extends ServersCommand {
     lines(plan, session.section());
     if (!plan.advice().isEmpty()) {
       say("  " + plan.advice());
+    }
+    if (!dry) {
+      remaining(server, session);
     }
     int status = verdict(server, plan);
     enters = entered(server);
@@ -257,6 +262,23 @@ public final class MySqlPrepareCommand extends ServersCommand {
         String form = l.why().isEmpty() ? "    %s%n" : "    %-24s # without it %s%n";
         out().printf(form, l.text(), l.why());
       }
+    }
+  }
+
+  /** "Ready" is not "safe": accounts that pass a fence, for one, are not this command's to mend. */
+  private void remaining(Server server, ServerSession session) {
+    try {
+      List<String> names =
+          ServerCheck.of(session, server.wanted()).findings().stream()
+              .filter(f -> f.level() == Finding.Level.ERROR || f.level() == Finding.Level.WARNING)
+              .map(Finding::check)
+              .distinct()
+              .toList();
+      if (!names.isEmpty()) {
+        line("  mpp mysql check --admin USER has more to say of: %s", String.join(", ", names));
+      }
+    } catch (IOException e) {
+      say("  it could not be checked afterwards: " + e.getMessage());
     }
   }
 

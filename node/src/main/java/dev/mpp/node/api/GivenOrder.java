@@ -540,7 +540,7 @@ final class GivenOrder {
     List<NodeSnapshot.Service> judged = what.getForce() ? List.of() : activeAt(site).toList();
     for (NodeSnapshot.Service s : judged) {
       var strands = Standby.strands(snapshot.standbys(s.name(), begun, control.traits()));
-      List<SiteId> takers = new FailoverTargets(snapshot).ready(s.name(), site);
+      List<SiteId> takers = new FailoverTargets(snapshot).ready(s.name(), site, begun);
       if (!takers.isEmpty() && strands.keySet().containsAll(takers)) {
         String why =
             "%s would move to %s, which %s could not follow: %s"
@@ -555,7 +555,7 @@ final class GivenOrder {
     if (s.entry().paused().isPresent()) {
       return s.name() + " stays there: it is paused";
     }
-    List<SiteId> takers = new FailoverTargets(snapshot).ready(s.name(), site);
+    List<SiteId> takers = new FailoverTargets(snapshot).ready(s.name(), site, begun);
     String others = takers.stream().map(SiteId::name).collect(Collectors.joining(" or "));
     return others.isEmpty()
         ? "%s stays there until another site could take it%s"

@@ -261,10 +261,9 @@ public final class Effects implements NodeLoop.Shell {
 
   public static JournalEntry entry(dev.mpp.node.store.JournalEntry e) {
     JournalEvent j = e.event();
-    String text =
-        Chronicle.tells(j.kind())
-            ? j.reason()
-            : (change(j.from(), j.to()) + " " + j.reason()).strip();
+    boolean repeats = j.reason().startsWith(j.to() + ": ");
+    String why = repeats ? j.reason().substring(j.to().length()) : " " + j.reason();
+    String text = Chronicle.tells(j.kind()) ? j.reason() : (change(j.from(), j.to()) + why).strip();
     return JournalEntry.newBuilder()
         .setSequence(e.sequence())
         .setWallMillis(j.wallMillis())

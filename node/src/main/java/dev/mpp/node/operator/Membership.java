@@ -45,6 +45,7 @@ public record Membership(
   private static final String STARTING =
       ". If it was started with --join just now, only wait until mpp status asks for this order";
 
+  private static final String LEADER = "the LEADER (another site's mpp member list)";
   private static final String FIXED = "by mpp.yml: the members are fixed in pair and solo mode";
   private static final String UNKNOWN = "not known here: the ledger of this site does not vote yet";
 
@@ -81,12 +82,14 @@ public record Membership(
   List<String> alarms() {
     if (joining()) {
       return List.of(
-          "the ledger of %s is new and does not vote yet. At another site: %s (a site that never voted: mpp member add %s)"
-              .formatted(self, replace(self), self));
+          "the ledger of %s is new and does not vote yet. At %s: %s (a site that never voted: mpp member add %s)"
+              .formatted(self, LEADER, replace(self), self));
     }
-    var each =
-        lost().stream()
-            .map(s -> s + " came back without its ledger and does not vote: " + replace(s));
+    String leader = agreement.health().leader();
+    String order =
+        " came back without its ledger and does not vote. At %s: "
+            .formatted(leader.isEmpty() ? LEADER : leader);
+    var each = lost().stream().map(s -> s + order + replace(s));
     return mostAreLost().map(List::of).orElseGet(each::toList);
   }
 

@@ -5,6 +5,7 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
+import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.store.NodeStore;
 import java.time.Duration;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,7 +45,7 @@ public final class Shutdown {
   private final NodeStore store;
   private final String before;
   private final Function<SiteEvent, CompletableFuture<List<Answer>>> loop;
-  private final Function<ServiceName, List<NodeAddress>> active;
+  private final Supplier<@Nullable NodeSnapshot> snapshots;
   private final Supplier<Optional<String>> unusable;
   private final IntConsumer exit;
   private volatile CompletableFuture<SiteCommand> outcome = new CompletableFuture<>();
@@ -55,7 +57,7 @@ public final class Shutdown {
    *     them
    * @param before what the process before this one left ({@link LeftRoles#read})
    * @param loop takes an order and answers it
-   * @param active the nodes of a service that are ACTIVE now
+   * @param snapshots the newest; null before the first
    * @param unusable why the next process would not start
    * @param exit ends the process with a status, on a thread of its own
    */
@@ -65,7 +67,7 @@ public final class Shutdown {
       NodeStore store,
       String before,
       Function<SiteEvent, CompletableFuture<List<Answer>>> loop,
-      Function<ServiceName, List<NodeAddress>> active,
+      Supplier<@Nullable NodeSnapshot> snapshots,
       Supplier<Optional<String>> unusable,
       IntConsumer exit) {
     this.grace = grace;
@@ -73,7 +75,7 @@ public final class Shutdown {
     this.store = store;
     this.before = before;
     this.loop = loop;
-    this.active = active;
+    this.snapshots = snapshots;
     this.unusable = unusable;
     this.exit = exit;
   }
@@ -125,7 +127,9 @@ public final class Shutdown {
     String mend = "correct that; if only the environment or the version is new: --force";
     // First: who is told to give --force for the other reason would never hear of it.
     Optional<String> broken = order.ends() ? Optional.empty() : unusable.get();
-    return broken.isEmpty() && grace.isZero() && !alone && !order.ends()
+    NodeSnapshot now = snapshots.get();
+    boolean holds = now == null || !now.handedOver();
+    return broken.isEmpty() && grace.isZero() && holds && !alone && !order.ends()
         ? Optional.of(Answer.refused(why, "to restart all the same: --force"))
         : broken.map(what -> Answer.refused("it would not start again: " + what, mend));
   }
@@ -190,10 +194,16 @@ public final class Shutdown {
   private CompletableFuture<List<Answer>> written(SiteCommand told) {
     return switch (told) {
       case SiteCommand.End e ->
-          LeftRoles.write(store, e, before, grace, active).thenApply(done -> List.of(ends(e)));
+          LeftRoles.write(store, e, before, grace, this::active)
+              .thenApply(done -> List.of(ends(e)));
       case SiteCommand.Stay s -> only(Answer.refused("it goes on: " + s.why()));
       default -> throw new IllegalArgumentException("no end: " + told);
     };
+  }
+
+  private List<NodeAddress> active(ServiceName service) {
+    NodeSnapshot now = snapshots.get();
+    return now == null ? List.of() : now.ownActive(service);
   }
 
   private static Answer ends(SiteCommand.End end) {

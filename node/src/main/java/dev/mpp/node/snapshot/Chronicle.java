@@ -8,6 +8,7 @@ import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.SiteView.PoolView;
 import dev.mpp.core.model.State;
@@ -213,6 +214,7 @@ public final class Chronicle {
   private final Map<ServiceName, Track> tracks = new HashMap<>();
   private Map<Broken, Since> faults = new HashMap<>();
   private Map<Server, Stay> states = new HashMap<>();
+  private List<SiteId> heard = List.of();
   private boolean looked;
   private long lookedAt;
 
@@ -343,12 +345,14 @@ public final class Chronicle {
       State state = server.getValue().state();
       Stay before = states.get(server.getKey());
       boolean same = before != null && before.state() == state;
-      next.put(server.getKey(), same ? before : new Stay(state, now, before != null));
+      boolean seen = before != null && heard.contains(server.getKey().site());
+      next.put(server.getKey(), same ? before : new Stay(state, now, seen));
     }
     states = next;
+    heard = s.present(now).stream().map(SiteView::site).toList();
   }
 
-  /** Milliseconds for which a server has had its state; empty when it had it before the start. */
+  /** Milliseconds for which a server has had its state; empty when its beginning was not seen. */
   public synchronized OptionalLong stays(
       SiteId site, ServiceName service, NodeAddress address, long now) {
     Stay stay = states.get(new Server(site, service, address));

@@ -31,6 +31,7 @@ import java.util.stream.Stream;
  *   the asked node decides nothing any more                      DOWN
  *   MPP only observes it, may look, and finds no primary         DOWN
  *   it only observes, and a server or a site has failed          DEGRADED
+ *   it seems to observe, and has had no quorum yet               DEGRADED
  *   it only observes                                             OK
  *   a server takes writes, and MPP has not adopted it yet        DEGRADED
  *   nobody is ACTIVE, or its server is not writable yet          DOWN
@@ -143,8 +144,12 @@ public record ServiceVerdict(
     // ---- where MPP does not act ---------------------------------------------------------------
 
     private ServiceVerdict observed() {
-      String only = "; MPP only observes and changes nothing";
-      String look = "mpp status --all shows each server";
+      // Until then mpp.yml, or the beginning of the ledger, may say what has ended long ago.
+      String only =
+          knows()
+              ? "; MPP only observes and changes nothing"
+              : "; whether MPP only observes is not known here without a first quorum";
+      String look = knows() ? "mpp status --all shows each server" : "if this stays: mpp list site";
       List<Fault> faults = new ArrayList<>();
       for (var at : service.addresses()) {
         faults.addAll(Chronicle.faults(snapshot, service, at.site(), now));
@@ -164,17 +169,24 @@ public record ServiceVerdict(
       if (who.isEmpty()) {
         return down("no primary found" + only, look);
       }
-      if (faults.isEmpty()) {
+      if (faults.isEmpty() && knows()) {
         return new ServiceVerdict(Level.OK, who.get(), OptionalLong.empty(), "", "");
       }
-      String what = text(faults.getFirst()) + "; " + who.get() + more(faults, 1);
+      String what =
+          faults.isEmpty()
+              ? who.get()
+              : text(faults.getFirst()) + "; " + who.get() + more(faults, 1);
       return new ServiceVerdict(Level.DEGRADED, what, OptionalLong.empty(), "", look);
+    }
+
+    /** Whether this process has read the ledger to its end once. */
+    private boolean knows() {
+      return snapshot.ledgerFreshAt() != Long.MIN_VALUE || snapshot.nobodyVotes();
     }
 
     /** The one server that takes writes while none was ever opened or adopted. */
     private Optional<NodeAddress> unadopted() {
-      boolean knows = snapshot.ledgerFreshAt() != Long.MIN_VALUE || snapshot.nobodyVotes();
-      if (!knows || service.entry().serving() || service.entry().servedBy().isPresent()) {
+      if (!knows() || service.entry().serving() || service.entry().servedBy().isPresent()) {
         return Optional.empty();
       }
       List<NodeView> writers =

@@ -176,14 +176,14 @@ public final class ConfiguredServers {
     return Stream.concat(service.servers().stream(), service.followers().stream()).toList();
   }
 
-  /** A node on the server's own host connects from the server's address. */
+  /** A node on the server's own host connects from the server's address; a witness never does. */
   private static List<String> nodes(MppConfig config, NodeAddress server) {
     List<String> addresses = new ArrayList<>();
     if (HostText.isLiteral(server.host())) {
       addresses.add(server.host());
     }
     for (SiteConfig site : config.sites()) {
-      addresses.addAll(site.ways());
+      addresses.addAll(site.witness() ? List.of() : site.ways());
       site.instances().forEach(i -> addresses.add(i.address()));
     }
     return hosts(addresses);

@@ -254,6 +254,18 @@ final class SwitchoverCommandTest extends AtBench {
   }
 
   @Test
+  void aDrainPromisesNoMoveToASiteThatIsNotHeard() {
+    control.answer = FakeControl.begun("ordering site1");
+    mpp("site drain site1 --dry-run").says("moves to site2");
+    control.snapshot =
+        with(
+            control.snapshot,
+            "peers",
+            control.snapshot.peers().stream().map(p -> with(p, "connected", false)).toList());
+    mpp("site drain site1 --dry-run").says("stays there until another site could take it");
+  }
+
+  @Test
   void aCancelThatComesAfterTheHandOverSaysSo() {
     var move = new SwitchoverEntry("m1", TWO, 1, "ann", "", Optional.empty());
     control.snapshot = snapshot(entry(ONE, 7, Optional.of(move), Optional.empty()), "", 0);

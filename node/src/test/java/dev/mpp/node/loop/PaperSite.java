@@ -234,7 +234,7 @@ public final class PaperSite implements AutoCloseable {
                 store,
                 "",
                 loop::ask,
-                s -> List.of(),
+                node::snapshot,
                 Optional::empty,
                 status -> {}),
             Standby.Known.NOTHING,

@@ -102,9 +102,10 @@ abstract class CheckAndPrepareContract extends RealServers {
       namesWhatWasSpoilt(broken);
     }
     db.tell("RESET SLAVE ALL");
-    db.locally("DROP USER batch@'%'; DROP ROLE dba; ALTER USER mppfence@localhost ACCOUNT LOCK");
+    db.locally("ALTER USER mppfence@localhost ACCOUNT LOCK");
 
-    own.prepare(db).exits(0).says("before and after");
+    own.prepare(db).exits(0).says("before and after", "has more to say of: ", "BYPASS");
+    db.locally("DROP USER batch@'%'; DROP ROLE dba");
     own.prepare(db).says("nothing to do");
     Result now = own.check(db).exits(0);
     if (mariaDb) {
@@ -300,6 +301,9 @@ abstract class CheckAndPrepareContract extends RealServers {
     mpp.prepare(db).exits(0).says("MPP's account has more than it needs");
     isManaged(db, 2);
 
+    Path config = mpp.file("mpp.yml"); // a witness needs no account
+    String elsewhere = Files.readString(config).replace("127.0.3.1", "192.0.2.3");
+    Files.writeString(config, elsewhere + "insecure: true\n");
     mpp.prepare(db, "--narrow", "--manager-host", "127.0.0.1").exits(0);
     assertEquals("127.0.0.1", db.ask("SELECT Host FROM mysql.user WHERE User = 'mpp'"));
     String privileges = "information_schema.USER_PRIVILEGES WHERE GRANTEE LIKE '''mpp''@%'";

@@ -114,7 +114,13 @@ abstract class InitContract extends RealServers {
       replica = server(i + 1, false, gtid);
       follow(replica, servers.getLast(), gtid);
       servers.add(replica);
-      await("it replicates", () -> !replica.ask("SHOW DATABASES LIKE 'app'").isEmpty());
+      String position = "SELECT " + primary.position();
+      String all = primary.ask(position);
+      String table = "information_schema.TABLES WHERE TABLE_SCHEMA = 'app'";
+      // MySQL shows a table before its GTID.
+      await(
+          "it has everything",
+          () -> replica.count(table) == 1 && (!gtid || all.equals(replica.ask(position))));
     }
   }
 

@@ -40,6 +40,10 @@ class MySqlDivergenceTest extends DivergenceContract {
     one.stopReplication();
     assertFalse(one.replication().receiverStarted());
     nothingCameToTheActive();
+    // What it has applied since keeps them from being taken back, not from being shown.
+    Path file = mpp.file("errant.sql");
+    mpp.asRoot("errant", first.name(), "--out", file.toString()).says("2 written to");
+    assertFalse(Files.readString(file).contains("Not all rows"), Files.readString(file));
   }
 
   @Test

@@ -93,7 +93,6 @@ abstract class ReplicationContract extends RealPair {
     Connection query = keep(second.root());
     Connection flush = keep(second.root());
     Connection idle = keep(second.root());
-    Connection backup = keep(second.root());
     Rows.query(idle, "START TRANSACTION; SELECT COUNT(*) FROM app.locks");
     Thread.ofVirtual().start(() -> silently(query, "SELECT SLEEP(60) FROM app.locks"));
     Thread.ofVirtual().start(() -> silently(flush, "DO SLEEP(0.3); FLUSH LOCAL TABLES app.locks"));
@@ -107,7 +106,8 @@ abstract class ReplicationContract extends RealPair {
     assertTrue(prepared.executed().orElseThrow().contains(goal));
     assertContains(prepared.ended(), "root@");
 
-    Rows.query(backup, "FLUSH TABLES WITH READ LOCK");
+    // Not earlier: where the applier still waits after 450 ms, idle sessions go, too.
+    Rows.query(keep(second.root()), "FLUSH TABLES WITH READ LOCK");
     Done promoted = two.open(2);
     assertContains(promoted.ended(), "(session ");
   }

@@ -150,7 +150,7 @@ final class MembershipTest {
     versions.greeted(THREE, "site3", "h", "site3~00000001");
     assertEquals(
         List.of(
-            "site3 came back without its ledger and does not vote: mpp member replace site3"
+            "site3 came back without its ledger and does not vote. At site1: mpp member replace site3"
                 + " --reason \"disk lost\""),
         membership.alarms());
     versions.greeted(TWO, "site2", "h", "site2~00000002");

@@ -142,6 +142,17 @@ class OperatorDeskTest {
   }
 
   @Test
+  void aRestartWithoutGraceNeedsForceOnlyWhileSomethingIsHeld() throws Exception {
+    site.await(State.ACTIVE, P);
+    site.mpp("node restart --dry-run").exits(1).complains("--force");
+    site.servers.values().forEach(s -> s.kill());
+    Eventually.within(
+        Duration.ofSeconds(30),
+        "it holds nothing",
+        () -> site.mpp("node restart --dry-run").exit() == 0);
+  }
+
+  @Test
   void aPauseThatNobodyConfirmsIsNotCalledDone() {
     site.await(State.ACTIVE, P);
     site.ledger.stalled = true;

@@ -102,6 +102,20 @@ class ChronicleTest {
     return ServiceVerdict.of(s, s.services().getFirst(), chronicle, now).sentence();
   }
 
+  @Test
+  void aStateThatBeganWhileItsSiteWasNotHeardHasNoKnownAge() {
+    pass(1_000);
+    dead = true;
+    pass(2_000);
+    assertEquals(OptionalLong.of(2_000), chronicle.stays(SITE2, Snapshots.SERVICE, second, now));
+    heard = false;
+    pass(5_000);
+    heard = true;
+    dead = false;
+    pass(1_000);
+    assertEquals(OptionalLong.empty(), chronicle.stays(SITE2, Snapshots.SERVICE, second, now));
+  }
+
   /** Not from when another site claimed the role. */
   @Test
   void anOutageRunsFromTheLastGoodPollToTheFirstWriteThatCanSucceed() {

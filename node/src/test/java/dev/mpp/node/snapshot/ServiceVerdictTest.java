@@ -217,6 +217,10 @@ class ServiceVerdictTest {
     verdict(
         "DEGRADED mysql.eraser.com site2 does not answer; " + primary + LOOK,
         observed("", with(well(), "peers", List.of())));
+    verdict(
+        "DEGRADED mysql.eraser.com primary at site1 (10.1.0.1); whether MPP only observes is not"
+            + " known here without a first quorum -> if this stays: mpp list site",
+        observed("", with(well(), "ledgerFreshAt", Long.MIN_VALUE)));
   }
 
   @Test

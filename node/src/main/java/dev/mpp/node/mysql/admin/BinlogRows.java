@@ -91,6 +91,7 @@ public final class BinlogRows {
   private String format = "";
   private boolean checksums;
   private Optional<String> obstacle = Optional.empty();
+  private Optional<String> unread = Optional.empty();
 
   private BinlogRows(Lacking wanted) {
     this.wanted = wanted;
@@ -171,8 +172,16 @@ public final class BinlogRows {
     return obstacle;
   }
 
+  /** Why {@link #changes} may lack rows of the wanted transactions; empty when it has all. */
+  public Optional<String> unread() {
+    return unread;
+  }
+
   private void barred(String why) {
     obstacle = obstacle.or(() -> Optional.of(why));
+    if (gtid.isEmpty() || wanted.has(gtid)) {
+      unread = unread.or(() -> Optional.of(why));
+    }
   }
 
   /** Also a transaction whose GTID has a tag, which is not read here. */

@@ -11,6 +11,7 @@ import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
 import dev.mpp.node.mysql.sql.Sources;
+import java.io.UncheckedIOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -73,6 +74,11 @@ final class LoginProof {
   /** Logins work, as long as the server does not ask for the password itself. */
   private volatile boolean unknown;
 
+  /** It may not be told to follow every other server. */
+  private volatile boolean unprepared;
+
+  private long provedAt;
+
   /** Made by the last proof, for the trial after it. */
   private @Nullable Session fresh;
 
@@ -86,9 +92,20 @@ final class LoginProof {
   }
 
   private Duration rest() {
-    return !proven
-        ? FIRST
-        : (works || unknown) && unable.isEmpty() && !heartbeats.full ? EVERY : WHILE_REFUSED;
+    return !proven ? FIRST : works && able() && !unprepared ? EVERY : WHILE_REFUSED;
+  }
+
+  private boolean able() {
+    return unable.isEmpty() && !heartbeats.full;
+  }
+
+  /** It may stay unknown for good, and whether somebody has changed that takes no login. */
+  private boolean stillUnknown() {
+    try {
+      return s.family.mySql() && !s.options.credentials().encryption().proves(s.options.address());
+    } catch (UncheckedIOException e) {
+      return false; // the next login says what is wrong with the file
+    }
   }
 
   /** It is read-only, and nothing is done to change that. */
@@ -110,6 +127,11 @@ final class LoginProof {
   }
 
   private void prove() throws InterruptedException {
+    long now = s.clock.getAsLong();
+    if (unknown && able() && now - provedAt < EVERY.toNanos() && stillUnknown()) {
+      return;
+    }
+    provedAt = now;
     try {
       // The one place beyond the limit of connections is an administrator's, not a proof's.
       if (s.up && !heartbeats.vitals().exhausted()) {
@@ -152,6 +174,7 @@ final class LoginProof {
   private String problem(Connection c) throws SQLException {
     String refusal =
         s.options.replication().isEmpty() ? "" : Sources.refusal(c, s.options.servers());
+    unprepared = !refusal.isEmpty();
     return refusal.isEmpty() ? hidden.changed(c) : refusal;
   }
 
@@ -174,7 +197,7 @@ final class LoginProof {
       }
     }
     proven = true;
-    unknown = s.family.mySql() && !s.options.credentials().encryption().proves(s.options.address());
+    unknown = stillUnknown();
     String problem =
         !unreadable.isEmpty()
             ? unreadable + "; MPP could not log in after a restart"

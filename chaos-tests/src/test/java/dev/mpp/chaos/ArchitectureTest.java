@@ -49,7 +49,7 @@ class ArchitectureTest {
           "core", 20_337,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_254,
+          "node", 52_323,
           "deploy", 3_267,
           "chaos-tests", 18_035,
           "lab", 795,

@@ -141,6 +141,7 @@ public enum OrderKind {
       Hands every role of the site to the best other site, by switchovers, and lets it take none.
       A service that no other site could take stays where it is, and is tried again each minute.
 
+      It waits some seconds for the roles to move, and warns of each that has not yet.
       It stands until mpp site return SITE. Agreed like every role: any node may be asked.
       Example: mpp site drain site1 --reason "power works"
       """,

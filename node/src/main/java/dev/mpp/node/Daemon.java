@@ -178,6 +178,7 @@ record Daemon(
             "warning: run by this user, MPP could not keep its data in %s: allow that, or set data-dir"
                 ::formatted)
         .ifPresent(warnings::add);
+    unnamed(loaded.config()).ifPresent(why -> warnings.add("warning: " + why));
     anotherMode(loaded.config()).ifPresent(why -> warnings.add("warning: " + why));
     ConfigReport.print(System.out, loaded, warnings);
     return 0;

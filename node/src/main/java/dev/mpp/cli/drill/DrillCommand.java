@@ -453,7 +453,11 @@ public final class DrillCommand extends Subcommand.Ordering {
     /** The process of MPP at the ACTIVE site ends, and its supervisor starts the next one. */
     private long managerLost(List<Mark> marks) {
       var restart = Order.newBuilder().setRestartNode(Order.Forced.getDefaultInstance());
-      give(nodes().at(home), restart);
+      Nodes there = nodes().at(home);
+      if (there.status().hasTwin()) { // the passive one would let itself be restarted
+        throw CliFailure.refused(home + " has two instances: rehearse mpp twin handover instead");
+      }
+      give(there, restart);
       mark(marks, "the node of " + home + " ends; its supervisor starts the next one");
       LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(stay));
       var _ = patiently(() -> nodes().at(home)); // the others vouch for it during its grace

@@ -22,9 +22,9 @@ public record FailoverTargets(NodeSnapshot snapshot) {
     return all;
   }
 
-  /** Who is heard, and could take the service over from that site now by their own word. */
-  List<SiteId> ready(ServiceName service, SiteId from, long now) {
-    return snapshot.present(now).stream()
+  /** Who of these could take the service over from that site, by their own word. */
+  List<SiteId> ready(ServiceName service, SiteId from, List<SiteView> views) {
+    return views.stream()
         .filter(v -> !v.site().equals(from) && !snapshot.siteOrders().containsKey(v.site()))
         .filter(v -> v.pool(service).filter(PoolView::readyIfCalled).isPresent())
         .map(SiteView::site)

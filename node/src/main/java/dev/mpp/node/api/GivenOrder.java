@@ -39,6 +39,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -212,16 +213,7 @@ final class GivenOrder {
    */
   private Supplier<List<Answer>> proposed(SiteEvent event, Predicate<NodeSnapshot> inForce) {
     CompletableFuture<Void> seen = new CompletableFuture<>();
-    NodeControl.Watcher watcher =
-        new NodeControl.Watcher() {
-          @Override
-          public void snapshot(NodeSnapshot next) {
-            // An older one may show what has ended meanwhile.
-            if (next.takenAt() - begun >= 0 && inForce.test(next)) {
-              seen.complete(null);
-            }
-          }
-        };
+    NodeControl.Watcher watcher = watcher(inForce, seen);
     NodeControl.Subscription watching = control.subscribe(watcher);
     try {
       List<Answer> answers = decided(event);
@@ -233,11 +225,28 @@ final class GivenOrder {
     }
   }
 
+  private NodeControl.Watcher watcher(Predicate<NodeSnapshot> shows, CompletableFuture<Void> seen) {
+    return new NodeControl.Watcher() {
+      @Override
+      public void snapshot(NodeSnapshot next) {
+        // An older one may show what has ended meanwhile.
+        if (next.takenAt() - begun >= 0 && shows.test(next)) {
+          seen.complete(null);
+        }
+      }
+    };
+  }
+
+  /** Nanoseconds until the answer is due. */
+  private long left() {
+    return Math.max(0, begun + within - nanos.getAsLong());
+  }
+
   private List<Answer> confirmed(
       List<Answer> answers, CompletableFuture<Void> seen, NodeControl.Subscription watching) {
     try (watching) {
       if (answers.stream().anyMatch(Answer.Begun.class::isInstance)) {
-        seen.get(Math.max(0, begun + within - nanos.getAsLong()), TimeUnit.NANOSECONDS);
+        seen.get(left(), TimeUnit.NANOSECONDS);
       }
       return answers; // without one it is refused, or in force already
     } catch (TimeoutException e) {
@@ -528,9 +537,10 @@ final class GivenOrder {
       return answers;
     }
     boolean drains = mode.get() == SiteOrder.Mode.DRAIN;
-    Stream<String> roles =
-        activeAt(site).map(s -> drains ? drained(s, site) : s.name() + " stays there");
-    return Stream.concat(roles.map(Answer::begun), answers.stream()).toList();
+    Stream<Answer> roles =
+        activeAt(site)
+            .map(s -> drains ? drained(s, site) : Answer.begun(s.name() + " stays there"));
+    return Stream.concat(roles, answers.stream()).toList();
   }
 
   /** Refused for services that would move to where the server that is ACTIVE could not follow. */
@@ -540,7 +550,8 @@ final class GivenOrder {
     List<NodeSnapshot.Service> judged = what.getForce() ? List.of() : activeAt(site).toList();
     for (NodeSnapshot.Service s : judged) {
       var strands = Standby.strands(snapshot.standbys(s.name(), begun, control.traits()));
-      List<SiteId> takers = new FailoverTargets(snapshot).ready(s.name(), site, begun);
+      // Also who is silent just now: the order stands until it is back.
+      List<SiteId> takers = new FailoverTargets(snapshot).ready(s.name(), site, snapshot.views());
       if (!takers.isEmpty() && strands.keySet().containsAll(takers)) {
         String why =
             "%s would move to %s, which %s could not follow: %s"
@@ -551,16 +562,38 @@ final class GivenOrder {
     return stranded.isEmpty() ? site(what.getSite(), Optional.of(SiteOrder.Mode.DRAIN)) : stranded;
   }
 
-  private String drained(NodeSnapshot.Service s, SiteId site) {
+  /** Waits for the move as long as the answer may take: next, somebody will stop the site. */
+  private Answer drained(NodeSnapshot.Service s, SiteId site) {
     if (s.entry().paused().isPresent()) {
-      return s.name() + " stays there: it is paused";
+      return Answer.begun(s.name() + " stays there: it is paused");
     }
-    List<SiteId> takers = new FailoverTargets(snapshot).ready(s.name(), site, begun);
+    var takers = new FailoverTargets(snapshot).ready(s.name(), site, snapshot.present(begun));
+    if (takers.isEmpty()) {
+      String why = snapshot.nobodyElse(s, begun).map(w -> " (" + w + ")").orElse("");
+      return Answer.begun(s.name() + " stays there until another site could take it" + why);
+    }
+    if (!dry) {
+      Function<NodeSnapshot, Optional<SiteId>> elsewhere =
+          now ->
+              now.find(s.name())
+                  .filter(v -> v.entry().serving())
+                  .flatMap(v -> v.entry().holder())
+                  .filter(holder -> !holder.equals(site));
+      CompletableFuture<Void> moved = new CompletableFuture<>();
+      NodeControl.Watcher watcher = watcher(now -> elsewhere.apply(now).isPresent(), moved);
+      try (var _ = control.subscribe(watcher)) {
+        watcher.snapshot(control.snapshot());
+        moved.completeOnTimeout(null, left(), TimeUnit.NANOSECONDS).join();
+      }
+      Optional<SiteId> there = elsewhere.apply(control.snapshot());
+      if (there.isPresent()) {
+        return Answer.done(s.name() + " has moved to " + there.get());
+      }
+      reply.addWarnings(s.name() + " has not moved yet: stop nothing before mpp status says so");
+    }
     String others = takers.stream().map(SiteId::name).collect(Collectors.joining(" or "));
-    return others.isEmpty()
-        ? "%s stays there until another site could take it%s"
-            .formatted(s.name(), snapshot.nobodyElse(s, begun).map(w -> " (" + w + ")").orElse(""))
-        : "%s moves to %s by a switchover: writes pause for a moment".formatted(s.name(), others);
+    return Answer.begun(
+        "%s moves to %s by a switchover: writes pause for a moment".formatted(s.name(), others));
   }
 
   private List<Answer> stop() {
@@ -568,6 +601,7 @@ final class GivenOrder {
       activeAt(snapshot.local().site())
           .flatMap(s -> snapshot.nobodyElse(s, begun).map(why -> s.name() + ": " + why).stream())
           .forEach(reply::addWarnings);
+      snapshot.neededAsVoter(begun).ifPresent(reply::addWarnings);
     }
     return decided(new SiteEvent.StandDown("stopped by " + by + ": " + reason));
   }

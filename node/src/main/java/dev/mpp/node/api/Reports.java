@@ -154,7 +154,7 @@ record Reports(NodeControl control, NodeSnapshot snapshot, long now, long wallMi
             .setServedBy(name(entry.servedBy()))
             .setHolding(v.holding())
             .setActive(name(v.active(now)))
-            .setObserved(snapshot.observes(v))
+            .setObserved(snapshot.observes(v) && snapshot.knowsLedger())
             .setReleasing(
                 entry.settings().is(Management.Mode.RELEASING) ? name(entry.servedBy()) : "")
             .setSentence(v.sentence())

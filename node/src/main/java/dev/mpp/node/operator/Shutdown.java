@@ -122,16 +122,29 @@ public final class Shutdown {
   }
 
   private Optional<Answer> obstacle(SiteEvent.OperatorRestart order) {
-    String why =
-        "with two instances, or lease.restart-grace 0, a restart gives up whatever is held here";
+    if (order.ends()) {
+      return Optional.empty();
+    }
     String mend = "correct that; if only the environment or the version is new: --force";
-    // First: who is told to give --force for the other reason would never hear of it.
-    Optional<String> broken = order.ends() ? Optional.empty() : unusable.get();
+    // First: who is told to give --force for another reason would never hear of it.
+    return unusable
+        .get()
+        .map(what -> Answer.refused("it would not start again: " + what, mend))
+        .or(() -> price().map(why -> Answer.refused(why, "to restart all the same: --force")));
+  }
+
+  /** What a restart would cost now; the loop knows of more. */
+  private Optional<String> price() {
     NodeSnapshot now = snapshots.get();
-    boolean holds = now == null || !now.handedOver();
-    return broken.isEmpty() && grace.isZero() && holds && !alone && !order.ends()
-        ? Optional.of(Answer.refused(why, "to restart all the same: --force"))
-        : broken.map(what -> Answer.refused("it would not start again: " + what, mend));
+    if (now == null) {
+      return Optional.of("it is still starting");
+    }
+    // A passive instance whose twin is gone is about to take its roles.
+    boolean spare = now.twin().map(t -> t.up() && now.local().passive()).orElse(true);
+    return grace.isZero() && !alone && !(spare && now.handedOver())
+        ? Optional.of(
+            "with two instances, or lease.restart-grace 0, a restart gives up whatever is held here")
+        : now.neededAsVoter(now.takenAt());
   }
 
   /** An operator's order; completes with what to tell who gave it. */

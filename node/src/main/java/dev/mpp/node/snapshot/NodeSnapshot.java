@@ -243,6 +243,11 @@ public record NodeSnapshot(
     return nobodyVotes() || (ledgerFreshAt != Long.MIN_VALUE && now - ledgerFreshAt <= within);
   }
 
+  /** Whether this process has read the ledger to its end once. */
+  public boolean knowsLedger() {
+    return nobodyVotes() || ledgerFreshAt != Long.MIN_VALUE;
+  }
+
   /** A pair, or a site alone. */
   public boolean nobodyVotes() {
     return ledger.role().startsWith("pair") || ledger.role().equals("solo");
@@ -320,6 +325,20 @@ public record NodeSnapshot(
     return Optional.of(
         "without %s only %d of %d sites could vote%s"
             .formatted(lost, left.size(), sites().size(), why));
+  }
+
+  /** Why another site would lose its lease if this process ended now; empty when none would. */
+  public Optional<String> neededAsVoter(long now) {
+    boolean votes = !ledger.role().equals("LISTENER");
+    return services.stream()
+        .flatMap(s -> s.active(now).stream())
+        .filter(site -> votes && !site.equals(local.site()))
+        .flatMap(
+            site ->
+                outvotedWithout(local.site(), List.of(site), now)
+                    .map(why -> site + " would have to stop taking writes, as " + why)
+                    .stream())
+        .findFirst();
   }
 
   /** The service's servers of this site that are ACTIVE. */

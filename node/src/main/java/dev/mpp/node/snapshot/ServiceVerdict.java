@@ -145,18 +145,19 @@ public record ServiceVerdict(
 
     private ServiceVerdict observed() {
       // Until then mpp.yml, or the beginning of the ledger, may say what has ended long ago.
+      boolean knows = snapshot.knowsLedger();
       String only =
-          knows()
+          knows
               ? "; MPP only observes and changes nothing"
               : "; whether MPP only observes is not known here without a first quorum";
-      String look = knows() ? "mpp status --all shows each server" : "if this stays: mpp list site";
+      String look = knows ? "mpp status --all shows each server" : "if this stays: mpp list site";
       List<Fault> faults = new ArrayList<>();
       for (var at : service.addresses()) {
         faults.addAll(Chronicle.faults(snapshot, service, at.site(), now));
       }
       faults.removeIf(f -> !f.withoutMpp());
       // MPP's account went with a release: that it finds no primary says nothing.
-      Optional<String> who = snapshot.released(service).map(this::released);
+      Optional<String> who = snapshot.released(service).map(m -> released(m) + (knows ? "" : only));
       if (who.isEmpty()) {
         who =
             snapshot
@@ -169,7 +170,7 @@ public record ServiceVerdict(
       if (who.isEmpty()) {
         return down("no primary found" + only, look);
       }
-      if (faults.isEmpty() && knows()) {
+      if (faults.isEmpty() && knows) {
         return new ServiceVerdict(Level.OK, who.get(), OptionalLong.empty(), "", "");
       }
       String what =
@@ -179,14 +180,11 @@ public record ServiceVerdict(
       return new ServiceVerdict(Level.DEGRADED, what, OptionalLong.empty(), "", look);
     }
 
-    /** Whether this process has read the ledger to its end once. */
-    private boolean knows() {
-      return snapshot.ledgerFreshAt() != Long.MIN_VALUE || snapshot.nobodyVotes();
-    }
-
     /** The one server that takes writes while none was ever opened or adopted. */
     private Optional<NodeAddress> unadopted() {
-      if (!knows() || service.entry().serving() || service.entry().servedBy().isPresent()) {
+      if (!snapshot.knowsLedger()
+          || service.entry().serving()
+          || service.entry().servedBy().isPresent()) {
         return Optional.empty();
       }
       List<NodeView> writers =

@@ -1,6 +1,7 @@
 package dev.mpp.cli.order;
 
 import static dev.mpp.Records.with;
+import static dev.mpp.Texts.assertContains;
 import static dev.mpp.cli.Shell.mpp;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -12,6 +13,7 @@ import dev.mpp.cli.Result;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.lease.LeaseEntry;
 import dev.mpp.core.lease.OperatorSettings;
+import dev.mpp.core.lease.SiteOrder;
 import dev.mpp.core.lease.SwitchoverEntry;
 import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.GtidSet;
@@ -24,6 +26,7 @@ import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
@@ -251,6 +254,25 @@ final class SwitchoverCommandTest extends AtBench {
     assertEquals(
         new SiteEvent.OperatorSite(TWO, Optional.empty(), System.getProperty("user.name", ""), ""),
         control.orders.getLast());
+  }
+
+  @Test
+  void aDrainWaitsForTheRoleOrWarnsThatItHasNotMoved() {
+    control.answer = FakeControl.begun("ordering site1");
+    var drained = Map.of(ONE, new SiteOrder(SiteOrder.Mode.DRAIN, "ann", ""));
+    NodeSnapshot here = snapshot(entry(ONE, 7, Optional.empty(), Optional.empty()), "", 0);
+    control.snapshot = with(here, "siteOrders", drained);
+    assertContains(mpp("--timeout 2 site drain site1 --reason x").all(), "has not moved yet");
+    control.orders.clear();
+    Thread.startVirtualThread(
+        () -> {
+          while (control.orders.isEmpty() || control.watchers.isEmpty()) {
+            LockSupport.parkNanos(1_000_000);
+          }
+          control.snapshot = with(moved("m1", 8), "siteOrders", drained);
+          control.watchers.forEach(w -> w.snapshot(control.snapshot));
+        });
+    mpp("site drain site1 --reason x").exits(0).says("has moved to site2");
   }
 
   @Test

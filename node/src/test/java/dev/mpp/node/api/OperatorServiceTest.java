@@ -1,5 +1,6 @@
 package dev.mpp.node.api;
 
+import static dev.mpp.Records.with;
 import static dev.mpp.Texts.assertContains;
 import static dev.mpp.Texts.assertFails;
 import static dev.mpp.Texts.assertStartsWith;
@@ -121,6 +122,10 @@ final class OperatorServiceTest {
       assertContains(why, "would move to site2, which site1 could not follow", "server_id");
       assertContains(refused.getRemedy(), "--force");
     }
+    var silent = control.snapshot.peers().stream().map(p -> with(p, "connected", false)).toList();
+    control.snapshot = with(control.snapshot, "peers", silent);
+    assertEquals(
+        OrderAnswer.Outcome.REFUSED, stub().give(order.build()).getAnswers(0).getOutcome());
     assertTrue(control.orders.isEmpty());
     order.getDrainBuilder().setForce(true);
     var unused = stub().withDeadlineAfter(2, TimeUnit.SECONDS).give(order.build());

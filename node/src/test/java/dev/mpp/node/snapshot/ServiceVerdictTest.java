@@ -188,6 +188,19 @@ class ServiceVerdictTest {
     return site2(well(failed(Snapshots.P1, first)), "nodes", List.of(failed(Snapshots.P2, second)));
   }
 
+  @Test
+  void aVoterKnowsWhenTheActiveSiteDependsOnIt() {
+    NodeSnapshot all = well();
+    var entry = all.services().getFirst().entry().change().holder(SITE2, "run").build();
+    NodeSnapshot standby = Snapshots.inServices(all, "entry", entry, "holding", false);
+    assertEquals(Optional.empty(), standby.neededAsVoter(Snapshots.NOW));
+    assertEquals(
+        Optional.of(
+            "site2 would have to stop taking writes, as without site1 only 1 of 3 sites could vote: site3 does not reach site2"),
+        linked(standby, false).neededAsVoter(Snapshots.NOW));
+    assertEquals(Optional.empty(), linked(all, false).neededAsVoter(Snapshots.NOW), "its own");
+  }
+
   /** MPP's account went with it. */
   @Test
   void aServiceThatWasReleasedIsNotDown() {

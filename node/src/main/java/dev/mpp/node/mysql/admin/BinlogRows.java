@@ -238,10 +238,10 @@ public final class BinlogRows {
     String first = sql.strip().split("\\s", 2)[0].toUpperCase(Locale.ROOT);
     if (!List.of("BEGIN", "COMMIT", "SAVEPOINT").contains(first)
         && !HarmlessErrants.harmless(sql)) {
-      barred(
-          gtid
-              + " is no change of rows: "
-              + PlainText.line(sql.split("(?i)identified|password", 2)[0], 80));
+      String shown = PlainText.line(sql.split("(?i)identified|password", 2)[0], 80);
+      String why = gtid + " is no change of rows: " + shown;
+      barred(why);
+      unread = unread.or(() -> Optional.of(why)); // a later one, too: columns have today's names
     }
   }
 

@@ -99,7 +99,19 @@ final class LoginProof {
     return unable.isEmpty() && !heartbeats.full;
   }
 
-  /** It may stay unknown for good, and whether somebody has changed that takes no login. */
+  /** What it asks of an administrator may never be done; whether it was takes no login. */
+  private boolean stillAsks() {
+    if (unknown || !works || !unprepared) {
+      return unknown && stillUnknown();
+    }
+    return !s.admin.idle()
+        || s.admin.glance(s.options.pollTimeout(), c -> !refusal(c).isEmpty()).orElse(true);
+  }
+
+  private String refusal(Connection c) throws SQLException {
+    return s.options.replication().isEmpty() ? "" : Sources.refusal(c, s.options.servers());
+  }
+
   private boolean stillUnknown() {
     try {
       return s.family.mySql() && !s.options.credentials().encryption().proves(s.options.address());
@@ -128,7 +140,7 @@ final class LoginProof {
 
   private void prove() throws InterruptedException {
     long now = s.clock.getAsLong();
-    if (unknown && able() && now - provedAt < EVERY.toNanos() && stillUnknown()) {
+    if (able() && now - provedAt < EVERY.toNanos() && stillAsks()) {
       return;
     }
     provedAt = now;
@@ -172,8 +184,7 @@ final class LoginProof {
 
   /** What this session sees that somebody should look at; empty when nothing. */
   private String problem(Connection c) throws SQLException {
-    String refusal =
-        s.options.replication().isEmpty() ? "" : Sources.refusal(c, s.options.servers());
+    String refusal = refusal(c);
     unprepared = !refusal.isEmpty();
     return refusal.isEmpty() ? hidden.changed(c) : refusal;
   }

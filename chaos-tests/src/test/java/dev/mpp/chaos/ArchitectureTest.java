@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_337,
+          "core", 20_338,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_323,
+          "node", 52_351,
           "deploy", 3_267,
           "chaos-tests", 18_035,
           "lab", 795,

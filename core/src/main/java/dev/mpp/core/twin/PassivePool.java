@@ -217,6 +217,7 @@ public final class PassivePool {
   /** This instance acted until now: what it leaves. */
   public void left(PoolState last) {
     mirrored = null;
+    polls.clear(); // of the time before it acted
     pool = PoolState.restarted(service.pool(), last.nodes());
   }
 

@@ -141,10 +141,8 @@ final class GivenOrder {
       case PAUSE -> pause(order.getPause(), true);
       case RESUME -> pause(order.getResume(), false);
       case RECOVER -> decided(recover(order.getRecover()));
-      case ACTIVATE_PRIMARY -> {
-        ServiceName service = targets.pool(order.getActivatePrimary().getPool()).service();
-        yield decided(new SiteEvent.OperatorActivate(service, Optional.empty(), by, reason));
-      }
+      case ACTIVATE_PRIMARY ->
+          activate(targets.pool(order.getActivatePrimary().getPool()).service());
       case PREFER -> prefer(order.getPrefer());
       case DRAIN -> drain(order.getDrain());
       case MAINTENANCE ->
@@ -296,6 +294,18 @@ final class GivenOrder {
   }
 
   // ---- servers ------------------------------------------------------------------------------
+
+  /** A planned switchover within the site. */
+  private List<Answer> activate(ServiceName service) {
+    String id = UUID.randomUUID().toString();
+    SiteId here = snapshot.local().site();
+    var planned = new SiteEvent.OperatorSwitchover(service, id, here, 0, false, by, reason);
+    boolean asks = !dry && snapshot.service(service).holding();
+    return (asks ? control.veto(planned) : Optional.<String>empty())
+        .map(why -> refused("a hook refused it: " + why, SwitchoverFollower.WITHOUT_HOOK))
+        .orElseGet(
+            () -> decided(new SiteEvent.OperatorActivate(service, Optional.empty(), by, reason)));
+  }
 
   private SiteEvent recover(Order.Recover what) {
     if (!what.getServer().isEmpty()) {
@@ -533,9 +543,6 @@ final class GivenOrder {
     Set<SiteId> aside = new TreeSet<>(snapshot.siteOrders().keySet());
     aside.add(site);
     others.nobodyElse(aside).ifPresent(reply::addWarnings);
-    if (answers.stream().noneMatch(Answer.Begun.class::isInstance)) {
-      return answers;
-    }
     boolean drains = mode.get() == SiteOrder.Mode.DRAIN;
     Stream<Answer> roles =
         activeAt(site)
@@ -550,8 +557,10 @@ final class GivenOrder {
     List<NodeSnapshot.Service> judged = what.getForce() ? List.of() : activeAt(site).toList();
     for (NodeSnapshot.Service s : judged) {
       var strands = Standby.strands(snapshot.standbys(s.name(), begun, control.traits()));
-      // Also who is silent just now: the order stands until it is back.
-      List<SiteId> takers = new FailoverTargets(snapshot).ready(s.name(), site, snapshot.views());
+      FailoverTargets others = new FailoverTargets(snapshot);
+      List<SiteId> heard = others.ready(s.name(), site, snapshot.present(begun));
+      // Otherwise who is silent just now: the order stands until it is back.
+      var takers = heard.isEmpty() ? others.ready(s.name(), site, snapshot.views()) : heard;
       if (!takers.isEmpty() && strands.keySet().containsAll(takers)) {
         String why =
             "%s would move to %s, which %s could not follow: %s"

@@ -42,6 +42,9 @@ import java.util.function.Predicate;
  * on without it. Blocks its own thread, bounded.
  */
 final class SwitchoverFollower implements NodeControl.Watcher {
+  static final String WITHOUT_HOOK =
+      "to go without it, take it out of hooks: in mpp.yml, then mpp reload";
+
   private static final long DEFAULT_BUDGET = TimeUnit.SECONDS.toNanos(30);
   private static final long LONGEST_BUDGET = TimeUnit.MINUTES.toNanos(30);
 
@@ -281,8 +284,7 @@ final class SwitchoverFollower implements NodeControl.Watcher {
   private Optional<SwitchoverEnd> order(SiteEvent order) {
     Optional<String> veto = control.veto(planned());
     if (veto.isPresent()) {
-      String remedy = "to go without it, take it out of hooks: in mpp.yml, then mpp reload";
-      return end(Result.REFUSED, "a hook refused it: " + veto.get() + "; " + remedy);
+      return end(Result.REFUSED, "a hook refused it: " + veto.get() + "; " + WITHOUT_HOOK);
     }
     orderedAt = nanos.getAsLong();
     return refused(GivenOrder.await(control.order(order)));

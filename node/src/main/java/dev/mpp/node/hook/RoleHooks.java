@@ -212,9 +212,18 @@ public final class RoleHooks extends Rounds {
 
   /** Runs what follows from a change since the last look. */
   synchronized void look(NodeSnapshot now) {
-    if (!now.local().passive()) {
-      now.services().forEach(s -> look(now, s));
-    }
+    now.services().stream()
+        .filter(s -> !now.local().passive() || ceased(now, s))
+        .forEach(s -> look(now, s));
+  }
+
+  /** An instance that is cut off turns passive as soon as it has closed its server. */
+  private boolean ceased(NodeSnapshot now, NodeSnapshot.Service service) {
+    var was = Optional.ofNullable(known.get(service.name())).flatMap(Here::server);
+    return !service.holding()
+        && now.lastServers(self, service.name())
+            .filter(n -> was.equals(Optional.of(n.address())))
+            .anyMatch(n -> n.facts().filter(ServerFacts::readOnly).isPresent());
   }
 
   private void look(NodeSnapshot now, NodeSnapshot.Service service) {

@@ -305,6 +305,9 @@ final class Desk {
     for (NodeSnapshot.Service s : snapshot.services()) {
       if (quorum && s.entry().epoch() > 0 && !snapshot.observes(s)) {
         all.addAll(service(snapshot, s, now));
+      } else if (quorum && snapshot.observes(s)) {
+        all.add(unmanaged(s.name(), "down/", Event.DOWN));
+        all.add(unmanaged(s.name(), "no-failover-target/", Event.NO_FAILOVER_TARGET));
       }
       snapshot.released(s).ifPresent(m -> released.add(s.name()));
     }
@@ -326,6 +329,12 @@ final class Desk {
             disk.get().map(what -> host + ": " + what),
             "the disk with MPP's data at " + host + " is in order again"));
     return all;
+  }
+
+  /** Ends what was told of a service before it was released. */
+  private Condition unmanaged(ServiceName name, String subject, Event event) {
+    var topic = new Topic(subject + name, event, Optional.of(name), sites, "mpp status");
+    return new Condition(topic, Optional.empty(), name + " is no longer managed by MPP");
   }
 
   /** Ends what was told of a server that no site has any more. */

@@ -119,19 +119,16 @@ public final class LocalServers implements AutoCloseable {
    */
   synchronized List<Answer.Refused> moved(MppConfig config) {
     List<Answer.Refused> moved = new ArrayList<>();
-    for (var wanted : in(config).entrySet()) {
-      ServiceName next = wanted.getValue().name();
-      NodePoller poller = pollers.get(wanted.getKey());
-      ServiceName now = poller == null ? next : poller.service();
-      if (!now.equals(next)) {
-        String why =
-            wanted.getKey()
-                + " is a server of "
-                + now
-                + " and cannot become one of "
-                + next
-                + " at once";
-        moved.add(new Answer.Refused(why, "take it out and reload, then add it and reload again"));
+    String why = "%s is a server of %s and cannot become one of %s at once";
+    String remedy = "take it out and reload, then add it and reload again";
+    // Each service: one whose change waits for a restart may have it as well.
+    for (ServiceConfig next : config.services()) {
+      for (NodeAddress server : next.serversAt(config.site())) {
+        NodePoller poller = pollers.get(server);
+        if (poller != null && !poller.service().equals(next.name())) {
+          moved.add(
+              new Answer.Refused(why.formatted(server, poller.service(), next.name()), remedy));
+        }
       }
     }
     return moved;

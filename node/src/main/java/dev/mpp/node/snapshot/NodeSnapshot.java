@@ -185,8 +185,8 @@ public record NodeSnapshot(
 
   /**
    * Why nobody could take over if the site that is ACTIVE were lost now; empty when somebody could,
-   * and when nobody is ACTIVE. Of a service with one site: why {@code rpo: zero} would open none of
-   * its other servers.
+   * and when nobody is ACTIVE. Of a service with one site: why none of its other servers, if it has
+   * any, would be opened.
    */
   public Optional<String> nobodyElse(Service service, long now) {
     Optional<SiteId> active = service.active(now);
@@ -196,9 +196,7 @@ public record NodeSnapshot(
     if (service.addresses().size() < 2) {
       return pool(active.get(), service.name(), now)
           .filter(p -> p.nodes().stream().anyMatch(n -> n.state() == State.ACTIVE))
-          .flatMap(
-              p -> p.guards().stream().filter(g -> g.kind() == Guard.Kind.NOT_IN_SYNC).findFirst())
-          .map(Guard::what);
+          .flatMap(NodeSnapshot::noOtherServer);
     }
     // Where nobody has to acknowledge, a site takes over without being listed.
     List<SiteId> next = eligible(service, active, now);
@@ -217,6 +215,15 @@ public record NodeSnapshot(
       reasons.add(site + ": " + pool.map(PoolView::reason).orElse("it is not heard"));
     }
     return Optional.of(String.join("; ", reasons));
+  }
+
+  private static Optional<String> noOtherServer(PoolView pool) {
+    boolean none = pool.nodes().size() > 1 && pool.nodes().stream().noneMatch(NodeView::ready);
+    return pool.guards().stream()
+        .filter(g -> g.kind() == Guard.Kind.NOT_IN_SYNC)
+        .findFirst()
+        .map(Guard::what)
+        .or(() -> Optional.of("no other server stands by").filter(_ -> none));
   }
 
   /** The sites, other than that one, that are heard and say that they could take the role. */
@@ -336,7 +343,11 @@ public record NodeSnapshot(
         .flatMap(
             site ->
                 outvotedWithout(local.site(), List.of(site), now)
-                    .map(why -> site + " would have to stop taking writes, as " + why)
+                    .map(
+                        why ->
+                            site
+                                + " would have to stop taking writes, as by this process's mpp.yml "
+                                + why)
                     .stream())
         .findFirst();
   }

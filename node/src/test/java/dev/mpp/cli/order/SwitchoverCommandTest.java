@@ -263,6 +263,7 @@ final class SwitchoverCommandTest extends AtBench {
     NodeSnapshot here = snapshot(entry(ONE, 7, Optional.empty(), Optional.empty()), "", 0);
     control.snapshot = with(here, "siteOrders", drained);
     assertContains(mpp("--timeout 2 site drain site1 --reason x").all(), "has not moved yet");
+    control.answer = FakeControl.done("site1 is drained already");
     control.orders.clear();
     Thread.startVirtualThread(
         () -> {
@@ -273,6 +274,13 @@ final class SwitchoverCommandTest extends AtBench {
           control.watchers.forEach(w -> w.snapshot(control.snapshot));
         });
     mpp("site drain site1 --reason x").exits(0).says("has moved to site2");
+  }
+
+  @Test
+  void aHookRefusesAPlannedMoveWithinTheSiteToo() {
+    control.veto = Optional.of("a batch runs");
+    mpp("activate-primary").exits(1).complains("a hook refused it: a batch runs");
+    assertEquals(List.of(), control.orders);
   }
 
   @Test

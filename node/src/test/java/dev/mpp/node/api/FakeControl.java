@@ -48,6 +48,7 @@ import java.util.function.Function;
 /** A node that does what the test says. */
 public final class FakeControl implements NodeControl {
   public volatile NodeSnapshot snapshot = Snapshots.standard();
+  public volatile Optional<String> veto = Optional.empty();
   public final List<SiteEvent> orders = new CopyOnWriteArrayList<>();
   public final List<Watcher> watchers = new CopyOnWriteArrayList<>();
   public final List<ConfiguredPool> pools = new CopyOnWriteArrayList<>();
@@ -191,7 +192,7 @@ public final class FakeControl implements NodeControl {
 
   @Override
   public Optional<String> veto(SiteEvent.OperatorSwitchover planned) {
-    return Optional.empty();
+    return veto;
   }
 
   @Override

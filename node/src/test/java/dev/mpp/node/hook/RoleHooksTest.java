@@ -88,6 +88,33 @@ class RoleHooksTest {
     }
   }
 
+  @Test
+  void anInstanceThatTurnsPassiveDemotesOnlyAServerThatWasClosed() throws Exception {
+    snapshot = with(snapshot(State.ACTIVE, true), "twin", Snapshots.twin(false, true).twin());
+    try (RoleHooks hooks = hooks(hook(When.AFTER_DEMOTION, "echo $MPP_EPOCH"))) {
+      hooks.look(snapshot);
+      NodeSnapshot handed =
+          with(
+              Snapshots.inServices(snapshot, "holding", false),
+              "local",
+              with(snapshot.local(), "passive", true));
+      hooks.look(handed);
+      hooks.look(inEntry(snapshot, "epoch", 8L)); // it acts again
+      Eventually.within(
+          Duration.ofSeconds(20),
+          "it is demoted",
+          () -> {
+            hooks.look(
+                with(
+                    handed,
+                    "local",
+                    with(snapshot(State.STANDBY, false).local(), "passive", true)));
+            return !journal.isEmpty();
+          });
+      assertContains(said(), "after-demotion DONE", "status 0: 8");
+    }
+  }
+
   /** Its virtual address has to stay. */
   @Test
   void aServerThatIsReleasedIsNotDemoted() {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.lease.LeaseEntry;
+import dev.mpp.core.lease.Management;
 import dev.mpp.core.lease.OperatorSettings;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
@@ -81,6 +82,7 @@ class DeskTest {
   private boolean passive;
   private boolean serving = true;
   private int host = 2;
+  private OperatorSettings settings = OperatorSettings.NONE;
 
   DeskTest() {
     SITES.forEach(s -> sites.put(s, new Site()));
@@ -146,7 +148,7 @@ class DeskTest {
             Optional.empty(),
             RelayLog.UNKNOWN,
             Optional.empty(),
-            OperatorSettings.NONE);
+            settings);
     long validUntil = holding ? leaseEnd : Long.MIN_VALUE;
     var addresses = List.of(address(A, "192.0.2.1"), address(B, "192.0.2.2"));
     var service =
@@ -316,11 +318,15 @@ class DeskTest {
   }
 
   @Test
-  void theSiteWithTheRoleTellsThatItsServiceIsDown() {
+  void theSiteWithTheRoleTellsThatItsServiceIsDownAndAReleaseEndsThat() {
     active = B;
     serving = false;
     pass(30);
     assertEquals(List.of("b down BEGINS"), events());
+    var released = Optional.of(new Management(Management.Mode.OBSERVED, "ann", ""));
+    settings = with(settings, "management", released);
+    pass(30);
+    assertEquals(List.of("b down BEGINS", "a down ENDS"), events());
   }
 
   @Test

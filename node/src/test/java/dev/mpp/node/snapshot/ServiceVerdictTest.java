@@ -196,7 +196,7 @@ class ServiceVerdictTest {
     assertEquals(Optional.empty(), standby.neededAsVoter(Snapshots.NOW));
     assertEquals(
         Optional.of(
-            "site2 would have to stop taking writes, as without site1 only 1 of 3 sites could vote: site3 does not reach site2"),
+            "site2 would have to stop taking writes, as by this process's mpp.yml without site1 only 1 of 3 sites could vote: site3 does not reach site2"),
         linked(standby, false).neededAsVoter(Snapshots.NOW));
     assertEquals(Optional.empty(), linked(all, false).neededAsVoter(Snapshots.NOW), "its own");
   }
@@ -552,11 +552,15 @@ class ServiceVerdictTest {
         service(well(ACTIVE), "addresses", one));
     ServerFacts well = ACTIVE.facts().orElseThrow();
     ServerFacts holed = well.with(well.copying().and(Doubt.HOLE_IN_LOG, "it was off"));
+    var left = service(well(ACTIVE, with(STANDBY, "facts", Optional.of(holed))), "addresses", one);
+    assertEquals( // which messages and metrics go by
+        Optional.of("no other server stands by"),
+        left.nobodyElse(left.services().getFirst(), Snapshots.NOW));
     verdict(
         "DEGRADED mysql.eraser.com 10.1.0.2:3306 at site1 has no usable binary log (it lacks writes"
             + " that were applied: it was off); writable at site1 (10.1.0.1) without a standby ->"
             + " mend that, wait until every other server runs and has caught up, then mpp recover"
             + " 10.1.0.2:3306",
-        service(well(ACTIVE, with(STANDBY, "facts", Optional.of(holed))), "addresses", one));
+        left);
   }
 }

@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_338,
+          "core", 20_372,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_351,
+          "node", 52_398,
           "deploy", 3_267,
           "chaos-tests", 18_035,
           "lab", 795,

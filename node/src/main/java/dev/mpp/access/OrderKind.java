@@ -289,6 +289,7 @@ public enum OrderKind {
       Forgets what the asked node keeps on disk of a pool that is not in mpp.yml any more.
       That is the last condition of its servers and their overrides; the journal stays. A \
       configured pool is refused: take it out of mpp.yml and restart that site's MPP first.
+      With HOST:PORT you vouch that a server which a single site left open is switched off for good.
 
       Example:
         mpp forget db_old --reason "site closed"

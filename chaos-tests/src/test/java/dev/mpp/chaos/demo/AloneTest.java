@@ -1,6 +1,7 @@
 package dev.mpp.chaos.demo;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.chaos.check.Attempt;
@@ -91,6 +92,35 @@ class AloneTest extends Rig {
     killDatabase(Site.SITE1);
     await("the other server takes over", GENEROUS, second::accepting);
     System.out.println("ALONE failover inside: " + millisSince(lost) + " ms");
+  }
+
+  /** The only server is lost with MPP's process, and mpp.yml names another one in its place. */
+  @Test
+  void nothingReplacesAServerThatWasLeftOpenBeforeSomebodyVouches() throws Exception {
+    DatabaseServer one = database(Site.SITE1, Site.SITE2);
+    DatabaseServer two = database(Site.SITE2, Site.SITE1);
+    String only = CONFIG.formatted(ports.mysql()).replaceFirst(";secondary:[^\"]*", "");
+    Child node = node("mpp", only);
+    awaitTold(1);
+    node.kill();
+
+    Child unused = node("mpp", only.replace("127.0.1.1", "127.0.2.1"));
+    String forget = "forget 127.0.1.1:" + ports.mysql();
+    await("it says what to do", GENEROUS, () -> log().contains("mpp " + forget));
+    assertSays("does not wait for", "forget 127.0.9.9:3306");
+    assertSays("both take writes", forget + " --dry-run");
+    awaitSecondsSince(System.nanoTime(), 25); // longer than for one that closes itself
+    String readOnly = "SELECT @@read_only";
+    assertNotEquals(one.run(readOnly), two.run(readOnly), "the one is open, the other not");
+
+    killDatabase(Site.SITE1);
+    assertSays("on your word", forget + " --reason burnt");
+    await("the other server takes writes", 60, probe(Site.SITE2)::accepting);
+  }
+
+  private void assertSays(String part, String line) throws IOException {
+    String said = mpp("127.0.3.2", line);
+    assertTrue(said.replaceAll("\\s+", " ").contains(part), said);
   }
 
   private Child node() throws IOException {

@@ -130,6 +130,17 @@ public abstract class Rig {
     return child;
   }
 
+  /** Runs mpp against the node at that address; returns what it printed. */
+  final String mpp(String address, String line) throws IOException {
+    Path answer = Files.createTempFile(folder, "answer", "");
+    Place here = new Place("operator", folder, address, Entrance.HERE);
+    Child child =
+        new Mpp(here, "", Mpp.Program.small(), new Children(folder.resolve("processes")))
+            .start(answer, ("--node " + address + ":" + ports.operator() + " " + line).split(" "));
+    await("mpp " + line + " ends", 60, () -> !child.alive());
+    return Files.readString(answer);
+  }
+
   final Path log(String node) {
     return folder.resolve(node).resolve("node.log");
   }

@@ -238,6 +238,12 @@ public sealed interface SiteEvent {
       implements ServiceOrder {}
 
   /**
+   * Operator: a server that was left open, and is in the pool no more, is switched off for good.
+   */
+  record OperatorForget(ServiceName service, NodeAddress node, String by, String reason)
+      implements ServiceOrder {}
+
+  /**
    * What the process before this one told a server of a site that is alone, or tried to tell it:
    * who could take its place. Several may be of one server, and any of them may be in force.
    */

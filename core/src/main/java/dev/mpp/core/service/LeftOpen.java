@@ -4,6 +4,7 @@ import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.event.StepContext;
 import dev.mpp.core.lease.LeaseClock;
+import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.Gap;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
@@ -249,6 +250,26 @@ public final class LeftOpen {
         .findFirst();
   }
 
+  /**
+   * Takes an operator's word that the server is switched off. The disk names it until another
+   * server was told to stay open: a process that starts before that asks again.
+   *
+   * @return empty when it was not left open
+   */
+  Optional<Answer> forget(NodeAddress gone, boolean trial) {
+    if (before.stream().noneMatch(b -> b.node().equals(gone))) {
+      return Optional.empty();
+    } else if (state.trackOrNull(gone) != null) {
+      return Optional.of(
+          Answer.refused(gone + " is in the pool", "take it out of mpp.yml, and restart MPP"));
+    }
+    before.removeIf(b -> !trial && b.node().equals(gone));
+    return Optional.of(
+        Answer.begun(
+            "another server is opened in place of %s, on your word: if it runs, both take writes"
+                .formatted(gone)));
+  }
+
   /** It cannot be fenced from here: it has to close itself. */
   private void pursue(NodeAddress stranger, StepContext turn) {
     String waits = waits(stranger, true, turn);
@@ -297,9 +318,8 @@ public final class LeftOpen {
         .findFirst()
         .map(
             b ->
-                "it was left open when the pool was another one (%s), so it has to be reached, or"
-                        .formatted(b.followers().isEmpty() ? "it alone" : b.followers())
-                    + " switched off")
+                "it was left open when the pool was another one (%s), so it has to be in mpp.yml and be reached. Only if it is switched off for good: mpp forget %s"
+                    .formatted(b.followers().isEmpty() ? "it alone" : b.followers(), open))
         .orElse("");
   }
 

@@ -247,6 +247,7 @@ public final class ServiceController {
       track();
     }
     if (!before.equals(List.copyOf(tracks.keySet()))) {
+      lacking = tracks.keySet().containsAll(lacking) ? Set.of() : lacking;
       leftOpen.poolChanged(before, now);
     }
     snapshot.changed();

@@ -74,6 +74,12 @@ public final class ServiceOrders {
       }
       case SiteEvent.OperatorLift e ->
           said("unset", e.node(), e.by(), e.reason(), lift(e.node(), trial, turn), trial, turn);
+      case SiteEvent.OperatorForget e ->
+          state
+              .leftOpen
+              .forget(e.node(), trial)
+              .map(a -> said("forget", e.node(), e.by(), e.reason(), List.of(a), trial, turn))
+              .orElse(List.of());
       case SiteEvent.OperatorActivate e -> {
         List<Answer> answers = pool(new PoolEvent.Activate(e.node()), notReady(e), trial, turn);
         yield e.node().isPresent()

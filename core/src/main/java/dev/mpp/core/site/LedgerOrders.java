@@ -135,6 +135,9 @@ final class LedgerOrders {
     ServiceController mine = services.services.get(g.service());
     if (mine != null) {
       pools.put(services.config.self(), mine.view(turn.now(), Map.of()));
+    } else if (services.election != null) {
+      var acting = services.election.known().flatMap(k -> k.view().pool(g.service()));
+      acting.ifPresent(p -> pools.put(services.config.self(), p));
     }
     return new SwitchoverGate.Sight(g, pools, silent, services.siteOrders.all());
   }
@@ -229,8 +232,11 @@ final class LedgerOrders {
     } else if (e.act() && releasing) {
       answer = Answer.refused(name + " is being released: wait for its end (mpp status)");
     } else if (e.act() && seen == null) {
-      SiteId self = services.config.self();
-      answer = Answer.refused(self + " has no servers of it: ask a site that has (--node)");
+      answer =
+          services.passive.containsKey(name)
+              ? services.nobodyDecides(name)
+              : Answer.refused(
+                  services.config.self() + " has no servers of it: ask a site that has (--node)");
     } else if (e.act() && seen != null && !seen.missing().isEmpty()) {
       return seen.missing().stream()
           .map(m -> Answer.refused(m.what() + " — " + m.remedy()))

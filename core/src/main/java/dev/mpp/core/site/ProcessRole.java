@@ -10,7 +10,6 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.model.Answer;
-import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -196,7 +195,7 @@ final class ProcessRole {
 
   /** What this instance is beside its twin; empty where it is the only one. */
   Optional<String> sentence(long now) {
-    String why = barred().map(n -> ": it gets no session at " + n).orElse("");
+    String why = barred().map(text -> ": " + text).orElse("");
     return Optional.ofNullable(election).map(s -> s.sentence(ready(s, now)) + why);
   }
 
@@ -204,7 +203,7 @@ final class ProcessRole {
     return twins.ready(ledger.freshSince, now) && barred().isEmpty();
   }
 
-  private Optional<NodeAddress> barred() {
+  private Optional<String> barred() {
     var pools = services.passive.values();
     boolean serves = pools.stream().anyMatch(p -> p.pool().active().isPresent());
     return election == null || !election.passive()

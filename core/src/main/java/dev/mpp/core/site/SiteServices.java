@@ -235,7 +235,7 @@ final class SiteServices {
     turn.add(new SiteCommand.Answered(answers));
   }
 
-  private Answer nobodyDecides(ServiceName service) {
+  Answer nobodyDecides(ServiceName service) {
     if (left.containsKey(service)) {
       return Answer.refused(
           "this process has just started, and goes on with " + service + " in a moment",

@@ -47,6 +47,9 @@ public final class PassivePool {
   private @Nullable PoolView mirrored;
   private long mirroredAt;
 
+  /** The site has opened a server since {@link #mirrored}: how things stood then says nothing. */
+  private boolean outdated;
+
   public PassivePool(SiteSettings.Service service, PoolState restored) {
     this.service = service;
     this.pool = restored;
@@ -79,16 +82,21 @@ public final class PassivePool {
   }
 
   /**
-   * The ACTIVE server, if it lets the acting instance in and not this one.
+   * Why this instance could not go on with the pool: the ACTIVE server lets only the acting one in,
+   * or acknowledged writes may be on a server that is not known here.
    *
    * @param standsBy any server counts: the site has no role that it could lose by that
    */
-  public Optional<NodeAddress> barred(boolean standsBy) {
+  public Optional<String> barred(boolean standsBy) {
+    if (service.rpoZero() && pool.active().isPresent() && !unknown().isEmpty()) {
+      return Optional.of("its mpp.yml lacks %s (mpp reload there, too)".formatted(unknown()));
+    }
     return shown().stream()
         .filter(n -> standsBy || n.state() == State.ACTIVE)
         .filter(n -> n.trouble().isEmpty() && n.facts().filter(f -> !refuses(f)).isPresent())
         .map(NodeView::address)
         .filter(n -> polls.get(n) instanceof Polled p && (p.failures() > 1 || refuses(p.facts())))
+        .map(n -> "it gets no session at " + n)
         .findFirst();
   }
 
@@ -137,6 +145,7 @@ public final class PassivePool {
         !facts.readOnly() && entry.serving() && entry.writer().equals(Optional.of(node));
     if (writes && pool.node(node).filter(n -> n.state() != State.ACTIVE).isPresent()) {
       pool = withActive(node, "");
+      outdated = true;
     }
   }
 
@@ -153,6 +162,7 @@ public final class PassivePool {
     }
     mirrored = view;
     mirroredAt = turn.now();
+    outdated = false;
     boolean observed = view.guards().stream().anyMatch(g -> g.kind() == Guard.Kind.OBSERVED);
     for (NodeView n : view.nodes()) {
       boolean replica = observed && n.state() != State.ACTIVE; // also one that is writable
@@ -287,7 +297,7 @@ public final class PassivePool {
     return new PoolView(
         service.name(),
         service.pool().name(),
-        !own.ok() ? Status.FAIL : m == null ? Status.OK : m.status(),
+        !own.ok() ? Status.FAIL : m == null || outdated ? Status.OK : m.status(),
         false,
         why,
         m == null ? Optional.empty() : m.best(),
@@ -305,7 +315,7 @@ public final class PassivePool {
         n.address(),
         n.type(),
         n.req(),
-        theirs.map(NodeView::status).orElse(n.status()),
+        theirs.filter(_ -> !outdated).map(NodeView::status).orElse(n.status()),
         n.measured(),
         n.state(),
         n.message(),

@@ -251,6 +251,29 @@ final class TwinTest {
     assertContains(b.sentence(), "mpp.yml lacks");
     b.reload(NODE, SECOND);
     actsAfter(30_000, b);
+
+    b.event(
+        new SiteEvent.OperatorOverride(
+            S, NODE, NodeOverride.parse("state", "ACTIVE"), 0, 0, "ann", ""));
+    lab.run(5000);
+    b.reload(NODE);
+    lab.run(1000);
+    assertTrue(!b.sentence().contains("mpp.yml lacks"), b::sentence);
+  }
+
+  @Test
+  void nothingIsHandedToATwinThatLacksAServer() {
+    lab.rpoZero = true;
+    a.reload(NODE, SECOND);
+    b.reload(NODE);
+    lab.run(2000);
+    assertContains(b.sentence(), "not ready to take over at once: its mpp.yml lacks");
+    a.event(new SiteEvent.OperatorTwin("ann", "upgrade"));
+    actsAfter(3000, a);
+    b.reload(NODE, SECOND);
+    lab.run(2000);
+    a.event(new SiteEvent.OperatorTwin("ann", "upgrade"));
+    actsAfter(500, b);
   }
 
   @Test

@@ -156,6 +156,8 @@ public final class JournalCommand extends Subcommand.Showing {
       if (next.getNewest() || page.getEntriesCount() < next.getMax()) {
         if (!any && !kind.isEmpty()) {
           kinds(nodes.answered());
+        } else if (left > 0 && page.getEntriesCount() == PAGE) {
+          err().printf("mpp: these are the newest %d only; --since gives more%n", PAGE);
         }
         return;
       }

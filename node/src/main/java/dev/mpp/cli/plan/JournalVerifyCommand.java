@@ -26,8 +26,8 @@ import picocli.CommandLine.Option;
     description = {
       "Checks that no journal entry was changed, taken out or cut off, and names the first one that"
           + " was.",
-      "The asked node checks its own journal, also against what other sites heard of its end;"
-          + " --file checks a file (mpp.db in a data-dir, or a copy) without a node and changes"
+      "The asked node checks its own journal, also against what other sites heard of its length;"
+          + " --file checks a file (mpp.db in a data-dir, or a copy beside one of mpp.db-wal) without a node and changes"
           + " nothing.",
     },
     footer =
@@ -106,7 +106,9 @@ public final class JournalVerifyCommand extends Subcommand.Showing {
       }
     }
     if (r.getSeenCount() > 0) {
-      page.line("compared with what other sites saw: " + String.join(", ", r.getSeenList()));
+      page.line(
+          "its length was compared with what other sites saw: "
+              + String.join(", ", r.getSeenList()));
     }
   }
 }

@@ -8,6 +8,7 @@ import dev.mpp.core.lease.Management;
 import dev.mpp.core.lease.SiteOrder;
 import dev.mpp.core.model.Answer;
 import dev.mpp.core.model.Guard;
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.NodeOverride;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
@@ -149,11 +150,11 @@ final class GivenOrder {
           site(order.getMaintenance().getSite(), Optional.of(SiteOrder.Mode.MAINTENANCE));
       case RETURN -> site(order.getReturn().getSite(), Optional.empty());
       case TAKEOVER -> takeover(order.getTakeover());
-      case SET_SERVER -> decided(override(order.getSetServer()));
+      case SET_SERVER -> onThisDisk(override(order.getSetServer()));
       case UNSET_SERVER -> {
         Order.OfServer what = order.getUnsetServer();
         Targets.Node node = targets.node(what.getServer(), what.getPool());
-        yield decided(new SiteEvent.OperatorLift(node.service(), node.address(), by, reason));
+        yield onThisDisk(new SiteEvent.OperatorLift(node.service(), node.address(), by, reason));
       }
       case MANAGE -> manage(order.getManage().getService(), true, false);
       case RELEASE -> manage(order.getRelease().getService(), false, order.getRelease().getForce());
@@ -344,8 +345,28 @@ final class GivenOrder {
         node.service(), node.address(), parts, lasts, until, by, reason);
   }
 
+  private List<Answer> onThisDisk(SiteEvent override) {
+    if (snapshot.twin().filter(t -> !t.up()).isPresent() && !snapshot.local().passive()) {
+      reply.addWarnings(
+          "the other instance is away: if it acts before it has met this one, give the order again");
+    }
+    return decided(override);
+  }
+
   /** Forgets what is kept of a pool; what is configured is never touched. */
   private List<Answer> forget(String pool) {
+    if (pool.contains(":")) {
+      NodeAddress server = NodeAddress.parse(pool);
+      List<Answer> answers =
+          snapshot.local().pools().stream()
+              .flatMap(
+                  p ->
+                      decided(new SiteEvent.OperatorForget(p.service(), server, by, reason))
+                          .stream())
+              .toList();
+      refuseIf(answers.isEmpty(), "MPP does not wait for " + server + " as one that it left open");
+      return answers;
+    }
     PoolsReply known = control.pools();
     var gone =
         known.getStoredList().stream()

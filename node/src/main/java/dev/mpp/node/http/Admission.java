@@ -106,9 +106,10 @@ public record Admission(boolean onHost, Logins logins) {
     }
   }
 
-  /** Whether a browser followed a link from elsewhere: it leaves out the cookie then. */
+  /** Whether a browser comes from another origin, be it of the same domain. */
   static boolean followedLink(HttpRequest<?> request) {
-    return "cross-site".equals(request.getHeaders().get(FETCH_SITE));
+    String from = request.getHeaders().get(FETCH_SITE);
+    return from != null && !OWN_PAGES.contains(from);
   }
 
   /**
@@ -219,8 +220,7 @@ public record Admission(boolean onHost, Logins logins) {
   /** As {@link #page}, and not for a page from elsewhere. */
   void ownPage(HttpRequest<?> request) {
     page(request);
-    String from = request.getHeaders().get(FETCH_SITE);
-    if (from != null && !OWN_PAGES.contains(from)) {
+    if (followedLink(request)) {
       throw foreign();
     }
   }

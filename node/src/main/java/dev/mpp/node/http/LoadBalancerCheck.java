@@ -124,6 +124,13 @@ public record LoadBalancerCheck(Duration lease) {
     if (agreed && now - s.ledgerFreshAt() > lease.toNanos()) {
       return unknown(node + ": this node does not reach the others and cannot know who writes");
     }
+    // Longer than it takes to go on in its place: the other one acts, and is not heard.
+    if (kind != Kind.RW
+        && s.local().passive()
+        && s.twin().filter(t -> !t.up() && t.heardAt() < now - lease.toNanos()).isPresent()
+        && places.getFirst().at().site().equals(s.local().site())) {
+      return unknown(node + ": this instance is passive, and does not hear the one that acts");
+    }
     List<Verdict> all =
         places.stream()
             .map(p -> kind == Kind.RW ? readWrite(p, s, now) : reads(kind, p, s))

@@ -175,7 +175,8 @@ public record KeptOnDisk(NodeStore store, SystemTime time) {
   }
 
   private void write(SiteCommand.LeaveOpen l, String text) {
-    store.put(key(l.service()), text).orTimeout(ON_DISK_SECONDS, TimeUnit.SECONDS).join();
+    // A copy: others wait for the same ticket, and longer.
+    store.put(key(l.service()), text).copy().orTimeout(ON_DISK_SECONDS, TimeUnit.SECONDS).join();
   }
 
   private static String text(SiteCommand.LeaveOpen l) {

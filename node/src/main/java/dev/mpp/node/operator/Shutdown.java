@@ -143,7 +143,9 @@ public final class Shutdown {
     boolean spare = now.twin().map(t -> t.up() && now.local().passive()).orElse(true);
     return grace.isZero() && !alone && !(spare && now.handedOver())
         ? Optional.of(
-            "with two instances, or lease.restart-grace 0, a restart gives up whatever is held here")
+            now.twin().isPresent()
+                ? "a restart gives up whatever is held here: mpp twin handover first, at the instance that acts"
+                : "with lease.restart-grace 0 a restart gives up whatever is held here")
         : now.neededAsVoter(now.takenAt());
   }
 
@@ -181,7 +183,7 @@ public final class Shutdown {
     return Answer.begun(
         alone
             ? "it ends; its servers take writes without it if they can, or are fenced"
-            : "it ends; if it manages an ACTIVE server, that is fenced and another site takes over");
+            : "it ends; if it manages an ACTIVE server, that is fenced and another site takes over, unless a second instance here can go on");
   }
 
   private void exit(int status) {

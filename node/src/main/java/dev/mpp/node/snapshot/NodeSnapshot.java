@@ -334,15 +334,19 @@ public record NodeSnapshot(
             .formatted(lost, left.size(), sites().size(), why));
   }
 
-  /** Why another site would lose its lease if this process ended now; empty when none would. */
+  /**
+   * Why another site, or the other instance, would lose its lease if this process ended now; empty
+   * when none would.
+   */
   public Optional<String> neededAsVoter(long now) {
     boolean votes = !ledger.role().equals("LISTENER");
+    SiteId self = local.site();
     return services.stream()
         .flatMap(s -> s.active(now).stream())
-        .filter(site -> votes && !site.equals(local.site()))
+        .filter(site -> votes && (!site.equals(self) || twin.filter(Twin::up).isPresent()))
         .flatMap(
             site ->
-                outvotedWithout(local.site(), List.of(site), now)
+                outvotedWithout(self, site.equals(self) ? List.of() : List.of(site), now)
                     .map(
                         why ->
                             site

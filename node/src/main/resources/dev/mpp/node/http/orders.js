@@ -19,7 +19,7 @@ const problem = e => [h("p", {class: "DOWN"}, h("span", {class: "level"}, e.mess
 function showPerson(next) {
   person = next;
   $("person").replaceChildren(...next
-    ? [`${next.name}, ${next.role} `, h("button", {type: "button", click: () => send("session", "DELETE").then(() => showPerson(null), () => showPerson(null))}, "Log out")]
+    ? [`${next.name}, ${next.role} `, h("button", {type: "button", click: () => send("session", "DELETE").then(() => showPerson(null), resume)}, "Log out")]
     : [h("button", {type: "button", click: () => logIn()}, "Log in")]);
 }
 

@@ -155,10 +155,15 @@ final class ApiControllerTest {
     "/api/v1/events, same-site, 403",
     "/api/v1/status, same-origin, 200",
     "/api/v1/status, none, 200",
-    "/, cross-site, 200", // a link to the dashboard
   })
-  void pagesFromElsewhereMayLinkAndNotAsk(String path, String from, int status) throws IOException {
+  void pagesFromElsewhereMayNotAsk(String path, String from, int status) throws IOException {
     get(path, "localhost\r\nSec-Fetch-Site: " + from).is(status);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"cross-site", "same-site"})
+  void aLinkFromElsewhereLoadsThePageAnew(String from) throws IOException {
+    get("/", "localhost\r\nSec-Fetch-Site: " + from).is(200, "http-equiv=\"refresh\"");
   }
 
   @Test

@@ -110,6 +110,17 @@ final class LoadBalancerCheckTest {
   }
 
   @Test
+  void aPassiveInstanceDoesNotRepeatWhatItHeardLongAgo() {
+    NodeSnapshot justNow = Snapshots.twin(true, false);
+    var silent = with(justNow.twin().orElseThrow(), "heardAt", Snapshots.NOW - 2 * LEASE.toNanos());
+    NodeSnapshot longAgo = with(justNow, "twin", Optional.of(silent));
+    assertEquals(Answer.UP, judge(CHECK, Kind.LOCAL, justNow));
+    assertEquals(Answer.UNKNOWN, judge(CHECK, Kind.LOCAL, longAgo));
+    assertEquals(Answer.UNKNOWN, judge(CHECK, Kind.RO, longAgo));
+    assertEquals(Answer.UP, judge(CHECK, Kind.RW, longAgo));
+  }
+
+  @Test
   void tables() {
     assertEquals(RW, table(CHECK, Kind.RW, LoadBalancerCheckTest::alone));
     assertEquals(RO_ALONE, table(CHECK, Kind.RO, LoadBalancerCheckTest::alone));

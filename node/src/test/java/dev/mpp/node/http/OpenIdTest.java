@@ -44,6 +44,7 @@ final class OpenIdTest {
 
   private final FakeControl control = new FakeControl();
   private final String token = Token.secret();
+  private volatile String secret = OpenIdServer.SECRET;
   @TempDir private Path dir;
   @AutoClose private OpenIdServer server;
   @AutoClose private HttpEdge edge;
@@ -55,7 +56,7 @@ final class OpenIdTest {
         new OpenIdConfig(
             URI.create(server.issuer()),
             OpenIdServer.CLIENT,
-            Optional.of(new Secret("the test", () -> OpenIdServer.SECRET)),
+            Optional.of(new Secret("the test", () -> secret)),
             Optional.empty(),
             "preferred_username",
             "groups",
@@ -171,6 +172,15 @@ final class OpenIdTest {
     Answer nobody = loggedIn();
     assertEquals(403, nobody.status());
     assertContains(nobody.body(), "none of https.openid");
+  }
+
+  @Test
+  void aSecretThatTheProviderRefusesIsReadAgain() throws Exception {
+    secret = "the former one";
+    assertContains(loggedIn().body(), "invalid_client");
+    secret = OpenIdServer.SECRET;
+    loggedIn();
+    assertEquals(303, loggedIn().status());
   }
 
   private static String challenge(String secret) throws Exception {

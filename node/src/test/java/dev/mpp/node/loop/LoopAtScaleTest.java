@@ -187,9 +187,9 @@ class LoopAtScaleTest {
 
     // Times are noted for docs/guarantees.md, not judged: that polls delay no renewal is in
     // MailboxTest.
-    // Every 50 ms and for each of the answers; peers every 500 ms.
+    // Every 50 ms and for each of the answers; peers every 450 ms.
     assertTrue(pictures <= millis / 50 + 20 + 5, "pictures: " + pictures);
-    assertTrue(views <= millis / 500 + 1, "views: " + views);
+    assertTrue(views <= millis / 450 + 1, "views: " + views);
     assertEquals(0, shell.saved.get(), "a healthy node was written to the disk");
   }
 

@@ -1,6 +1,7 @@
 package dev.mpp.node.snapshot;
 
 import static dev.mpp.Records.with;
+import static dev.mpp.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.core.lease.Management;
@@ -199,6 +200,11 @@ class ServiceVerdictTest {
             "site2 would have to stop taking writes, as by this process's mpp.yml without site1 only 1 of 3 sites could vote: site3 does not reach site2"),
         linked(standby, false).neededAsVoter(Snapshots.NOW));
     assertEquals(Optional.empty(), linked(all, false).neededAsVoter(Snapshots.NOW), "its own");
+    var twin = Snapshots.twin(false, true).twin();
+    assertEquals(Optional.empty(), with(all, "twin", twin).neededAsVoter(Snapshots.NOW));
+    assertContains(
+        with(linked(all, false), "twin", twin).neededAsVoter(Snapshots.NOW).orElse(""),
+        "site1 would have to stop");
   }
 
   /** MPP's account went with it. */

@@ -16,7 +16,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,9 +38,6 @@ public final class Logins {
   /** Since when, and how many. */
   private record Wrong(long since, int count) {}
 
-  /** What is on disk, and what was read then; without tokens when it could not be used. */
-  private record Read(String stamp, Optional<List<Token>> tokens) {}
-
   private final TokenFile file;
   private final InstantSource wall;
   private final Optional<OpenIdProvider> provider;
@@ -51,8 +47,9 @@ public final class Logins {
   /** By address, the one that was heard of longest ago first; guarded by itself. */
   private final LinkedHashMap<String, Wrong> wrong = new LinkedHashMap<>();
 
-  /** Guarded by this. */
-  private @Nullable Read newest;
+  // Guarded by this.
+  private String readAt = "";
+  private Optional<List<Token>> tokens = Optional.empty();
 
   /**
    * @param provider signs tokens, too
@@ -65,6 +62,7 @@ public final class Logins {
     this.wall = wall;
     this.provider = provider;
     this.nanos = nanos;
+    var _ = tokens(); // the log says at the start that it cannot be used, not first in an outage
   }
 
   /**
@@ -200,7 +198,11 @@ public final class Logins {
   private Optional<Token> find(String hash) {
     byte[] wanted = hash.getBytes(StandardCharsets.US_ASCII);
     Token found = null;
-    for (Token t : tokens()) {
+    String why = "this node cannot use its file of tokens";
+    for (Token t :
+        tokens()
+            .orElseThrow(
+                () -> Refusal.of(HttpStatus.SERVICE_UNAVAILABLE, why, "its log says why"))) {
       if (MessageDigest.isEqual(wanted, t.hash().getBytes(StandardCharsets.US_ASCII))) {
         found = t;
       }
@@ -209,23 +211,24 @@ public final class Logins {
   }
 
   /**
-   * Read again when the file changed. A file that cannot be used lets nobody in: the one before may
-   * have had somebody who was removed since.
+   * Read again when the file changed, or could not be read. A file that cannot be used lets nobody
+   * in: the one before may have had somebody who was removed since.
    */
-  private synchronized List<Token> tokens() {
+  private synchronized Optional<List<Token>> tokens() {
     String stamp = stamp();
-    if (newest == null || !newest.stamp().equals(stamp)) {
+    boolean changed = !stamp.equals(readAt);
+    if (changed || tokens.isEmpty()) {
+      readAt = stamp;
       try {
-        newest = new Read(stamp, Optional.of(file.read()));
+        tokens = Optional.of(file.read());
       } catch (IOException e) {
-        LOG.error("nobody can log in by HTTP: {}", e.toString());
-        newest = new Read(stamp, Optional.empty());
+        tokens = Optional.empty();
+        if (changed) {
+          LOG.error("nobody can log in by HTTP: {}", e.toString());
+        }
       }
     }
-    String why = "this node cannot use its file of tokens";
-    return newest
-        .tokens()
-        .orElseThrow(() -> Refusal.of(HttpStatus.SERVICE_UNAVAILABLE, why, "its log says why"));
+    return tokens;
   }
 
   /** Another one after every change, of the permissions too. */

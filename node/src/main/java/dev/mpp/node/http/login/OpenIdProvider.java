@@ -13,6 +13,7 @@ import com.nimbusds.jose.proc.JWSVerificationKeySelector;
 import com.nimbusds.jose.proc.SecurityContext;
 import com.nimbusds.jose.util.DefaultResourceRetriever;
 import com.nimbusds.jose.util.JSONObjectUtils;
+import com.nimbusds.jose.util.ResourceRetriever;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.proc.BadJWTException;
 import com.nimbusds.jwt.proc.DefaultJWTClaimsVerifier;
@@ -21,6 +22,7 @@ import dev.mpp.access.Role;
 import dev.mpp.access.Token;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.config.OpenIdConfig;
+import dev.mpp.node.config.Secret;
 import dev.mpp.tls.Trust;
 import io.micronaut.http.HttpStatus;
 import java.io.IOException;
@@ -271,8 +273,10 @@ public final class OpenIdProvider {
   }
 
   private Metadata discovered() throws IOException, ParseException {
-    var web =
-        new DefaultResourceRetriever(TIMEOUT_MILLIS, TIMEOUT_MILLIS, LARGEST, true, sockets());
+    ResourceRetriever web = // each time: the authority's file may have been replaced
+        url ->
+            new DefaultResourceRetriever(TIMEOUT_MILLIS, TIMEOUT_MILLIS, LARGEST, true, sockets())
+                .retrieveResource(url);
     String issuer = client.issuer().toString();
     URI at = URI.create(issuer.replaceFirst("/$", "") + METADATA);
     Map<String, Object> said = JSONObjectUtils.parse(web.retrieveResource(at.toURL()).getContent());
@@ -343,6 +347,10 @@ public final class OpenIdProvider {
         Map<String, Object> said = JSONObjectUtils.parse(new String(body, UTF_8));
         if (good) {
           return said;
+        }
+        Secret secret = client.clientSecret().orElse(null);
+        if (secret != null && "invalid_client".equals(said.get("error"))) {
+          var _ = secret.refused(secret.get());
         }
         throw refused(said.get("error"));
       } finally {

@@ -80,7 +80,7 @@ final class HeldUp implements AutoCloseable {
     }
   }
 
-  private void look(Connection c) throws SQLException {
+  void look(Connection c) throws SQLException {
     if (Rows.number(Rows.row(c, WAITS, s.manager(), s.manager()), "n") <= 0) {
       rounds = 0;
       return;

@@ -49,7 +49,7 @@ class ArchitectureTest {
           "core", 20_372,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_398,
+          "node", 52_399,
           "deploy", 3_267,
           "chaos-tests", 18_035,
           "lab", 795,

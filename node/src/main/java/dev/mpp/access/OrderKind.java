@@ -290,11 +290,12 @@ public enum OrderKind {
       That is the last condition of its servers and their overrides; the journal stays. A \
       configured pool is refused: take it out of mpp.yml and restart that site's MPP first.
       With HOST:PORT you vouch that a server which a single site left open is switched off for good.
+      What only that one has is lost.
 
       Example:
         mpp forget db_old --reason "site closed"
       """,
-      Argument.word("pool", "POOL", true, "As mpp list prints it.")),
+      Argument.word("pool", "POOL", true, "As mpp list prints it; or HOST:PORT.")),
   ANNOUNCE_DRILL(null, false, "Tells of a drill."),
   TEST_NOTIFY(
       "notify test",

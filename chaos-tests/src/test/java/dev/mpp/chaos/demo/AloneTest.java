@@ -114,7 +114,7 @@ class AloneTest extends Rig {
     assertNotEquals(one.run(readOnly), two.run(readOnly), "the one is open, the other not");
 
     killDatabase(Site.SITE1);
-    assertSays("on your word", forget + " --reason burnt");
+    assertSays("on your word: what only it has is lost", forget + " --reason burnt");
     await("the other server takes writes", 60, probe(Site.SITE2)::accepting);
   }
 

@@ -266,7 +266,7 @@ public final class LeftOpen {
     before.removeIf(b -> !trial && b.node().equals(gone));
     return Optional.of(
         Answer.begun(
-            "another server is opened in place of %s, on your word: if it runs, both take writes"
+            "another server is opened in place of %s, on your word: what only it has is lost, and if it runs, both take writes"
                 .formatted(gone)));
   }
 

@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
       "Checks that no journal entry was changed, taken out or cut off, and names the first one that"
           + " was.",
       "The asked node checks its own journal, also against what other sites heard of its length;"
-          + " --file checks a file (mpp.db in a data-dir, or a copy beside one of mpp.db-wal) without a node and changes"
+          + " --file checks a file (mpp.db in a data-dir, or a copy, with mpp.db-wal) without a node and changes"
           + " nothing.",
     },
     footer =

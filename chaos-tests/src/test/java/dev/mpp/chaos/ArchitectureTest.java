@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_372,
+          "core", 20_493,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_399,
+          "node", 52_431,
           "deploy", 3_267,
-          "chaos-tests", 18_035,
+          "chaos-tests", 18_114,
           "lab", 795,
           "testkit", 555);
 

@@ -247,5 +247,10 @@ record PeerWiring(
     public void linkChanged(SiteId peer, boolean up, long rttMicros) {
       node.post(new SiteEvent.PeerLink(peer, up, rttMicros));
     }
+
+    @Override
+    public void disowned(SiteId by) {
+      node.post(new SiteEvent.PeerDisowns(by));
+    }
   }
 }

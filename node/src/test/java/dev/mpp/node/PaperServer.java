@@ -57,20 +57,17 @@ public class PaperServer implements MySqlServer {
     if (!alive) {
       return new Poll.ConnectFailed(PollTrouble.REFUSED, PollTrouble.REFUSED.wording());
     }
-    NodeAddress source =
-        all.stream()
-            .map(PaperServer::address)
-            .filter(a -> !a.equals(address))
-            .findFirst()
-            .orElseThrow();
+    Optional<NodeAddress> source =
+        all.stream().map(PaperServer::address).filter(a -> !a.equals(address)).findFirst();
     return new Poll.Answered(
         new ServerFacts(
             "11.4.5-MariaDB-log",
             readOnly,
             GTIDS,
-            Optional.of(
-                new ServerFacts.Replication(
-                    source.toString(), true, true, true, "", OptionalLong.of(0), GTIDS)),
+            source.map(
+                s ->
+                    new ServerFacts.Replication(
+                        s.toString(), true, true, true, "", OptionalLong.of(0), GTIDS)),
             ServerFacts.SemiSync.OFF,
             true));
   }

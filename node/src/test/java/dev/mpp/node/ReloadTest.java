@@ -264,7 +264,6 @@ final class ReloadTest {
   @Test
   void aServiceComesAndGoes() throws Exception {
     List<PaperServer> apart = new ArrayList<>();
-    apart.add(new PaperServer(NEW, apart, violations::add));
     Watched own = new Watched(LOG, apart, violations);
     apart.add(own);
     servers.put(LOG, own);

@@ -9,6 +9,7 @@ import static dev.mpp.chaos.firstday.Day.MINUTE;
 import static dev.mpp.chaos.firstday.Day.SOON;
 import static dev.mpp.chaos.firstday.Day.WATCH;
 
+import dev.mpp.chaos.client.Login;
 import dev.mpp.chaos.firstday.Day.Host;
 import dev.mpp.chaos.lab.Listed;
 import dev.mpp.chaos.process.Daemon;
@@ -25,6 +26,7 @@ import dev.mpp.chaos.process.Trouble;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -205,7 +207,7 @@ record Scenario(String label, String text, String expects, Consumer<Day> script)
                 day.replica().run("INSERT INTO demo.ledger (run, writer, seq) VALUES (99, 1, 1)");
                 day.startedInVain();
                 closeReplicaAsTold(day, "lacks");
-                takeover(day);
+                takeover(day, SITE1);
                 day.becomesActive(SITE1, SOON);
                 day.noWriteFailed();
                 String merged = count(day.primary(), " WHERE run = 99");
@@ -256,6 +258,39 @@ record Scenario(String label, String text, String expects, Consumer<Day> script)
                 String after = count(day.replica(), "");
                 day.check("rows at the other server", before + ", " + after, before.equals(after));
               }),
+          new Scenario(
+              "primary-left-out",
+              "mpp.yml has only the replica; later its applications are moved there",
+              "it is not opened while it receives, and afterwards only on an operator's word",
+              day -> {
+                day.production();
+                day.with("more", "    rpo: availability\n    hold-down: 10s");
+                day.with("pool1", "primary: " + day.named(SITE2));
+                day.with("second", "");
+                day.prepare(SITE2);
+                day.start(Host.values());
+                day.nothingChanges(WATCH);
+                day.explained(WITNESS, day.named(SITE1), "no server of mpp.yml");
+                Io.quietly(() -> takeover(day, SITE1));
+                day.nothingChanges(LATER);
+                day.well();
+                day.primary().run("SET GLOBAL read_only=1");
+                day.stopReplica();
+                day.nothingChanges(LATER);
+                takeover(day, SITE1);
+                boolean opened = Deadline.await(SOON, day.replica()::writable);
+                day.check("the replica", opened ? "opened" : "read-only", opened, SITE1);
+              }),
+          new Scenario(
+              "founded-anew",
+              "site1 and the witness are lost, site2 founds the ledger anew; then both are back",
+              "site2 is opened on an operator's word only, and the old ledger opens nobody",
+              Scenario::foundedAnew),
+          new Scenario(
+              "managed-already",
+              "another MPP holds the primary, as when mpp.yml was copied for staging; then it ends",
+              "the service is paused, and nothing is adopted before mpp resume",
+              Scenario::managedAlready),
           new Scenario(
               "late-member",
               "MPP is started at site1 and the witness, and a minute later at site2",
@@ -374,6 +409,52 @@ record Scenario(String label, String text, String expects, Consumer<Day> script)
     return server.ask("SELECT COUNT(*) FROM demo.ledger" + where).orElse("no answer");
   }
 
+  private static void foundedAnew(Day day) {
+    day.production();
+    day.primary().settings(day.prepare(SITE1));
+    day.managed();
+    day.waitsForReplica(MINUTE);
+    day.well();
+    Arrays.stream(Host.values()).map(day::member).forEach(Daemon::kill);
+    day.primary().kill();
+    var left = day.member(SITE2);
+    String file = Io.get(() -> Files.readString(left.file()));
+    left.configure(file.replaceAll("(?m)^ *- .(name|site): (site1|witness),.*\n", ""));
+    Folder.wipe(left.file().resolveSibling("data/ledger"));
+    left.bootstrap();
+    day.up(SITE2);
+    day.nothingChanges(WATCH);
+    day.explained(SITE2, day.named(SITE1), "no server of mpp.yml");
+    takeover(day, SITE2);
+    day.becomesActive(SITE2, SOON);
+    day.primary().start();
+    List.of(SITE1, WITNESS).forEach(host -> day.member(host).start());
+    boolean opened = Deadline.await(MINUTE, day.primary()::writable);
+    day.check("the former primary", opened ? "opened" : "read-only", !opened);
+    day.explained(SITE1, "site2 runs with an mpp.yml that lacks this site");
+    day.say(day.status(SITE1));
+  }
+
+  private static void managedAlready(Day day) {
+    day.production();
+    day.prepare(SITE1, SITE2);
+    day.primary().locally("GRANT SELECT ON demo.* TO mpp@'127.0.0.0/255.0.0.0'"); // to log in
+    var mpp = new Login(Day.PORTS.mysql(), "mpp", day.folder.secret("mpp"), 5_000, 20_000);
+    try (Connection other = mpp.open(day.primary().address())) {
+      Sql.run(other, "DO GET_LOCK('mpp_lease', 0)");
+      day.start(Host.values());
+      day.explained(WITNESS, "another MPP manages " + day.named(SITE1));
+    } catch (SQLException e) {
+      throw new Trouble("the lock was not to be had: " + e.getMessage());
+    }
+    day.nothingChanges(SOON);
+    String rows = day.primary().ask("SELECT COUNT(*) FROM mpp.canary").orElse("no answer");
+    day.check("rows of this MPP there", rows, rows.equals("0"));
+    day.say(day.status(SITE1));
+    day.say(day.member(SITE1).order("resume", Day.SERVICE).text());
+    day.adopted();
+  }
+
   private static void firewall(Day day) {
     day.production();
     String outside = day.net + 11;
@@ -417,10 +498,10 @@ record Scenario(String label, String text, String expects, Consumer<Day> script)
   }
 
   /** Somebody decides what MPP leaves to people, and types the service's name. */
-  private static void takeover(Day day) {
+  private static void takeover(Day day, Host at) {
     String[] order = {"takeover", Day.SERVICE, "--force", "--reason", "this one is right"};
     // What was just done at a server, MPP knows after its next poll: "then order it again".
-    Runnable give = () -> day.say(day.member(SITE1).typing(Day.SERVICE + "\n", order));
+    Runnable give = () -> day.say(day.member(at).typing(Day.SERVICE + "\n", order));
     if (!Deadline.await(SOON, Duration.ofSeconds(1), () -> Io.quietly(give::run))) {
       give.run();
     }

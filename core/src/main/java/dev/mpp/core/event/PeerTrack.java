@@ -22,6 +22,10 @@ public final class PeerTrack {
   private static final int REMEMBERED = 64;
 
   public final SiteId site;
+
+  /** See {@link SiteEvent.PeerDisowns}; until it is heard. */
+  public boolean disowns;
+
   private long heardAt = LeaseClock.NEVER;
   private Object last = new Object();
   private boolean up;
@@ -49,6 +53,7 @@ public final class PeerTrack {
       return Optional.empty();
     }
     heardAt = now;
+    disowns = false;
     last = new Object();
     boolean same = view != null && view.incarnation().equals(next.incarnation());
     if (same && view != null && next.sequence() < view.sequence()) {

@@ -113,6 +113,9 @@ public sealed interface SiteEvent {
 
   record PeerLink(SiteId peer, boolean up, long rttMicros) implements SiteEvent {}
 
+  /** That site runs, and has turned this one away as none of its configuration. */
+  record PeerDisowns(SiteId peer) implements SiteEvent {}
+
   /** Answer to {@link SiteCommand.FenceNode} and {@link SiteCommand.FenceRemote}. */
   record FenceDone(
       ServiceName service,
@@ -189,7 +192,10 @@ public sealed interface SiteEvent {
    */
   record ChangeDone(
       ServiceName service, NodeAddress node, long commandId, boolean ok, String detail)
-      implements ServiceEvent {}
+      implements ServiceEvent {
+    /** The end of a detail: somebody else has the dead-man's lock. */
+    public static final String LOCK_TAKEN = " is held by another session";
+  }
 
   /** Whether the site's other instance is in the group on the LAN. Evidence, not authority. */
   record TwinLink(boolean up) implements SiteEvent {}

@@ -72,6 +72,10 @@ public final class PairLedger {
   private static final int ANSWERS = 256;
   private static final int RUNS = 8;
 
+  private static final String EARLIER =
+      " has the ledger of an earlier time, which would undo what was written here since: stop MPP"
+          + " there, move the folder ledger out of its data-dir, and start it with --bootstrap";
+
   private final PairConfig config;
   private final PairTiming timing;
   private final PeerEvidence evidence;
@@ -95,6 +99,11 @@ public final class PairLedger {
   private boolean met;
 
   private boolean metNow;
+
+  /** See {@link PairStored#lone}; and whether the peer's last message was of an earlier ledger. */
+  private boolean lone;
+
+  private boolean earlier;
 
   // Commands on their way.
   private final Deque<Waiting> waiting = new ArrayDeque<>();
@@ -229,6 +238,7 @@ public final class PairLedger {
     this.orders = new TreeMap<>(stored.orders());
     this.disk = stored;
     this.met = stored.met();
+    this.lone = stored.lone();
     this.ahead = stored.state();
     this.view = ahead;
     stored.displaced().forEach(s -> displaced.put(s, now + timing.lease()));
@@ -394,7 +404,7 @@ public final class PairLedger {
     }
     String other = config.peer().name();
     if (heard(now)) {
-      return Optional.of(other + " is heard, but did not agree yet");
+      return Optional.of(other + (earlier ? EARLIER : " is heard, but did not agree yet"));
     }
     if (!met) {
       return Optional.of(
@@ -837,7 +847,8 @@ public final class PairLedger {
   private void persist() {
     if (dirty && writing == null) {
       dirty = false;
-      writing = new PairStored(met, registers, orders, evidence.answered(), displaced.keySet());
+      writing =
+          new PairStored(met, lone, registers, orders, evidence.answered(), displaced.keySet());
       out.add(new PairOutput.Persist(writing));
     }
   }
@@ -877,6 +888,17 @@ public final class PairLedger {
     if (!m.from().equals(config.peer())) {
       return;
     }
+    // What only this site has ever put in order cannot have gone on elsewhere.
+    earlier =
+        lone
+            && m.copies().stream()
+                .map(Copy::register)
+                .filter(r -> registers.containsKey(r.service()))
+                .anyMatch(r -> r.version().compareTo(version(r.service())) > 0);
+    if (earlier) {
+      heardNow(now);
+      return;
+    }
     if (!m.incarnation().equals(peer)) {
       // What the former run had but did not keep is not known of this one. A late message of that
       // run may come after the first of its successor; that costs a repetition.
@@ -912,8 +934,9 @@ public final class PairLedger {
     publishAdopted(news);
     boolean again = received.put(m.sequence(), m.copies()) != null;
     if (m.to().equals(config.incarnation())) {
-      dirty |= !met;
+      dirty |= !met || lone;
       met = true;
+      lone = false;
       metNow = true;
       opened.clear();
       if (!again) {
@@ -1187,11 +1210,11 @@ public final class PairLedger {
     boolean heard = heard(now);
     Map<ServiceName, String> held = new TreeMap<>();
     Set<ServiceName> behind = new HashSet<>();
-    for (ServiceName s : heard ? Set.<ServiceName>of() : config.services()) {
-      if (!orders(s, now) || ahead.entry(s).holder().isEmpty()) {
+    for (ServiceName s : heard && !earlier ? Set.<ServiceName>of() : config.services()) {
+      if (earlier || !orders(s, now) || ahead.entry(s).holder().isEmpty()) {
         claimBlocker(s, now).ifPresent(why -> held.put(s, why));
       }
-      if (!orders(s, now) && leftBehind(s, now)) {
+      if (!heard && !orders(s, now) && leftBehind(s, now)) {
         behind.add(s);
       }
     }

@@ -12,6 +12,7 @@ import java.util.Set;
  *
  * @param met whether this storage ever held all that the peer knows: one that never did does not
  *     know which epochs were used, and takes nothing without its peer
+ * @param lone it was that of a site alone, and has not met the peer since: that one's must be new
  * @param answered targets that have answered while the peer was heard: silence of others proves
  *     nothing
  * @param displaced services in which a lease of this site may still run that a higher epoch has
@@ -19,12 +20,13 @@ import java.util.Set;
  */
 public record PairStored(
     boolean met,
+    boolean lone,
     Map<ServiceName, Register> registers,
     Map<SiteId, Ordered> orders,
     Set<String> answered,
     Set<ServiceName> displaced) {
   public static final PairStored EMPTY =
-      new PairStored(false, Map.of(), Map.of(), Set.of(), Set.of());
+      new PairStored(false, false, Map.of(), Map.of(), Set.of(), Set.of());
 
   public PairStored {
     registers = Map.copyOf(registers);

@@ -5,6 +5,7 @@ import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
+import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.Replication;
 import dev.mpp.core.model.SiteId;
 import java.util.ArrayList;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Which server becomes the first ACTIVE of a service that never had one by this ledger, or what is
@@ -28,6 +30,7 @@ import java.util.stream.Collectors;
  *   none takes writes                                            whoever has all data may be opened
  *   none takes writes, and none has all data                     wait: an operator has to choose
  *   none takes writes, and who has all left rows out (a filter)  the same
+ *   none takes writes, and who has all has it from a stranger    wait: the primary is not in mpp.yml
  *   one takes writes, and has everything that the others have    it is adopted, whatever its priority
  *   one takes writes and follows another one, or lacks data      wait: is it the primary?
  *   several take writes, and all but one are replicas            those are made read-only first
@@ -112,7 +115,7 @@ public final class FirstEpoch {
     List<Sighting> known = servers.stream().filter(s -> s.facts().isPresent()).toList();
     Verdict then =
         writers.isEmpty()
-            ? open(known, seen, vouched)
+            ? open(servers, known, seen, vouched)
             : cluster ? together(writers) : adopt(writers, known, vouched, now);
     List<Sighting> rest = open.stream().filter(s -> !then.adopt().contains(s)).toList();
     return rest.isEmpty() || !then.problems().isEmpty() ? then : close(rest, vouched);
@@ -143,7 +146,24 @@ public final class FirstEpoch {
   /**
    * @param known those of which it is known what they have, down or not
    */
-  private Verdict open(List<Sighting> known, List<Sighting> seen, boolean vouched) {
+  private Verdict open(
+      List<Sighting> servers, List<Sighting> known, List<Sighting> seen, boolean vouched) {
+    List<Sighting> complete =
+        seen.stream()
+            .filter(s -> known.stream().allMatch(other -> lacks(s, other).isEmpty()))
+            .toList();
+    // All of them: one server of mpp.yml may know another one by a second name.
+    List<Sighting> most = complete.isEmpty() ? seen : complete;
+    List<Guard> strangers =
+        most.stream()
+            .flatMap(s -> ofStranger(s, servers).stream())
+            .filter(s -> !vouched || s.known().connected())
+            .map(this::stranger)
+            .distinct()
+            .toList();
+    if (!strangers.isEmpty() && most.stream().allMatch(s -> ofStranger(s, servers).isPresent())) {
+      return Verdict.wait(strangers);
+    }
     if (cluster || vouched) {
       return Verdict.open(
           seen.stream()
@@ -151,10 +171,6 @@ public final class FirstEpoch {
               .map(Sighting::node)
               .toList());
     }
-    List<Sighting> complete =
-        seen.stream()
-            .filter(s -> known.stream().allMatch(other -> lacks(s, other).isEmpty()))
-            .toList();
     List<NodeAddress> whole =
         complete.stream().filter(FirstEpoch::whole).map(Sighting::node).toList();
     if (!whole.isEmpty() || seen.isEmpty()) {
@@ -175,6 +191,36 @@ public final class FirstEpoch {
                           "let them replicate, or choose whose data to keep" + chosen())));
     }
     return Verdict.wait(problems);
+  }
+
+  /** That server or one before it, whose source is none of {@code servers}. */
+  private static Optional<Sighting> ofStranger(Sighting server, List<Sighting> servers) {
+    Sighting s = server;
+    for (int hops = 0; hops < servers.size() && !source(s).isEmpty(); hops++) {
+      Optional<Sighting> source = servers.stream().filter(s::hasSource).findFirst();
+      if (source.isEmpty()) {
+        return Optional.of(s);
+      }
+      s = source.get();
+    }
+    return Optional.empty();
+  }
+
+  private static String source(Sighting s) {
+    return s.facts().flatMap(ServerFacts::replication).map(Replication::source).orElse("");
+  }
+
+  private Guard stranger(Sighting s) {
+    String without =
+        s.known().connected()
+            ? "; to leave it behind, make it read-only, let %s catch up, stop replication there, then %s"
+                .formatted(s.node(), giveUp)
+            : gone("it");
+    return problem(
+        "%s is a replica of %s, which is no server of mpp.yml and may take writes or have more"
+            .formatted(s, source(s)),
+        "list it in every mpp.yml; if it is there under another name, replicate from that"
+            + (giveUp.startsWith("mpp") ? without : ""));
   }
 
   private String chosen() {
@@ -199,8 +245,10 @@ public final class FirstEpoch {
    */
   public static String doubts(List<Sighting> servers, NodeAddress node) {
     Optional<Sighting> own = servers.stream().filter(s -> s.node().equals(node)).findFirst();
-    return servers.stream()
-        .map(other -> doubt(other, own.filter(s -> s.facts().isPresent())))
+    return Stream.concat(
+            servers.stream().map(other -> doubt(other, own.filter(s -> s.facts().isPresent()))),
+            own.flatMap(s -> ofStranger(s, servers)).stream()
+                .map(s -> "what " + source(s) + " has is not known"))
         .filter(d -> !d.isEmpty())
         .collect(Collectors.joining("; "));
   }
@@ -269,7 +317,7 @@ public final class FirstEpoch {
     if (sources.isEmpty() && known.stream().noneMatch(s -> circular(writer, s))) {
       return Verdict.wait(
           "%s takes writes, but follows %s: a replica that is not read-only?"
-              .formatted(writer, writer.known().replication().map(Replication::source).orElse("")),
+              .formatted(writer, source(writer)),
           "if your application writes there, stop its replication (STOP SLAVE or STOP REPLICA); otherwise "
               + closing(writer));
     }

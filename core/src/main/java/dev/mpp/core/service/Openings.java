@@ -535,7 +535,7 @@ public final class Openings {
       }
       return;
     }
-    if (a == null && may && !pauses(turn.now())) {
+    if (a == null && may && !pauses(turn.now()) && !state.paused()) {
       adoption =
           adoptable
               // A poll may show the first one open before its promotion has heard of it.
@@ -565,8 +565,15 @@ public final class Openings {
       isActive(t, new PoolEvent.Adopted(e.node()), turn);
     } else {
       state.journal(turn, "adoption", e.node(), "FAILED", e.detail());
+      // Once it may be a session of this process that was given up.
+      boolean again = e.detail().equals(failure);
       failed(e.detail(), turn.now());
       turn.add(new SiteCommand.DropDeadMan(state.name(), e.node()));
+      if (again && e.detail().endsWith(SiteEvent.ChangeDone.LOCK_TAKEN)) {
+        // Otherwise this one would have it at the other one's next restart or switchover.
+        String why = "another MPP manages " + e.node() + ": is this mpp.yml a copy of its file?";
+        turn.propose(o -> new LedgerCommand.Pause(o, state.name(), true, "MPP", why));
+      }
     }
     state.pollWithin(e.node(), 0, turn);
   }

@@ -435,6 +435,9 @@ public final class ServiceOrders {
   /** Where the others can be asked: why no word of an operator would change anything. */
   private @Nullable Answer needless(StepContext turn) {
     long now = turn.now();
+    if (state.peer.claimBlocker().isPresent()) {
+      return Answer.refused(state.peer.claimBlocker().get());
+    }
     if (state.pair.filter(p -> !p.acknowledged()).isPresent()) {
       return Answer.refused(
           "the other site is heard and does not answer: it may hold the role",

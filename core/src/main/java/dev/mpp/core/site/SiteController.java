@@ -41,6 +41,9 @@ import org.jspecify.annotations.Nullable;
  * thread, the loop's.
  */
 public final class SiteController {
+  private static final String LACKS =
+      " runs with an mpp.yml that lacks this site, and may take writes";
+
   /** How finely time alone makes services think: far below every timing of the lease. */
   private static final long SWEEP = 5_000_000L;
 
@@ -161,6 +164,7 @@ public final class SiteController {
             .standDown
             .filter(why -> !s.succession.keeping() && !s.succession.staysOpen(turn.now()))
             .or(() -> s.belowMinimum().or(s.peer::fenced).map(why -> new PoolVerdict(false, why)))
+            .or(() -> apart(s, turn.now()).map(g -> new PoolVerdict(false, g.what())))
             .orElseGet(() -> checkpoints.verdict(s.service, s.pool(), cut));
     s.evaluate(verdict, turn);
   }
@@ -203,6 +207,16 @@ public final class SiteController {
       }
       case SiteEvent.PeerLink l -> {
         return peer(l.peer()).link(l.up(), l.rttMicros()) || few();
+      }
+      case SiteEvent.PeerDisowns d -> {
+        // One that is heard has a second instance with an older file.
+        boolean news = turn.fresh(d.peer()).isEmpty() && !peer(d.peer()).disowns;
+        if (news) {
+          peer(d.peer()).disowns = true;
+          String what = "it" + LACKS;
+          turn.add(new SiteCommand.Journal("", "guard", d.peer().name(), "", "", 0, what));
+        }
+        return news;
       }
       case SiteEvent.StandDown s -> {
         process.leave(s.reason(), turn);
@@ -277,6 +291,42 @@ public final class SiteController {
     return checkpoints.pair() ? pair.map(PairSnapshot::cut).orElse(false) : now > ledger.cutOffAt();
   }
 
+  /**
+   * By its {@code mpp.yml} another site opens its servers under another lease than this one. That
+   * ends no role that is served: one wrong file must not stop a service.
+   */
+  private Optional<Guard> apart(ServiceController s, long now) {
+    for (PeerTrack peer : services.peers.values()) {
+      boolean odd = peer.disowns || (peer.up() && peer.pool(s.service.name()).isEmpty());
+      List<NodeAddress> servers = odd ? s.service.pools().get(peer.site) : null;
+      Optional<Guard> why = servers == null ? Optional.empty() : apart(peer, servers);
+      if (why.isPresent() && !(s.lease.holds(now) && s.lease.entry().serving())) {
+        return why;
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static Optional<Guard> apart(PeerTrack peer, List<NodeAddress> servers) {
+    SiteId site = peer.site;
+    if (peer.disowns) {
+      return Optional.of(
+          new Guard(
+              Guard.Kind.POOL_FAIL,
+              site + LACKS,
+              "if it went on without this one, stop MPP here (docs/repair.md, A ledger founded"
+                  + " anew); otherwise correct that file and restart MPP there, or here if that one has"
+                  + " ended"));
+    }
+    String remedy = "use one name in every mpp.yml (mpp config diff), and restart MPP";
+    return peer.view().stream()
+        .flatMap(v -> v.pools().stream())
+        .filter(p -> p.nodes().stream().anyMatch(n -> servers.contains(n.address())))
+        .map(p -> site + " has servers of this service under the name " + p.service())
+        .map(what -> new Guard(Guard.Kind.POOL_FAIL, what, remedy))
+        .findFirst();
+  }
+
   /** Everything that may be in its verdict, not only the first. */
   private List<Guard> obstacles(ServiceController s, long now) {
     List<Guard> all = new ArrayList<>();
@@ -286,6 +336,7 @@ public final class SiteController {
     s.belowMinimum().ifPresent(why -> all.add(new Guard(Guard.Kind.POOL_FAIL, why, repair)));
     String heard = "it ends when the other site is heard (mpp list site)";
     s.peer.fenced().ifPresent(why -> all.add(new Guard(Guard.Kind.POOL_FAIL, why, heard)));
+    apart(s, now).ifPresent(all::add);
     boolean cut = cutOff(now);
     PoolVerdict seen = checkpoints.verdict(s.service, s.pool(), cut);
     if (!seen.ok()) {
@@ -295,7 +346,11 @@ public final class SiteController {
     boolean unanswered = pair.filter(p -> p.heard() && !p.acknowledged()).isPresent();
     // Who held the role last goes on committing alone, but not a claim.
     boolean stuck = now > ledger.cutOffAt() || s.lease.entry().holder().isEmpty();
-    if (unanswered ? stuck : now > ledger.cutOffAt() && !checkpoints.pair()) {
+    Optional<String> refused =
+        pair.filter(p -> p.heard()).flatMap(p -> p.claimBlocker(s.service.name()));
+    if (refused.isPresent()) {
+      all.add(new Guard(Guard.Kind.CUT_OFF, refused.get(), ""));
+    } else if (unanswered ? stuck : now > ledger.cutOffAt() && !checkpoints.pair()) {
       all.add(
           new Guard(
               Guard.Kind.CUT_OFF,

@@ -206,7 +206,8 @@ class PairTakeoverTest {
 
   @Test
   void aRestartedSiteRemembersThatALeaseOfItsFormerRunWasDisplaced() {
-    PairLedger l = restartedWith(new PairStored(true, Map.of(), Map.of(), Set.of(), Set.of(s)));
+    PairLedger l =
+        restartedWith(new PairStored(true, false, Map.of(), Map.of(), Set.of(), Set.of(s)));
     assertEquals(Set.of(s), holds(l, 0));
     assertEquals(Set.of(s), holds(l, TIMING.lease() - 1));
     assertEquals(Set.of(), holds(l, 2 * TIMING.lease()));

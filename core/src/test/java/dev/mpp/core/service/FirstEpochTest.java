@@ -173,6 +173,37 @@ final class FirstEpochTest {
     assertContains(refused(judge(most, two(stopped("0-1-21,0-2-30")))), "0-2-1..30");
   }
 
+  /** The primary was forgotten in mpp.yml, or taken out with its site. */
+  @Test
+  void aReplicaOfAServerThatIsNotListedIsNotOpened() {
+    NodeAddress third = NodeAddress.parse("10.2.0.2:3306");
+    Sighting receives = two(replica("0-1-10"));
+    Sighting behindIt = server(third, replica("0-1-11").from(TWO));
+    Sighting empty = server(third, stopped("").noSource());
+    Sighting left = two(stopped("0-1-10"));
+    for (Verdict v :
+        List.of(
+            judge(receives),
+            judge(receives, behindIt),
+            judge(receives, empty),
+            vouched(receives),
+            vouched(receives, server(third, stopped("0-1-10").from(ONE))))) {
+      assertStartsWith(refused(v), TWO + " of site2 is a replica of " + ONE + ", which is no");
+      assertContains(remedy(v), "list it in every mpp.yml", "stop replication there");
+    }
+    assertEndsWith(remedy(judge(left)), "if it is gone for good: mpp takeover shop --force");
+    assertEquals(List.of(TWO), vouched(left).openable());
+    assertEquals("what " + ONE + " has is not known", FirstEpoch.doubts(List.of(left), TWO));
+  }
+
+  @Test
+  void aSecondNameOfAListedServerAndARingKeepNobodyClosed() {
+    Sighting byName = server(TWO, replica("0-1-10").from(NodeAddress.parse("db1:3306")));
+    assertEquals(List.of(ONE, TWO), judge(one(stopped("0-1-10")), byName).openable());
+    Sighting back = server(ONE, replica("0-1-10").from(TWO));
+    assertEquals(List.of(ONE, TWO), judge(back, two(replica("0-1-10"))).openable());
+  }
+
   @Test
   void whoLeftRowsOutIsNotOpened() {
     Sighting filtered = two(replica("0-1-10").leavingOut("replicate_ignore_table=a.t"));

@@ -131,7 +131,8 @@ public final class PairCodec {
   }
 
   static PairFile.Builder encode(PairStored s) {
-    PairFile.Builder f = PairFile.newBuilder().setMet(s.met()).addAllAnswered(s.answered());
+    PairFile.Builder f =
+        PairFile.newBuilder().setMet(s.met()).setLone(s.lone()).addAllAnswered(s.answered());
     s.displaced().forEach(n -> f.addDisplaced(n.name()));
     s.registers().values().forEach(r -> f.addRegisters(encode(r)));
     s.orders().values().forEach(o -> f.addOrders(encode(o)));
@@ -149,7 +150,9 @@ public final class PairCodec {
     Map<SiteId, Ordered> orders = new HashMap<>();
     f.getOrdersList().stream().map(PairCodec::ordered).forEach(o -> orders.put(o.last().site(), o));
     Set<String> answered = Set.copyOf(f.getAnsweredList());
-    return new PairStored(f.getMet(), registers, orders, answered, services(f.getDisplacedList()));
+    boolean lone = f.getLone() || f.getPeer().isEmpty();
+    return new PairStored(
+        f.getMet(), lone, registers, orders, answered, services(f.getDisplacedList()));
   }
 
   private static Set<ServiceName> services(List<String> names) {

@@ -58,7 +58,8 @@ public record PairStorage(Path directory, String deployment, SiteId site, String
                 .formatted(site, directory));
       }
       Files.createDirectories(directory);
-      PairStored empty = new PairStored(peer.isEmpty(), Map.of(), Map.of(), Set.of(), Set.of());
+      PairStored empty =
+          new PairStored(peer.isEmpty(), false, Map.of(), Map.of(), Set.of(), Set.of());
       write(empty);
       return empty;
     } catch (IOException e) {

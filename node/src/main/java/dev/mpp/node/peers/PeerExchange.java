@@ -75,6 +75,9 @@ public final class PeerExchange implements AutoCloseable {
      */
     void linkChanged(SiteId peer, boolean up, long rttMicros);
 
+    /** A peer has turned this site away as none of its configuration; again with each attempt. */
+    default void disowned(SiteId by) {}
+
     /** A peer told what one of its servers is like; again when that changed. */
     default void traitsReceived(SiteId peer, ServerTraits traits) {}
 
@@ -94,6 +97,9 @@ public final class PeerExchange implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerExchange.class);
   private static final String DOOR = "exchange";
   private static final int PROTOCOL_VERSION = 2;
+
+  /** Of a refusal; the other end knows it by these words, in every version. */
+  private static final String UNKNOWN_TO = " is not in the configuration of ";
 
   /** Nanoseconds between heartbeats. */
   private static final long HEARTBEAT = 500_000_000L;
@@ -395,7 +401,7 @@ public final class PeerExchange implements AutoCloseable {
       } else if (theirs.getSite().equals(config.self().name())) {
         why = "it claims to be this very site, " + config.self();
       } else if (known == null) {
-        why = "site \"" + printable(name) + "\" is not in the configuration of " + config.self();
+        why = "site \"" + printable(name) + "\"" + UNKNOWN_TO + config.self();
       } else if (theirs.getProtocolVersion() < PROTOCOL_VERSION) {
         status = Status.FAILED_PRECONDITION;
         why =
@@ -456,6 +462,9 @@ public final class PeerExchange implements AutoCloseable {
     void closed(Status why) {
       if (why.getCode() == Status.Code.PERMISSION_DENIED && dialled && link != null && !refused) {
         warnOnce("peer " + link.site + " refuses this site: " + why.getDescription());
+        if (String.valueOf(why.getDescription()).endsWith(UNKNOWN_TO + link.site)) {
+          listener.disowned(link.site);
+        }
       }
       inbound.remove(this);
       if (link != null) {

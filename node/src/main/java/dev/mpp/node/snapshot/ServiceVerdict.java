@@ -311,7 +311,9 @@ public record ServiceVerdict(
       String who = writer.map(w -> w + " at ").orElse("");
       return down(
           what,
-          last.map(s -> who + s + " has all the data").orElse(""),
+          last.filter(s -> guard(s, Guard.Kind.POOL_FAIL).isEmpty()) // another may have gone on
+              .map(s -> who + s + " has all the data")
+              .orElse(""),
           its.map(this::remedy).orElse("mpp why-not " + service.name()));
     }
 

@@ -87,6 +87,7 @@ final class Rules {
       same-account | block-accounts[%s] | @ is %2$s again | keep one of the two
       witness-pool | site | @ is "%s", a witness: it votes and has no pool | remove this entry, or "witness: true" from the site
       server-twice | pool | @ has %s, as has %s.pool | put each server into one pool: two pools would fight over its role
+      server-loopback | pool | @ has %s: every other site would take its own host for that server | write the address at which the other sites reach it
       follower-twice | followers | @ has %s, which is in a pool or a follower already | list each server once: a follower is outside of every pool
       cluster-followers | followers | @ belongs to "logic: failover" | leave it out: a cluster has no one server to follow
       server-port | pool | @ has %s, which is the %s port of %s | move one of the two
@@ -121,6 +122,7 @@ final class Rules {
       server-name | pool | @ has the host name "%s": a DNS failure would look like a server failure | prefer an IP literal
       one-of-several | addresses | @ has %s, one of several servers of this pool: after a failover inside the site DNS sends writers to it though it is read-only | write "addresses: servers", and DNS names the one that is ACTIVE; or a virtual address that follows it
       other-server | addresses | @ has %s, a server of %s: it is read-only while %s is ACTIVE | give the address of a server of %3$s, or "addresses: servers"
+      other-host | pool | @ has %s, on the host of %s: when either site is lost, this server or its MPP is | list each server under the site where it stands
       places | probes | @ would take %s places if every target went silent, and failing ones have %s (half of concurrency): cycles would be skipped | raise concurrency, lengthen the intervals or shorten the timeouts
       obstacle | probes[%s] | @ is %2$s, which would always fail: %3$s | change that for the user MPP runs as, or use another method
       """;
@@ -400,6 +402,8 @@ final class Rules {
         }
       }
       for (NodeAddress server : here.servers()) {
+        // A pair would find its own server read-only, and take that for a proof of the other's end.
+        when(config.mode() == Mode.PAIR && everywhere(s, server), at, "server-loopback", server);
         Block other = pools.putIfAbsent(server, at);
         when(other != null, at, "server-twice", server, other == null ? "" : other.name);
       }
@@ -416,6 +420,15 @@ final class Rules {
         when(other != null, at, "service-address", address, other == null ? "" : other.name);
       }
     }
+  }
+
+  /** Whether that address means another server at each site. */
+  private boolean everywhere(ServiceConfig s, NodeAddress server) {
+    return s.sites().size() > 1
+        && Addresses.loopback(server.host())
+        && !config.sites().stream()
+            .flatMap(c -> addresses(c).stream())
+            .allMatch(Addresses::loopback);
   }
 
   /** Once every pool is known. */
@@ -546,6 +559,12 @@ final class Rules {
     Block at = block(here);
     for (NodeAddress server : here.servers()) {
       when(Addresses.literal(server.host()).isEmpty(), at, "server-name", server.host());
+      when(everywhere(s, server), at, "server-loopback", server);
+      boolean far = s.sites().size() > 1 && !Addresses.loopback(server.host());
+      for (SiteConfig site : config.sites()) {
+        boolean there = !site.id().equals(here.site()) && addresses(site).contains(server.host());
+        when(far && there, at, "other-host", server, site.id());
+      }
     }
     for (String address : here.addresses()) {
       for (ServiceSite other : s.sites()) {

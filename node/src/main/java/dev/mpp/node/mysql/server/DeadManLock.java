@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.server;
 
+import dev.mpp.core.event.SiteEvent;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.connection.Connector;
 import dev.mpp.node.mysql.connection.Session;
@@ -259,7 +260,7 @@ final class DeadManLock implements AutoCloseable {
       }
       boolean got = s.call(callNanos, this::lock);
       taking &= !got;
-      why = got ? "" : NAME + " is held by another session";
+      why = got ? "" : NAME + SiteEvent.ChangeDone.LOCK_TAKEN;
       locked = got;
     } catch (LinkException e) {
       drop(e.getMessage());

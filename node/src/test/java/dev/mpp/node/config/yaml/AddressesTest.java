@@ -62,6 +62,20 @@ class AddressesTest {
   }
 
   @Test
+  void serversWhereTheirSiteIsNot() throws Exception {
+    String far = edit("insecure: true\n" + minimal(), "b, address: 127.", "b, address: 10.");
+    String swapped = edit(far, ONE, "primary:10.0.2.1:13306");
+    String loopback = "has 127.0.2.1:13306: every other site would take its own";
+    assertContains(
+        ConfigFixtures.load(dir, swapped).warnings().toString(),
+        "10.0.2.1:13306, on the host of b",
+        loopback);
+    String pair = edit(swapped, ", {name: w, address: 127.0.3.1, witness: true}", "");
+    var refused = assertThrows(ConfigException.class, () -> ConfigFixtures.load(dir, pair));
+    assertContains(refused.getMessage(), loopback);
+  }
+
+  @Test
   void theWordStandsAloneAndNeedsAddresses() {
     var both = assertThrows(ConfigException.class, () -> load("[servers, 127.0.1.1]", TWO));
     assertContains(both.problems().toString(), "beside other addresses");

@@ -232,6 +232,36 @@ class PairAgreementTest {
     assertFails(LedgerStartException.class, () -> start(B, false), "belongs to another member");
   }
 
+  /** b burnt down as holder, a went on alone with a new ledger, and b's disk has survived. */
+  @Test
+  void theLedgerOfAnEarlierPairIsNotTakenOver() throws Exception {
+    bothBegin();
+    get(a.claim());
+    within(5, "b knows the holder", () -> b.holder().equals(Optional.of(A)));
+    assertInstanceOf(LedgerOutcome.Accepted.class, get(b.claim()));
+    sites.forEach(PairSite::close);
+    Files.move(dir.resolve("a"), dir.resolve("a.old"));
+    PairSite solo = PairSite.alone(dir.resolve("a"), true);
+    solo.agreement.start();
+    assertInstanceOf(LedgerOutcome.Accepted.class, get(solo.claim()));
+    solo.close();
+
+    b = start(B, true);
+    for (int run = 0; run < 2; run++) {
+      a = start(A, false);
+      within(15, "a says so", () -> a.snapshot().held().toString().contains("an earlier time"));
+      assertEquals(Optional.of(A), a.holder());
+      a.close();
+    }
+    a = start(A, false);
+    b.close();
+    Files.move(dir.resolve("b"), dir.resolve("b.old"));
+    b = start(B, true);
+    heard(a, b);
+    within(10, "b learns what a had", () -> b.holder().equals(Optional.of(A)));
+    assertEquals(Map.of(), a.snapshot().held());
+  }
+
   @Test
   void aSiteThatWasAloneBecomesOneOfAPair() throws Exception {
     PairSite solo = PairSite.alone(dir.resolve("a"), true);

@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_493,
+          "core", 20_495,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_431,
+          "node", 52_444,
           "deploy", 3_267,
-          "chaos-tests", 18_114,
+          "chaos-tests", 18_112,
           "lab", 795,
           "testkit", 555);
 

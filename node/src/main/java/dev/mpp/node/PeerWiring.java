@@ -249,8 +249,8 @@ record PeerWiring(
     }
 
     @Override
-    public void disowned(SiteId by) {
-      node.post(new SiteEvent.PeerDisowns(by));
+    public void disowned(SiteId by, boolean writes) {
+      node.post(new SiteEvent.PeerDisowns(by, writes));
     }
   }
 }

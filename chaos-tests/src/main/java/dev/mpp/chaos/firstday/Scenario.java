@@ -432,7 +432,6 @@ record Scenario(String label, String text, String expects, Consumer<Day> script)
     boolean opened = Deadline.await(MINUTE, day.primary()::writable);
     day.check("the former primary", opened ? "opened" : "read-only", !opened);
     day.explained(SITE1, "site2 runs with an mpp.yml that lacks this site");
-    day.say(day.status(SITE1));
   }
 
   private static void managedAlready(Day day) {
@@ -450,7 +449,6 @@ record Scenario(String label, String text, String expects, Consumer<Day> script)
     day.nothingChanges(SOON);
     String rows = day.primary().ask("SELECT COUNT(*) FROM mpp.canary").orElse("no answer");
     day.check("rows of this MPP there", rows, rows.equals("0"));
-    day.say(day.status(SITE1));
     day.say(day.member(SITE1).order("resume", Day.SERVICE).text());
     day.adopted();
   }

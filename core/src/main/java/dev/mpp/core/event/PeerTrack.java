@@ -23,8 +23,8 @@ public final class PeerTrack {
 
   public final SiteId site;
 
-  /** See {@link SiteEvent.PeerDisowns}; until it is heard. */
-  public boolean disowns;
+  /** The last one since it was heard. */
+  public SiteEvent.@Nullable PeerDisowns disowns;
 
   private long heardAt = LeaseClock.NEVER;
   private Object last = new Object();
@@ -53,7 +53,7 @@ public final class PeerTrack {
       return Optional.empty();
     }
     heardAt = now;
-    disowns = false;
+    disowns = null;
     last = new Object();
     boolean same = view != null && view.incarnation().equals(next.incarnation());
     if (same && view != null && next.sequence() < view.sequence()) {

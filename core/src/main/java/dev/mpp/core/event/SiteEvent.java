@@ -113,8 +113,12 @@ public sealed interface SiteEvent {
 
   record PeerLink(SiteId peer, boolean up, long rttMicros) implements SiteEvent {}
 
-  /** That site runs, and has turned this one away as none of its configuration. */
-  record PeerDisowns(SiteId peer) implements SiteEvent {}
+  /**
+   * That site runs, and has turned this one away as none of its configuration.
+   *
+   * @param writes it has an ACTIVE server
+   */
+  record PeerDisowns(SiteId peer, boolean writes) implements SiteEvent {}
 
   /** Answer to {@link SiteCommand.FenceNode} and {@link SiteCommand.FenceRemote}. */
   record FenceDone(

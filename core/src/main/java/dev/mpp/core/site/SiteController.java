@@ -210,9 +210,9 @@ public final class SiteController {
       }
       case SiteEvent.PeerDisowns d -> {
         // One that is heard has a second instance with an older file.
-        boolean news = turn.fresh(d.peer()).isEmpty() && !peer(d.peer()).disowns;
+        boolean news = turn.fresh(d.peer()).isEmpty() && !d.equals(peer(d.peer()).disowns);
         if (news) {
-          peer(d.peer()).disowns = true;
+          peer(d.peer()).disowns = d;
           String what = "it" + LACKS;
           turn.add(new SiteCommand.Journal("", "guard", d.peer().name(), "", "", 0, what));
         }
@@ -293,14 +293,15 @@ public final class SiteController {
 
   /**
    * By its {@code mpp.yml} another site opens its servers under another lease than this one. That
-   * ends no role that is served: one wrong file must not stop a service.
+   * ends a role only where that site has an ACTIVE server: one wrong file must not stop a service.
    */
   private Optional<Guard> apart(ServiceController s, long now) {
     for (PeerTrack peer : services.peers.values()) {
-      boolean odd = peer.disowns || (peer.up() && peer.pool(s.service.name()).isEmpty());
+      boolean writes = peer.disowns != null && peer.disowns.writes();
+      boolean odd = peer.disowns != null || (peer.up() && peer.pool(s.service.name()).isEmpty());
       List<NodeAddress> servers = odd ? s.service.pools().get(peer.site) : null;
       Optional<Guard> why = servers == null ? Optional.empty() : apart(peer, servers);
-      if (why.isPresent() && !(s.lease.holds(now) && s.lease.entry().serving())) {
+      if (why.isPresent() && (writes || !s.lease.holds(now) || !s.lease.entry().serving())) {
         return why;
       }
     }
@@ -309,16 +310,17 @@ public final class SiteController {
 
   private static Optional<Guard> apart(PeerTrack peer, List<NodeAddress> servers) {
     SiteId site = peer.site;
-    if (peer.disowns) {
+    if (peer.disowns != null) {
       return Optional.of(
           new Guard(
               Guard.Kind.POOL_FAIL,
               site + LACKS,
-              "if it went on without this one, stop MPP here (docs/repair.md, A ledger founded"
-                  + " anew); otherwise correct that file and restart MPP there, or here if that one has"
-                  + " ended"));
+              "if it went on without this one, stop MPP here and keep it off (docs/repair.md, A"
+                  + " ledger founded anew); otherwise correct that file. A restart here forgets this,"
+                  + " and may open a second server"));
     }
-    String remedy = "use one name in every mpp.yml (mpp config diff), and restart MPP";
+    String remedy =
+        "use one name in every mpp.yml (mpp config diff), and restart MPP where it changes";
     return peer.view().stream()
         .flatMap(v -> v.pools().stream())
         .filter(p -> p.nodes().stream().anyMatch(n -> servers.contains(n.address())))

@@ -7,6 +7,7 @@ import static dev.mpp.core.plan.Facts.writable;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteView;
@@ -22,12 +23,22 @@ final class OtherFilesTest extends HandPlay {
   @Test
   void aSiteThatWasTakenOutClaimsNothingUntilItIsLetInAgain() {
     standby(stopped());
-    event(new SiteEvent.PeerDisowns(B));
+    event(new SiteEvent.PeerDisowns(B, false));
     at(20_000);
     at(30_000);
     assertFalse(claims());
     assertContains(sentence(), "runs with an mpp.yml that lacks this site");
     claimsOnceTheFilesAgree();
+  }
+
+  @Test
+  void oneThatServesStopsOnlyWhenTheOtherOneTakesWrites() {
+    becomeActive();
+    renewed(3000);
+    event(new SiteEvent.PeerDisowns(B, false));
+    assertTrue(take(SiteCommand.FenceNode.class).isEmpty(), this::sentence);
+    event(new SiteEvent.PeerDisowns(B, true));
+    assertFalse(take(SiteCommand.FenceNode.class).isEmpty(), this::sentence);
   }
 
   @Test

@@ -284,7 +284,8 @@ public final class MySqlPrepareCommand extends ServersCommand {
 
   private static String title(When when) {
     return switch (when) {
-      case RESTART -> "needs a restart: add to the server's own configuration, section %s:";
+      case RESTART ->
+          "needs a restart: add to the server's own configuration, section %s (a replica also needs read_only=1 there):";
       case NEXT -> "no restart is needed for this now; for the next one add to section %s:";
       case MANAGED ->
           "once MPP manages it (it has adopted the primary, and does not only observe), and not before, add to section %s, if it is not there: a primary that restarts earlier would stay read-only, a replica would not replicate:";

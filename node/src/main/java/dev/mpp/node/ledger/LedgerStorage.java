@@ -235,7 +235,7 @@ public final class LedgerStorage {
     Stream<String> others = quorum ? Stream.of(PairStorage.FILE) : Stream.of("raft", "member");
     if (others.map(directory::resolve).anyMatch(Files::exists)) {
       throw new LedgerStartException(
-          "%s holds the ledger of %s mode. Another mode takes a new one, at all sites together, and writes stop meanwhile: docs/repair.md, A ledger founded anew"
+          "%s holds the ledger of %s mode. To join a site that went on alone, move only this one away and start with --bootstrap. Otherwise another mode takes a new one, at all sites together, and writes stop meanwhile: docs/repair.md, A ledger founded anew"
               .formatted(directory, quorum ? "pair or solo" : "quorum"));
     }
   }

@@ -5,6 +5,7 @@ import static dev.mpp.node.peers.PeerStream.NO_RTT;
 import dev.mpp.core.model.HostText;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
+import dev.mpp.core.model.State;
 import dev.mpp.core.ready.ServerTraits;
 import dev.mpp.node.wire.Caller;
 import dev.mpp.node.wire.Deliveries;
@@ -76,7 +77,7 @@ public final class PeerExchange implements AutoCloseable {
     void linkChanged(SiteId peer, boolean up, long rttMicros);
 
     /** A peer has turned this site away as none of its configuration; again with each attempt. */
-    default void disowned(SiteId by) {}
+    default void disowned(SiteId by, boolean writes) {}
 
     /** A peer told what one of its servers is like; again when that changed. */
     default void traitsReceived(SiteId peer, ServerTraits traits) {}
@@ -100,6 +101,8 @@ public final class PeerExchange implements AutoCloseable {
 
   /** Of a refusal; the other end knows it by these words, in every version. */
   private static final String UNKNOWN_TO = " is not in the configuration of ";
+
+  private static final String WRITES = ", which takes writes";
 
   /** Nanoseconds between heartbeats. */
   private static final long HEARTBEAT = 500_000_000L;
@@ -402,6 +405,7 @@ public final class PeerExchange implements AutoCloseable {
         why = "it claims to be this very site, " + config.self();
       } else if (known == null) {
         why = "site \"" + printable(name) + "\"" + UNKNOWN_TO + config.self();
+        why += writes(newest.get()) ? WRITES : "";
       } else if (theirs.getProtocolVersion() < PROTOCOL_VERSION) {
         status = Status.FAILED_PRECONDITION;
         why =
@@ -416,6 +420,13 @@ public final class PeerExchange implements AutoCloseable {
       warnOnce("refused a peer at " + host() + ": " + why);
       transport.rejected(DOOR, host(), why);
       return Optional.of(status.withDescription(why));
+    }
+
+    private static boolean writes(@Nullable SiteView own) {
+      return own != null
+          && own.pools().stream()
+              .flatMap(p -> p.nodes().stream())
+              .anyMatch(n -> n.state() == State.ACTIVE);
     }
 
     private void greeted(ExchangeConfig.Peer peer, Hello theirs) {
@@ -462,8 +473,9 @@ public final class PeerExchange implements AutoCloseable {
     void closed(Status why) {
       if (why.getCode() == Status.Code.PERMISSION_DENIED && dialled && link != null && !refused) {
         warnOnce("peer " + link.site + " refuses this site: " + why.getDescription());
-        if (String.valueOf(why.getDescription()).endsWith(UNKNOWN_TO + link.site)) {
-          listener.disowned(link.site);
+        String said = String.valueOf(why.getDescription());
+        if (said.contains(UNKNOWN_TO + link.site)) {
+          listener.disowned(link.site, said.endsWith(WRITES));
         }
       }
       inbound.remove(this);

@@ -212,7 +212,9 @@ public record NodeSnapshot(
     List<String> reasons = new ArrayList<>();
     for (SiteId site : service.sitesBeside(active)) {
       Optional<PoolView> pool = pool(site, service.name(), now);
-      reasons.add(site + ": " + pool.map(PoolView::reason).orElse("it is not heard"));
+      boolean heard = peer(site).filter(p -> p.fresh(now)).isPresent();
+      String none = heard ? "it shows no such service (mpp config diff)" : "it is not heard";
+      reasons.add(site + ": " + pool.map(PoolView::reason).orElse(none));
     }
     return Optional.of(String.join("; ", reasons));
   }

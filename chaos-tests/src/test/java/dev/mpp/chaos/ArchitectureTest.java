@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_495,
+          "core", 20_493,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_444,
+          "node", 52_447,
           "deploy", 3_267,
           "chaos-tests", 18_112,
           "lab", 795,

@@ -348,11 +348,7 @@ public final class SiteController {
     boolean unanswered = pair.filter(p -> p.heard() && !p.acknowledged()).isPresent();
     // Who held the role last goes on committing alone, but not a claim.
     boolean stuck = now > ledger.cutOffAt() || s.lease.entry().holder().isEmpty();
-    Optional<String> refused =
-        pair.filter(p -> p.heard()).flatMap(p -> p.claimBlocker(s.service.name()));
-    if (refused.isPresent()) {
-      all.add(new Guard(Guard.Kind.CUT_OFF, refused.get(), ""));
-    } else if (unanswered ? stuck : now > ledger.cutOffAt() && !checkpoints.pair()) {
+    if (unanswered ? stuck : now > ledger.cutOffAt() && !checkpoints.pair()) {
       all.add(
           new Guard(
               Guard.Kind.CUT_OFF,
@@ -361,7 +357,9 @@ public final class SiteController {
                   : "it has had no majority for over %d ms"
                       .formatted(services.config.timing().duration() / 1_000_000),
               services.peers.values().stream().allMatch(PeerTrack::up)
-                  ? Guard.LEDGER_PORT
+                  ? pair.filter(p -> p.heard())
+                      .flatMap(p -> p.claimBlocker(s.service.name()))
+                      .orElse(Guard.LEDGER_PORT)
                   : "repair the links between the sites (mpp list site); if most sites and witnesses"
                       + " are gone for good: docs/repair.md, A ledger founded anew"));
     }

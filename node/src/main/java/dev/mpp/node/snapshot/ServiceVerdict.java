@@ -260,7 +260,10 @@ public record ServiceVerdict(
         return down(
             "not writable as far as " + here + " knows: it has lost quorum" + as,
             mute.isEmpty() && !snapshot.peers().isEmpty()
-                ? "ask another site; if this stays, " + Guard.LEDGER_PORT
+                ? "ask another site; if this stays, "
+                    + guard(snapshot.local().site(), Guard.Kind.CUT_OFF)
+                        .map(Guard::remedy)
+                        .orElse(Guard.LEDGER_PORT)
                 : "ask another site; if there is none, start MPP there");
       }
       boolean heard =

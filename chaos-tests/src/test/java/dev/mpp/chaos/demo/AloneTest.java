@@ -97,7 +97,7 @@ class AloneTest extends Rig {
   /** The only server is lost with MPP's process, and mpp.yml names another one in its place. */
   @Test
   void nothingReplacesAServerThatWasLeftOpenBeforeSomebodyVouches() throws Exception {
-    DatabaseServer one = database(Site.SITE1, Site.SITE2);
+    DatabaseServer one = database(Site.SITE1, Site.SITE1);
     DatabaseServer two = database(Site.SITE2, Site.SITE1);
     String only = CONFIG.formatted(ports.mysql()).replaceFirst(";secondary:[^\"]*", "");
     Child node = node("mpp", only);

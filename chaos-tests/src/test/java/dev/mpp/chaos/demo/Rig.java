@@ -62,7 +62,7 @@ public abstract class Rig {
     return one;
   }
 
-  /** Prepares and starts the site's server. */
+  /** Prepares and starts the site's server. MPP opens none whose source mpp.yml lacks. */
   final DatabaseServer database(Site site, Site source) {
     Place place =
         new Place(site.label(), folder.resolve(site.label()), site.address(), Entrance.HERE);

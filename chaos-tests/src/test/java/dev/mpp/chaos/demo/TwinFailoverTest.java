@@ -60,7 +60,7 @@ class TwinFailoverTest extends Rig {
 
   @Test
   void theTwinTakesOverAndTheSiteKeepsItsRole() throws Exception {
-    database(Site.SITE1, Site.SITE2);
+    database(Site.SITE1, Site.SITE1);
     node("w1", CONFIG.formatted("w1", ports.mysql()));
     node("w2", CONFIG.formatted("w2", ports.mysql()));
     start("a");

@@ -211,7 +211,7 @@ class TwinSplitTest {
     issue(Identity.operator("split", "ann"), root.resolve("operator"));
     DatabaseServer mysql =
         new DatabaseServer(
-            folder, place("db"), address("w1"), 3306, 1, Machine.server(Optional.empty()));
+            folder, place("db"), address("db"), 3306, 1, Machine.server(Optional.empty()));
     mysql.prepare();
     keep(mysql.start());
     for (String host : List.of("w1", "w2", "a", "b")) {

@@ -49,7 +49,7 @@ class ArchitectureTest {
           "core", 20_493,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_447,
+          "node", 52_450,
           "deploy", 3_267,
           "chaos-tests", 18_112,
           "lab", 795,

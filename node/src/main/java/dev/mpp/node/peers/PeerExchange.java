@@ -403,6 +403,9 @@ public final class PeerExchange implements AutoCloseable {
         why = "it is site \"" + printable(name) + "\", not " + link.peer.name();
       } else if (theirs.getSite().equals(config.self().name())) {
         why = "it claims to be this very site, " + config.self();
+      } else if (known == null
+          && config.peers().stream().anyMatch(p -> p.site().name().equals(theirs.getSite()))) {
+        why = "\"%s\" is no instance that %s knows".formatted(printable(name), config.self());
       } else if (known == null) {
         why = "site \"" + printable(name) + "\"" + UNKNOWN_TO + config.self();
         why += writes(newest.get()) ? WRITES : "";

@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_493,
+          "core", 20_502,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_450,
+          "node", 52_492,
           "deploy", 3_267,
           "chaos-tests", 18_112,
           "lab", 795,

@@ -179,7 +179,8 @@ record Daemon(
                 ::formatted)
         .ifPresent(warnings::add);
     unnamed(loaded.config()).ifPresent(why -> warnings.add("warning: " + why));
-    anotherMode(loaded.config()).ifPresent(why -> warnings.add("warning: " + why));
+    anotherMode(loaded.config())
+        .ifPresent(why -> warnings.add("warning: MPP would not start: " + why));
     ConfigReport.print(System.out, loaded, warnings);
     return 0;
   }

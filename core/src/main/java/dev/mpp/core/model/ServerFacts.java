@@ -213,6 +213,8 @@ public record ServerFacts(
    *     none
    * @param untold servers of other sites that were not sent all that it wrote as ACTIVE, and whose
    *     sites have not been seen to know that
+   * @param fedBy of a read-only server without a source: {@code host:port} of that of its first
+   *     named channel; empty when none
    */
   public record Copying(
       RelayLog relayLog,
@@ -220,7 +222,8 @@ public record ServerFacts(
       String unlogged,
       String volatileBy,
       String harmless,
-      List<NodeAddress> untold) {
+      List<NodeAddress> untold,
+      String fedBy) {
     public static final Copying ALL = new Copying(RelayLog.UNKNOWN, "", 0, "", "");
 
     // What unlogged says of a server whose commits no replica can get, as "cause: remedy".
@@ -242,7 +245,7 @@ public record ServerFacts(
      */
     public Copying(
         RelayLog relayLog, String leavesOut, long delay, String unlogged, String volatileBy) {
-      this(relayLog, seen(leavesOut, delay), unlogged, volatileBy, "", List.of());
+      this(relayLog, seen(leavesOut, delay), unlogged, volatileBy, "", List.of(), "");
     }
 
     private static Map<Doubt, String> seen(String leavesOut, long delay) {
@@ -271,7 +274,11 @@ public record ServerFacts(
     }
 
     public Copying with(Map<Doubt, String> others, String wrote, List<NodeAddress> unaware) {
-      return new Copying(relayLog, others, unlogged, volatileBy, wrote, unaware);
+      return new Copying(relayLog, others, unlogged, volatileBy, wrote, unaware, fedBy);
+    }
+
+    public Copying fedBy(String source) {
+      return new Copying(relayLog, doubts, unlogged, volatileBy, harmless, untold, source);
     }
 
     /** Whether no replica can get anything that it commits. */
@@ -280,13 +287,13 @@ public record ServerFacts(
     }
 
     public Copying logOff() {
-      return new Copying(relayLog, doubts, LOG_OFF, volatileBy, harmless, untold);
+      return new Copying(relayLog, doubts, LOG_OFF, volatileBy, harmless, untold, fedBy);
     }
 
     /** The same, with whose relay log it is. */
     public Copying of(NodeAddress node) {
       return relayLog.known()
-          ? new Copying(relayLog.of(node), doubts, unlogged, volatileBy, harmless, untold)
+          ? new Copying(relayLog.of(node), doubts, unlogged, volatileBy, harmless, untold, fedBy)
           : this;
     }
 

@@ -148,7 +148,9 @@ public final class EligibilityRule {
       found.fails(
           Guard.Kind.NOT_FENCED,
           () -> node + " is not fenced yet",
-          "MPP fences it at once; if this stays, look at what sets read_only=0 there");
+          state.lease.learnt()
+              ? "MPP fences it at once; if this stays, look at what sets read_only=0 there"
+              : "MPP leaves it as it is until it has met the other sites: mpp list site");
     }
     if (f.vitals().login().refused()) {
       String problem = f.vitals().login().problem();

@@ -5,7 +5,6 @@ import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
-import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.Replication;
 import dev.mpp.core.model.SiteId;
 import java.util.ArrayList;
@@ -197,7 +196,8 @@ public final class FirstEpoch {
   private static Optional<Sighting> ofStranger(Sighting server, List<Sighting> servers) {
     Sighting s = server;
     for (int hops = 0; hops < servers.size() && !source(s).isEmpty(); hops++) {
-      Optional<Sighting> source = servers.stream().filter(s::hasSource).findFirst();
+      String from = source(s);
+      Optional<Sighting> source = servers.stream().filter(o -> o.node().is(from)).findFirst();
       if (source.isEmpty()) {
         return Optional.of(s);
       }
@@ -207,7 +207,9 @@ public final class FirstEpoch {
   }
 
   private static String source(Sighting s) {
-    return s.facts().flatMap(ServerFacts::replication).map(Replication::source).orElse("");
+    return s.facts()
+        .map(f -> f.replication().map(Replication::source).orElse(f.copying().fedBy()))
+        .orElse("");
   }
 
   private Guard stranger(Sighting s) {
@@ -215,7 +217,7 @@ public final class FirstEpoch {
         s.known().connected()
             ? "; to leave it behind, make it read-only, let %s catch up, stop replication there, then %s"
                 .formatted(s.node(), giveUp)
-            : gone("it");
+            : gone(s.replica() ? "it" : "that named channel only imports data, or its source");
     return problem(
         "%s is a replica of %s, which is no server of mpp.yml and may take writes or have more"
             .formatted(s, source(s)),

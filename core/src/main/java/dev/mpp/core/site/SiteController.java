@@ -44,6 +44,10 @@ public final class SiteController {
   private static final String LACKS =
       " runs with an mpp.yml that lacks this site, and may take writes";
 
+  private static final String KEEP_OFF =
+      "if it went on without this one, stop MPP here and keep it off (docs/repair.md, A ledger"
+          + " founded anew); otherwise correct that file";
+
   /** How finely time alone makes services think: far below every timing of the lease. */
   private static final long SWEEP = 5_000_000L;
 
@@ -213,7 +217,7 @@ public final class SiteController {
         boolean news = turn.fresh(d.peer()).isEmpty() && !d.equals(peer(d.peer()).disowns);
         if (news) {
           peer(d.peer()).disowns = d;
-          String what = "it" + LACKS;
+          String what = "it" + LACKS + ": " + KEEP_OFF; // all that a witness is told
           turn.add(new SiteCommand.Journal("", "guard", d.peer().name(), "", "", 0, what));
         }
         return news;
@@ -315,9 +319,7 @@ public final class SiteController {
           new Guard(
               Guard.Kind.POOL_FAIL,
               site + LACKS,
-              "if it went on without this one, stop MPP here and keep it off (docs/repair.md, A"
-                  + " ledger founded anew); otherwise correct that file. A restart here forgets this,"
-                  + " and may open a second server"));
+              KEEP_OFF + ". A restart here forgets this, and may open a second server"));
     }
     String remedy =
         "use one name in every mpp.yml (mpp config diff), and restart MPP where it changes";

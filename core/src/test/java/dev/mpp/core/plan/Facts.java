@@ -39,6 +39,7 @@ public final class Facts {
   private RelayLog relayLog = RelayLog.UNKNOWN;
   private String leavesOut = "";
   private long delay;
+  private String fedBy = "";
   private ServerFacts.Vitals vitals = ServerFacts.Vitals.NONE;
 
   private Facts(boolean readOnly, String executed) {
@@ -92,6 +93,11 @@ public final class Facts {
 
   public Facts from(NodeAddress node) {
     source = node.toString();
+    return this;
+  }
+
+  public Facts fedBy(NodeAddress node) {
+    fedBy = node.toString();
     return this;
   }
 
@@ -185,7 +191,7 @@ public final class Facts {
     var channel =
         new ServerFacts.Replication(source, started, connected, applies, error, lag, received);
     var replication = Optional.of(channel).filter(r -> !r.source().isEmpty());
-    var copying = new ServerFacts.Copying(relayLog, leavesOut, delay, unlogged, "");
+    var copying = new ServerFacts.Copying(relayLog, leavesOut, delay, unlogged, "").fedBy(fedBy);
     var facts = new ServerFacts(version, readOnly, executed, replication, semiSync, deadMan);
     GtidSet known = executed instanceof MariaDbGtidSet set ? set.withGaps(gaps) : executed;
     return facts

@@ -197,6 +197,15 @@ final class FirstEpochTest {
   }
 
   @Test
+  void norOneThatHasItsDataByANamedChannel() {
+    Sighting fed = server(TWO, stopped("0-1-10").noSource().fedBy(ONE));
+    assertStartsWith(refused(judge(fed)), TWO + " of site2 is a replica of " + ONE);
+    assertContains(remedy(judge(fed)), "if that named channel only imports data, or");
+    assertEquals(List.of(TWO), vouched(fed).openable());
+    assertEquals(List.of(ONE, TWO), judge(one(stopped("0-1-10")), fed).openable());
+  }
+
+  @Test
   void aSecondNameOfAListedServerAndARingKeepNobodyClosed() {
     Sighting byName = server(TWO, replica("0-1-10").from(NodeAddress.parse("db1:3306")));
     assertEquals(List.of(ONE, TWO), judge(one(stopped("0-1-10")), byName).openable());

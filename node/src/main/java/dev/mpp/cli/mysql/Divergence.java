@@ -102,7 +102,8 @@ record Divergence(
           address(), active.address(), compared.has());
     } else {
       out.printf("%s has transactions that ACTIVE %s lacks:%n", address(), active.address());
-      errant().items().forEach(r -> out.println("  " + r));
+      String some = session.mariaDb() ? " (those of these numbers that exist)" : "";
+      errant().items().forEach(r -> out.println("  " + r + (r.contains("..") ? some : "")));
     }
   }
 

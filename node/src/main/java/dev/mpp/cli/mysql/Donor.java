@@ -136,6 +136,22 @@ final class Donor {
     }
   }
 
+  /** Why MPP starts no replication now, and what to do; empty when it does, or does not say. */
+  static Optional<String> startsNothing(Cli cli, String service) {
+    try {
+      return cli.quietNodes().status().getServicesList().stream()
+          .filter(s -> s.getService().equals(service) && (s.getObserved() || s.hasPaused()))
+          .map(
+              s ->
+                  s.getObserved()
+                      ? "MPP only observes, and starts nothing: run START REPLICA there"
+                      : "MPP starts nothing while it is paused: mpp resume " + service)
+          .findFirst();
+    } catch (CliFailure e) {
+      return Optional.empty();
+    }
+  }
+
   /** Whether MPP has an order to keep it failed: it is not the ACTIVE. */
   static boolean held(Cli cli, NodeAddress server) {
     return shown(cli.quietNodes().status(), server).filter(NodeView::held).isPresent();

@@ -413,7 +413,7 @@ public final class RejoinCommand extends ServersCommand {
       String how = offered ? "" : ", in plain text: it has no TLS";
       say("configured to follow " + active.address() + how);
     }
-    return await(session, active.address(), copied);
+    return await(server, session, active.address(), copied);
   }
 
   /** Under replication: managed it may follow another server of its site. */
@@ -433,11 +433,13 @@ public final class RejoinCommand extends ServersCommand {
   }
 
   /** MPP starts it: only MPP knows whether the other site counts on what it has received. */
-  private int await(ServerSession session, NodeAddress active, boolean copied) throws IOException {
+  private int await(Server server, ServerSession session, NodeAddress active, boolean copied)
+      throws IOException {
     long end = System.nanoTime() + Duration.ofSeconds(wait).toNanos();
     ReplicaSetup.Shown shown = ReplicaSetup.read(session);
     if (!shown.running()) {
-      say("waiting until MPP has started it, for up to " + wait + " s");
+      Donor.startsNothing(cli(), server.service().name().name()).ifPresent(this::say);
+      say("waiting until its replication runs, for up to " + wait + " s");
     }
     while (!shown.running() && !hopeless(shown) && System.nanoTime() < end) {
       LockSupport.parkNanos(LOOK.toNanos());
@@ -470,7 +472,7 @@ public final class RejoinCommand extends ServersCommand {
     if (shown.withoutTls()) {
       return "look at the certificates of both (ssl_cert, ssl_ca), or add --no-replication-tls";
     }
-    return "MPP of its site starts it, and did not within %d s: mpp status says whether it runs there, and whether the service is paused. If an error of replication stays, add --copy"
+    return "MPP of its site starts it, and did not within %d s: mpp status says whether it runs there, and whether the service is paused or only observed. If an error of replication stays, add --copy"
         .formatted(wait);
   }
 }

@@ -237,13 +237,27 @@ public record ServiceVerdict(
       return chronicle.lasts(service.name(), f, now);
     }
 
+    /** Before it knows the ledger MPP closes nothing: a server from before takes writes. */
+    private String open() {
+      return servers(snapshot.local().site())
+          .filter(n -> n.trouble().isEmpty())
+          .filter(n -> n.facts().filter(f -> f.access() == Access.ALL).isPresent())
+          .map(n -> n.address() + " still takes the writes of whoever reaches it")
+          .findFirst()
+          .orElse("");
+    }
+
     private ServiceVerdict nobody(String here) {
+      String knows =
+          (open().isEmpty() ? "not writable" : "no site is ACTIVE")
+              + " as far as "
+              + here
+              + " knows: ";
       if (guard(snapshot.local().site(), Guard.Kind.PEER_NOT_PROVEN_DOWN).isPresent()
           && snapshot.peers().stream().noneMatch(p -> p.fresh(now))) {
         return down(
-            "not writable as far as "
-                + here
-                + " knows: the other site is silent, and may take writes or have taken some",
+            knows + "the other site is silent, and may take writes or have taken some",
+            open(),
             "ask there; how to take over if it is gone: mpp why-not "
                 + service.name()
                 + " "
@@ -258,7 +272,8 @@ public record ServiceVerdict(
                 .collect(Collectors.joining(" and "));
         String as = mute.isEmpty() ? "" : ", as " + mute + " cannot be heard";
         return down(
-            "not writable as far as " + here + " knows: it has lost quorum" + as,
+            knows + "it has lost quorum" + as,
+            open(),
             mute.isEmpty() && !snapshot.peers().isEmpty()
                 ? "ask another site; if this stays, "
                     + guard(snapshot.local().site(), Guard.Kind.CUT_OFF)

@@ -333,7 +333,7 @@ public final class ViewCodec {
     }
     Copying c = f.copying();
     if (!c.equals(Copying.ALL)) {
-      var copying = b.getCopyingBuilder().setRelayLog(c.relayLog().toString());
+      var copying = b.getCopyingBuilder().setRelayLog(c.relayLog().toString()).setFedBy(c.fedBy());
       copying.setUnlogged(c.unlogged()).setVolatileBy(c.volatileBy()).setHarmless(c.harmless());
       c.untold().forEach(server -> copying.addUntold(server.toString()));
       c.doubts().forEach((doubt, by) -> copying.addDoubtsBuilder().setKind(doubt.name()).setBy(by));
@@ -380,7 +380,8 @@ public final class ViewCodec {
     c.getDoubtsList().forEach(d -> doubts.put(Doubt.of(d.getKind()), d.getBy()));
     RelayLog log = RelayLog.parse(c.getRelayLog());
     var untold = c.getUntoldList().stream().map(NodeAddress::parse).toList();
-    return new Copying(log, doubts, c.getUnlogged(), c.getVolatileBy(), c.getHarmless(), untold);
+    return new Copying(
+        log, doubts, c.getUnlogged(), c.getVolatileBy(), c.getHarmless(), untold, c.getFedBy());
   }
 
   private static Vitals decode(dev.mpp.proto.v1.Vitals v) {

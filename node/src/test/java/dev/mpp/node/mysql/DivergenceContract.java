@@ -12,6 +12,7 @@ import dev.mpp.core.model.Doubt;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeOverride;
 import dev.mpp.core.model.PollTrouble;
+import dev.mpp.core.model.ServiceName;
 import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.OperatorServer;
 import dev.mpp.node.api.Snapshots;
@@ -150,6 +151,11 @@ abstract class DivergenceContract extends RealPair {
     two.open(2);
     assertEquals("", errant());
     mpp.run("errant", first.name()).exits(0);
+    FakeControl paused = new FakeControl();
+    String[] rejoin = Mpp.with(site(paused), "rejoin", first.name(), "--wait", "1");
+    var name = new ServiceName("mysql.eraser.test");
+    paused.snapshot = Snapshots.inServices(Snapshots.paused(paused.snapshot), "name", name);
+    mpp.run(rejoin).exits(1).says("MPP starts nothing while it is paused: mpp resume");
     whileMppRuns("rejoin", first.name()).exits(0);
     one.awaitAllOf(two);
   }

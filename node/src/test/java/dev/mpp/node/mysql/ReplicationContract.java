@@ -126,6 +126,10 @@ abstract class ReplicationContract extends RealPair {
     Done fence = one.fence();
     assertContains(fence.detail(), "'import' from 127.0.0.1:" + second.address().port());
     assertEquals(0, first.sessions("USER = 'system user'"));
+    // Without another source it may be a plain replica of that one, which a first opening weighs.
+    first.run(either("RESET SLAVE ALL", "RESET REPLICA ALL FOR CHANNEL ''"));
+    assertEquals(second.name(), one.copying().fedBy());
+    assertEquals("", two.copying().fedBy());
   }
 
   private static void silently(Connection c, String sql) {

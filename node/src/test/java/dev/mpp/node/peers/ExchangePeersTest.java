@@ -177,6 +177,20 @@ final class ExchangePeersTest {
     }
   }
 
+  /** Who is disowned gives its role up: a second instance that is not listed yet must not. */
+  @Test
+  void onlyASiteThatIsNotListedAtAllIsDisowned() throws Exception {
+    var instance = new ExchangeConfig.Peer(new SiteId("one"), "a", List.of(loopback(1)));
+    try (ExchangeSite two = new ExchangeSite("two", "d", b, List.of(instance));
+        ExchangeSite other = new ExchangeSite("one", "d", 0, List.of(peer("two", loopback(b))));
+        ExchangeSite gone = new ExchangeSite("three", "d", 0, List.of(peer("two", loopback(b))))) {
+      await("three refusals", 5_000, () -> gone.disowned.size() >= 3);
+      assertEquals(two.site, gone.disowned.getFirst());
+      assertFalse(other.sees("two"));
+      assertEquals(List.of(), other.disowned);
+    }
+  }
+
   @Test
   void unsafeConfigurationsAreRefused() {
     var self = new SiteId("one");

@@ -32,6 +32,7 @@ final class ExchangeSite implements AutoCloseable, PeerExchange.Listener {
   final Map<SiteId, Boolean> up = new ConcurrentHashMap<>();
   final Map<SiteId, Long> rtt = new ConcurrentHashMap<>();
   final List<String> changes = new CopyOnWriteArrayList<>();
+  final List<SiteId> disowned = new CopyOnWriteArrayList<>();
   final List<SiteView> received = new CopyOnWriteArrayList<>();
   final Map<Integer, String> traits = new ConcurrentHashMap<>();
   final Map<SiteId, Deliveries> deliveries = new ConcurrentHashMap<>();
@@ -99,6 +100,11 @@ final class ExchangeSite implements AutoCloseable, PeerExchange.Listener {
   public void viewReceived(SiteView view) {
     received.add(view);
     views.put(view.site(), view);
+  }
+
+  @Override
+  public void disowned(SiteId by, boolean writes) {
+    disowned.add(by);
   }
 
   @Override

@@ -292,11 +292,16 @@ class ServiceVerdictTest {
     verdict(
         "DOWN mysql.eraser.com not writable: no site is ACTIVE (last: site1); site1 takes over",
         Snapshots.lease(well(), Snapshots.NOW - S));
-    NodeSnapshot s = Snapshots.lease(well(), Snapshots.NOW - S);
+    NodeSnapshot s = Snapshots.lease(well(STANDBY), Snapshots.NOW - S);
     verdict(
         "DOWN mysql.eraser.com not writable as far as site1 knows: it has lost quorum -> ask"
             + " another site; if this stays, open ports.ledger (7401) between all sites",
         with(s, "ledgerFreshAt", Snapshots.NOW - 20 * S));
+    verdict(
+        "DOWN mysql.eraser.com no site is ACTIVE as far as site1 knows: it has lost quorum;"
+            + " 10.1.0.1:3306 still takes the writes of whoever reaches it -> ask another site; if"
+            + " this stays, open ports.ledger (7401) between all sites",
+        with(Snapshots.lease(well(), Snapshots.NOW - S), "ledgerFreshAt", Long.MIN_VALUE));
   }
 
   /** Not the first one in the order of the pool: that one lacks what the other one confirmed. */

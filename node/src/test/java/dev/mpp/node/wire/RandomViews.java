@@ -173,8 +173,8 @@ final class RandomViews {
                     random.nextLong(),
                     text(),
                     text())
-                .with(
-                    Map.of(Doubt.DAMAGED, text()), text(), List.of(NodeAddress.parse("db7:3306"))));
+                .with(Map.of(Doubt.DAMAGED, text()), text(), List.of(NodeAddress.parse("db7:3306")))
+                .fedBy(text()));
   }
 
   private ServerFacts.Vitals vitals() {

@@ -2,6 +2,8 @@ package dev.mpp.node.mysql.statements;
 
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.ServerFacts;
+import dev.mpp.core.model.ServerFacts.Access;
+import dev.mpp.core.model.ServerFacts.Copying;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerError;
@@ -213,8 +215,21 @@ public final class ServerPoll {
     ServerFacts all = facts(row, source, counters).refusing(Rows.on(row, "refuses"));
     all = Rows.on(row, "offline") ? all.withLoginsClosed("offline_mode=1") : all;
     Map<String, String> status = source.map(s -> received(s.row(), channels)).orElse(Map.of());
-    all = all.with(copying.read(c, row, status, source.filter(Channel::connected).isPresent()));
+    Copying read = copying.read(c, row, status, source.filter(Channel::connected).isPresent());
+    all =
+        all.with(
+            source.isEmpty() && all.access() != Access.ALL ? read.fedBy(fedBy(c, channels)) : read);
     return mariaDb ? gaps.add(c, fresh, all) : all.harmless(harmless);
+  }
+
+  /**
+   * MariaDB shows named connections only with all of them, and holds a lock meanwhile that every
+   * order about replication needs: so a replica, whose status may hang, is not asked that way.
+   */
+  private String fedBy(Connection c, List<Map<String, String>> shown) throws SQLException {
+    String all = looks ? "CALL mpp.look('replicas')" : "SHOW ALL SLAVES STATUS";
+    List<Map<String, String>> named = mariaDb ? Rows.list(c, all) : shown;
+    return named.isEmpty() ? "" : new Channel(mariaDb, named.getFirst()).source();
   }
 
   private ServerFacts facts(

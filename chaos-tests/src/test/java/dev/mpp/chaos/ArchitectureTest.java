@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_502,
+          "core", 20_513,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_492,
+          "node", 52_508,
           "deploy", 3_267,
           "chaos-tests", 18_112,
           "lab", 795,

@@ -213,8 +213,8 @@ public record ServerFacts(
    *     none
    * @param untold servers of other sites that were not sent all that it wrote as ACTIVE, and whose
    *     sites have not been seen to know that
-   * @param fedBy of a read-only server without a source: {@code host:port} of that of its first
-   *     named channel; empty when none
+   * @param named of a read-only server: the sources of its named channels, as {@code host:port},
+   *     and whether it is connected to each
    */
   public record Copying(
       RelayLog relayLog,
@@ -223,7 +223,7 @@ public record ServerFacts(
       String volatileBy,
       String harmless,
       List<NodeAddress> untold,
-      String fedBy) {
+      Map<String, Boolean> named) {
     public static final Copying ALL = new Copying(RelayLog.UNKNOWN, "", 0, "", "");
 
     // What unlogged says of a server whose commits no replica can get, as "cause: remedy".
@@ -234,6 +234,7 @@ public record ServerFacts(
     public Copying {
       doubts = Collections.unmodifiableMap(new TreeMap<>(doubts));
       untold = List.copyOf(untold);
+      named = Collections.unmodifiableMap(new TreeMap<>(named));
     }
 
     /**
@@ -245,7 +246,7 @@ public record ServerFacts(
      */
     public Copying(
         RelayLog relayLog, String leavesOut, long delay, String unlogged, String volatileBy) {
-      this(relayLog, seen(leavesOut, delay), unlogged, volatileBy, "", List.of(), "");
+      this(relayLog, seen(leavesOut, delay), unlogged, volatileBy, "", List.of(), Map.of());
     }
 
     private static Map<Doubt, String> seen(String leavesOut, long delay) {
@@ -274,11 +275,11 @@ public record ServerFacts(
     }
 
     public Copying with(Map<Doubt, String> others, String wrote, List<NodeAddress> unaware) {
-      return new Copying(relayLog, others, unlogged, volatileBy, wrote, unaware, fedBy);
+      return new Copying(relayLog, others, unlogged, volatileBy, wrote, unaware, named);
     }
 
-    public Copying fedBy(String source) {
-      return new Copying(relayLog, doubts, unlogged, volatileBy, harmless, untold, source);
+    public Copying named(Map<String, Boolean> sources) {
+      return new Copying(relayLog, doubts, unlogged, volatileBy, harmless, untold, sources);
     }
 
     /** Whether no replica can get anything that it commits. */
@@ -287,13 +288,13 @@ public record ServerFacts(
     }
 
     public Copying logOff() {
-      return new Copying(relayLog, doubts, LOG_OFF, volatileBy, harmless, untold, fedBy);
+      return new Copying(relayLog, doubts, LOG_OFF, volatileBy, harmless, untold, named);
     }
 
     /** The same, with whose relay log it is. */
     public Copying of(NodeAddress node) {
       return relayLog.known()
-          ? new Copying(relayLog.of(node), doubts, unlogged, volatileBy, harmless, untold, fedBy)
+          ? new Copying(relayLog.of(node), doubts, unlogged, volatileBy, harmless, untold, named)
           : this;
     }
 

@@ -5,13 +5,13 @@ import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
-import dev.mpp.core.model.ServerFacts.Replication;
 import dev.mpp.core.model.SiteId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -155,12 +155,12 @@ public final class FirstEpoch {
     List<Sighting> most = complete.isEmpty() ? seen : complete;
     List<Guard> strangers =
         most.stream()
-            .flatMap(s -> ofStranger(s, servers).stream())
-            .filter(s -> !vouched || s.known().connected())
+            .flatMap(s -> strangers(s, servers).stream())
+            .filter(s -> !vouched || s.connected())
             .map(this::stranger)
             .distinct()
             .toList();
-    if (!strangers.isEmpty() && most.stream().allMatch(s -> ofStranger(s, servers).isPresent())) {
+    if (!strangers.isEmpty() && most.stream().noneMatch(s -> strangers(s, servers).isEmpty())) {
       return Verdict.wait(strangers);
     }
     if (cluster || vouched) {
@@ -192,35 +192,45 @@ public final class FirstEpoch {
     return Verdict.wait(problems);
   }
 
-  /** That server or one before it, whose source is none of {@code servers}. */
-  private static Optional<Sighting> ofStranger(Sighting server, List<Sighting> servers) {
-    Sighting s = server;
-    for (int hops = 0; hops < servers.size() && !source(s).isEmpty(); hops++) {
-      String from = source(s);
-      Optional<Sighting> source = servers.stream().filter(o -> o.node().is(from)).findFirst();
-      if (source.isEmpty()) {
-        return Optional.of(s);
+  /** A source that is no server of the service, and who has it. */
+  private record Stranger(Sighting replica, String source, boolean connected) {}
+
+  /** Of that server and of those before it, by whichever channel. */
+  private static List<Stranger> strangers(Sighting server, List<Sighting> servers) {
+    List<Stranger> found = new ArrayList<>();
+    List<Sighting> chain = new ArrayList<>(List.of(server));
+    for (int i = 0; i < chain.size(); i++) {
+      Sighting s = chain.get(i);
+      if (s.facts().isPresent()) {
+        Map<String, Boolean> sources = new TreeMap<>(s.known().copying().named());
+        s.known()
+            .replication()
+            .filter(r -> !r.source().isEmpty())
+            .ifPresent(r -> sources.merge(r.source(), r.receiverRunning(), Boolean::logicalOr));
+        for (var source : sources.entrySet()) {
+          var listed = servers.stream().filter(o -> o.node().is(source.getKey())).findFirst();
+          listed.filter(o -> !chain.contains(o)).ifPresent(chain::add);
+          if (listed.isEmpty()) {
+            found.add(new Stranger(s, source.getKey(), source.getValue()));
+          }
+        }
       }
-      s = source.get();
     }
-    return Optional.empty();
+    return found;
   }
 
-  private static String source(Sighting s) {
-    return s.facts()
-        .map(f -> f.replication().map(Replication::source).orElse(f.copying().fedBy()))
-        .orElse("");
-  }
-
-  private Guard stranger(Sighting s) {
+  private Guard stranger(Stranger s) {
     String without =
-        s.known().connected()
+        s.connected()
             ? "; to leave it behind, make it read-only, let %s catch up, stop replication there, then %s"
-                .formatted(s.node(), giveUp)
-            : gone(s.replica() ? "it" : "that named channel only imports data, or its source");
+                .formatted(s.replica().node(), giveUp)
+            : gone("it");
+    if (s.replica().known().copying().named().containsKey(s.source())) {
+      without += "; if that named channel only imports data, stop it and order the same";
+    }
     return problem(
         "%s is a replica of %s, which is no server of mpp.yml and may take writes or have more"
-            .formatted(s, source(s)),
+            .formatted(s.replica(), s.source()),
         "list it in every mpp.yml; if it is there under another name, replicate from that"
             + (giveUp.startsWith("mpp") ? without : ""));
   }
@@ -249,8 +259,9 @@ public final class FirstEpoch {
     Optional<Sighting> own = servers.stream().filter(s -> s.node().equals(node)).findFirst();
     return Stream.concat(
             servers.stream().map(other -> doubt(other, own.filter(s -> s.facts().isPresent()))),
-            own.flatMap(s -> ofStranger(s, servers)).stream()
-                .map(s -> "what " + source(s) + " has is not known"))
+            own.stream()
+                .flatMap(s -> strangers(s, servers).stream())
+                .map(s -> "what " + s.source() + " has is not known"))
         .filter(d -> !d.isEmpty())
         .collect(Collectors.joining("; "));
   }
@@ -319,7 +330,7 @@ public final class FirstEpoch {
     if (sources.isEmpty() && known.stream().noneMatch(s -> circular(writer, s))) {
       return Verdict.wait(
           "%s takes writes, but follows %s: a replica that is not read-only?"
-              .formatted(writer, source(writer)),
+              .formatted(writer, writer.known().replication().orElseThrow().source()),
           "if your application writes there, stop its replication (STOP SLAVE or STOP REPLICA); otherwise "
               + closing(writer));
     }

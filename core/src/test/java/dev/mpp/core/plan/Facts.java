@@ -8,7 +8,9 @@ import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.RelayLog;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.ServerFacts.SemiSync;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -39,7 +41,7 @@ public final class Facts {
   private RelayLog relayLog = RelayLog.UNKNOWN;
   private String leavesOut = "";
   private long delay;
-  private String fedBy = "";
+  private final Map<String, Boolean> named = new HashMap<>();
   private ServerFacts.Vitals vitals = ServerFacts.Vitals.NONE;
 
   private Facts(boolean readOnly, String executed) {
@@ -96,8 +98,8 @@ public final class Facts {
     return this;
   }
 
-  public Facts fedBy(NodeAddress node) {
-    fedBy = node.toString();
+  public Facts named(NodeAddress source, boolean receives) {
+    named.put(source.toString(), receives);
     return this;
   }
 
@@ -191,7 +193,7 @@ public final class Facts {
     var channel =
         new ServerFacts.Replication(source, started, connected, applies, error, lag, received);
     var replication = Optional.of(channel).filter(r -> !r.source().isEmpty());
-    var copying = new ServerFacts.Copying(relayLog, leavesOut, delay, unlogged, "").fedBy(fedBy);
+    var copying = new ServerFacts.Copying(relayLog, leavesOut, delay, unlogged, "").named(named);
     var facts = new ServerFacts(version, readOnly, executed, replication, semiSync, deadMan);
     GtidSet known = executed instanceof MariaDbGtidSet set ? set.withGaps(gaps) : executed;
     return facts

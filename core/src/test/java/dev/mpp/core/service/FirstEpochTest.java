@@ -198,11 +198,18 @@ final class FirstEpochTest {
 
   @Test
   void norOneThatHasItsDataByANamedChannel() {
-    Sighting fed = server(TWO, stopped("0-1-10").noSource().fedBy(ONE));
-    assertStartsWith(refused(judge(fed)), TWO + " of site2 is a replica of " + ONE);
-    assertContains(remedy(judge(fed)), "if that named channel only imports data, or");
-    assertEquals(List.of(TWO), vouched(fed).openable());
-    assertEquals(List.of(ONE, TWO), judge(one(stopped("0-1-10")), fed).openable());
+    NodeAddress outside = NodeAddress.parse("10.9.0.1:3306");
+    Sighting left = server(TWO, stopped("0-1-10").noSource().named(outside, false));
+    Sighting receives =
+        server(TWO, stopped("0-1-10").from(ONE).named(ONE, false).named(outside, true));
+    Sighting ring = server(ONE, stopped("0-1-10").from(TWO));
+    for (Verdict v : List.of(judge(left), judge(ring, receives), vouched(ring, receives))) {
+      assertStartsWith(refused(v), TWO + " of site2 is a replica of " + outside);
+      assertContains(remedy(v), "if that named channel only imports data, stop it");
+    }
+    assertEquals(List.of(TWO), vouched(left).openable());
+    Sighting inside = server(TWO, stopped("0-1-10").noSource().named(ONE, true));
+    assertEquals(List.of(ONE, TWO), judge(one(stopped("0-1-10")), inside).openable());
   }
 
   @Test

@@ -17,6 +17,7 @@ import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.proto.v1.Order;
 import dev.mpp.proto.v1.Override;
 import dev.mpp.proto.v1.PeerStatus;
+import dev.mpp.proto.v1.ServiceStatus;
 import dev.mpp.proto.v1.State;
 import dev.mpp.proto.v1.StatusReply;
 import java.io.IOException;
@@ -136,17 +137,11 @@ final class Donor {
     }
   }
 
-  /** Why MPP starts no replication now, and what to do; empty when it does, or does not say. */
-  static Optional<String> startsNothing(Cli cli, String service) {
+  /** As MPP shows it; empty when that does not answer. */
+  static Optional<ServiceStatus> service(Cli cli, String name) {
     try {
-      return cli.quietNodes().status().getServicesList().stream()
-          .filter(s -> s.getService().equals(service) && (s.getObserved() || s.hasPaused()))
-          .map(
-              s ->
-                  s.getObserved()
-                      ? "MPP only observes, and starts nothing: run START REPLICA there"
-                      : "MPP starts nothing while it is paused: mpp resume " + service)
-          .findFirst();
+      var all = cli.quietNodes().status().getServicesList();
+      return all.stream().filter(s -> s.getService().equals(name)).findFirst();
     } catch (CliFailure e) {
       return Optional.empty();
     }

@@ -20,6 +20,7 @@ import dev.mpp.node.mysql.statements.Channel;
 import dev.mpp.node.wiring.ConfiguredServers.Server;
 import dev.mpp.node.wiring.ConfiguredServers.Unusable;
 import dev.mpp.proto.v1.Order;
+import dev.mpp.proto.v1.ServiceStatus;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -438,7 +439,15 @@ public final class RejoinCommand extends ServersCommand {
     long end = System.nanoTime() + Duration.ofSeconds(wait).toNanos();
     ReplicaSetup.Shown shown = ReplicaSetup.read(session);
     if (!shown.running()) {
-      Donor.startsNothing(cli(), server.service().name().name()).ifPresent(this::say);
+      Optional<ServiceStatus> mpp = Donor.service(cli(), server.service().name().name());
+      if (mpp.filter(ServiceStatus::getObserved).isPresent()) {
+        String not = session.ask(c -> Channel.start(c, session.dialect()));
+        say(
+            "MPP only observes, so this command starts its replication"
+                + (not.isEmpty() ? "" : ": " + not));
+      } else if (mpp.filter(ServiceStatus::hasPaused).isPresent()) {
+        say("MPP starts nothing while it is paused: mpp resume " + server.service().name());
+      }
       say("waiting until its replication runs, for up to " + wait + " s");
     }
     while (!shown.running() && !hopeless(shown) && System.nanoTime() < end) {
@@ -472,7 +481,7 @@ public final class RejoinCommand extends ServersCommand {
     if (shown.withoutTls()) {
       return "look at the certificates of both (ssl_cert, ssl_ca), or add --no-replication-tls";
     }
-    return "MPP of its site starts it, and did not within %d s: mpp status says whether it runs there, and whether the service is paused or only observed. If an error of replication stays, add --copy"
+    return "MPP of its site starts it, and did not within %d s: mpp status says whether it runs there, and whether the service is paused. If an error of replication stays, add --copy"
         .formatted(wait);
   }
 }

@@ -242,7 +242,7 @@ public record ServiceVerdict(
       return servers(snapshot.local().site())
           .filter(n -> n.trouble().isEmpty())
           .filter(n -> n.facts().filter(f -> f.access() == Access.ALL).isPresent())
-          .map(n -> n.address() + " still takes the writes of whoever reaches it")
+          .map(n -> n.address() + " is not read-only yet")
           .findFirst()
           .orElse("");
     }

@@ -333,7 +333,8 @@ public final class ViewCodec {
     }
     Copying c = f.copying();
     if (!c.equals(Copying.ALL)) {
-      var copying = b.getCopyingBuilder().setRelayLog(c.relayLog().toString()).setFedBy(c.fedBy());
+      var copying =
+          b.getCopyingBuilder().setRelayLog(c.relayLog().toString()).putAllNamed(c.named());
       copying.setUnlogged(c.unlogged()).setVolatileBy(c.volatileBy()).setHarmless(c.harmless());
       c.untold().forEach(server -> copying.addUntold(server.toString()));
       c.doubts().forEach((doubt, by) -> copying.addDoubtsBuilder().setKind(doubt.name()).setBy(by));
@@ -381,7 +382,7 @@ public final class ViewCodec {
     RelayLog log = RelayLog.parse(c.getRelayLog());
     var untold = c.getUntoldList().stream().map(NodeAddress::parse).toList();
     return new Copying(
-        log, doubts, c.getUnlogged(), c.getVolatileBy(), c.getHarmless(), untold, c.getFedBy());
+        log, doubts, c.getUnlogged(), c.getVolatileBy(), c.getHarmless(), untold, c.getNamedMap());
   }
 
   private static Vitals decode(dev.mpp.proto.v1.Vitals v) {

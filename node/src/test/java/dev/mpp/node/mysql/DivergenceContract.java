@@ -22,6 +22,8 @@ import dev.mpp.node.mysql.admin.TakeBack;
 import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
+import dev.mpp.node.snapshot.NodeSnapshot;
+import dev.mpp.node.snapshot.ServiceVerdictTest;
 import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.tls.PeerRule;
 import java.net.InetAddress;
@@ -36,6 +38,7 @@ import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -151,11 +154,7 @@ abstract class DivergenceContract extends RealPair {
     two.open(2);
     assertEquals("", errant());
     mpp.run("errant", first.name()).exits(0);
-    FakeControl paused = new FakeControl();
-    String[] rejoin = Mpp.with(site(paused), "rejoin", first.name(), "--wait", "1");
-    var name = new ServiceName("mysql.eraser.test");
-    paused.snapshot = Snapshots.inServices(Snapshots.paused(paused.snapshot), "name", name);
-    mpp.run(rejoin).exits(1).says("MPP starts nothing while it is paused: mpp resume");
+    rejoinWhile(Snapshots::paused, "1").exits(1).says("while it is paused: mpp resume");
     whileMppRuns("rejoin", first.name()).exits(0);
     one.awaitAllOf(two);
   }
@@ -223,6 +222,16 @@ abstract class DivergenceContract extends RealPair {
     mpp.asRoot("rejoin", node, "--wait", "1").says("FLUSH TABLES", "no copy of the data");
     assertFalse(HarmlessErrants.harmless("/* web */ INSERT INTO t VALUES ('/* do */ flush it')"));
     mpp.asRoot("errant", node).exits(0);
+    rejoinWhile(s -> ServiceVerdictTest.observed("", s), "30").exits(0).says("MPP only observes");
+    one.awaitAllOf(two);
+  }
+
+  private Result rejoinWhile(UnaryOperator<NodeSnapshot> state, String seconds) throws Exception {
+    FakeControl control = new FakeControl();
+    String[] rejoin = Mpp.with(site(control), "rejoin", first.name(), "--wait", seconds);
+    var name = new ServiceName("mysql.eraser.test");
+    control.snapshot = Snapshots.inServices(state.apply(control.snapshot), "name", name);
+    return mpp.run(rejoin);
   }
 
   @Test

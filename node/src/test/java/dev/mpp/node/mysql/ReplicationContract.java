@@ -30,6 +30,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -126,10 +127,11 @@ abstract class ReplicationContract extends RealPair {
     Done fence = one.fence();
     assertContains(fence.detail(), "'import' from 127.0.0.1:" + second.address().port());
     assertEquals(0, first.sessions("USER = 'system user'"));
-    // Without another source it may be a plain replica of that one, which a first opening weighs.
-    first.run(either("RESET SLAVE ALL", "RESET REPLICA ALL FOR CHANNEL ''"));
-    assertEquals(second.name(), one.copying().fedBy());
-    assertEquals("", two.copying().fedBy());
+    // It may be a plain replica of that one, which a first opening weighs.
+    await("its source is shown", () -> one.copying().named().equals(Map.of(second.name(), false)));
+    first.run(either("START SLAVE 'import'", "START REPLICA FOR CHANNEL 'import'"));
+    await("as connected", () -> one.copying().named().equals(Map.of(second.name(), true)));
+    assertEquals(Map.of(), two.copying().named());
   }
 
   private static void silently(Connection c, String sql) {

@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-class ServiceVerdictTest {
+public class ServiceVerdictTest {
   private static final long S = 1_000_000_000L;
   private static final String LOOK = " -> mpp status --all shows each server";
   private static final String NO_PRIMARY =
@@ -181,7 +181,7 @@ class ServiceVerdictTest {
         ledger(well(), "settings", managed(Management.Mode.RELEASING, "moving away")));
   }
 
-  private static NodeSnapshot observed(String reason, NodeSnapshot s) {
+  public static NodeSnapshot observed(String reason, NodeSnapshot s) {
     return ledger(s, "serving", false, "settings", managed(Management.Mode.OBSERVED, reason));
   }
 
@@ -299,7 +299,7 @@ class ServiceVerdictTest {
         with(s, "ledgerFreshAt", Snapshots.NOW - 20 * S));
     verdict(
         "DOWN mysql.eraser.com no site is ACTIVE as far as site1 knows: it has lost quorum;"
-            + " 10.1.0.1:3306 still takes the writes of whoever reaches it -> ask another site; if"
+            + " 10.1.0.1:3306 is not read-only yet -> ask another site; if"
             + " this stays, open ports.ledger (7401) between all sites",
         with(Snapshots.lease(well(), Snapshots.NOW - S), "ledgerFreshAt", Long.MIN_VALUE));
   }

@@ -174,7 +174,7 @@ final class RandomViews {
                     text(),
                     text())
                 .with(Map.of(Doubt.DAMAGED, text()), text(), List.of(NodeAddress.parse("db7:3306")))
-                .fedBy(text()));
+                .named(Map.of(text(), random.nextBoolean())));
   }
 
   private ServerFacts.Vitals vitals() {

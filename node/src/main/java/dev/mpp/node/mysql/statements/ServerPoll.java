@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,7 +36,8 @@ public final class ServerPoll {
   private static final String HANGING =
       "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE TIME >= 2"
           + " AND USER IN ('mppfence', SUBSTRING_INDEX(USER(), '@', 1))"
-          + " AND INFO IN ('SHOW BINLOG STATUS', 'SHOW SLAVE STATUS') HAVING COUNT(*) >= 5";
+          + " AND INFO IN ('SHOW BINLOG STATUS', 'SHOW SLAVE STATUS', 'SHOW ALL SLAVES STATUS')"
+          + " HAVING COUNT(*) >= 5";
 
   private static final Logger LOG = LoggerFactory.getLogger(ServerPoll.class);
 
@@ -86,6 +88,9 @@ public final class ServerPoll {
   private boolean ready;
 
   private long seldomAt;
+
+  /** See {@link Copying#named()}; null while it takes writes. */
+  private @Nullable Map<String, Boolean> named;
 
   ServerPoll(Dialect dialect, boolean observed) {
     this.dialect = dialect;
@@ -216,20 +221,25 @@ public final class ServerPoll {
     all = Rows.on(row, "offline") ? all.withLoginsClosed("offline_mode=1") : all;
     Map<String, String> status = source.map(s -> received(s.row(), channels)).orElse(Map.of());
     Copying read = copying.read(c, row, status, source.filter(Channel::connected).isPresent());
-    all =
-        all.with(
-            source.isEmpty() && all.access() != Access.ALL ? read.fedBy(fedBy(c, channels)) : read);
+    if (all.access() == Access.ALL) {
+      named = null;
+    } else if (named == null || seldom) {
+      named = named(c, channels);
+    }
+    all = all.with(named == null ? read : read.named(named));
     return mariaDb ? gaps.add(c, fresh, all) : all.harmless(harmless);
   }
 
-  /**
-   * MariaDB shows named connections only with all of them, and holds a lock meanwhile that every
-   * order about replication needs: so a replica, whose status may hang, is not asked that way.
-   */
-  private String fedBy(Connection c, List<Map<String, String>> shown) throws SQLException {
+  /** MariaDB shows them only when it is asked for all. A group's channels have no source. */
+  private Map<String, Boolean> named(Connection c, List<Map<String, String>> shown)
+      throws SQLException {
     String all = looks ? "CALL mpp.look('replicas')" : "SHOW ALL SLAVES STATUS";
-    List<Map<String, String>> named = mariaDb ? Rows.list(c, all) : shown;
-    return named.isEmpty() ? "" : new Channel(mariaDb, named.getFirst()).source();
+    return (mariaDb ? Rows.list(c, all) : shown)
+        .stream()
+            .map(row -> new Channel(mariaDb, row))
+            .filter(
+                channel -> channel.foreign() && !channel.name().startsWith("group_replication_"))
+            .collect(Collectors.toMap(Channel::source, Channel::connected, Boolean::logicalOr));
   }
 
   private ServerFacts facts(

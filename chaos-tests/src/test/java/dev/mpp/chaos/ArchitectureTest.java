@@ -51,7 +51,7 @@ class ArchitectureTest {
           "dns-responder", 7_065,
           "node", 52_508,
           "deploy", 3_267,
-          "chaos-tests", 18_112,
+          "chaos-tests", 18_116,
           "lab", 795,
           "testkit", 555);
 

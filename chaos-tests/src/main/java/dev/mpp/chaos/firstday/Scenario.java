@@ -276,6 +276,7 @@ record Scenario(String label, String text, String expects, Consumer<Day> script)
                 day.well();
                 day.primary().run("SET GLOBAL read_only=1");
                 day.stopReplica();
+                day.replica().run(closing(day));
                 day.nothingChanges(LATER);
                 takeover(day, SITE1);
                 boolean opened = Deadline.await(SOON, day.replica()::writable);
@@ -437,7 +438,9 @@ record Scenario(String label, String text, String expects, Consumer<Day> script)
   private static void managedAlready(Day day) {
     day.production();
     day.prepare(SITE1, SITE2);
-    day.primary().locally("GRANT SELECT ON demo.* TO mpp@'127.0.0.0/255.0.0.0'"); // to log in
+    // The lab's clients log in to that schema, and without TLS.
+    day.primary().locally("GRANT SELECT ON demo.* TO mpp@'127.0.0.0/255.0.0.0'");
+    day.primary().locally("ALTER USER mpp@'127.0.0.0/255.0.0.0' REQUIRE NONE");
     var mpp = new Login(Day.PORTS.mysql(), "mpp", day.folder.secret("mpp"), 5_000, 20_000);
     try (Connection other = mpp.open(day.primary().address())) {
       Sql.run(other, "DO GET_LOCK('mpp_lease', 0)");
@@ -490,9 +493,12 @@ record Scenario(String label, String text, String expects, Consumer<Day> script)
   }
 
   private static void closeReplicaAsTold(Day day, String why) {
-    String sql = "SET GLOBAL " + day.replica().family().pick("", "super_") + "read_only=1";
-    day.explained(SITE1, day.named(SITE2), why, sql);
-    day.replica().run(sql);
+    day.explained(SITE1, day.named(SITE2), why, closing(day));
+    day.replica().run(closing(day));
+  }
+
+  private static String closing(Day day) {
+    return "SET GLOBAL " + day.replica().family().pick("", "super_") + "read_only=1";
   }
 
   /** Somebody decides what MPP leaves to people, and types the service's name. */

@@ -49,7 +49,7 @@ class ArchitectureTest {
           "core", 20_513,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_508,
+          "node", 52_506,
           "deploy", 3_267,
           "chaos-tests", 18_116,
           "lab", 795,

@@ -43,7 +43,7 @@ import picocli.CommandLine.Parameters;
     description = {
       "Brings a read-only server back to following the ACTIVE one. It compares the two first.",
       "Without errant transactions: it configures replication where that is missing, and waits"
-          + " until MPP has started it. With errant ones it is refused; with --discard-errant they"
+          + " until MPP has started it; where MPP only observes, it starts it itself. With errant ones it is refused; with --discard-errant they"
           + " are written to a file and taken back: their rows are again as they were before."
           + " Where several servers have them, run it for each, in any order. A server whose rows then differ from the ACTIVE's is held.",
       "Where that is not possible (an ALTER TABLE, a purged binary log), or with --copy, the server"
@@ -433,7 +433,10 @@ public final class RejoinCommand extends ServersCommand {
     }
   }
 
-  /** MPP starts it: only MPP knows whether the other site counts on what it has received. */
+  /**
+   * MPP starts it, unless it observes: only MPP knows whether the other site counts on what it has
+   * received.
+   */
   private int await(Server server, ServerSession session, NodeAddress active, boolean copied)
       throws IOException {
     long end = System.nanoTime() + Duration.ofSeconds(wait).toNanos();
@@ -441,10 +444,8 @@ public final class RejoinCommand extends ServersCommand {
     if (!shown.running()) {
       Optional<ServiceStatus> mpp = Donor.service(cli(), server.service().name().name());
       if (mpp.filter(ServiceStatus::getObserved).isPresent()) {
-        String not = session.ask(c -> Channel.start(c, session.dialect()));
-        say(
-            "MPP only observes, so this command starts its replication"
-                + (not.isEmpty() ? "" : ": " + not));
+        session.tell(c -> Channel.start(c, session.dialect()));
+        say("MPP only observes, so this command starts its replication");
       } else if (mpp.filter(ServiceStatus::hasPaused).isPresent()) {
         say("MPP starts nothing while it is paused: mpp resume " + server.service().name());
       }

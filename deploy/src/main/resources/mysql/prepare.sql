@@ -102,7 +102,8 @@ REPLACE INTO mpp.sources (id, servers) VALUES (1, '${sources}');
 -- thing each: whoever has its password can call them, and do nothing else. docs/guarantees.md says what
 -- that is worth. Its sessions do not count against max_user_connections of the server.
 CREATE USER IF NOT EXISTS '${manager.user}'@'${manager.host}'
-  IDENTIFIED/*!80000 WITH caching_sha2_password*/ BY '${manager.password}';
+  IDENTIFIED/*!80000 WITH caching_sha2_password*/ BY '${manager.password}'
+  WITH MAX_USER_CONNECTIONS 1000 PASSWORD EXPIRE NEVER;
 ALTER USER '${manager.user}'@'${manager.host}'
   IDENTIFIED/*!80000 WITH caching_sha2_password*/ BY '${manager.password}' WITH MAX_USER_CONNECTIONS 1000;
 GRANT PROCESS /*!80000 , REPLICATION CLIENT*/ ON *.* TO '${manager.user}'@'${manager.host}'
@@ -602,6 +603,33 @@ BEGIN
 END */;;
 /*M! GRANT EXECUTE ON PROCEDURE mpp.follow TO '${manager.user}'@'${manager.host}'*/;;
 
+-- Runs a statement with its caller's rights, also where max_prepared_stmt_count is used up.
+/*!80000 DROP PROCEDURE IF EXISTS mpp.run*/;;
+/*!80000 CREATE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.run(IN statement TEXT)
+SQL SECURITY INVOKER
+COMMENT 'MPP: for its other procedures'
+BEGIN
+  DECLARE most BIGINT;
+  DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN
+    SET @mpp_sql = NULL;
+    IF most IS NOT NULL THEN SET GLOBAL max_prepared_stmt_count = most; END IF;
+    RESIGNAL;
+  END;
+  SET @mpp_sql = statement;
+  BEGIN
+    DECLARE EXIT HANDLER FOR 1461 SET most = @@GLOBAL.max_prepared_stmt_count;
+    PREPARE mpp_statement FROM @mpp_sql;
+  END;
+  IF most IS NOT NULL THEN
+    SET GLOBAL max_prepared_stmt_count = 1048576;
+    PREPARE mpp_statement FROM @mpp_sql;
+    SET GLOBAL max_prepared_stmt_count = most;
+  END IF;
+  SET @mpp_sql = NULL;
+  EXECUTE mpp_statement;
+  DEALLOCATE PREPARE mpp_statement;
+END */;;
+
 -- MySQL 9 gives up after 10 attempts by default.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.follow*/;;
 /*!80000 CREATE DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.follow(
@@ -611,26 +639,18 @@ READS SQL DATA
 SQL SECURITY DEFINER
 COMMENT 'MPP: from whom this server receives'
 BEGIN
-  DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN
-    SET @mpp_sql = NULL;
-    RESIGNAL;
-  END;
   IF of_host NOT REGEXP '^[0-9A-Za-z.:_-]+$' OR NOT EXISTS (SELECT 1 FROM mpp.sources
       WHERE FIND_IN_SET(CONCAT(of_host, ' ', of_port), servers) OR servers = '*') THEN
     SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT =
       'this source is not among the servers of the service that were noted here: run mpp mysql prepare for this server';
   END IF;
-  SET @mpp_sql = CONCAT('CHANGE REPLICATION SOURCE TO SOURCE_HOST = ', QUOTE(of_host),
+  CALL mpp.run(CONCAT('CHANGE REPLICATION SOURCE TO SOURCE_HOST = ', QUOTE(of_host),
     ', SOURCE_PORT = ', of_port,
     IF(of_user = '', '', CONCAT(', SOURCE_USER = ', QUOTE(of_user),
       ', SOURCE_PASSWORD = ', QUOTE(of_password))),
     ', SOURCE_AUTO_POSITION = 1, SOURCE_CONNECT_RETRY = 1, SOURCE_RETRY_COUNT = 86400',
     IF(encrypted, ', SOURCE_SSL = 1', ', SOURCE_SSL = 0, GET_SOURCE_PUBLIC_KEY = 1'),
-    ' FOR CHANNEL ', QUOTE(''));
-  PREPARE mpp_statement FROM @mpp_sql;
-  SET @mpp_sql = NULL;
-  EXECUTE mpp_statement;
-  DEALLOCATE PREPARE mpp_statement;
+    ' FOR CHANNEL ', QUOTE('')));
 END */;;
 /*!80000 GRANT EXECUTE ON PROCEDURE mpp.follow TO '${manager.user}'@'${manager.host}'*/;;
 
@@ -668,18 +688,14 @@ BEGIN
     SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'mpp.acknowledged: unknown prefix';
   END IF;
   IF of_timeout IS NOT NULL THEN
-    SET @mpp_sql = CONCAT('SET GLOBAL ', of_prefix, '_wait_point = ', QUOTE(of_point),
+    CALL mpp.run(CONCAT('SET GLOBAL ', of_prefix, '_wait_point = ', QUOTE(of_point),
       ', GLOBAL ', of_prefix, '_timeout = ', of_timeout, ', GLOBAL ', of_prefix,
       IF(of_prefix LIKE '%source', '_wait_no_replica', '_wait_no_slave'), ' = ', alone,
       ', GLOBAL ', of_prefix,
-      IF(of_prefix LIKE '%source', '_wait_for_replica_count', '_wait_for_slave_count'), ' = ', of_count);
-    PREPARE mpp_statement FROM @mpp_sql;
-    EXECUTE mpp_statement;
+      IF(of_prefix LIKE '%source', '_wait_for_replica_count', '_wait_for_slave_count'), ' = ', of_count));
   END IF;
   IF waits IS NOT NULL THEN
-    SET @mpp_sql = CONCAT('SET GLOBAL ', of_prefix, '_enabled = ', waits);
-    PREPARE mpp_statement FROM @mpp_sql;
-    EXECUTE mpp_statement;
+    CALL mpp.run(CONCAT('SET GLOBAL ', of_prefix, '_enabled = ', waits));
   END IF;
 END */;;
 /*!80000 GRANT EXECUTE ON PROCEDURE mpp.acknowledged TO '${manager.user}'@'${manager.host}'*/;;
@@ -703,9 +719,7 @@ BEGIN
   IF of_prefix NOT IN ('rpl_semi_sync_replica', 'rpl_semi_sync_slave') THEN
     SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'mpp.acknowledge: unknown prefix';
   END IF;
-  SET @mpp_sql = CONCAT('SET GLOBAL ', of_prefix, '_enabled = ', gives);
-  PREPARE mpp_statement FROM @mpp_sql;
-  EXECUTE mpp_statement;
+  CALL mpp.run(CONCAT('SET GLOBAL ', of_prefix, '_enabled = ', gives));
 END */;;
 /*!80000 GRANT EXECUTE ON PROCEDURE mpp.acknowledge TO '${manager.user}'@'${manager.host}'*/;;
 
@@ -1549,7 +1563,7 @@ DO BEGIN
 END;;
 DELIMITER ;
 
-REPLACE INTO mpp.version (id, version) VALUES (1, 16);
+REPLACE INTO mpp.version (id, version) VALUES (1, 17);
 
 /*!80000 SET GLOBAL super_read_only = IF(@mpp_locked AND @mpp_closed, 1, @@GLOBAL.super_read_only)*/;
 /*!80000 SET GLOBAL event_scheduler = IF(@mpp_locked AND @mpp_events, 'ON', @@GLOBAL.event_scheduler)*/;

@@ -3,5 +3,5 @@
 -- ${replication.user}, ${replication.host} (where the other servers connect from) and
 -- ${replication.password}, as above.
 CREATE USER IF NOT EXISTS '${replication.user}'@'${replication.host}'
-  IDENTIFIED /*!80000 WITH caching_sha2_password*/ BY '${replication.password}';
+  IDENTIFIED /*!80000 WITH caching_sha2_password*/ BY '${replication.password}' PASSWORD EXPIRE NEVER;
 GRANT REPLICATION SLAVE ON *.* TO '${replication.user}'@'${replication.host}';

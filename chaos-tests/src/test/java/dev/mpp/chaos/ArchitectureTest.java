@@ -46,11 +46,11 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_513,
+          "core", 20_537,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_506,
-          "deploy", 3_267,
+          "node", 52_550,
+          "deploy", 3_277,
           "chaos-tests", 18_116,
           "lab", 795,
           "testkit", 555);

@@ -195,9 +195,14 @@ public record ServerFacts(
 
   /** What it executed that the ACTIVE server must have, too. */
   public GtidSet changes() {
-    return executed instanceof MySqlGtidSet all && !copying.harmless().isEmpty()
+    return changes(executed);
+  }
+
+  /** Those of them that are not known to be harmless. */
+  public GtidSet changes(GtidSet transactions) {
+    return transactions instanceof MySqlGtidSet all && !copying.harmless().isEmpty()
         ? all.without(GtidSet.parse(copying.harmless()))
-        : executed;
+        : transactions;
   }
 
   /**

@@ -22,6 +22,7 @@ import java.util.Optional;
  *   connecting for 3 s      right        follow, at most twice, for the account may be another; the
  *                                        server itself goes on trying
  *   running, applier off    right        start the applier; after five errors no more
+ *   the same, by hand       right        the same, but not on a server for backups: tools do that
  *   on, not by GTID         right        stop, and then as above
  *   running                 right        nothing
  * </pre>
@@ -55,6 +56,7 @@ public final class ChannelRule {
    * @param source whom it is to follow
    * @param relay of the source's last poll; empty when the source is the ACTIVE, or not known
    * @param managed MPP decides who follows whom
+   * @param forBackups it is never ACTIVE
    * @param counted the ACTIVE waits for what this node acknowledges
    * @param attempts on the present trouble
    * @param downFor nanoseconds for which it has not replicated
@@ -65,6 +67,7 @@ public final class ChannelRule {
       NodeAddress source,
       Optional<ServerFacts> relay,
       boolean managed,
+      boolean forBackups,
       boolean counted,
       int attempts,
       long downFor) {
@@ -154,14 +157,14 @@ public final class ChannelRule {
   }
 
   private static Step applier(Sight s, ServerFacts.Replication r) {
-    if (!has(s.active().known(), s.node().executed())) {
+    if (!has(s.active().known(), s.node().changes())) {
       return behind(s);
     }
-    if (!s.managed() && s.counted()) {
-      return new Wait("the ACTIVE site still counts on what it received");
-    }
     if (r.error().isEmpty()) {
-      return new Start("its applier was off");
+      return s.forBackups() || (!s.managed() && s.counted())
+          ? new Wait(
+              "a backup may have stopped it; if none runs: START REPLICA SQL_THREAD at that server")
+          : new Start("its applier was off");
     }
     if (!s.managed()) {
       return LEAVE;
@@ -178,7 +181,7 @@ public final class ChannelRule {
   }
 
   private static Step compared(Sight s, Step then) {
-    GtidSet mine = s.node().executed();
+    GtidSet mine = s.node().changes();
     ServerFacts theirs = s.active().known();
     if (!mine.comparable(theirs.executed())) {
       return new Wait("the ACTIVE is of another family");
@@ -187,7 +190,10 @@ public final class ChannelRule {
       return behind(s);
     }
     Optional<GtidSet> received =
-        s.node().replication().map(ServerFacts.Replication::received).filter(r -> !has(theirs, r));
+        s.node()
+            .replication()
+            .map(r -> s.node().changes(r.received()))
+            .filter(r -> !has(theirs, r));
     if (received.isPresent()) {
       return new Wait(unapplied(s.active(), received.get()));
     }

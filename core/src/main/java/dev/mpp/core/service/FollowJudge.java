@@ -26,6 +26,9 @@ public record FollowJudge(long lagLimit, boolean managed) {
   /** A receiver may be down that long (a reconnect, a role change) before it counts. */
   private static final long GRACE = 3_000_000_000L;
 
+  private static final String FLUSHED =
+      "needs mpp rejoin: it has the GTID of a FLUSH that the ACTIVE lacks, and nobody could follow it once that binary log is purged";
+
   /** An applier met a row that is there already, or is not there. */
   private static final Pattern ROW =
       Pattern.compile(
@@ -66,10 +69,13 @@ public record FollowJudge(long lagLimit, boolean managed) {
           : failure(node, "no replication source is configured", Cause.NONE);
     }
     ServerFacts.Replication r = facts.replication().get();
-    return facts.replicates() ? follows(node, facts, r) : stopped(node, r, active.get(), now);
+    return facts.replicates()
+        ? follows(node, facts, r, active.get())
+        : stopped(node, r, active.get(), now);
   }
 
-  private PollResult follows(NodeTrack node, ServerFacts facts, ServerFacts.Replication r) {
+  private PollResult follows(
+      NodeTrack node, ServerFacts facts, ServerFacts.Replication r, Sighting active) {
     node.notFollowingSince = LeaseClock.NEVER;
     node.diverged = "";
     node.purged = "";
@@ -82,6 +88,10 @@ public record FollowJudge(long lagLimit, boolean managed) {
                   lagLimit,
                   late.isEmpty() ? "" : "; it applies " + late + " s late on purpose"),
           Cause.Kind.LAGS.of(""));
+    }
+    if (!facts.copying().harmless().isEmpty()
+        && !active.known().executed().and(facts.changes()).contains(facts.executed())) {
+      return new PollResult.Healthy(FLUSHED);
     }
     return node.channel.note().isEmpty()
         ? PollResult.HEALTHY

@@ -1,5 +1,7 @@
 package dev.mpp.core.service;
 
+import static java.util.stream.Collectors.joining;
+
 import dev.mpp.core.event.Overrides;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.event.StepContext;
@@ -114,6 +116,15 @@ public final class Memory {
     String both =
         before.contains(now) ? before : now.contains(before) ? now : now + "; before: " + before;
     return both.length() <= LONGEST ? both : both.substring(0, LONGEST - 1) + "…";
+  }
+
+  /**
+   * To compare it with the ACTIVE: what is harmless at one server here is so at those that follow
+   * it. Not to be kept, for with a new copy of the data that server gives the same numbers again.
+   */
+  ServerFacts compared(ServerFacts facts) {
+    return facts.harmless(
+        all.values().stream().map(Kept::harmless).filter(h -> !h.isEmpty()).collect(joining(",")));
   }
 
   /** What this process and those before it saw written there. A new copy has other data. */

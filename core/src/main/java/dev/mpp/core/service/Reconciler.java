@@ -7,6 +7,7 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.model.Acknowledge;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.SiteView.Call;
@@ -164,11 +165,12 @@ public final class Reconciler {
     ChannelRule.Step step =
         ChannelRule.judge(
             new ChannelRule.Sight(
-                f,
+                state.memory.compared(f),
                 active,
                 source,
                 relay,
                 state.managed(),
+                state.pool().node(t.address).orElseThrow().type() == NodeType.READ_ONLY,
                 wanted.counted(),
                 t.channel.attempts(),
                 t.channel.downFor(turn.now())));

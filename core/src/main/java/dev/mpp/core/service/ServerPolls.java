@@ -221,7 +221,8 @@ final class ServerPolls {
     PollResult follows =
         state.cluster()
             ? PollResult.HEALTHY
-            : new FollowJudge(state.service.lagLimit(), state.managed()).judge(t, facts, seen, now);
+            : new FollowJudge(state.service.lagLimit(), state.managed())
+                .judge(t, state.memory.compared(facts), seen, now);
     return follows == PollResult.HEALTHY ? NodeWarnings.standby(facts) : follows;
   }
 

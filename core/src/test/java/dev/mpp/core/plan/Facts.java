@@ -40,6 +40,7 @@ public final class Facts {
   private SemiSync semiSync = SemiSync.OFF;
   private RelayLog relayLog = RelayLog.UNKNOWN;
   private String leavesOut = "";
+  private String harmless = "";
   private long delay;
   private final Map<String, Boolean> named = new HashMap<>();
   private ServerFacts.Vitals vitals = ServerFacts.Vitals.NONE;
@@ -189,6 +190,12 @@ public final class Facts {
     return this;
   }
 
+  /** Of what it executed, these changed no row. */
+  public Facts harmless(String gtids) {
+    harmless = gtids;
+    return this;
+  }
+
   public ServerFacts build() {
     var channel =
         new ServerFacts.Replication(source, started, connected, applies, error, lag, received);
@@ -200,6 +207,7 @@ public final class Facts {
         .refusing(refusing)
         .withExecuted(known)
         .with(vitals)
-        .with(copying.and(doubt, doubt == Doubt.OTHER ? "" : "it was told"));
+        .with(copying.and(doubt, doubt == Doubt.OTHER ? "" : "it was told"))
+        .harmless(harmless);
   }
 }

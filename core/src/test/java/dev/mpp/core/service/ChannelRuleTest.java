@@ -36,6 +36,7 @@ final class ChannelRuleTest {
   private Optional<Facts> acting = Optional.empty();
 
   private boolean managed = true;
+  private boolean forBackups;
   private boolean counted;
   private int attempts;
   private long downFor = 10_000 * MS;
@@ -45,7 +46,8 @@ final class ChannelRuleTest {
     NodeAddress wanted = acting.isEmpty() ? OTHER : ACTING;
     var relay = acting.map(Facts::build);
     return ChannelRule.judge(
-        new Sight(node.build(), source, wanted, relay, managed, counted, attempts, downFor));
+        new Sight(
+            node.build(), source, wanted, relay, managed, forBackups, counted, attempts, downFor));
   }
 
   private void waits(String why, Facts node) {
@@ -135,6 +137,18 @@ final class ChannelRuleTest {
     attempts = ChannelRule.ATTEMPTS;
     waits("mpp recover", broken);
     assertInstanceOf(Start.class, step(broken.error("")), "somebody stopped it");
+  }
+
+  @Test
+  void anApplierThatABackupStoppedStaysSoWhereMppDoesNotStartIt() {
+    Facts backedUp = stopped().threads(true, true, false);
+    forBackups = true;
+    waits("START REPLICA SQL_THREAD", backedUp);
+    assertInstanceOf(Start.class, step(stopped()), "it was restarted");
+    forBackups = false;
+    managed = false;
+    counted = true;
+    waits("START REPLICA SQL_THREAD", backedUp);
   }
 
   @Test

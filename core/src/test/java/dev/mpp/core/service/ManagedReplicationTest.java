@@ -92,6 +92,30 @@ final class ManagedReplicationTest extends HandPlay {
     assertFollows(SECOND, OTHER, last(FollowSource.class));
   }
 
+  /** MySQL numbers a FLUSH PRIVILEGES, and the server behind that one receives it. */
+  @Test
+  void aFlushAtTheActingOneKeepsNobodyFromFollowing() {
+    String theirs = "3e11fa47-71ca-11e1-9e33-c80aa9429562:1-50";
+    String flush = "8a94f357-aab4-11df-86ab-c80aa9429562:1";
+    String both = theirs + "," + flush;
+    caughtUp();
+    serves(b());
+    for (int i = 0; i < 20; i++) {
+      viewOfB(false, State.ACTIVE, writable(theirs).noSource());
+      bRenews();
+      pollAfter(500, replica(both).harmless(flush));
+      poll(SECOND, replica(both).from(NODE));
+    }
+    assertNo(StopReplication.class);
+    assertEquals(State.STANDBY, node(SECOND).state(), node(SECOND).message());
+    assertContains(node(NODE).message(), "mpp rejoin");
+
+    poll(stopped(both)); // it was restarted
+    assertEquals(NODE, first(StartReplication.class).node());
+    poll(SECOND, stopped(both).from(FORMER));
+    assertFollows(SECOND, NODE, last(FollowSource.class));
+  }
+
   @Test
   void aServerWithTransactionsOfItsOwnGetsNoSource() {
     Facts errant = stopped("0-1-10,0-7-3").from(FORMER);

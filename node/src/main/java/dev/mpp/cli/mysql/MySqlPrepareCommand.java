@@ -86,7 +86,8 @@ public final class MySqlPrepareCommand extends ServersCommand {
       names = "--repair-logs",
       description =
           "MariaDB: let MPP take a FLUSH or ANALYZE TABLE that somebody ran on a replica out of its"
-              + " binary log, where its applier stops. It takes the right to read binary logs, and"
+              + " binary log, where its applier stops. That deletes the replica's binary logs: not"
+              + " for one whose logs are backed up or read. It takes the right to read them, and"
               + " with them what the application writes. Without it mpp rejoin --admin does it.")
   private boolean repairLogs;
 

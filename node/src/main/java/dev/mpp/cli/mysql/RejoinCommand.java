@@ -309,6 +309,9 @@ public final class RejoinCommand extends ServersCommand {
     if (harmless.isPresent()) {
       HarmlessErrants.settle(server, active, errant);
       say("they change no row, so no copy of the data is needed: " + harmless.get());
+      if (server.mariaDb()) {
+        say("its binary logs were deleted for that, and begin anew");
+      }
     }
     return harmless.isPresent();
   }

@@ -2,6 +2,7 @@ package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.core.model.GtidSet;
@@ -9,10 +10,13 @@ import dev.mpp.core.model.ServerFacts.Replication;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.ReplicationAccount;
 import dev.mpp.node.mysql.account.ServerOptions;
+import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +40,7 @@ abstract class ChainContract extends RealServers {
     processes.clear();
     servers.clear();
     for (int id = 1; id <= count; id++) {
-      ServerProcess p = start(id, either("--ssl", ""));
+      ServerProcess p = start(id, either("--ssl", "--performance-schema-max-digest-length=1024"));
       processes.add(p);
       p.locally(
           "CREATE USER chain@'%' IDENTIFIED BY 'ch41n''s \\\\ s3cret';"
@@ -163,6 +167,45 @@ abstract class ChainContract extends RealServers {
     assertTrue(server(2).facts().replication().isEmpty());
   }
 
+  /** An application that leaves prepared statements open takes them from everybody. */
+  @Test
+  void withoutRoomForAPreparedStatementServersAreToldAllTheSame() throws Exception {
+    servers(2);
+    for (ServerProcess p : processes) {
+      p.run("SET GLOBAL max_prepared_stmt_count = 0");
+    }
+    promote(1, 1);
+    follow(2, 1);
+    server(1).waitsForAcks(true);
+    server(1).waitsForAcks(false);
+    writes(1, 140, 2);
+    for (ServerProcess p : processes) {
+      assertEquals("0", p.ask("SELECT @@max_prepared_stmt_count"));
+    }
+  }
+
+  /** As when MPP starts there, or another site takes over. */
+  @Test
+  void aFenceLeavesTheReadersOfAClosedReplicaAlone() throws Exception {
+    servers(2);
+    promote(1, 1);
+    follow(2, 1);
+    Connection backup = keep(process(2).app());
+    Rows.query(backup, "START TRANSACTION WITH CONSISTENT SNAPSHOT");
+    process(2).tell("STOP SLAVE SQL_THREAD");
+    managed(process(2).manage(POLL)).fence();
+    Rows.query(backup, "SELECT * FROM app.t");
+
+    process(2).run("SET GLOBAL read_only = 0");
+    server(2).fence();
+    assertThrows(SQLException.class, () -> Rows.query(backup, "DO 0"), "it may have written");
+
+    Connection client = keep(process(1).app());
+    process(1).run(process(1).setReadOnly());
+    fence(1);
+    assertThrows(SQLException.class, () -> Rows.query(client, "DO 0"), "it follows nobody");
+  }
+
   @Test
   void thePasswordIsInNoLog() throws Exception {
     servers(3);
@@ -171,7 +214,14 @@ abstract class ChainContract extends RealServers {
     process(2).run("SET GLOBAL general_log_file = '" + log + "', GLOBAL general_log = ON");
     server(2).fails(new ServerCommand.Follow(process(1).address()), "general_log is ON");
     process(2).run("SET GLOBAL general_log = OFF");
+    String digests = "performance_schema.events_statements_summary_by_digest";
+    process(2).unlogged(either("DO 0", "CALL sys.ps_truncate_all_tables(0)"));
     follow(2, 1);
+    if (!mariaDb) { // what monitors collect, and show
+      String samples = digests + " WHERE QUERY_SAMPLE_TEXT LIKE ";
+      assertEquals(1, process(2).count(samples + "'CALL mpp.follow%'"));
+      assertEquals(0, process(2).count(samples + "'%s3c_et%'"));
+    }
     process(2).run("SET GLOBAL general_log = ON");
     // The account is there now: it is not sent again.
     follow(3, 1);

@@ -348,6 +348,19 @@ abstract class CheckAndPrepareContract extends RealServers {
     assertUntouched(db, before);
   }
 
+  @Test
+  void aServerWithRulesForPasswordsIsPreparedAtTheFirstTry() throws Exception {
+    ServerProcess db = bare(31, either("", "--password-history=3"), "--performance-schema=OFF");
+    Mpp own = new Mpp(dir, db, bare);
+    Result result = own.prepare(db).exits(0);
+    assertEquals(!mariaDb, result.out().contains("performance_schema=ON"), result.out());
+    String host = db.ask("SELECT Host FROM mysql.user WHERE User = 'mpp'");
+    assertContains(
+        db.ask("SHOW CREATE USER mpp@'" + host + "'"),
+        "MAX_USER_CONNECTIONS 1000",
+        "PASSWORD EXPIRE NEVER");
+  }
+
   private static void preparedAndRight(Mpp mpp, ServerProcess db) {
     mpp.prepare(db).exits(0);
     mpp.check(db, "--verbose").exits(0);

@@ -469,15 +469,18 @@ abstract class DivergenceContract extends RealPair {
       assertEquals(lost, errant(), "nothing was done");
       control.orders.clear();
       // It breaks off when much is dropped, and is given again.
-      first.run("SET GLOBAL max_allowed_packet = 1048576");
+      first.run("SET GLOBAL max_session_mem_used = 16000000");
       mpp.run(rejoin).exits(1).says(WHY_A_COPY).complains("run this again with --copy");
-      first.run("SET GLOBAL max_allowed_packet = 67108864");
+      first.run("SET GLOBAL max_session_mem_used = DEFAULT");
+      // None of these stops it, though the donor has a larger row, and tables without a key.
+      first.run("SET GLOBAL max_allowed_packet = 1048576, GLOBAL innodb_force_primary_key = ON");
       first.run("SET GLOBAL read_only = 0"); // as a restart may leave it: MPP cannot close it now
       String[] again = Mpp.with(rejoin, "--copy");
       FutureTask<Result> overtaken = new FutureTask<>(() -> mpp.run(again));
       try (Connection reader = first.root()) {
         Rows.query(
-            reader, "SET sql_log_bin = 0; CREATE DATABASE waits; CREATE TABLE waits.t (v INT)");
+            reader,
+            "SET sql_log_bin = 0; CREATE DATABASE waits; CREATE TABLE waits.t (v SERIAL PRIMARY KEY)");
         Rows.query(reader, "LOCK TABLES waits.t READ");
         Thread.startVirtualThread(overtaken);
         await("it drops the old data", () -> first.sessions("state LIKE '%metadata lock'") == 1);
@@ -496,6 +499,7 @@ abstract class DivergenceContract extends RealPair {
     assertEquals(1, first.count("app.big"));
     if (mariaDb) {
       assertEquals("1", first.ask("SELECT @@automatic_sp_privileges"));
+      assertEquals("67108864", first.ask("SELECT @@max_allowed_packet"));
       assertEquals(2, first.count("`-d`.prices FOR SYSTEM_TIME ALL"));
       assertEquals(1, first.count("mysql.event WHERE db = '-d' AND status = 'SLAVESIDE_DISABLED'"));
     }

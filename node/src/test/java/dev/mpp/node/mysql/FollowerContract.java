@@ -156,7 +156,8 @@ abstract class FollowerContract extends RealServers {
     assertEquals(0, w.count("information_schema.EVENTS"));
     assertEquals(
         either(
-            "acknowledge,follow,look,replicate", "acknowledge,follow,give_up_half,look,replicate"),
+            "acknowledge,follow,look,replicate",
+            "acknowledge,follow,give_up_half,look,replicate,run"),
         w.ask(
             "SELECT GROUP_CONCAT(ROUTINE_NAME ORDER BY ROUTINE_NAME) FROM"
                 + " information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'mpp'"));

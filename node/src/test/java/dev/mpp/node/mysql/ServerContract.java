@@ -221,7 +221,7 @@ abstract class ServerContract extends RealServers {
     db.run("SET GLOBAL general_log = OFF; SET GLOBAL log_output = 'FILE'");
     String setter =
         db.ask(
-            "SELECT MAX(thread_id) FROM mysql.general_log WHERE argument = 'CALL mpp.close_server(1)'");
+            "SELECT MAX(thread_id) FROM mysql.general_log WHERE argument LIKE '%CALL mpp.close_server(1)'");
     server.hold();
     server.open(1);
     line.stopListening();

@@ -105,7 +105,12 @@ public record Rebuild(
           + OF_USERS;
   private static final String BY_BACKUP = ": copy the data with mariadb-backup (docs/repair.md)";
 
-  private static final String REVOKES = "SET GLOBAL automatic_sp_privileges = ";
+  /** What would refuse a dump's tables or rows, or revoke its rights, is lifted meanwhile. */
+  private static final String LIFTED =
+      "SET GLOBAL automatic_sp_privileges = %s, GLOBAL innodb_force_primary_key = %s, GLOBAL max_allowed_packet = %s";
+
+  private static final String AS_IT_IS =
+      "SELECT CONCAT_WS(' ', @@automatic_sp_privileges + 0, @@innodb_force_primary_key + 0, @@GLOBAL.max_allowed_packet)";
 
   /** The administrator's session at one of the two. */
   public ServerSession open(NodeAddress at) throws IOException {
@@ -461,12 +466,13 @@ public record Rebuild(
       Files.writeString(dir.resolve("to"), options(server));
       List<String> schemas;
       String data;
-      String revokes;
+      String settings;
       try (ServerSession session = open(donor)) {
         session.tell(Rebuild::nothingPrepared);
         schemas = schemas(session);
-        // The donor's: a copy that broke off has left the server's own at 0.
-        revokes = session.ask(c -> Rows.value(c, "SELECT @@GLOBAL.automatic_sp_privileges"));
+        // The donor's: a copy that broke off has left the server's own lifted.
+        settings =
+            LIFTED.formatted((Object[]) session.ask(c -> Rows.value(c, AS_IT_IS)).split(" ", -1));
         data = history(session) ? DATA + " --dump-history" : DATA;
       }
       List<String> own =
@@ -497,8 +503,7 @@ public record Rebuild(
       }
       copy(schemas, PROGRAMS, dir, limit);
       // The events of the application came as the donor has them: enabled.
-      String last =
-          REVOKES + revokes + ";CALL mpp.switch_events(0);SET GLOBAL event_scheduler = ON";
+      String last = settings + ";CALL mpp.switch_events(0);SET GLOBAL event_scheduler = ON";
       try (ServerSession session = open(server)) {
         Rows.query(session.connection(), last);
       } catch (SQLException e) {
@@ -549,7 +554,8 @@ public record Rebuild(
           Rows.query(c, "DROP DATABASE " + SqlText.identifier(name));
         }
       }
-      Rows.query(c, "RESET MASTER;SET GLOBAL gtid_slave_pos = '';" + REVOKES + 0);
+      Rows.query(
+          c, "RESET MASTER;SET GLOBAL gtid_slave_pos = '';" + LIFTED.formatted(0, 0, 1 << 30));
     } catch (SQLException e) {
       throw new IOException(server + ": " + e.getMessage() + "; run this again with --copy", e);
     }

@@ -105,8 +105,10 @@ record ObjectCheck(
     for (Map<String, String> row : rows) {
       String body = Rows.text(row, "body");
       shown |= !body.isEmpty();
+      // With its definer's rights that one would run anything for whoever may call it.
+      boolean runs = Rows.text(row, "name").equals("mpp.run");
       if (Rows.text(row, "definer").equals(DEFINER)
-          && Rows.text(row, "security").equals("DEFINER")
+          && Rows.text(row, "security").equals(runs ? "INVOKER" : "DEFINER")
           && PrepareSql.same(body, changed.getOrDefault(Rows.text(row, "name"), ""))) {
         changed.remove(Rows.text(row, "name"));
       }

@@ -329,7 +329,8 @@ public final class Preparation {
       String exists = "SELECT 1 FROM " + accounts.table + " WHERE User = ? AND Host = ?";
       boolean none = !Rows.any(c, exists, account.group(2), account.group(3));
       // A login that works may be that of an account for another host.
-      return none || (account.group(1).equals("ALTER") && !works);
+      // To set the password of a new one again would be against password_history.
+      return account.group(1).equals("CREATE") ? none : !none && !works;
     }
     return whole || (sql.startsWith("GRANT ") && !Privileges.has(c, sql));
   }

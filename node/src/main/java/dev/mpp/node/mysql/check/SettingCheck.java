@@ -65,6 +65,7 @@ final class SettingCheck {
       %s_enabled                     | %s
       %s_wait_point                  | AFTER_SYNC | live | %s
       relay_log                      |            | boot | warn       | replication breaks when the host's name changes | relay_log=%s
+      performance_schema             | ON         | boot | warn       | a takeover in the middle of a transaction leaves its rows locked for a minute
       binlog_rows_query_log_events   | ON         | live | warn       | mpp errant cannot show the statements, only tables
       """;
 

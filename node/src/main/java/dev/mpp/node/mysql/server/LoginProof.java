@@ -52,7 +52,7 @@ final class LoginProof {
       "SELECT GET_LOCK(CONCAT('mpp_try_', CONNECTION_ID()), 0) AS got,"
           + " RELEASE_LOCK(CONCAT('mpp_try_', CONNECTION_ID())) AS released";
 
-  /** Whoever leaves them open takes them from everybody: waiting for acknowledgements needs one. */
+  /** Whoever leaves them open takes them from every application. */
   private static final String STATEMENTS =
       "PREPARE mpp_try FROM 'DO 0'; DEALLOCATE PREPARE mpp_try";
 

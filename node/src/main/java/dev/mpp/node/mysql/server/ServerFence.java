@@ -29,11 +29,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Waiting for acknowledgements is switched off only where the flag cannot come otherwise, for
  * commits whose clients have been cut off: they are never told that they succeeded.
  *
+ * <p>A replica that was closed before keeps its sessions: they are backups and reports.
+ *
  * <p>A SET that is still pending when the budget ends stays pending, because closing its session
  * would cancel it (MariaDB) or let it act at some later time (MySQL); the next call joins it.
  */
 final class ServerFence {
-  private static final long BEFORE_KILLING = Duration.ofMillis(100).toNanos();
+  /** The first round only looks, so that killing begins after two of them. */
   private static final long ROUND = Duration.ofMillis(50).toNanos();
 
   /** Below this a round trip is not begun any more. */
@@ -62,6 +64,9 @@ final class ServerFence {
   private final LoginBlock logins;
   private Future<?> pending = CompletableFuture.completedFuture(true);
   private volatile boolean unfinished;
+
+  /** A fence has found it open, and none has ended its clients since. */
+  private volatile boolean wasOpen;
 
   /** Since when every attempt to reach it, polls included, was told that nothing listens there. */
   private volatile @Nullable Long refusedSince;
@@ -103,11 +108,18 @@ final class ServerFence {
     if (pending.isDone()) {
       long until = s.clock.getAsLong() + PENDING.toNanos();
       FutureTask<?> fresh =
-          new FutureTask<>(() -> s.setter.call(until, reconnectUntil, c -> s.fencing().close(c)));
+          new FutureTask<>(() -> s.setter.call(until, reconnectUntil, this::close));
       pending = fresh;
       Thread.startVirtualThread(fresh);
     }
     return pending;
+  }
+
+  private boolean close(Connection c) throws SQLException {
+    if (!s.fencing().close(c)) {
+      wasOpen = true;
+    }
+    return true;
   }
 
   /**
@@ -177,13 +189,13 @@ final class ServerFence {
     }
 
     Done run() {
-      long killFrom = s.clock.getAsLong() + BEFORE_KILLING;
+      long killFrom = s.clock.getAsLong() + ROUND;
       blocked = logins.beforeFlag(deadline);
       Future<?> set = set(deadline);
       Look last = null;
       while (true) {
         await(set, Math.min(killFrom, deadline - LAST_LOOK));
-        boolean kill = !set.isDone() && s.clock.getAsLong() >= killFrom;
+        boolean kill = wasOpen && !set.isDone() && s.clock.getAsLong() >= killFrom;
         long roundFrom = s.clock.getAsLong();
         Look look = look(kill || doubtful != 0);
         if (look != null) {
@@ -193,6 +205,7 @@ final class ServerFence {
           if (look.readOnly() && !look.doubtful()) {
             return fenced(look);
           }
+          wasOpen = true;
         }
         boolean waits = last != null && last.pending() && !set.isDone();
         before = waits ? before : Long.MAX_VALUE;
@@ -281,6 +294,10 @@ final class ServerFence {
       closedAfter = micros();
       String after = logins.afterFlag(deadline);
       boolean watch = s.dialect().mariaDb();
+      if (onlyRead(first)) {
+        String detail = flag() + "=1 as before; it is a replica, and its sessions go on";
+        return Done.of(Outcome.FENCED, closedAfter, detail + said(blocked) + said(after));
+      }
       Look last = first;
       int quiet = 0;
       boolean passed = false;
@@ -313,12 +330,36 @@ final class ServerFence {
             "%s=1 does not stop %s: take READ ONLY ADMIN from the account"
                 .formatted(flag(), passing.isEmpty() ? "somebody" : passing));
       }
+      wasOpen = false;
       String detail =
           "%s=1 read back; %d sessions killed".formatted(flag(), killed)
               + (last.alive() == 0 ? "" : ", " + last.alive() + " still there")
               + (freed ? "; unacknowledged commits of killed sessions are in the binary log" : "");
       return Done.of(
           Outcome.FENCED, closedAfter, detail + said(blocked) + said(after) + said(remains()));
+    }
+
+    /** Whether it was closed before, receives, and has clients of which none writes meanwhile. */
+    private boolean onlyRead(Look first) {
+      if (wasOpen || doubtful != 0 || first.alive() == 0) {
+        return false;
+      }
+      await(pending, Math.min(deadline, s.clock.getAsLong() + ROUND)); // it tells wasOpen
+      try {
+        long until = Math.min(deadline, s.clock.getAsLong() + FOREIGN);
+        if (wasOpen
+            || s.prover
+                .call(until, c -> Channel.own(c, s.dialect()))
+                .filter(Channel::receives)
+                .isEmpty()) {
+          return false;
+        }
+      } catch (LinkException e) {
+        return false;
+      }
+      pause(QUIET_ROUNDS * WATCH);
+      Look again = look(false);
+      return again != null && again.readOnly() && again.position().equals(first.position());
     }
 
     /**

@@ -102,7 +102,7 @@ final class StrayRepair {
     }
     next.add(stray.before());
     HarmlessErrants.forget(c, state, next);
-    return "taken out of its binary log, as they change no row and it is a replica: "
+    return "taken out of its binary log, which begins anew, as they change no row and it is a replica: "
         + String.join("; ", statements.stream().limit(NAMED).toList())
         + (statements.size() > NAMED ? "; …" : "")
         + " ("

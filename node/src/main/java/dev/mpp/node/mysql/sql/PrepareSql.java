@@ -38,7 +38,7 @@ public final class PrepareSql {
   /** By their first line: the statements that make or allow what a follower is never told. */
   private static final Pattern OF_POOLS =
       Pattern.compile(
-          "mpp\\.(?!(version|canary|sources|replicate|give_up_half|follow|acknowledge|look)\\b)\\w"
+          "mpp\\.(?!(version|canary|sources|replicate|give_up_half|run|follow|acknowledge|look)\\b)\\w"
               + "|^GRANT .*(mpp\\.canary|mysql\\.\\*|error_log|SHOW|SUPER|SET USER|XA_RECOVER)");
 
   private final boolean mariaDb;

@@ -248,7 +248,8 @@ public record Channel(boolean mariaDb, Map<String, String> row) {
       try {
         String user = account.map(Credentials::user).orElse("");
         String password = account.map(a -> a.password().get()).orElse("");
-        String call = "CALL mpp.follow(?, ?, ?, ?, ?)";
+        // performance_schema and audit plugins keep the first 1,024 bytes of a statement.
+        String call = "CALL mpp.follow(?, ?, ?," + " ".repeat(4096) + "?, ?)";
         Deeds.run(c, call, source.host(), source.port(), user, password, tls ? 1 : 0);
         return;
       } catch (SQLException e) {

@@ -39,10 +39,13 @@ public record Fencing(Dialect dialect) {
   /**
    * Sets the flag; comes back when nobody writes any more. A copy that broke off has left no
    * procedure: then an account that may sets it itself, as MPP's may after a CLONE.
+   *
+   * @return whether it was closed before
    */
   public boolean close(Connection c) throws SQLException {
     try {
-      Deeds.run(c, "CALL mpp.close_server(1)");
+      String call = "SELECT " + dialect.closed() + " AS closed;CALL mpp.close_server(1)";
+      return Rows.on(Deeds.row(c, call), "closed");
     } catch (SQLException e) {
       String flag = "SET GLOBAL " + dialect.either("read_only", "super_read_only") + " = 1";
       if (!ServerError.NO_PROCEDURE_OR_SCHEMA.is(e)) {
@@ -54,7 +57,7 @@ public record Fencing(Dialect dialect) {
         throw ServerError.DENIED.is(own) ? e : own;
       }
     }
-    return true;
+    return false;
   }
 
   /**

@@ -621,7 +621,7 @@ BEGIN
     PREPARE mpp_statement FROM @mpp_sql;
   END;
   IF most IS NOT NULL THEN
-    SET GLOBAL max_prepared_stmt_count = 1048576;
+    SET GLOBAL max_prepared_stmt_count = 4194304;
     PREPARE mpp_statement FROM @mpp_sql;
     SET GLOBAL max_prepared_stmt_count = most;
   END IF;

@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_537,
+          "core", 20_550,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_550,
+          "node", 52_585,
           "deploy", 3_277,
-          "chaos-tests", 18_116,
+          "chaos-tests", 18_117,
           "lab", 795,
           "testkit", 555);
 

@@ -380,7 +380,8 @@ public final class ObservedService {
       return new NodeWarnings(service.stallFails()).active(facts);
     }
     PollResult follows =
-        new FollowJudge(service.lagLimit()).judge(t, facts, writers.primary(), now);
+        new FollowJudge(service.lagLimit())
+            .judge(t, memory.compared(facts), writers.primary(), now);
     return follows == PollResult.HEALTHY ? NodeWarnings.standby(facts) : follows;
   }
 

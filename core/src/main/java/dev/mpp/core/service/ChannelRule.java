@@ -160,11 +160,16 @@ public final class ChannelRule {
     if (!has(s.active().known(), s.node().changes())) {
       return behind(s);
     }
+    boolean byHand = r.error().isEmpty() || !r.receiverRunning(); // the error is the receiver's
+    boolean counted = !s.managed() && s.counted();
+    if (byHand && (counted || (s.forBackups() && !s.node().semiSync().acknowledging()))) {
+      return new Wait("a backup may have stopped it; if none runs: START REPLICA SQL_THREAD there");
+    }
+    if (counted) {
+      return new Wait("the ACTIVE site still counts on what it received");
+    }
     if (r.error().isEmpty()) {
-      return s.forBackups() || (!s.managed() && s.counted())
-          ? new Wait(
-              "a backup may have stopped it; if none runs: START REPLICA SQL_THREAD at that server")
-          : new Start("its applier was off");
+      return new Start("its applier was off");
     }
     if (!s.managed()) {
       return LEAVE;

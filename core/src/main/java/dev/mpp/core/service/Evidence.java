@@ -662,10 +662,10 @@ public final class Evidence {
       return new Gap.Unknown(unknown.get());
     }
     GtidSet has = facts.map(Evidence::all).orElseGet(() -> GtidSet.parse(""));
-    if (confirmed.stream().anyMatch(s -> has.contains(all(s.known())))) {
+    if (confirmed.stream().anyMatch(s -> has.contains(changes(s.known())))) {
       return new Gap.Nothing();
     }
-    return new Gap.Exactly(all(confirmed.getFirst().known()).beyond(has));
+    return new Gap.Exactly(changes(confirmed.getFirst().known()).beyond(has));
   }
 
   /**
@@ -721,15 +721,16 @@ public final class Evidence {
   Optional<GtidSet> needed(NodeTrack t) {
     GtidSet has = t.facts().filter(f -> !wrote(t.address)).map(Evidence::all).orElse(null);
     return confirmed.stream()
-        .map(s -> all(s.known()))
+        .map(s -> changes(s.known()))
         .filter(p -> has != null && has.contains(p))
         .findFirst();
   }
 
   /** Who has what a server here {@linkplain #lacks lacks}, and could be its source for that. */
   Optional<NodeAddress> donor(ServerFacts lacking) {
+    GtidSet has = state.memory.compared(lacking).changes();
     return confirmed.stream()
-        .filter(s -> s.answers() && s.known().executed().contains(lacking.executed()))
+        .filter(s -> s.answers() && s.known().executed().contains(has))
         .filter(s -> doubts(s).isEmpty() && !s.known().copying().leftRowsOut())
         .map(Sighting::node)
         .min(Comparator.comparing(s -> !lacking.hasSource(s)));
@@ -783,6 +784,11 @@ public final class Evidence {
   /** What it executed or received. */
   public static GtidSet all(ServerFacts f) {
     return f.replication().map(r -> f.executed().and(r.received())).orElse(f.executed());
+  }
+
+  /** Of that, what another server has to have to stand in for it. */
+  static GtidSet changes(ServerFacts f) {
+    return f.changes(all(f));
   }
 
   private void confirmed(StepContext turn) {
@@ -877,9 +883,9 @@ public final class Evidence {
   public static Set<NodeAddress> behind(List<Sighting> polled) {
     Set<NodeAddress> behind = new HashSet<>();
     for (Sighting s : polled) {
-      GtidSet own = position(s);
+      GtidSet own = position(s, polled);
       for (Sighting other : polled) {
-        GtidSet more = position(other);
+        GtidSet more = position(other, polled);
         if (other != s && !other.hasSource(s) && more.contains(own) && !own.contains(more)) {
           behind.add(s.node());
         }
@@ -889,10 +895,12 @@ public final class Evidence {
   }
 
   /** What it received counts: it is applied before the server is made writable. */
-  private static GtidSet position(Sighting s) {
-    return s.known()
-        .replication()
-        .map(ServerFacts.Replication::received)
-        .orElse(s.known().executed());
+  private static GtidSet position(Sighting s, List<Sighting> polled) {
+    GtidSet has =
+        s.known().replication().map(ServerFacts.Replication::received).orElse(s.known().executed());
+    for (Sighting other : polled) {
+      has = other.known().changes(has);
+    }
+    return has;
   }
 }

@@ -89,13 +89,14 @@ public record FollowJudge(long lagLimit, boolean managed) {
                   late.isEmpty() ? "" : "; it applies " + late + " s late on purpose"),
           Cause.Kind.LAGS.of(""));
     }
-    if (!facts.copying().harmless().isEmpty()
-        && !active.known().executed().and(facts.changes()).contains(facts.executed())) {
-      return new PollResult.Healthy(FLUSHED);
+    if (!node.channel.note().isEmpty()) {
+      return new PollResult.Healthy("it follows " + r.source() + ": " + node.channel.note());
     }
-    return node.channel.note().isEmpty()
-        ? PollResult.HEALTHY
-        : new PollResult.Healthy("it follows " + r.source() + ": " + node.channel.note());
+    boolean flushed =
+        !facts.copying().harmless().isEmpty()
+            && !active.known().executed().and(facts.changes()).contains(facts.executed())
+            && NodeWarnings.standby(facts) == PollResult.HEALTHY; // those are more urgent
+    return flushed ? new PollResult.Healthy(FLUSHED) : PollResult.HEALTHY;
   }
 
   private PollResult stopped(NodeTrack node, ServerFacts.Replication r, Sighting active, long now) {

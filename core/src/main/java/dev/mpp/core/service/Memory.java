@@ -122,7 +122,7 @@ public final class Memory {
    * To compare it with the ACTIVE: what is harmless at one server here is so at those that follow
    * it. Not to be kept, for with a new copy of the data that server gives the same numbers again.
    */
-  ServerFacts compared(ServerFacts facts) {
+  public ServerFacts compared(ServerFacts facts) {
     return facts.harmless(
         all.values().stream().map(Kept::harmless).filter(h -> !h.isEmpty()).collect(joining(",")));
   }

@@ -404,7 +404,7 @@ public final class Openings {
         .filter(site -> state.shown(site, turn).filter(PoolView::eligible).isPresent())
         .flatMap(site -> state.servers(site, turn).stream())
         .filter(s -> s.usable() && s.answers() && t.facts().isPresent())
-        .filter(s -> s.known().executed().contains(Evidence.all(t.known())))
+        .filter(s -> s.known().executed().contains(Evidence.changes(t.known())))
         .findFirst();
   }
 

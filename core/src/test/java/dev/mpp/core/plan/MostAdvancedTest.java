@@ -9,7 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.mpp.core.event.SiteCommand;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.State;
+import dev.mpp.core.service.Evidence;
+import dev.mpp.core.service.Sighting;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** {@code replication: managed}: of a site's servers the one that has most is promoted. */
@@ -65,6 +68,18 @@ final class MostAdvancedTest extends HandPlay {
   @Test
   void whatWasReceivedAndNotAppliedCounts() {
     assertEquals(THIRD, successor(has("0-1-19"), has("0-1-10").received("0-1-20")));
+  }
+
+  @Test
+  void aFlushDoesNotMakeUpForWrites() {
+    String active = "3e11fa47-71ca-11e1-9e33-c80aa9429562:1-";
+    String flush = "8a94f357-aab4-11df-86ab-c80aa9429562:1";
+    Facts flushed = has(active + "18," + flush).harmless(flush);
+    List<Sighting> polled =
+        List.of(
+            Sighting.active(A, SECOND, flushed.build()),
+            Sighting.active(A, THIRD, has(active + "20").build()));
+    assertEquals(Set.of(SECOND), Evidence.behind(polled));
   }
 
   @Test

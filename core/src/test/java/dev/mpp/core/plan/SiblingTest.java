@@ -124,6 +124,23 @@ final class SiblingTest extends HandPlay {
     assertEquals(OTHER, first(FollowSource.class).source());
   }
 
+  /** MySQL numbers it, and neither of the two has the other one's. */
+  @Test
+  void aFlushIsNoConfirmedWriteAndKeepsNobodyFromFetching() {
+    String written = "3e11fa47-71ca-11e1-9e33-c80aa9429562:1-";
+    String here = "8a94f357-aab4-11df-86ab-c80aa9429562:1";
+    String there = "9b94f357-aab4-11df-86ab-c80aa9429562:1";
+    ledger = Sites.servedLastBy(S, A);
+    begin(true);
+    listed();
+    poll(writable(written + 12).waitingFor(1));
+    dies();
+    acknowledgerIs(stopped(written + "13," + there).harmless(there));
+    poll(SECOND, stopped(written + "12," + here).harmless(here));
+    assertEquals(List.of(), opened(written + "12," + here));
+    assertEquals(OTHER, first(FollowSource.class).source());
+  }
+
   @Test
   void whoAcknowledgedAndWasRestartedDoesNot() {
     listed();

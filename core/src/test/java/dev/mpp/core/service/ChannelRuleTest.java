@@ -145,6 +145,8 @@ final class ChannelRuleTest {
     forBackups = true;
     waits("START REPLICA SQL_THREAD", backedUp);
     assertInstanceOf(Start.class, step(stopped()), "it was restarted");
+    waits("a backup", stopped().threads(true, false, false).error("error reconnecting"));
+    assertInstanceOf(Start.class, step(stopped().threads(true, true, false).acknowledging()));
     forBackups = false;
     managed = false;
     counted = true;

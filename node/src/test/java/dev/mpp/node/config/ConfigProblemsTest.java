@@ -236,6 +236,18 @@ class ConfigProblemsTest {
     assertContains(problems.problems().toString(), expected);
   }
 
+  @Test
+  void offlineModeIsDoubtedWhereServersFollowAStandby() throws Exception {
+    String offline = edit(minimal(), "    mysql:", "    fence: {offline-mode: true}\n    mysql:");
+    assertEquals(List.of(), ConfigFixtures.load(dir, offline).warnings());
+    String more =
+        edit(
+            edit(offline, "127.0.2.1:13306", "127.0.2.1:13306;secondary:127.0.2.2"),
+            "    mysql:",
+            "    replication-account: {user: repl, password-env: PATH}\n    mysql:");
+    assertContains(ConfigFixtures.load(dir, more).warnings().toString(), "has offline-mode");
+  }
+
   /** What only another site's probes use need not exist here. */
   @Test
   void aSecretIsWantedWhereItIsUsed() throws Exception {

@@ -196,6 +196,11 @@ abstract class ChainContract extends RealServers {
     managed(process(2).manage(POLL)).fence();
     Rows.query(backup, "SELECT * FROM app.t");
 
+    process(2).run(either("DO 0", "SET GLOBAL super_read_only = 0")); // as mpp mysql prepare does
+    server(2).poll();
+    server(2).fence();
+    Rows.query(backup, "SELECT * FROM app.t");
+
     process(2).run("SET GLOBAL read_only = 0");
     server(2).fence();
     assertThrows(SQLException.class, () -> Rows.query(backup, "DO 0"), "it may have written");

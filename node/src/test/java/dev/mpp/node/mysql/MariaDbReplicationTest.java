@@ -1,9 +1,25 @@
 package dev.mpp.node.mysql;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import dev.mpp.node.mysql.sql.ServerProcess;
+import org.junit.jupiter.api.Test;
 
 /** With MariaDB. */
 class MariaDbReplicationTest extends ReplicationContract {
+
+  /** Its binary log does not show what servers wrote that were gone when the copy was made. */
+  @Test
+  void aCopyIsPromotedWithAllThatItsPollsShow() throws Exception {
+    first.run("SET server_id = 5; CREATE TABLE app.earlier (v INT)");
+    first.run("DROP TABLE app.earlier");
+    second.run("SET GLOBAL gtid_slave_pos = '" + first.ask("SELECT @@gtid_binlog_pos") + "'");
+    one.open(1);
+    two.startReplication();
+    one.fence();
+    two.awaitAllOf(one);
+    assertEquals("", one.executed().missingFrom(two.prepare().executed().orElseThrow()));
+  }
 
   @Override
   void importFrom(ServerProcess source) throws Exception {

@@ -56,6 +56,20 @@ abstract class PollTroubleContract extends RealServers {
     return error;
   }
 
+  @Test
+  void theSessionsThatTryTheLoginSayGoodbye() throws Exception {
+    ServerProcess quiet = start(75);
+    String status = "SHOW GLOBAL STATUS LIKE 'Aborted_clients'";
+    var aborted = quiet.rows(status);
+    quiet.run("SET GLOBAL log_output = 'TABLE'; SET GLOBAL general_log = ON");
+    manage(quiet).answering();
+    String tried = "mysql.general_log WHERE argument LIKE 'PREPARE mpp_try%'";
+    await("it is tried", () -> quiet.count(tried) > 0);
+    String session = quiet.ask("SELECT thread_id FROM " + tried);
+    await("that is over", () -> quiet.sessions("ID = " + session) == 0);
+    assertEquals(aborted, quiet.rows(status));
+  }
+
   /** The server answers every poll, and nobody could open it. */
   @Test
   void aLockThatAnotherProcessOfMppHolds() throws Exception {

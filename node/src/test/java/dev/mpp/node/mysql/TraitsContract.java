@@ -43,6 +43,11 @@ abstract class TraitsContract extends RealServers {
     ServerProcess server = start(1);
     Credentials follower = new Credentials("repl", () -> "repl", ServerProcess.TLS);
     assertEquals(Optional.of(""), refuses(server, follower));
+    if (!mariaDb) { // a fence's, which ends with the opening
+      server.run("SET GLOBAL offline_mode = ON");
+      assertEquals(Optional.empty(), refuses(server, follower));
+      server.run("SET GLOBAL offline_mode = OFF");
+    }
     server.locally("REVOKE REPLICATION SLAVE ON *.* FROM repl@'%'");
     assertTrue(refuses(server, follower).orElseThrow().contains("lacks REPLICATION SLAVE"));
     server.locally("ALTER USER repl@'%' IDENTIFIED BY 'another'");

@@ -115,6 +115,7 @@ final class Rules {
       one-site | sites | @ lists one site: nothing can take over when it is lost | add a second site
       no-semi-sync | semi-sync | @ is off, so "rpo: zero" cannot be kept when a site is lost at once | set "semi-sync: true" or "rpo: availability"
       bounded-servers | rpo | @ bounds the loss of a service with a pool of several servers, of which the first by priority counts, whatever data the others have | set "replication: managed", and the one that has most counts; or list one server for each site
+      offline-servers | fence | @ has offline-mode, and the service more than two servers: a standby then refuses those that follow it or fetch from it | use block-accounts, or grant the replication account CONNECTION_ADMIN on every server
       bounded-short | rpo | @ bounds the loss to %s, less than lease.duration + poll.interval + 1s = %s | write %3$s seconds or more: otherwise a site that vanishes is never taken over by itself, because its last word is older than that
       poll-timeout | timeout | @ is %s, longer than the interval of %s | polls of one server never overlap: one that takes longer than the interval delays the next, and the cycles it costs are counted as skipped
       asks-for-key | insecure-server-key | @ is true: where a server has no TLS, whoever sits on the line can read the password of MPP's account | set up TLS on the servers, or name their key with "server-public-key-file"
@@ -540,6 +541,8 @@ final class Rules {
     when(s.rpo() == Rpo.ZERO && !s.semiSync() && (!one || isSeveral(s)), at, "no-semi-sync");
     boolean circular = !cluster && s.replication().isEmpty();
     when(s.rpo() == Rpo.BOUNDED && circular && isSeveral(s), at, "bounded-servers");
+    boolean chain = s.sites().size() > 2 || isSeveral(s);
+    when(s.fence().offlineMode() && chain, at, "offline-servers");
     // What a site that vanishes was seen to have is as old as its lease when it ends.
     Duration least = config.lease().duration().plus(s.poll().interval()).plusSeconds(1);
     OptionalLong nanos = s.bound().map(b -> b.nanos()).orElse(OptionalLong.empty());

@@ -585,7 +585,7 @@ public record Rebuild(
                   ? said.substring(0, Math.min(said.length(), LONGEST_ERROR))
                   : "did not end within " + limit.toMinutes() + " min";
           throw new IOException(
-              "%s: the copy from %s failed: %s %s; it has only part of the data now, and event_scheduler=OFF: run this again with --copy"
+              "%s: the copy from %s failed: %s %s; it has only part of the data now, some limits lifted, and event_scheduler=OFF: run this again with --copy"
                   .formatted(server, donor, tools.get(i).command().getFirst(), why));
         }
       }

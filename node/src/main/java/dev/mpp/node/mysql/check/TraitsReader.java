@@ -5,6 +5,7 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.ready.ServerTraits;
 import dev.mpp.core.ready.ServerTraits.Kind;
 import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.Privileges;
 import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.statements.Channel;
@@ -40,6 +41,9 @@ public final class TraitsReader {
 
   /** ER_STATEMENT_TIMEOUT: there are hundreds of thousands of tables. */
   private static final int TOOK_TOO_LONG = 1969;
+
+  /** ER_SERVER_OFFLINE_MODE. */
+  private static final int OFFLINE_MODE = 3032;
 
   private static final String BOUNDED = "SET SESSION max_statement_time = 30";
 
@@ -107,7 +111,11 @@ public final class TraitsReader {
           Privileges.may(session.connection(), "REPLICATION SLAVE", "REPLICATION REPLICA");
       return Optional.of(may ? "" : follower.user() + " lacks REPLICATION SLAVE on *.* there");
     } catch (IOException e) {
-      return ServerSession.refused(e) ? Optional.ofNullable(e.getMessage()) : Optional.empty();
+      // offline_mode ends when it is opened.
+      boolean offline = e.getCause() instanceof LinkException l && l.errorCode() == OFFLINE_MODE;
+      return ServerSession.refused(e) && !offline
+          ? Optional.ofNullable(e.getMessage())
+          : Optional.empty();
     } catch (SQLException e) {
       return Optional.empty();
     }

@@ -43,6 +43,20 @@ public record Session(Connection connection, long id, String version) {
     }
   }
 
+  /** Says goodbye, or the server counts and logs an aborted connection. Takes a second at most. */
+  public void quit() {
+    try {
+      call(
+          1_000_000_000L,
+          c -> {
+            c.close();
+            return true;
+          });
+    } catch (LinkException e) {
+      abort();
+    }
+  }
+
   /** Closes the socket without a word to the server and without waiting. */
   public void abort() {
     abort(connection);

@@ -144,6 +144,9 @@ final class ControlledServer implements MySqlServer {
       s.semiSync = facts.semiSync();
       s.readOnly = facts.readOnly();
       fence.met(false);
+      if (facts.access() == ServerFacts.Access.ALL) {
+        fence.open();
+      }
       if (!s.up) {
         s.up = true;
         keepNow.run();
@@ -394,6 +397,7 @@ final class ControlledServer implements MySqlServer {
         Done d = opening.open(o, deadline);
         if (d.ok()) {
           s.readOnly = false;
+          fence.open();
           events.changed(true);
           active(new ServerCommand.Adopt(o.service(), o.epoch(), o.site()));
         }

@@ -178,7 +178,7 @@ final class LoginProof {
         log.debug("{}: {}", s.options.address(), e.getMessage());
       }
     } finally {
-      session.abort();
+      session.quit();
     }
   }
 
@@ -203,7 +203,7 @@ final class LoginProof {
       fresh = standsBy() ? proof.session() : null;
     } finally {
       if (fresh == null) {
-        proof.session().abort();
+        proof.session().quit();
         unable = "";
       }
     }

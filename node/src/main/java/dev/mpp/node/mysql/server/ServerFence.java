@@ -65,7 +65,7 @@ final class ServerFence {
   private Future<?> pending = CompletableFuture.completedFuture(true);
   private volatile boolean unfinished;
 
-  /** A fence has found it open, and none has ended its clients since. */
+  /** It was seen open, and no fence has ended its clients since. */
   private volatile boolean wasOpen;
 
   /** Since when every attempt to reach it, polls included, was told that nothing listens there. */
@@ -83,6 +83,11 @@ final class ServerFence {
     } else if (refusedSince == null) {
       refusedSince = s.clock.getAsLong();
     }
+  }
+
+  /** A poll has seen it writable, or it was opened. */
+  void open() {
+    wasOpen = true;
   }
 
   /** Whether a SET of an earlier call has not ended yet. */
@@ -181,6 +186,7 @@ final class ServerFence {
     private long closedAfter;
 
     private String passing = "";
+    private boolean passed;
 
     Attempt(long start, long deadline, boolean released) {
       this.start = start;
@@ -298,9 +304,9 @@ final class ServerFence {
         String detail = flag() + "=1 as before; it is a replica, and its sessions go on";
         return Done.of(Outcome.FENCED, closedAfter, detail + said(blocked) + said(after));
       }
+      wasOpen = true;
       Look last = first;
       int quiet = 0;
-      boolean passed = false;
       while (quiet < QUIET_ROUNDS && s.clock.getAsLong() < deadline - LAST_LOOK) {
         Look look = look(true);
         if (look == null) {
@@ -346,7 +352,8 @@ final class ServerFence {
       }
       await(pending, Math.min(deadline, s.clock.getAsLong() + ROUND)); // it tells wasOpen
       try {
-        long until = Math.min(deadline, s.clock.getAsLong() + FOREIGN);
+        long now = s.clock.getAsLong();
+        long until = now + (deadline - now) / 3; // the rest is for ending them
         if (wasOpen
             || s.prover
                 .call(until, c -> Channel.own(c, s.dialect()))
@@ -359,7 +366,8 @@ final class ServerFence {
       }
       pause(QUIET_ROUNDS * WATCH);
       Look again = look(false);
-      return again != null && again.readOnly() && again.position().equals(first.position());
+      passed = again != null && !again.position().equals(first.position());
+      return again != null && again.readOnly() && !passed;
     }
 
     /**

@@ -1,6 +1,7 @@
 package dev.mpp.node.mysql.server;
 
 import dev.mpp.core.model.GtidSet;
+import dev.mpp.core.model.MariaDbGtidSet;
 import dev.mpp.node.mysql.MySqlServer.Done;
 import dev.mpp.node.mysql.ServerCommand;
 import dev.mpp.node.mysql.sql.Deeds;
@@ -315,7 +316,11 @@ final class ServerOpening {
   private Done prepared(Connection c, boolean ok, String unapplied, String detail)
       throws SQLException {
     Done.Outcome outcome = ok ? Done.Outcome.DONE : Done.Outcome.FAILED;
-    return new Done(outcome, detail, 0, "", Optional.of(s.dialect().executed(c)), unapplied, "");
+    GtidSet has = s.dialect().executed(c);
+    if (has instanceof MariaDbGtidSet logged) {
+      has = KnownGaps.read(c).with(logged); // as polls show it: it is compared with those
+    }
+    return new Done(outcome, detail, 0, "", Optional.of(has), unapplied, "");
   }
 
   /** What MariaDB's relay log holds beyond what is applied, for an applier that does not run. */

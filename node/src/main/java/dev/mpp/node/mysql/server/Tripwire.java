@@ -112,7 +112,7 @@ final class Tripwire {
   }
 
   private void connect() throws LinkException {
-    Session session = s.connector.connect(READ_TIMEOUT_MILLIS, d -> "");
+    Session session = s.connector.connect(READ_TIMEOUT_MILLIS, d -> ", long_query_time = 31536000");
     listensSince = s.clock.getAsLong();
     current = true;
     s.tripwire.set(session);

@@ -40,11 +40,11 @@ public record Fencing(Dialect dialect) {
    * Sets the flag; comes back when nobody writes any more. A copy that broke off has left no
    * procedure: then an account that may sets it itself, as MPP's may after a CLONE.
    *
-   * @return whether it was closed before
+   * @return whether it was closed to applications before
    */
   public boolean close(Connection c) throws SQLException {
     try {
-      String call = "SELECT " + dialect.closed() + " AS closed;CALL mpp.close_server(1)";
+      String call = "SELECT @@global.read_only AS closed;CALL mpp.close_server(1)";
       return Rows.on(Deeds.row(c, call), "closed");
     } catch (SQLException e) {
       String flag = "SET GLOBAL " + dialect.either("read_only", "super_read_only") + " = 1";

@@ -560,14 +560,29 @@ BEGIN
       CALL mpp.give_up_half();
     END;
   END IF; */
+  /*M! -- What was written here while this server was the source counts as received. The server itself
+  -- sees to that only for its present server_id.
+  IF what IN ('begin', 'demote') THEN
+    CHANGE MASTER TO MASTER_DEMOTE_TO_SLAVE = 1;
+    FOR furthest IN (
+      SELECT GROUP_CONCAT(gtid) AS pos, MIN(FIND_IN_SET(gtid, @@GLOBAL.gtid_slave_pos)) AS counted
+      FROM (SELECT gtid, ROW_NUMBER() OVER (PARTITION BY SUBSTRING_INDEX(gtid, '-', 1)
+          ORDER BY CAST(SUBSTRING_INDEX(gtid, '-', -1) AS UNSIGNED) DESC, place) AS nth
+        FROM JSON_TABLE(CONCAT('["', REPLACE(CONCAT(@@GLOBAL.gtid_slave_pos, ',', @@GLOBAL.gtid_binlog_pos),
+          ',', '","'), '"]'), '$[*]' COLUMNS (place FOR ORDINALITY, gtid VARCHAR(80) PATH '$')) AS seen
+        WHERE gtid <> '') AS ranked
+      WHERE nth = 1) DO
+      IF furthest.counted = 0 THEN SET GLOBAL gtid_slave_pos = furthest.pos; END IF;
+    END FOR;
+  END IF; */
   CASE what
     /*M! WHEN 'start' THEN START SLAVE;
     WHEN 'start applier' THEN START SLAVE SQL_THREAD;
     WHEN 'stop' THEN STOP SLAVE;
     WHEN 'stop receiver' THEN STOP SLAVE IO_THREAD;
     WHEN 'stop all' THEN STOP ALL SLAVES;
-    -- What was written here while this server was the source counts as received.
-    WHEN 'begin' THEN CHANGE MASTER TO MASTER_DEMOTE_TO_SLAVE = 1; START SLAVE;
+    WHEN 'begin' THEN START SLAVE;
+    WHEN 'demote' THEN DO 0;
     -- A receiver that ends says goodbye to its source, which may swallow packets.
     WHEN 'hurry' THEN SET GLOBAL rpl_semi_sync_slave_kill_conn_timeout = 1; */
     /*!80000 WHEN 'start' THEN START REPLICA FOR CHANNEL '';
@@ -733,7 +748,7 @@ BEGIN
     SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'mpp.fetch_until: these are no GTIDs';
   END IF;
   STOP SLAVE;
-  CHANGE MASTER TO MASTER_DEMOTE_TO_SLAVE = 1;
+  CALL mpp.replicate('demote');
   EXECUTE IMMEDIATE CONCAT('START SLAVE UNTIL master_gtid_pos = ', QUOTE(gtids));
 END */;;
 /*M! GRANT EXECUTE ON PROCEDURE mpp.fetch_until TO '${manager.user}'@'${manager.host}'*/;;
@@ -924,11 +939,18 @@ SQL SECURITY DEFINER
 COMMENT 'MPP: every replica has the table of the canary'
 BEGIN
   /*M! DECLARE logged INT DEFAULT @@SESSION.sql_log_bin;
+  DECLARE received BIGINT UNSIGNED;
+  DECLARE number TEXT DEFAULT CONCAT(',', @@SESSION.gtid_domain_id, '-[0-9]+-', CHAR(92), 'K[0-9]+');
   DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN
     SET SESSION sql_log_bin = logged;
     RESIGNAL;
   END; */
   IF NOT EXISTS (SELECT 1 FROM mpp.canary) THEN
+    /*M! -- After a promotion with RESET MASTER it numbers below what it received: the highest would stand still.
+    SET received = CONCAT('0', REGEXP_SUBSTR(CONCAT(',', @@GLOBAL.gtid_slave_pos), number));
+    IF received > CONCAT('0', REGEXP_SUBSTR(CONCAT(',', @@GLOBAL.gtid_binlog_pos), number)) THEN
+      SET SESSION gtid_seq_no = received + 1000000;
+    END IF; */
     -- First: this may wait for an acknowledgement, and be ended.
     CREATE DATABASE IF NOT EXISTS mpp CHARACTER SET utf8mb4;
     -- MariaDB does not log the making of a table that is there.

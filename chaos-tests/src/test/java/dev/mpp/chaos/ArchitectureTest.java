@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_550,
+          "core", 20_556,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_585,
+          "node", 52_605,
           "deploy", 3_277,
           "chaos-tests", 18_117,
           "lab", 795,

@@ -82,10 +82,11 @@ public record ServerFacts(
         version, access, executed, replication, semiSync, deadMan, loginsClosed, vitals, other);
   }
 
-  /** The same, with more known of what it executed. */
+  /** The same, with more known of what it executed, and so received. */
   public ServerFacts withExecuted(GtidSet known) {
+    Optional<Replication> received = replication.map(r -> r.and(known));
     return new ServerFacts(
-        version, access, known, replication, semiSync, deadMan, loginsClosed, vitals, copying);
+        version, access, known, received, semiSync, deadMan, loginsClosed, vitals, copying);
   }
 
   public ServerFacts withDeadMan(boolean runs) {
@@ -142,6 +143,12 @@ public record ServerFacts(
     /** Whether it finds its place by GTIDs, and not by files and offsets of one source. */
     public boolean byGtid() {
       return !error.startsWith(NO_GTID);
+    }
+
+    Replication and(GtidSet more) {
+      GtidSet all = received.and(more);
+      return new Replication(
+          source, receiverStarted, receiverRunning, applierRunning, error, lagSeconds, all);
     }
 
     Replication withLag(OptionalLong seconds) {

@@ -370,7 +370,7 @@ public final class Openings {
         || (p.maybeWritable() && !read)) {
       return;
     }
-    GtidSet all = p.executed().get().and(t.known().executed());
+    GtidSet all = t.known().changes(p.executed().get().and(t.known().executed()));
     SiteId site = state.entry().servedBy().orElseThrow();
     if (state.shown(site, turn).filter(PoolView::readyIfListed).isEmpty()) {
       return; // it would not claim, and this site could not any more

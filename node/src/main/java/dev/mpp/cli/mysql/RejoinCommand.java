@@ -95,6 +95,15 @@ public final class RejoinCommand extends ServersCommand {
   private boolean copy;
 
   @Option(
+      names = "--same-rows",
+      description =
+          "You have compared the tables, and it has the ACTIVE's rows: its errant transactions are"
+              + " old, and the ACTIVE was made from a backup since, or they changed nothing. They"
+              + " count no more, and no row is changed. MariaDB: its binary logs are deleted."
+              + " MySQL: the ACTIVE gets an empty transaction for each. Needs --admin.")
+  private boolean sameRows;
+
+  @Option(
       names = "--yes",
       description = "Do not ask; for scripts. Where --out is INCOMPLETE, only with --copy.")
   private boolean yes;
@@ -141,6 +150,9 @@ public final class RejoinCommand extends ServersCommand {
     Server server = servers.one(node);
     if (discard && file == null) {
       throw new Unusable("--discard-errant needs --out FILE: nothing is given up without a copy");
+    }
+    if (sameRows && (discard || copy || !administrator.given())) {
+      throw new Unusable("--same-rows needs --admin USER, and neither --discard-errant nor --copy");
     }
     if (!user.isEmpty() && passwordFile == null) {
       throw new Unusable("--replication-user needs --replication-password-file FILE");
@@ -201,6 +213,12 @@ public final class RejoinCommand extends ServersCommand {
         !copy && discard && administrator.given()
             ? Optional.of(TakeBack.plan(there, d.compared()))
             : Optional.empty();
+    if (sameRows && !copy) {
+      if (!yes && !confirms(d, "MPP cannot check that: rows that differ stay so, unnoticed. ")) {
+        return unconfirmed(d);
+      }
+      requireUnchanged(d);
+    }
     if (!copy && plan.filter(TakeBack::changesRows).isEmpty() && settled(d)) {
       return follow(d, d.session(), false);
     }
@@ -209,7 +227,7 @@ public final class RejoinCommand extends ServersCommand {
       boolean seen = administrator.given() || BinlogReader.allowed(d.session());
       String hint = "; if they may be a FLUSH or the like, which loses nothing, give --admin USER";
       return refused(
-          "refused: look at them (%s), then add --discard-errant --out discarded.sql to give them up%s"
+          "refused: look at them (%s), then add --discard-errant --out discarded.sql to give them up; if the ACTIVE has their rows from a backup, --same-rows%s"
               .formatted(d.command(null), seen ? "" : hint));
     }
     if (!administrator.given()) {
@@ -305,7 +323,8 @@ public final class RejoinCommand extends ServersCommand {
   private boolean settle(
       ServerSession reader, ServerSession server, ServerSession active, Lacking errant)
       throws IOException {
-    Optional<String> harmless = HarmlessErrants.of(reader, errant);
+    Optional<String> harmless =
+        sameRows ? Optional.of("by your word") : HarmlessErrants.of(reader, errant);
     if (harmless.isPresent()) {
       HarmlessErrants.settle(server, active, errant);
       say("they change no row, so no copy of the data is needed: " + harmless.get());

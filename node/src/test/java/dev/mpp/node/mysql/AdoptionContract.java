@@ -25,8 +25,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A server in production that is prepared, taken over, kept and let go of, under a writer. */
 abstract class AdoptionContract extends RealServers {
 
-  private ServerProcess db;
-  private Managed server;
+  ServerProcess db;
+  Managed server;
 
   AdoptionContract() {
     super(seconds(60));
@@ -59,7 +59,7 @@ abstract class AdoptionContract extends RealServers {
         });
   }
 
-  private void adopt() {
+  void adopt() {
     server.hold();
     Done adopted = server.does(new ServerCommand.Adopt("orders", 1, "paris"));
     Figures.note("adopt, us", adopted.micros());

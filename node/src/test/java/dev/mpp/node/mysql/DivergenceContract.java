@@ -4,6 +4,7 @@ import static dev.mpp.Records.with;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.Result;
@@ -224,6 +225,22 @@ abstract class DivergenceContract extends RealPair {
     mpp.asRoot("errant", node).exits(0);
     rejoinWhile(s -> ServiceVerdictTest.observed("", s), "30").exits(0).says("MPP only observes");
     one.awaitAllOf(two);
+  }
+
+  /** As when the ACTIVE was made from a backup: it has the row, and not its number. */
+  @Test
+  void anOperatorMaySayThatTheRowsAreTheSame() throws Exception {
+    String row = "INSERT INTO app.t (id, v) VALUES (900, 9)";
+    first.run(either("SET server_id = 5;", "") + row);
+    fenceFirst();
+    two.open(2);
+    second.unlogged(row);
+    mpp.asRoot("rejoin", first.name()).exits(1).complains("--same-rows");
+    String[] rejoin = Mpp.with(site(new FakeControl()), "rejoin", first.name(), "--same-rows");
+    mpp.asRoot(rejoin).exits(1).complains("not confirmed");
+    assertNotEquals("", errant());
+    whileMppRuns(asRootWithoutQuestions(rejoin)).exits(0);
+    followsWithTheSameRows("t");
   }
 
   private Result rejoinWhile(UnaryOperator<NodeSnapshot> state, String seconds) throws Exception {

@@ -18,7 +18,26 @@ class MariaDbReplicationTest extends ReplicationContract {
     two.startReplication();
     one.fence();
     two.awaitAllOf(one);
+    assertEquals("", one.executed().missingFrom(two.replication().received()));
     assertEquals("", one.executed().missingFrom(two.prepare().executed().orElseThrow()));
+  }
+
+  /** As a Galera cluster or an earlier server_id leaves it behind. */
+  @Test
+  void aFormerActiveFollowsThoughAnotherIdWroteLastInAnOldDomain() throws Exception {
+    two.startReplication();
+    one.open(1);
+    first.run("SET server_id = 9, gtid_domain_id = 7; INSERT INTO app.t (v) VALUES (1)");
+    one.fence();
+    one.dropDeadMan();
+    two.awaitAllOf(one);
+    two.prepare();
+    two.open(2);
+    second.run("INSERT INTO app.t (v) VALUES (2)");
+    one.startReplication();
+    one.awaitAllOf(two);
+    assertEquals(2, first.count("app.t WHERE v IN (1, 2)"));
+    assertEquals("", one.replication().error());
   }
 
   @Override

@@ -71,6 +71,8 @@ abstract class ObservingContract extends RealServers {
     replica.run(replica.setReadOnly());
     replica.replicateFrom(primary);
     replica.tell("START SLAVE");
+    // It was a replica once, and did not log that.
+    primary.run(either("SET GLOBAL gtid_slave_pos = '7-9-500'", "DO 0"));
     primary.run("CREATE DATABASE app; CREATE TABLE app.t (id INT PRIMARY KEY)");
   }
 
@@ -101,6 +103,7 @@ abstract class ObservingContract extends RealServers {
       assertFalse(source.readOnly());
       assertTrue(source.replication().isEmpty());
       assertFalse(source.deadMan());
+      assertEquals(mariaDb, source.executed().toString().contains("7-9-500"));
       assertEquals(primary.name(), two.replication().source());
       assertEquals("", two.vitals().commits().detail());
       for (int i = 0; i < 50; i++) {

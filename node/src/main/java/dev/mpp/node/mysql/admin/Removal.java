@@ -99,9 +99,9 @@ public record Removal(ServerSession server, List<String> statements) {
         c -> ServerError.NO_TABLE.means(Optional.empty(), () -> SemiSyncNames.kept(c)));
   }
 
-  /** Everything that the server has executed, in its family's notation. */
+  /** All that its replicas can get from it, in its family's notation. */
   public static String position(ServerSession server) throws IOException {
-    String what = server.mariaDb() ? "@@global.gtid_current_pos" : "@@global.gtid_executed";
+    String what = server.mariaDb() ? "@@global.gtid_binlog_pos" : "@@global.gtid_executed";
     return server.ask(c -> Rows.value(c, "SELECT " + what));
   }
 

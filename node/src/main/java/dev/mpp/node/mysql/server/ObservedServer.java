@@ -95,12 +95,14 @@ public final class ObservedServer implements MySqlServer {
   private static ServerFacts read(Connection c, Dialect d) throws SQLException {
     String columns =
         d.either(
-            "@@global.gtid_binlog_state AS executed,"
-                + " @@global.rpl_semi_sync_master_enabled AS source,"
+            "@@global.rpl_semi_sync_master_enabled AS source,"
                 + " @@global.rpl_semi_sync_slave_enabled AS replica",
-            "@@global.gtid_executed AS executed, 0 AS source, 0 AS replica, @@global.read_only AS refuses");
+            "0 AS source, 0 AS replica, @@global.read_only AS refuses");
     Map<String, String> row =
-        Rows.row(c, "SELECT @@version AS version, " + d.closed() + " AS read_only, " + columns);
+        Rows.row(
+            c,
+            "SELECT @@version AS version, %s AS read_only, %s AS executed, %s"
+                .formatted(d.closed(), d.executed(), columns));
     String executed = Rows.text(row, "executed");
     Optional<Channel> source = Optional.empty();
     Vitals unseen = null;

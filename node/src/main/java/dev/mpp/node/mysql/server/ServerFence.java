@@ -319,7 +319,7 @@ final class ServerFence {
           closedAfter = micros();
         }
         last = look;
-        if (watch ? killed == 0 : look.alive() == 0) {
+        if (watch ? killed == 0 : look.alive() == 0 && quiet > 0) {
           break;
         }
         if (watch) {
@@ -336,7 +336,7 @@ final class ServerFence {
             "%s=1 does not stop %s: take READ ONLY ADMIN from the account"
                 .formatted(flag(), passing.isEmpty() ? "somebody" : passing));
       }
-      wasOpen = false;
+      wasOpen = quiet == 0; // no look has ended them
       String detail =
           "%s=1 read back; %d sessions killed".formatted(flag(), killed)
               + (last.alive() == 0 ? "" : ", " + last.alive() + " still there")

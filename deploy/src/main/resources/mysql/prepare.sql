@@ -554,26 +554,26 @@ CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.replicate
 SQL SECURITY DEFINER
 COMMENT 'MPP: starts and stops receiving and applying'
 BEGIN
+  /*M! DECLARE pos TEXT; */
   /*!80000 IF what IN ('stop', 'stop all') THEN
     BEGIN
       DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN END; -- it has ended, or the stop takes its minute
       CALL mpp.give_up_half();
     END;
   END IF; */
-  /*M! -- What was written here while this server was the source counts as received. The server itself
-  -- sees to that only for its present server_id.
+  /*M! -- What was written here while this server was the source counts as received. The server sees to that
+  -- where its own server_id wrote last; other domains it would ask for from their beginning. A replica's
+  -- binary log is not trusted so: it may have more than its tables.
   IF what IN ('begin', 'demote') THEN
     CHANGE MASTER TO MASTER_DEMOTE_TO_SLAVE = 1;
-    FOR furthest IN (
-      SELECT GROUP_CONCAT(gtid) AS pos, MIN(FIND_IN_SET(gtid, @@GLOBAL.gtid_slave_pos)) AS counted
-      FROM (SELECT gtid, ROW_NUMBER() OVER (PARTITION BY SUBSTRING_INDEX(gtid, '-', 1)
-          ORDER BY CAST(SUBSTRING_INDEX(gtid, '-', -1) AS UNSIGNED) DESC, place) AS nth
-        FROM JSON_TABLE(CONCAT('["', REPLACE(CONCAT(@@GLOBAL.gtid_slave_pos, ',', @@GLOBAL.gtid_binlog_pos),
-          ',', '","'), '"]'), '$[*]' COLUMNS (place FOR ORDINALITY, gtid VARCHAR(80) PATH '$')) AS seen
-        WHERE gtid <> '') AS ranked
-      WHERE nth = 1) DO
-      IF furthest.counted = 0 THEN SET GLOBAL gtid_slave_pos = furthest.pos; END IF;
+    FOR other IN (SELECT gtid FROM JSON_TABLE(CONCAT('["', REPLACE(@@GLOBAL.gtid_binlog_pos, ',', '","'), '"]'),
+        '$[*]' COLUMNS (gtid VARCHAR(80) PATH '$')) AS heads
+      WHERE NOT LOCATE(CONCAT(',', SUBSTRING_INDEX(gtid, '-', 1), '-'), CONCAT(',', @@GLOBAL.gtid_slave_pos))
+        AND LOCATE(CONCAT(',', @@GLOBAL.gtid_domain_id, '-', @@GLOBAL.server_id, '-'),
+          CONCAT(',', @@GLOBAL.gtid_binlog_pos))) DO
+      SET pos = CONCAT(COALESCE(pos, @@GLOBAL.gtid_slave_pos), ',', other.gtid);
     END FOR;
+    IF pos IS NOT NULL THEN SET GLOBAL gtid_slave_pos = pos; END IF;
   END IF; */
   CASE what
     /*M! WHEN 'start' THEN START SLAVE;

@@ -49,8 +49,8 @@ class ArchitectureTest {
           "core", 20_556,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_605,
-          "deploy", 3_277,
+          "node", 52_625,
+          "deploy", 3_298,
           "chaos-tests", 18_117,
           "lab", 795,
           "testkit", 555);

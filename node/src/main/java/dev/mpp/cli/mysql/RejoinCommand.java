@@ -97,10 +97,7 @@ public final class RejoinCommand extends ServersCommand {
   @Option(
       names = "--same-rows",
       description =
-          "You have compared the tables, and it has the ACTIVE's rows: its errant transactions are"
-              + " old, and the ACTIVE was made from a backup since, or they changed nothing. They"
-              + " count no more, and no row is changed. MariaDB: its binary logs are deleted."
-              + " MySQL: the ACTIVE gets an empty transaction for each. Needs --admin.")
+          "For errant transactions that are older than its binary logs, as when the ACTIVE was made from a backup since: you have compared the tables, and they are equal. They count no more; no row is changed. MariaDB: its binary logs are deleted. MySQL: the ACTIVE gets an empty transaction for each.")
   private boolean sameRows;
 
   @Option(
@@ -151,8 +148,9 @@ public final class RejoinCommand extends ServersCommand {
     if (discard && file == null) {
       throw new Unusable("--discard-errant needs --out FILE: nothing is given up without a copy");
     }
-    if (sameRows && (discard || copy || !administrator.given())) {
-      throw new Unusable("--same-rows needs --admin USER, and neither --discard-errant nor --copy");
+    if (sameRows && (discard || copy || file != null || !administrator.given())) {
+      throw new Unusable(
+          "--same-rows needs --admin USER, and none of --discard-errant, --out and --copy");
     }
     if (!user.isEmpty() && passwordFile == null) {
       throw new Unusable("--replication-user needs --replication-password-file FILE");
@@ -196,6 +194,9 @@ public final class RejoinCommand extends ServersCommand {
     if (copy) {
       return diverged(d);
     }
+    if (sameRows && !d.errant().isEmpty()) {
+      return vouchedFor(d);
+    }
     ReplicaSetup.Shown shown = ReplicaSetup.read(d.session());
     if (shown.purged() && shown.follows(d.active().address())) {
       say("it needs a copy of the data, as " + Replication.PURGED.replace(": ", ""));
@@ -207,18 +208,30 @@ public final class RejoinCommand extends ServersCommand {
     return d.errant().isEmpty() && !copy ? follow(d, d.session(), false) : diverged(d);
   }
 
+  private int vouchedFor(Divergence d) throws IOException {
+    try (ServerSession own = asAdministrator(d, d.address()).open();
+        ServerSession active = asAdministrator(d, d.active().address()).open()) {
+      if (!HarmlessErrants.old(own, d.errant())) {
+        return refused(
+            "refused: --same-rows is not for recent ones: look at them (%s)"
+                .formatted(d.command(null)));
+      }
+      if (!yes && !confirms(d, "MPP cannot check that: rows that differ stay so, unnoticed. ")) {
+        return refused("not confirmed; nothing was done");
+      }
+      requireUnchanged(d);
+      HarmlessErrants.settle(own, active, d.errant());
+    }
+    say("they count no more, by your word");
+    return follow(d, d.session(), false);
+  }
+
   private int diverged(Divergence d) throws IOException {
     TakeBack.Sessions there = asAdministrator(d, d.address());
     Optional<TakeBack> plan =
         !copy && discard && administrator.given()
             ? Optional.of(TakeBack.plan(there, d.compared()))
             : Optional.empty();
-    if (sameRows && !copy) {
-      if (!yes && !confirms(d, "MPP cannot check that: rows that differ stay so, unnoticed. ")) {
-        return unconfirmed(d);
-      }
-      requireUnchanged(d);
-    }
     if (!copy && plan.filter(TakeBack::changesRows).isEmpty() && settled(d)) {
       return follow(d, d.session(), false);
     }
@@ -227,7 +240,7 @@ public final class RejoinCommand extends ServersCommand {
       boolean seen = administrator.given() || BinlogReader.allowed(d.session());
       String hint = "; if they may be a FLUSH or the like, which loses nothing, give --admin USER";
       return refused(
-          "refused: look at them (%s), then add --discard-errant --out discarded.sql to give them up; if the ACTIVE has their rows from a backup, --same-rows%s"
+          "refused: look at them (%s), then add --discard-errant --out discarded.sql to give them up; for old ones see --same-rows%s"
               .formatted(d.command(null), seen ? "" : hint));
     }
     if (!administrator.given()) {
@@ -323,8 +336,7 @@ public final class RejoinCommand extends ServersCommand {
   private boolean settle(
       ServerSession reader, ServerSession server, ServerSession active, Lacking errant)
       throws IOException {
-    Optional<String> harmless =
-        sameRows ? Optional.of("by your word") : HarmlessErrants.of(reader, errant);
+    Optional<String> harmless = HarmlessErrants.of(reader, errant);
     if (harmless.isPresent()) {
       HarmlessErrants.settle(server, active, errant);
       say("they change no row, so no copy of the data is needed: " + harmless.get());

@@ -237,10 +237,25 @@ abstract class DivergenceContract extends RealPair {
     second.unlogged(row);
     mpp.asRoot("rejoin", first.name()).exits(1).complains("--same-rows");
     String[] rejoin = Mpp.with(site(new FakeControl()), "rejoin", first.name(), "--same-rows");
+    mpp.run(asRootWithoutQuestions(rejoin)).exits(1).complains("not for recent ones");
+    purgeFirst();
     mpp.asRoot(rejoin).exits(1).complains("not confirmed");
     assertNotEquals("", errant());
     whileMppRuns(asRootWithoutQuestions(rejoin)).exits(0);
     followsWithTheSameRows("t");
+  }
+
+  private void purgeFirst() throws Exception {
+    first.locally("FLUSH LOCAL BINARY LOGS");
+    await(
+        "the first file is purged",
+        () -> {
+          first.run(
+              "PURGE BINARY LOGS TO '"
+                  + first.rows("SHOW BINARY LOGS").getLast().get("Log_name")
+                  + "'");
+          return first.rows("SHOW BINARY LOGS").size() == 1;
+        });
   }
 
   private Result rejoinWhile(UnaryOperator<NodeSnapshot> state, String seconds) throws Exception {
@@ -296,16 +311,7 @@ abstract class DivergenceContract extends RealPair {
   @Test
   void aScriptGivesUpNothingThatThePurgedLogNoLongerHas() throws Exception {
     diverge();
-    first.locally("FLUSH LOCAL BINARY LOGS");
-    await(
-        "the first file is purged",
-        () -> {
-          first.run(
-              "PURGE BINARY LOGS TO '"
-                  + first.rows("SHOW BINARY LOGS").getLast().get("Log_name")
-                  + "'");
-          return first.rows("SHOW BINARY LOGS").size() == 1;
-        });
+    purgeFirst();
     mpp.run(Mpp.with(site(new FakeControl()), asRootWithoutQuestions(discard())))
         .exits(1)
         .says("INCOMPLETE", "only with --copy");

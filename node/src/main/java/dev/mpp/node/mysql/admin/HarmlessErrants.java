@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -52,6 +53,19 @@ public final class HarmlessErrants {
       all.add(t.gtid() + " " + String.join("; ", t.statements()));
     }
     return all.isEmpty() ? Optional.empty() : Optional.of(String.join(", ", all));
+  }
+
+  /**
+   * Whether they are history: the binary log has none of them any more, and on MariaDB the ACTIVE
+   * has never heard of the servers that wrote them.
+   */
+  public static boolean old(ServerSession server, Lacking lacking) throws IOException {
+    if (lacking instanceof Lacking.OfMariaDb m && m.ranges().stream().anyMatch(r -> r.from() > 1)) {
+      return false;
+    }
+    AtomicBoolean found = new AtomicBoolean();
+    var _ = BinlogReader.read(server, lacking, Optional.empty(), _ -> found.set(true));
+    return !found.get();
   }
 
   static String gtid(Range r, long number) {

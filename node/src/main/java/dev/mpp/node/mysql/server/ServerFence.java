@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * would cancel it (MariaDB) or let it act at some later time (MySQL); the next call joins it.
  */
 final class ServerFence {
-  /** The first round only looks, so that killing begins after two of them. */
+  /** Killing begins after two; of a server that was not seen open the first one looks. */
   private static final long ROUND = Duration.ofMillis(50).toNanos();
 
   /** Below this a round trip is not begun any more. */
@@ -195,7 +195,7 @@ final class ServerFence {
     }
 
     Done run() {
-      long killFrom = s.clock.getAsLong() + ROUND;
+      long killFrom = s.clock.getAsLong() + (wasOpen ? 2 : 1) * ROUND;
       blocked = logins.beforeFlag(deadline);
       Future<?> set = set(deadline);
       Look last = null;

@@ -128,8 +128,7 @@ record Scenario(String label, String text, String expects, Consumer<Day> script)
               "the former primary follows the new one",
               day -> {
                 day.production(CLOSED, "log_slave_updates=OFF");
-                // As after an earlier failover: what this server id wrote is in one binary log
-                // alone.
+                // An earlier primary: what it wrote is in one binary log alone.
                 day.primary().run("/*M! SET server_id = 5 */;\nCREATE DATABASE earlier");
                 day.restartReplica(LOGS);
                 day.managed();

@@ -145,7 +145,7 @@ final class ControlledServer implements MySqlServer {
       s.readOnly = facts.readOnly();
       fence.met(false);
       if (facts.access() == ServerFacts.Access.ALL) {
-        fence.open();
+        fence.sawOpen();
       }
       if (!s.up) {
         s.up = true;
@@ -397,7 +397,7 @@ final class ControlledServer implements MySqlServer {
         Done d = opening.open(o, deadline);
         if (d.ok()) {
           s.readOnly = false;
-          fence.open();
+          fence.sawOpen();
           events.changed(true);
           active(new ServerCommand.Adopt(o.service(), o.epoch(), o.site()));
         }

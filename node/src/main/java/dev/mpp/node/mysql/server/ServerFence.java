@@ -86,7 +86,7 @@ final class ServerFence {
   }
 
   /** A poll has seen it writable, or it was opened. */
-  void open() {
+  void sawOpen() {
     wasOpen = true;
   }
 

@@ -1353,7 +1353,7 @@ DELIMITER ;
 -- write can start. MySQL cannot try without waiting that second, which is the whole budget: there the
 -- clients that run a statement are killed first, and the idle ones, who may be thousands, only then;
 -- also when the flag is on, which keeps nobody from preparing and committing an XA transaction that he began.
--- Spared: replication, system threads, and the manager unless it is writing.
+-- Spared: replication, system threads, and the manager unless it is writing. On MariaDB events of root would write on.
 -- On MariaDB ending a session in SLEEP() may take 2 s (see mpp.end_sessions). So those come last, writers
 -- before readers, and before each of the first 50 it pauses 2 ms and tries the flag.
 -- It pauses after every listener, too. Those need no limit: each process of MPP has one, and what a process leaves
@@ -1568,6 +1568,7 @@ DO BEGIN
         /*M! SET GLOBAL read_only = 1; *//*!80000 SET GLOBAL super_read_only = 1; */
       END WHILE;
       DO RELEASE_LOCK('mpp_lease');
+      /*M! CALL mpp.switch_events(0); */
     END IF;
   END IF;
   /*!80000 SET more = 0;
@@ -1585,7 +1586,7 @@ DO BEGIN
 END;;
 DELIMITER ;
 
-REPLACE INTO mpp.version (id, version) VALUES (1, 17);
+REPLACE INTO mpp.version (id, version) VALUES (1, 18);
 
 /*!80000 SET GLOBAL super_read_only = IF(@mpp_locked AND @mpp_closed, 1, @@GLOBAL.super_read_only)*/;
 /*!80000 SET GLOBAL event_scheduler = IF(@mpp_locked AND @mpp_events, 'ON', @@GLOBAL.event_scheduler)*/;

@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_556,
+          "core", 20_594,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_625,
-          "deploy", 3_298,
-          "chaos-tests", 18_117,
+          "node", 52_655,
+          "deploy", 3_299,
+          "chaos-tests", 18_140,
           "lab", 795,
           "testkit", 555);
 

@@ -298,11 +298,15 @@ public final class Cases {
               .with(Trait.TOO_MANY));
 
   /**
-   * Faults in the middle of a switchover that a witness was asked for: in five runs at the
-   * beginning of each phase, then at any instant of the first 0.4 s.
+   * A large write, and faults in the middle of a switchover that a witness was asked for: in five
+   * runs at the beginning of each phase, then at any instant of the first 0.4 s.
    */
   public static final List<Case> SWITCHOVER_FAULTS =
       List.of(
+          new Case("move-large-write", "a planned switchover while one statement writes much")
+              .by(Cases::largeWrite)
+              .with(Trait.ORDERLY)
+              .takeover(0),
           meanwhile("kill-director", 5_000, s -> s.kill(s.witness(0), NODE)),
           meanwhile("kill-target-node", LEASE, s -> s.kill(s.standby(), NODE)),
           meanwhile("kill-target-mysql", 5_000, s -> s.kill(s.standby(), MYSQL)),
@@ -409,6 +413,27 @@ public final class Cases {
         .lasts(10) // longer than a lease: what lives on one that cannot be renewed is seen to end
         .changes(2)
         .pause(pause);
+  }
+
+  /** Never committed: no replica has to apply it. */
+  private static Injury largeWrite(Scene s) {
+    String ten = "JSON_TABLE('[0,1,2,3,4,5,6,7,8,9]', '$[*]' COLUMNS (v INT PATH '$')) AS ";
+    String rows = "UUID() FROM %1$sa, %1$sb, %1$sc, %1$sd, %1$se, %1$sf";
+    String most = "SELECT 1 FROM information_schema.INNODB_TRX WHERE trx_rows_modified > 700000";
+    Runnable begin =
+        () -> {
+          s.server().run("CREATE TABLE IF NOT EXISTS demo.large (v CHAR(36))");
+          String insert = "BEGIN; INSERT INTO demo.large SELECT " + rows.formatted(ten);
+          var runs = CompletableFuture.runAsync(() -> s.server().run(insert));
+          while (!s.server().says(most, "1")) {
+            if (runs.isDone()) {
+              runs.join();
+              throw new Trouble("the large write was not seen");
+            }
+            Deadline.pause(Duration.ofMillis(300)); // who asks more often gets the old answer
+          }
+        };
+    return new Injury("large write, switchover", List.of(), begin, s.switchover().make(), () -> {});
   }
 
   private static Injury oneLink(Scene s) {

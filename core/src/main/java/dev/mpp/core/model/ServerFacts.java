@@ -388,6 +388,8 @@ public record ServerFacts(
    * @param login whether this process could log in anew
    * @param unable why it could not take writes now, by what was tried while it stands by, for
    *     operators; empty when nothing is known against it
+   * @param largeWrite which session of the open server writes so much that a fence would wait for
+   *     seconds until that is undone, for operators; empty when none
    */
   public record Vitals(
       int connections,
@@ -395,24 +397,29 @@ public record ServerFacts(
       long beat,
       Commits commits,
       Login login,
-      String unable) {
+      String unable,
+      String largeWrite) {
     public static final Vitals NONE = new Vitals(-1, -1, 0, Commits.NONE);
 
     /** One where a new login would succeed, as far as is known. */
     public Vitals(int connections, int connectionLimit, long beat, Commits commits) {
-      this(connections, connectionLimit, beat, commits, Login.WORKS, "");
+      this(connections, connectionLimit, beat, commits, Login.WORKS, "", "");
     }
 
     public Vitals with(Commits other) {
-      return new Vitals(connections, connectionLimit, beat, other, login, unable);
+      return new Vitals(connections, connectionLimit, beat, other, login, unable, largeWrite);
     }
 
     public Vitals with(Login other) {
-      return new Vitals(connections, connectionLimit, beat, commits, other, unable);
+      return new Vitals(connections, connectionLimit, beat, commits, other, unable, largeWrite);
     }
 
     public Vitals unable(String why) {
-      return new Vitals(connections, connectionLimit, beat, commits, login, why);
+      return new Vitals(connections, connectionLimit, beat, commits, login, why, largeWrite);
+    }
+
+    public Vitals largeWrite(String by) {
+      return new Vitals(connections, connectionLimit, beat, commits, login, unable, by);
     }
 
     /** Under {@code offline_mode}: of a server that is open, no application's commit succeeds. */

@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -215,6 +216,21 @@ public final class Differences {
           "load it there as on the ACTIVE, in the configuration",
           "the plugin %s is active there, and not on the ACTIVE",
           "load it on both, or on none");
+    } else if (other.all().containsKey(Kind.PLUGIN)) {
+      // Each series has plugins of its own: those count that somebody logs in with.
+      Set<String> gone = new TreeSet<>(active.of(Kind.PLUGIN).keySet());
+      gone.removeAll(other.of(Kind.PLUGIN).keySet());
+      for (String plugin : gone) {
+        several(
+            Weight.BREAKS,
+            "ACCOUNT",
+            active.of(Kind.ACCOUNT).keySet().stream()
+                .filter(name -> plugin.equals(fields(active, Kind.ACCOUNT, name).get("login")))
+                .sorted()
+                .toList(),
+            "%s cannot log in there, where " + plugin + " is not active",
+            "ALTER USER on the ACTIVE gives it a plugin that both have; or load that one there");
+      }
     }
   }
 

@@ -95,7 +95,7 @@ public record ServerTraits(
     return new ServerTraits(service, address, version, more);
   }
 
-  Map<String, String> of(Kind kind) {
+  public Map<String, String> of(Kind kind) {
     return all.getOrDefault(kind, Map.of());
   }
 

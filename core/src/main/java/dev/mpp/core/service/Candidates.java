@@ -64,6 +64,7 @@ public final class Candidates {
       boolean behind =
           !primary.address.equals(active.address())
               && (!primary.caughtUp
+                  || !state.largeWrite().isEmpty()
                   || !primary.unable().isEmpty()
                   || !state.evidence.doubts(primary).isEmpty());
       return state.pool().withBehind(behind ? Set.of(primary.address) : Set.of());

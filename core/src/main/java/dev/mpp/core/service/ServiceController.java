@@ -416,6 +416,12 @@ public final class ServiceController {
     return pool.active().map(this::track).orElse(null);
   }
 
+  /** For what every planned move of the ACTIVE server here waits; empty when for nothing. */
+  String largeWrite() {
+    NodeTrack t = active();
+    return t == null ? "" : t.facts().map(f -> f.vitals().largeWrite()).orElse("");
+  }
+
   public NodeTrack track(PoolState.Node node) {
     return track(node.address());
   }

@@ -180,6 +180,8 @@ public final class ServiceOrders {
       return "it could not take writes: " + t.unable();
     } else if (!doubts.isEmpty()) {
       return "it " + doubts;
+    } else if (!state.largeWrite().isEmpty()) {
+      return state.largeWrite();
     }
     return t.caughtUp ? "" : "it has not all that the ACTIVE server has; try again soon";
   }

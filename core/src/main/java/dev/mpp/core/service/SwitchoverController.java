@@ -14,7 +14,6 @@ import dev.mpp.core.lease.SwitchoverPhase;
 import dev.mpp.core.model.Acknowledge;
 import dev.mpp.core.model.GtidSet;
 import dev.mpp.core.model.NodeAddress;
-import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.SiteView.PoolView;
@@ -48,6 +47,7 @@ public final class SwitchoverController {
   /** Between two orders by policy: one that failed would interrupt the service again. */
   private static final long ORDER_RETRY = 60_000_000_000L;
 
+  private static final GtidSet NOTHING = GtidSet.parse("");
   private static final String POLICY = "mpp";
   private static final long BUDGET = 30_000_000_000L;
   private static final long QUICK_POLL = 20_000_000L;
@@ -72,6 +72,9 @@ public final class SwitchoverController {
 
   /** How far the target had received, and when that was seen. */
   private long mark;
+
+  /** What the server here had then: a count hides one domain that is late behind the others. */
+  private GtidSet had = NOTHING;
 
   private long markedAt = LeaseClock.NEVER;
   private @Nullable NodeAddress source;
@@ -283,10 +286,12 @@ public final class SwitchoverController {
     if (state.fences.hookRunsElsewhere()) {
       return Optional.of("a fence hook still runs for a server of another site");
     }
+    if (!state.largeWrite().isEmpty()) {
+      return Optional.of(state.largeWrite());
+    }
     NodeTrack active = state.active();
-    long mine =
-        active == null || active.facts().isEmpty() ? 0 : active.known().executed().advance();
-    long behind = mine - pool.get().advance();
+    GtidSet mine = active == null || active.facts().isEmpty() ? NOTHING : executed(active);
+    long behind = mine.advance() - pool.get().advance();
     if (behind > CLOSE) {
       return Optional.of("%s is %d transactions behind".formatted(m.target(), behind));
     }
@@ -296,11 +301,13 @@ public final class SwitchoverController {
     boolean early = turn.now() - since < m.budget() / 2;
     long within = early ? APPLIES : state.service.switchoverPause() - APPLIES;
     boolean marked = markedAt != LeaseClock.NEVER;
-    if (executed >= received || (marked && executed >= mark && turn.now() - markedAt <= within)) {
+    boolean applied = executed >= mark && pool.get().best().orElse(had).contains(had);
+    if (executed >= received || (marked && applied && turn.now() - markedAt <= within)) {
       return Optional.empty();
     }
-    if (!marked || executed >= mark) {
+    if (!marked || applied) {
       mark = received;
+      had = mine;
       markedAt = turn.now();
     }
     return Optional.of(
@@ -325,11 +332,15 @@ public final class SwitchoverController {
       state.pollWithin(t.address, 0, turn);
       return;
     }
-    ServerFacts f = t.known();
-    if (f.readOnly()) {
-      position = GtidSet.parse(f.executed().toString()); // the ledger's text knows no gaps
+    if (t.known().readOnly()) {
+      position = executed(t);
       enter(SwitchoverPhase.DRAIN, m, "everything up to " + position, turn);
     }
+  }
+
+  /** As the ledger's text has it, which knows no gaps. */
+  private static GtidSet executed(NodeTrack t) {
+    return GtidSet.parse(t.known().executed().toString());
   }
 
   private void drain(SwitchoverEntry m, StepContext turn) {

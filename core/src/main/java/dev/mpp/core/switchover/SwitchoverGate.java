@@ -23,6 +23,7 @@ import java.util.TreeSet;
  *   answers   every member is heard (unless the operator goes on without the silent ones)
  *   ready     the target could take over by its own word: pool OK, a node that follows, dead-man,
  *             every acknowledged write under rpo: zero, once it was called to acknowledge
+ *   waits     no obstacle: for which large write the holder waits before it stops the others
  * </pre>
  *
  * @param name short name of the condition
@@ -59,6 +60,11 @@ public record SwitchoverGate(String name, boolean ok, String text) {
     gates.add(target(sight, target));
     gates.add(answers(sight, target, ignoreSilent));
     gates.add(ready(sight, target));
+    sight.entry().holder().map(sight.pools()::get).stream()
+        .flatMap(pool -> pool.nodes().stream())
+        .flatMap(node -> node.facts().map(f -> f.vitals().largeWrite()).stream())
+        .filter(why -> !why.isEmpty())
+        .forEach(why -> gates.add(new SwitchoverGate("waits", true, why)));
     return gates;
   }
 

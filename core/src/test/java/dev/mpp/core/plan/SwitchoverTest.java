@@ -115,6 +115,36 @@ final class SwitchoverTest extends HandPlay {
     assertEquals("FENCE", phase());
   }
 
+  /** As a long ALTER TABLE in a domain of its own. */
+  @Test
+  void writesGoOnWhileTheTargetIsLateInOneDomain() {
+    steady();
+    pollAfter(1, writable("0-1-10,1-1-1"));
+    bApplies("0-1-10", "0-1-10,1-1-1");
+    switchover();
+    commit();
+    tick(200);
+    bApplies("0-1-20", "0-1-20,1-1-1");
+    assertEquals("CATCH_UP", phase());
+    bApplies("0-1-20,1-1-1", "0-1-21,1-1-1");
+    assertEquals("FENCE", phase());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, FENCE", "6, ''"})
+  void aLargeWriteIsWaitedFor(int seconds, String phase) {
+    steady();
+    pollAfter(1, writable().with(ServerFacts.Vitals.NONE.largeWrite("session 7")));
+    switchover();
+    commit();
+    assertEquals("CATCH_UP", phase());
+    seconds(seconds, "0-1-10", "0-1-10");
+    pollAfter(1, writable());
+    assertEquals(phase, phase());
+    var ended = entry().settings().lastSwitchover().map(SwitchoverEntry.Outcome::reason);
+    assertEquals(Optional.of("session 7").filter(_ -> seconds > 0), ended);
+  }
+
   @ParameterizedTest
   @CsvSource({"3, CATCH_UP", "6, FENCE"})
   void aTargetThatStaysFourSecondsBehindNeedsALongerPause(long pause, String phase) {

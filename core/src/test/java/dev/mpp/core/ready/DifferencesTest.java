@@ -44,6 +44,19 @@ final class DifferencesTest {
   }
 
   @Test
+  void anotherSeriesMayLackThePluginOfALogin() {
+    var accounts = Map.of("'a'@'%'", "login=native;TLS=", "'b'@'%'", "login=sha2;TLS=");
+    var before = Map.of("native", "authentication", "sha2", "authentication", "other", "audit");
+    List<Difference> all =
+        Differences.of(
+            server(1, "8.0.33", Map.of(Kind.ACCOUNT, accounts, Kind.PLUGIN, before)),
+            server(2, "8.4.2", Map.of(Kind.ACCOUNT, accounts, Kind.PLUGIN, Map.of("sha2", ""))));
+    assertEquals(
+        List.of("BREAKS ACCOUNT 'a'@'%' cannot log in there, where native is not active"),
+        said(all).subList(1, all.size()));
+  }
+
+  @Test
   void whatDiffersRightlyIsLeftOut() {
     Map<String, String> active = new HashMap<>();
     Map<String, String> standby = new HashMap<>();

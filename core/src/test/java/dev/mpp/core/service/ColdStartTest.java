@@ -19,6 +19,7 @@ import dev.mpp.core.model.Guard;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.PollTrouble;
 import dev.mpp.core.model.RelayLog;
+import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
@@ -174,6 +175,21 @@ final class ColdStartTest extends HandPlay {
     thePrimaryComesBackLate();
     repeat(20, () -> bothHave("0-1-17", replica("0-1-17").leavingOut("a filter")));
     assertNo(FenceNode.class);
+  }
+
+  @Test
+  void norDuringALargeWrite() {
+    thePrimaryComesBackLate();
+    Facts busy = writable("0-1-17").with(ServerFacts.Vitals.NONE.largeWrite("session 7"));
+    for (int i = 0; i < 20; i++) {
+      renewed(400);
+      poll(SECOND, busy);
+      poll(replica("0-1-17"));
+    }
+    var order = new SiteEvent.OperatorActivate(S, Optional.empty(), "ann", "");
+    assertContains(order(order).line(), "session 7");
+    assertEquals(PoolState.Pending.NONE, node(SECOND).pending());
+    assertEquals(State.ACTIVE, node(SECOND).state());
   }
 
   /** The ACTIVE server wrote until it was closed, and still sends. */

@@ -328,6 +328,7 @@ public final class ViewCodec {
           .setCommitDetail(v.commits().detail())
           .setNoSpace(v.commits().noSpace())
           .setUnable(v.unable())
+          .setLargeWrite(v.largeWrite())
           .setLoginRefused(v.login().refused())
           .setLoginProblem(v.login().problem());
     }
@@ -394,7 +395,13 @@ public final class ViewCodec {
             v.getNoSpace());
     var login = new ServerFacts.Login(v.getLoginRefused(), v.getLoginProblem());
     return new Vitals(
-        v.getConnections(), v.getConnectionLimit(), v.getBeat(), last, login, v.getUnable());
+        v.getConnections(),
+        v.getConnectionLimit(),
+        v.getBeat(),
+        last,
+        login,
+        v.getUnable(),
+        v.getLargeWrite());
   }
 
   private static Replication decode(dev.mpp.proto.v1.Replication r) {

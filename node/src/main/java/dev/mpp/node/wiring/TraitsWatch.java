@@ -60,7 +60,7 @@ public final class TraitsWatch extends Rounds {
     final Optional<Credentials> follower;
 
     /** What the last login as follower was judged by: it is repeated only when that changed. */
-    String tried = "";
+    List<Object> tried = List.of();
 
     String refusal = "";
     final LagOfTheDay lag = new LagOfTheDay();
@@ -239,16 +239,16 @@ public final class TraitsWatch extends Rounds {
   }
 
   /**
-   * Again only when the account, its rights or password changed: refused logins may lock an
-   * account.
+   * Again only when the account, its rights or password, or the server's plugins changed: refused
+   * logins may lock an account.
    */
   private static String refusal(Watched w, ServerTraits traits) {
     if (w.follower.isPresent()) {
       Credentials follower = w.follower.get();
-      Map<String, String> there = new TreeMap<>(traits.all().getOrDefault(Kind.ACCOUNT, Map.of()));
-      there.putAll(traits.all().getOrDefault(Kind.GRANT, Map.of()));
+      Map<String, String> there = new TreeMap<>(traits.of(Kind.ACCOUNT));
+      there.putAll(traits.of(Kind.GRANT));
       there.keySet().removeIf(name -> !name.startsWith("'" + follower.user() + "'@"));
-      String by = follower.password().get() + there;
+      List<Object> by = List.of(follower.password().get(), there, traits.of(Kind.PLUGIN));
       Optional<String> why =
           by.equals(w.tried)
               ? Optional.empty()

@@ -359,6 +359,11 @@ abstract class CheckAndPrepareContract extends RealServers {
         db.ask("SHOW CREATE USER mpp@'" + host + "'"),
         "MAX_USER_CONNECTIONS 1000",
         "PASSWORD EXPIRE NEVER");
+    db.locally("ALTER USER CURRENT_USER PASSWORD EXPIRE NEVER");
+    db.run("SET GLOBAL default_password_lifetime = 90");
+    own.check(db).neverSays("expires");
+    db.locally("ALTER USER mpp@'" + host + "' PASSWORD EXPIRE DEFAULT");
+    own.check(db).says("expires after 90 days");
   }
 
   private static void preparedAndRight(Mpp mpp, ServerProcess db) {

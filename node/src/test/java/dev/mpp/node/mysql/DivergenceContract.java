@@ -227,6 +227,18 @@ abstract class DivergenceContract extends RealPair {
     one.awaitAllOf(two);
   }
 
+  @Test
+  void norIsAMemoryTableThatWasReadAfterARestart() throws Exception {
+    first.unlogged("CREATE TABLE app.cart (id INT PRIMARY KEY) ENGINE = MEMORY");
+    fenceFirst();
+    two.open(2);
+    first.restart();
+    assertEquals(0, first.count("app.cart"));
+    mpp.asRoot("rejoin", first.name(), "--wait", "1").says("TRUNCATE", "no copy of the data");
+    assertFalse(HarmlessErrants.harmless("TRUNCATE TABLE `app`.`cart`"));
+    mpp.asRoot("errant", first.name()).exits(0);
+  }
+
   /** As when the ACTIVE was made from a backup: it has the row, and not its number. */
   @Test
   void anOperatorMaySayThatTheRowsAreTheSame() throws Exception {

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -229,6 +230,25 @@ abstract class HeartbeatContract extends RealServers {
     Figures.note("fence while the replica is frozen, ms", fence.micros() / 1000);
     second.thaw();
     server.waitsForAcks(false);
+  }
+
+  @Test
+  void aLargeWriteIsSeenWhileItRuns() throws Exception {
+    db.unlogged("CREATE TABLE app.large (v INT)");
+    String ten = "JSON_TABLE('[0,1,2,3,4,5,6,7,8,9]', '$[*]' COLUMNS (v INT PATH '$')) AS ";
+    try (Connection batch = db.app()) {
+      String id = Rows.value(batch, "SELECT CONNECTION_ID()");
+      Rows.query(batch, "BEGIN");
+      Rows.query(
+          batch,
+          "INSERT INTO app.large SELECT 1 FROM %1$sa, %1$sb, %1$sc, %1$sd, %1$se".formatted(ten));
+      var runs = new FutureTask<>(() -> Rows.query(batch, "UPDATE app.large SET v = SLEEP(9)"));
+      Thread.startVirtualThread(runs);
+      String said = "session " + id + " has changed 100000 rows";
+      server.awaitFacts(said, f -> f.vitals().largeWrite().startsWith(said));
+      db.run("KILL " + id);
+      server.awaitFacts("it is over", f -> f.vitals().largeWrite().isEmpty());
+    }
   }
 
   /** After an upgrade, or where somebody has tidied up: no failure, and no reason for one. */

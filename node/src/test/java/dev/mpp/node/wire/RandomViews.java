@@ -188,6 +188,7 @@ final class RandomViews {
             text(),
             random.nextBoolean()),
         new ServerFacts.Login(random.nextBoolean(), text()),
+        text(),
         text());
   }
 

@@ -143,12 +143,23 @@ final class Accounts {
 
   /** {@code account} and {@code plugin} of each of that name; a finding where there is none. */
   private List<Map<String, String>> named(String check, String user) throws SQLException {
+    String lifetime =
+        server.mariaDb()
+            ? "NULLIF(JSON_VALUE(Priv, '$.password_lifetime'), -1)"
+            : "password_lifetime";
     var accounts =
         Rows.list(
             c,
-            "SELECT CONCAT('''', User, '''@''', Host, '''') AS account, %s AS plugin FROM %s WHERE User = ? ORDER BY Host"
-                .formatted(server.mariaDb() ? "''" : "plugin", table),
+            "SELECT CONCAT('''', User, '''@''', Host, '''') AS account, %s AS plugin, COALESCE(%s, @@default_password_lifetime) AS days FROM %s WHERE User = ? ORDER BY Host"
+                .formatted(server.mariaDb() ? "''" : "plugin", lifetime, table),
             user);
+    for (Map<String, String> row : accounts) {
+      if (Rows.number(row, "days") > 0) {
+        server.say(
+            "WARNING %s | the password of %s expires after %s days, on all servers at once | ALTER USER … PASSWORD EXPIRE NEVER, or change it in time",
+            check, Rows.text(row, "account"), Rows.text(row, "days"));
+      }
+    }
     if (accounts.isEmpty()) {
       server.say("ERROR %s | there is no account '%s'@…" + PREPARE, check, user);
     }

@@ -46,7 +46,7 @@ final class ApplicationEvents {
     this.wake = s.routine(s.virtual("events"), () -> EVERY, this::pursue);
   }
 
-  /** The server was made writable, or fenced. */
+  /** The server was made writable; or fenced, or has started closed. */
   void changed(boolean open) {
     opened = open;
     due = true;

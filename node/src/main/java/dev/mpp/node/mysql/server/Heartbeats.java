@@ -43,8 +43,8 @@ import org.jspecify.annotations.Nullable;
  * over another session, until it ends, the lock is lost or a fence kills it.
  *
  * <p>On every server the newest heartbeat in its data is read at the same interval, and now and
- * then how many connections are open. That is done apart from the poll: a table that somebody locks
- * must not fail the node.
+ * then how many connections are open; on an open one, who writes much. That is done apart from the
+ * poll: a table that somebody locks must not fail the node.
  */
 final class Heartbeats {
   /** A commit that takes longer hangs. */
@@ -80,6 +80,18 @@ final class Heartbeats {
 
   private static final String NEWEST =
       " CAST(UNIX_TIMESTAMP(at) * 1000000 AS UNSIGNED) AS beat\nFROM mpp.canary WHERE service = ?";
+
+  /**
+   * A statement that is killed keeps the flag of a fence waiting until its rows are put back:
+   * 30,000 in a second, on a small machine.
+   */
+  private static final String LARGE =
+      """
+      SELECT CONCAT('session ', trx_mysql_thread_id, ' has changed ', trx_rows_modified, \
+      ' rows, and writes may pause until they are put back: wait for it, or KILL it') \
+      FROM information_schema.INNODB_TRX WHERE trx_rows_modified >= 50000 AND trx_query IS NOT NULL \
+      ORDER BY trx_rows_modified DESC LIMIT 1\
+      """;
 
   private final ServerLinks s;
   private final Session.Slot session = new Session.Slot();
@@ -356,7 +368,8 @@ final class Heartbeats {
     try {
       String newest = s.dialect().either(AT_ONCE, IN_A_SECOND) + NEWEST;
       long beat = Rows.number(Rows.row(c, newest, s.options.service()), "beat");
-      return new Vitals(open, most, beat, Commits.NONE);
+      String large = s.readOnly || full ? "" : Rows.value(c, LARGE);
+      return new Vitals(open, most, beat, Commits.NONE).largeWrite(large);
     } catch (SQLException e) {
       LinkException known = LinkException.of(e);
       if (known.kind() != LinkException.Kind.SQL) {

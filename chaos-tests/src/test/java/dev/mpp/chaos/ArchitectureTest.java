@@ -49,7 +49,7 @@ class ArchitectureTest {
           "core", 20_594,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_655,
+          "node", 52_674,
           "deploy", 3_299,
           "chaos-tests", 18_140,
           "lab", 795,

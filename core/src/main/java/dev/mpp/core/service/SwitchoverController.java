@@ -296,7 +296,7 @@ public final class SwitchoverController {
       return Optional.of("%s is %d transactions behind".formatted(m.target(), behind));
     }
     // That counts what was only received, and writes pause for as long as it takes to apply it.
-    long received = pool.get().advance();
+    long received = Math.max(pool.get().advance(), mine.advance()); // or is on its way
     long executed = pool.get().best().map(GtidSet::advance).orElse(received);
     boolean early = turn.now() - since < m.budget() / 2;
     long within = early ? APPLIES : state.service.switchoverPause() - APPLIES;

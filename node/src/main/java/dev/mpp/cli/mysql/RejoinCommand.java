@@ -514,7 +514,7 @@ public final class RejoinCommand extends ServersCommand {
       return "give an account that may replicate: --replication-user USER --replication-password-file FILE";
     }
     if (shown.withoutTls()) {
-      return "look at the certificates of both (ssl_cert, ssl_ca), or add --no-replication-tls";
+      return "look at the certificates of both (ssl_cert, ssl_ca), or add --no-replication-tls. MariaDB 11.4 and later verify that of an older source: CHANGE MASTER TO MASTER_SSL_CA = …, or MASTER_SSL_VERIFY_SERVER_CERT = 0";
     }
     return "MPP of its site starts it, and did not within %d s: mpp status says whether it runs there, and whether the service is paused. If an error of replication stays, add --copy"
         .formatted(wait);

@@ -244,7 +244,7 @@ abstract class HeartbeatContract extends RealServers {
           "INSERT INTO app.large SELECT 1 FROM %1$sa, %1$sb, %1$sc, %1$sd, %1$se".formatted(ten));
       var runs = new FutureTask<>(() -> Rows.query(batch, "UPDATE app.large SET v = SLEEP(9)"));
       Thread.startVirtualThread(runs);
-      String said = "session " + id + " has changed 100000 rows";
+      String said = "session " + id + " of app has changed 100000 rows";
       server.awaitFacts(said, f -> f.vitals().largeWrite().startsWith(said));
       db.run("KILL " + id);
       server.awaitFacts("it is over", f -> f.vitals().largeWrite().isEmpty());

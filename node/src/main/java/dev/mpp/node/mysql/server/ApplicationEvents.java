@@ -46,11 +46,18 @@ final class ApplicationEvents {
     this.wake = s.routine(s.virtual("events"), () -> EVERY, this::pursue);
   }
 
-  /** The server was made writable; or fenced, or has started closed. */
+  /** The server was made writable, or fenced. */
   void changed(boolean open) {
     opened = open;
     due = true;
     wake.run();
+  }
+
+  /** It answers again, and may have started with them enabled: MariaDB lets root's write. */
+  void back() {
+    if (!s.family.mySql() && s.standsBy() && !outlook.isEmpty()) {
+      changed(false);
+    }
   }
 
   /** For operators, with the remedy; empty when none is known. */

@@ -150,9 +150,7 @@ final class ControlledServer implements MySqlServer {
       if (!s.up) {
         s.up = true;
         keepNow.run();
-        if (facts.mariaDb() && s.standsBy()) {
-          events.changed(false); // those of root write past the flag
-        }
+        events.back();
       }
       tripwire.rearm();
       if (s.options.pair() && !s.promoted()) {

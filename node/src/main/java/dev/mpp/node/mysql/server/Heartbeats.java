@@ -83,15 +83,16 @@ final class Heartbeats {
 
   /**
    * A statement that is killed keeps the flag of a fence waiting until its rows are put back:
-   * 30,000 in a second, on a small machine.
+   * 30,000 in a second, on a small machine. Earlier statements of its transaction do not.
    */
   private static final String LARGE =
-      """
-      SELECT CONCAT('session ', trx_mysql_thread_id, ' has changed ', trx_rows_modified, \
-      ' rows, and writes may pause until they are put back: wait for it, or KILL it') \
-      FROM information_schema.INNODB_TRX WHERE trx_rows_modified >= 50000 AND trx_query IS NOT NULL \
-      ORDER BY trx_rows_modified DESC LIMIT 1\
-      """;
+      " FROM information_schema.INNODB_TRX%s WHERE trx_rows_modified >= 50000";
+
+  private static final String WRITER =
+      "SELECT CONCAT('session ', ID, ' of ', USER, ' has changed ', trx_rows_modified,"
+          + " ' rows, and writes may pause until they are put back: wait for it, or KILL it')"
+          + LARGE.formatted(" JOIN information_schema.PROCESSLIST ON ID = trx_mysql_thread_id")
+          + " AND TIME >= 1 AND INFO NOT LIKE 'SELECT%' ORDER BY trx_rows_modified DESC";
 
   private final ServerLinks s;
   private final Session.Slot session = new Session.Slot();
@@ -368,8 +369,9 @@ final class Heartbeats {
     try {
       String newest = s.dialect().either(AT_ONCE, IN_A_SECOND) + NEWEST;
       long beat = Rows.number(Rows.row(c, newest, s.options.service()), "beat");
-      String large = s.readOnly || full ? "" : Rows.value(c, LARGE);
-      return new Vitals(open, most, beat, Commits.NONE).largeWrite(large);
+      boolean large = !s.readOnly && !full && Rows.any(c, "SELECT 1" + LARGE.formatted(""));
+      return new Vitals(open, most, beat, Commits.NONE)
+          .largeWrite(large ? Rows.value(c, WRITER) : "");
     } catch (SQLException e) {
       LinkException known = LinkException.of(e);
       if (known.kind() != LinkException.Kind.SQL) {

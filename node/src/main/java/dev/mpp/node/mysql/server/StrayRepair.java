@@ -92,7 +92,7 @@ final class StrayRepair {
 
   private static String repair(Connection c, Stray stray) throws SQLException {
     Set<String> statements = statements(c, stray);
-    if (statements.isEmpty() || !statements.stream().allMatch(HarmlessErrants::harmless)) {
+    if (!HarmlessErrants.harmless(c, statements)) {
       return "";
     }
     String state = HarmlessErrants.state(c);

@@ -28,7 +28,7 @@ class CasesTest {
     List<String> labels = Cases.all().stream().map(Case::label).toList();
     assertEquals(labels.size(), new HashSet<>(labels).size(), "one list, one name each");
     assertEquals(Cases.FAILURES, Cases.named(List.of("failures")));
-    assertEquals(8, Cases.named(List.of("switchover-faults")).size());
+    assertEquals(9, Cases.named(List.of("switchover-faults")).size());
     assertEquals(
         List.of("disk-full", "killed"),
         Cases.named(List.of("failures", "disk-full", "killed")).stream().map(Case::label).toList());

@@ -33,7 +33,7 @@ public final class KnownSeeds {
       case FALSE_FENCE -> LongStream.of(5);
       case UNCONDITIONAL_OPEN -> LongStream.of(3);
       case EARLY_ACK -> LongStream.of(24);
-      case LOST_RELAY -> LongStream.of(22);
+      case LOST_RELAY -> LongStream.of(184);
       case SERVER_FREEZES -> LongStream.of(57);
       case REUSED_GTIDS -> LongStream.of(393);
       case SKIP_UNSEEN -> LongStream.of(5);

@@ -51,7 +51,7 @@ class ArchitectureTest {
           "dns-responder", 7_065,
           "node", 52_674,
           "deploy", 3_299,
-          "chaos-tests", 18_140,
+          "chaos-tests", 18_141,
           "lab", 795,
           "testkit", 555);
 

@@ -422,6 +422,7 @@ public final class Cases {
     String most = "SELECT 1 FROM information_schema.INNODB_TRX WHERE trx_rows_modified > 700000";
     Runnable begin =
         () -> {
+          s.load().ease(true); // or a small machine's standby falls far behind meanwhile
           s.server().run("CREATE TABLE IF NOT EXISTS demo.large (v CHAR(36))");
           String insert = "BEGIN; INSERT INTO demo.large SELECT " + rows.formatted(ten);
           var runs = CompletableFuture.runAsync(() -> s.server().run(insert));

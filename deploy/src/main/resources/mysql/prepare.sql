@@ -1353,7 +1353,8 @@ DELIMITER ;
 -- write can start. MySQL cannot try without waiting that second, which is the whole budget: there the
 -- clients that run a statement are killed first, and the idle ones, who may be thousands, only then;
 -- also when the flag is on, which keeps nobody from preparing and committing an XA transaction that he began.
--- Spared: replication, system threads, and the manager unless it is writing. On MariaDB events of root would write on.
+-- Spared: replication, system threads, and the manager unless it is writing.
+-- On MariaDB it then disables the application's events: those that root defined would write past the flag.
 -- On MariaDB ending a session in SLEEP() may take 2 s (see mpp.end_sessions). So those come last, writers
 -- before readers, and before each of the first 50 it pauses 2 ms and tries the flag.
 -- It pauses after every listener, too. Those need no limit: each process of MPP has one, and what a process leaves

@@ -290,7 +290,7 @@ public final class SwitchoverController {
       return Optional.of(state.largeWrite());
     }
     NodeTrack active = state.active();
-    GtidSet mine = active == null || active.facts().isEmpty() ? NOTHING : executed(active);
+    GtidSet mine = active == null || active.facts().isEmpty() ? NOTHING : active.known().executed();
     long behind = mine.advance() - pool.get().advance();
     if (behind > CLOSE) {
       return Optional.of("%s is %d transactions behind".formatted(m.target(), behind));
@@ -307,7 +307,7 @@ public final class SwitchoverController {
     }
     if (!marked || applied) {
       mark = received;
-      had = mine;
+      had = withoutGaps(mine);
       markedAt = turn.now();
     }
     return Optional.of(
@@ -333,14 +333,14 @@ public final class SwitchoverController {
       return;
     }
     if (t.known().readOnly()) {
-      position = executed(t);
+      position = withoutGaps(t.known().executed());
       enter(SwitchoverPhase.DRAIN, m, "everything up to " + position, turn);
     }
   }
 
-  /** As the ledger's text has it, which knows no gaps. */
-  private static GtidSet executed(NodeTrack t) {
-    return GtidSet.parse(t.known().executed().toString());
+  /** As the ledger's text has it. */
+  private static GtidSet withoutGaps(GtidSet executed) {
+    return GtidSet.parse(executed.toString());
   }
 
   private void drain(SwitchoverEntry m, StepContext turn) {

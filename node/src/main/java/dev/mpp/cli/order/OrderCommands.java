@@ -61,7 +61,8 @@ public final class OrderCommands {
           command again, at any node, joins it; --cancel ends it unless it was handed over.
           With --timeout the target may take so many seconds to catch up before anything is fenced \
           (default here: 30). One that stays more than 2 s behind needs a longer pause of the \
-          writes: switchover-pause in mpp.yml, at every site, allows that.
+          writes: switchover-pause in mpp.yml, at every site, allows that. A running statement that \
+          has changed 50,000 rows is waited for in that time, too, also with --force.
 
           Examples:
             mpp switchover db.example.com --to site2 --dry-run   # check the preconditions only

@@ -49,7 +49,7 @@ class ArchitectureTest {
           "core", 20_594,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_675,
+          "node", 52_676,
           "deploy", 3_299,
           "chaos-tests", 18_141,
           "lab", 795,

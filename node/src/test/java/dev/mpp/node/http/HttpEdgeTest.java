@@ -44,11 +44,11 @@ final class HttpEdgeTest {
   private static final Duration LEASE = Duration.ofSeconds(6);
   private static final FakeControl CONTROL = new FakeControl();
   private static final AtomicLong NOW = new AtomicLong();
-  private static final AtomicLong QUERIES = new AtomicLong(41);
+  private static final AtomicLong QUERIES = new AtomicLong();
   private static final AtomicInteger ALARMS = new AtomicInteger();
   private static final HealthSource HEALTH =
       new HealthSource(CONTROL::snapshot, NOW::get, LEASE, CONTROL.chronicle, ALARMS::get);
-  @AutoClose private static final HttpClient CLIENT = HttpClient.newHttpClient();
+  @AutoClose private static HttpClient client;
   @AutoClose private static HttpEdge edge;
 
   private static void queries(Samples to) {
@@ -57,6 +57,7 @@ final class HttpEdgeTest {
 
   @BeforeAll
   static void start() {
+    client = HttpClient.newHttpClient();
     edge =
         HttpEdge.start(
             Http.anyPort(),
@@ -119,6 +120,7 @@ final class HttpEdgeTest {
   @BeforeEach
   void fresh() {
     ALARMS.set(0);
+    QUERIES.set(41);
     NOW.set(Snapshots.NOW);
     CONTROL.snapshot = Snapshots.standard();
   }
@@ -129,7 +131,7 @@ final class HttpEdgeTest {
 
   private static HttpResponse<String> get(HttpEdge from, String path) throws Exception {
     URI uri = URI.create("http://127.0.0.1:" + from.port() + path);
-    return CLIENT.send(
+    return client.send(
         HttpRequest.newBuilder(uri).timeout(Duration.ofSeconds(10)).build(),
         HttpResponse.BodyHandlers.ofString());
   }
@@ -274,7 +276,7 @@ final class HttpEdgeTest {
   void headIsAnsweredToo() throws Exception {
     URI uri = URI.create("http://127.0.0.1:" + edge.port() + "/check/rw/10.1.0.1:3306");
     HttpRequest head = HttpRequest.newBuilder(uri).HEAD().build();
-    assertEquals(200, CLIENT.send(head, HttpResponse.BodyHandlers.discarding()).statusCode());
+    assertEquals(200, client.send(head, HttpResponse.BodyHandlers.discarding()).statusCode());
   }
 
   @Test

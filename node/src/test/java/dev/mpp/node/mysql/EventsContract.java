@@ -132,12 +132,15 @@ abstract class EventsContract extends RealPair {
   @Order(1)
   void theTimeOfAFenceIncludesWhatTheEventsTook() throws Exception {
     assumeFalse(mariaDb);
+    first.run("CREATE EVENT app.daily ON SCHEDULE EVERY 1 DAY DO DO 1");
     try (Connection backup = first.root()) {
       Rows.query(backup, "FLUSH TABLES WITH READ LOCK");
       one.facts();
-      assertTrue(one.fence().micros() >= 90_000);
+      var fence = one.fence();
+      assertTrue(fence.micros() >= 90_000, fence::toString);
+    } finally {
+      one.open(4);
     }
-    one.open(4);
   }
 
   @Test

@@ -431,6 +431,7 @@ public abstract class FenceContract extends RealServers {
   @Test
   void aDeadManWithoutTheRightToTheFlagIsNone() throws Exception {
     promote();
+    server.awaitDeadMan();
     String right = either("READ_ONLY ADMIN", "SYSTEM_VARIABLES_ADMIN") + " ON *.* ";
     db.run("SET sql_log_bin = 0; REVOKE " + right + "FROM mppfence@localhost");
     try {

@@ -26,9 +26,7 @@ class MySqlEventsTest extends EventsContract {
   void anEnabledEventOfAStandbyWritesNothingWhileThatIsPrepared(@TempDir Path dir)
       throws Exception {
     Mpp mpp = new Mpp(dir, first, second);
-    second.locally(
-        "DELETE FROM mpp.version; CREATE EVENT app.of_root ON SCHEDULE EVERY 1 SECOND"
-            + " STARTS NOW() + INTERVAL 2 SECOND DO INSERT INTO app.t (v) VALUES (77)");
+    second.locally("DELETE FROM mpp.version");
     assertEventsRest("mpp.version", () -> mpp.prepare(second).exits(0));
   }
 
@@ -70,6 +68,9 @@ class MySqlEventsTest extends EventsContract {
 
   /** The deed waits for that table, for longer than the event's period. */
   private void assertEventsRest(String table, Callable<?> deed) throws Exception {
+    second.locally(
+        "DROP EVENT IF EXISTS app.of_root; CREATE EVENT app.of_root ON SCHEDULE EVERY 1 SECOND"
+            + " STARTS NOW() + INTERVAL 2 SECOND DO INSERT INTO app.t (v) VALUES (77)");
     String before = second.logged();
     FutureTask<?> done = new FutureTask<>(deed);
     try (Connection slow = second.root()) {

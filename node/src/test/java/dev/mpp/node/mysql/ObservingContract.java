@@ -93,6 +93,7 @@ abstract class ObservingContract extends RealServers {
   @Test
   @Order(2)
   void withOneGrantItSeesWhoFollowsWhomAndChangesNothing() throws Exception {
+    observe(replica).answering().close(); // what it sends without the grant is judged, too
     for (ServerProcess s : List.of(primary, replica)) {
       s.locally("GRANT " + grant() + " ON *.* TO watcher@'%'");
     }

@@ -55,7 +55,7 @@ final class ApplicationEvents {
 
   /** It answers again, and may have started with them enabled: MariaDB lets root's write. */
   void back() {
-    if (!s.family.mySql() && s.standsBy() && !outlook.isEmpty()) {
+    if (s.standsBy() && !outlook.isEmpty()) {
       changed(false);
     }
   }
@@ -76,10 +76,10 @@ final class ApplicationEvents {
 
   /**
    * Before a fence, where it is too late afterwards: a read-only MySQL refuses it. Takes at most
-   * 100 ms.
+   * 100 ms, with the wait for a look that has the session just now.
    */
   void beforeFlag(long deadline) {
-    if (!s.family.mySql() || !s.admin.idle()) {
+    if (!s.family.mySql() || s.admin.id() == 0) {
       return;
     }
     try {
@@ -116,8 +116,10 @@ final class ApplicationEvents {
     }
   }
 
+  /** MySQL has them rest only {@link #beforeFlag}: if it did so now, it would be open again. */
   private void change(boolean open) throws LinkException {
-    say(apart(c -> events().apply(c, open)), open);
+    boolean can = open || !s.family.mySql();
+    say(can ? apart(c -> events().apply(c, open)) : Events.Switched.NOTHING, open);
   }
 
   /** What is as it should not be is changed; of an ACTIVE server also what others have to know. */
@@ -136,7 +138,7 @@ final class ApplicationEvents {
     outlook = names.isEmpty() ? List.of() : List.of(outlook(names, left));
     if (cannot.isPresent()) {
       say(new Events.Switched("", left), active);
-    } else if (wrong && (active || !s.family.mySql())) {
+    } else if (wrong) {
       change(active);
     } else {
       problem = "";

@@ -23,7 +23,7 @@ public record Events(Dialect dialect) {
    * @param problem for operators, with the remedy; empty when none
    */
   public record Switched(String done, String problem) {
-    private static final Switched NOTHING = new Switched("", "");
+    public static final Switched NOTHING = new Switched("", "");
   }
 
   /** Key of the row of {@code mpp.canary} which says that those of disabled events are there. */

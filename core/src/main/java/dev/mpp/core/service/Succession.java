@@ -163,6 +163,9 @@ public final class Succession {
         state.openings.takeLock(t.address, turn);
       } else if (left.opensUntil() != LeaseClock.NEVER && state.hadActive()) {
         t.fence.request("the other instance may have made it writable", turn);
+      } else if (left.what() == Bequest.What.INSTANCE) {
+        // If this process promoted it when it acted last, it would follow nobody.
+        turn.add(new SiteCommand.DropDeadMan(state.name(), t.address));
       }
       state.pollWithin(t.address, 0, turn);
     }

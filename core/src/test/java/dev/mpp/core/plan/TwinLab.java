@@ -47,7 +47,10 @@ final class TwinLab extends SiteLab {
     boolean frozen;
     private boolean ledgerUp = true;
     private boolean linkTold;
-    private final Map<Server, Long> permits = new HashMap<>();
+
+    /** A server that it promoted stays here, and follows nobody, until the lock is dropped. */
+    final Map<Server, Long> permits = new HashMap<>();
+
     private final Deque<SiteEvent> inbox = new ArrayDeque<>();
     private final Deque<SiteEvent> missed = new ArrayDeque<>();
     private int runs;

@@ -20,6 +20,7 @@ import dev.mpp.core.plan.TwinLab.Instance;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -102,6 +103,18 @@ final class TwinTest {
     b.event(new SiteEvent.OperatorTwin("ann", "back"));
     actsAfter(500, a);
     noOutage();
+  }
+
+  @Test
+  void whatItOpenedMayFollowTheServerThatTheOtherHasOpenedSince() {
+    a.event(new SiteEvent.OperatorTwin("ann", "away"));
+    actsAfter(5000, b);
+    var active = NodeOverride.parse("state", "ACTIVE");
+    b.event(new SiteEvent.OperatorOverride(S, SECOND, active, 0, 0, "ann", ""));
+    actsAfter(10_000, b);
+    b.event(new SiteEvent.OperatorTwin("ann", "back"));
+    actsAfter(500, a);
+    assertEquals(Set.of(lab.server(SECOND)), a.permits.keySet());
   }
 
   @Test

@@ -156,7 +156,10 @@ public interface MySqlServer extends AutoCloseable {
     holdDeadManUntil(nanos);
   }
 
-  /** Gives the dead-man lock up at once. Never blocks longer than the poll time-out. */
+  /**
+   * Gives the dead-man lock up at once, and with it a promotion. Never blocks longer than the poll
+   * time-out.
+   */
   default void dropDeadMan() {}
 
   /**

@@ -157,6 +157,10 @@ abstract class ChainContract extends RealServers {
     fence(2);
     follow(2, 1);
     writes(1, 121, 2);
+
+    server(2).prepare();
+    server(2).dropDeadMan(); // the site's other instance has closed it
+    follow(2, 1);
   }
 
   @Test

@@ -1,8 +1,12 @@
 package dev.mpp.node.mysql;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
+import java.sql.Connection;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 
 /** With MariaDB. */
@@ -38,6 +42,23 @@ class MariaDbReplicationTest extends ReplicationContract {
     one.awaitAllOf(two);
     assertEquals(2, first.count("app.t WHERE v IN (1, 2)"));
     assertEquals("", one.replication().error());
+  }
+
+  /** A routine look may have it for longer than the order to stop is waited for. */
+  @Test
+  void anOpeningStopsReplicationThoughMppsSessionIsTaken() throws Exception {
+    two.startReplication();
+    two.prepare();
+    var opened = new FutureTask<>(() -> two.open(1));
+    try (Connection backup = second.root()) {
+      Rows.query(backup, "LOCK TABLES mpp.armed WRITE");
+      Thread.startVirtualThread(() -> two.perform(new ServerCommand.Release(), BUDGET));
+      await("it is taken", () -> second.sessions("USER = 'mpp' AND STATE LIKE '%lock'") > 0);
+      Thread.startVirtualThread(opened);
+      letPass(seconds(1));
+    }
+    opened.get();
+    assertFalse(two.replication().applierRunning());
   }
 
   @Override

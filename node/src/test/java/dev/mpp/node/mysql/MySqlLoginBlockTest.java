@@ -61,6 +61,21 @@ class MySqlLoginBlockTest extends LoginBlockContract {
 
   @Test
   void offlineModeWaitsForTheReplicas() throws Exception {
+    fencedWhileAReplicaRead("DO 0");
+    await("MPP asks again by itself", () -> db.shows("@@global.offline_mode"));
+    promote();
+    assertEquals("0", offline());
+  }
+
+  /** The fence was that of another site, or of the site's other instance. */
+  @Test
+  void butNotOnAServerThatAnotherProcessHasOpenedSince() throws Exception {
+    fencedWhileAReplicaRead("SET GLOBAL read_only = 0");
+    letPass(seconds(6));
+    assertEquals("0", offline());
+  }
+
+  private void fencedWhileAReplicaRead(String meanwhile) throws Exception {
     manage(OFFLINE);
     promote();
     try (ServerProcess replica = start(42);
@@ -76,11 +91,9 @@ class MySqlLoginBlockTest extends LoginBlockContract {
       Done fence = fence();
       assertContains(fence.detail(), "a replica reads here");
       assertEquals("0", offline());
+      db.run(meanwhile);
     }
     // Its session here is noticed to be gone at the next heartbeat only.
     db.run("KILL " + db.ask(READERS));
-    await("MPP asks again by itself", () -> db.shows("@@global.offline_mode"));
-    promote();
-    assertEquals("0", offline());
   }
 }

@@ -36,6 +36,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * A server of either family, over the sessions of {@link ServerLinks}; on an ACTIVE server one more
@@ -324,10 +325,11 @@ final class ControlledServer implements MySqlServer {
         log.info("{}: {}", address(), logins.offline());
       }
       logins.look();
-      if (fence.unfinished() && s.standsBy()) {
-        long until = s.clock.getAsLong() + KEEP_EVERY.toNanos();
-        log.info("{}: fenced{}", address(), fence.stopForeign(until));
-      }
+    }
+    if (fence.unfinished() && !s.promoted()) { // also of another site's server, which is not polled
+      String said = fence.stopForeign(s.clock.getAsLong() + KEEP_EVERY.toNanos());
+      log.atLevel(fence.unfinished() ? Level.DEBUG : Level.INFO)
+          .log("{}: fenced{}", address(), said);
     }
   }
 
@@ -496,6 +498,7 @@ final class ControlledServer implements MySqlServer {
 
   @Override
   public void dropDeadMan() {
+    s.promotion.set(0);
     s.lock.release();
   }
 

@@ -38,7 +38,7 @@ final class LoginBlock {
           + " FROM mpp.blocked";
 
   private static final String OFFLINE =
-      "SELECT @@global.offline_mode AS off, (SELECT COUNT(*) FROM"
+      "SELECT @@global.offline_mode AS off, @@global.read_only AS closed, (SELECT COUNT(*) FROM"
           + " information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%') AS replicas";
 
   private static final String NOT_YET = "offline_mode not set yet: a replica reads here";
@@ -142,6 +142,9 @@ final class LoginBlock {
       return "fence.offline-mode means nothing here: MariaDB has no offline_mode";
     }
     Map<String, String> row = Rows.row(c, OFFLINE);
+    if (!Rows.on(row, "closed")) {
+      return "offline_mode not set: the server is open again"; // maybe by another process
+    }
     if (Rows.on(row, "off")) {
       return "offline_mode is on";
     }

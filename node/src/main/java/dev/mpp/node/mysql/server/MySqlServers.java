@@ -95,7 +95,12 @@ public final class MySqlServers {
     private void leave(MySqlServer before, boolean managedNow) {
       if (!managedNow) {
         Done released = before.perform(new ServerCommand.Release(), RELEASE);
-        log.info("{}: let go: {}", address(), released.detail());
+        if (released.ok()) {
+          log.info("{}: let go: {}", address(), released.detail());
+        } else {
+          String remedy = "CALL mpp.disarm() there, or its dead-man may close it when it is opened";
+          log.warn("{}: let go, but not disarmed: {}: {}", address(), released.detail(), remedy);
+        }
       }
       synchronized (polling) {
         before.close();

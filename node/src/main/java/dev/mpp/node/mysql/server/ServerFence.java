@@ -5,6 +5,7 @@ import dev.mpp.node.mysql.MySqlServer.Done;
 import dev.mpp.node.mysql.MySqlServer.Done.Outcome;
 import dev.mpp.node.mysql.sql.Deeds;
 import dev.mpp.node.mysql.sql.LinkException;
+import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.statements.Channel;
 import dev.mpp.node.mysql.statements.Fencing.Look;
 import java.sql.Connection;
@@ -156,7 +157,8 @@ final class ServerFence {
         Channel.all(c, s.dialect()).stream()
             .filter(channel -> channel.receives() || channel.applies())
             .toList();
-    if (running.isEmpty() || !running.stream().allMatch(Channel::foreign)) {
+    boolean foreign = !running.isEmpty() && running.stream().allMatch(Channel::foreign);
+    if (!foreign || !Rows.isSet(c, "read_only")) { // another process may have opened it since
       return "";
     }
     Deeds.replicate(c, "stop all");

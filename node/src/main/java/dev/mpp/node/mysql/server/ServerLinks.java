@@ -64,9 +64,10 @@ final class ServerLinks implements AutoCloseable {
 
   /**
    * Whether the server is being promoted, or was: from the beginning of a promotion to the next
-   * fence. An order to follow that was on its way when the promotion began must not start a
-   * receiver on a server that becomes the source. A fence clears it as it is ordered, and a
-   * promotion that runs later does not set it again: each has a mark of its own, 0 is none.
+   * fence, or until the dead-man's lock is dropped: the site's other instance may have fenced. An
+   * order to follow that was on its way when the promotion began must not start a receiver on a
+   * server that becomes the source. A fence clears it as it is ordered, and a promotion that runs
+   * later does not set it again: each has a mark of its own, 0 is none.
    */
   final AtomicLong promotion = new AtomicLong();
 

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
@@ -230,15 +231,23 @@ final class ServerOpening {
    * @param order that stops the receivers
    */
   private void stop(String order, long deadline) throws LinkException {
-    try {
-      long patience = Math.min(deadline, s.clock.getAsLong() + PATIENCE);
-      s.admin.run(patience, c -> Deeds.replicate(c, order));
-      return;
-    } catch (LinkException e) {
-      if (e.kind() != LinkException.Kind.TIMEOUT) {
-        throw e;
+    AtomicBoolean sent = new AtomicBoolean(); // not while the session is taken, or being made
+    while (!sent.get()) {
+      try {
+        s.admin.run(
+            Math.min(deadline, s.clock.getAsLong() + PATIENCE),
+            c -> {
+              sent.set(true);
+              Deeds.replicate(c, order);
+            });
+        return;
+      } catch (LinkException e) {
+        boolean over = s.clock.getAsLong() >= deadline || Thread.currentThread().isInterrupted();
+        if (over || e.kind() != LinkException.Kind.TIMEOUT) {
+          throw e;
+        }
+        // The session is given up; the server goes on with the statement.
       }
-      // The session is given up; the server goes on with the statement.
     }
     while (!s.admin.call(deadline, c -> stopped(c, Channel.all(c, s.dialect())))) {
       if (s.clock.getAsLong() + STOPPING >= deadline) {

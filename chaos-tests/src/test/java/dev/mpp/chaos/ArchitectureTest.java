@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_596,
+          "core", 20_597,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_698,
+          "node", 52_713,
           "deploy", 3_299,
-          "chaos-tests", 18_141,
+          "chaos-tests", 18_143,
           "lab", 795,
           "testkit", 555);
 

@@ -166,9 +166,11 @@ public sealed interface SiteCommand {
 
   /**
    * Take the dead-man lock from the site's other instance, which acts no more: its session is ended
-   * if it still holds it. Held until that instant.
+   * if it still holds it. Held until that instant. The server is this process's from then on, as if
+   * it had opened it in that epoch.
    */
-  record TakeDeadMan(ServiceName service, NodeAddress node, long until) implements SiteCommand {}
+  record TakeDeadMan(ServiceName service, NodeAddress node, long until, long epoch)
+      implements SiteCommand {}
 
   record DropDeadMan(ServiceName service, NodeAddress node) implements SiteCommand {}
 

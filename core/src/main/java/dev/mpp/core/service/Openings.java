@@ -657,6 +657,6 @@ public final class Openings {
   /** The lock that another process holds becomes this one's. */
   void takeLock(NodeAddress node, StepContext turn) {
     lockIsCurrent();
-    turn.add(new SiteCommand.TakeDeadMan(state.name(), node, heldUntil));
+    turn.add(new SiteCommand.TakeDeadMan(state.name(), node, heldUntil, state.entry().epoch()));
   }
 }

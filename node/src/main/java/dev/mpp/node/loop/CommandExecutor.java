@@ -126,7 +126,10 @@ public final class CommandExecutor implements AutoCloseable {
         change(c.service(), c.node(), c.commandId(), wait, CHANGE);
       }
       case SiteCommand.HoldDeadMan h -> at(h.node(), s -> s.holdDeadManUntil(h.until()));
-      case SiteCommand.TakeDeadMan t -> at(t.node(), s -> s.takeDeadManUntil(t.until()));
+      case SiteCommand.TakeDeadMan t -> {
+        var as = new ServerCommand.Adopt(t.service().name(), t.epoch(), self.name());
+        at(t.node(), s -> s.takeDeadManUntil(t.until(), as));
+      }
       case SiteCommand.DropDeadMan d -> at(d.node(), MySqlServer::dropDeadMan);
       case SiteCommand.Repaired r ->
           at(r.node(), s -> s.perform(new ServerCommand.Repaired(), CHANGE));

@@ -151,8 +151,10 @@ public interface MySqlServer extends AutoCloseable {
   /**
    * As {@link #holdDeadManUntil}; if another session of this account holds the lock it is ended.
    * Only for the successor of the process that held it: the server stays writable all the while.
+   *
+   * @param as by which its dead-man is armed again, should somebody drop the schema
    */
-  default void takeDeadManUntil(long nanos) {
+  default void takeDeadManUntil(long nanos, ServerCommand.Adopt as) {
     holdDeadManUntil(nanos);
   }
 

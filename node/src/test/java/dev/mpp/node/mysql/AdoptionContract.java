@@ -68,9 +68,20 @@ abstract class AdoptionContract extends RealServers {
   /**
    * It takes the dead-man with it, and the one that prepare makes sleeps until somebody arms it.
    */
-  @Test
-  void whenTheSchemaOfMppIsDroppedItIsSaidAndTheDeadManIsArmedAgain() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void whenTheSchemaOfMppIsDroppedItIsSaidAndTheDeadManIsArmedAgain(boolean bySuccessor)
+      throws Exception {
     adopt();
+    if (bySuccessor) { // after mpp restart, or from the site's other instance
+      server.does(new ServerCommand.Tolerate(BUDGET));
+      server.close();
+      server = manage(db);
+      var as = new ServerCommand.Adopt("orders", 99, "site1");
+      server.mpp.takeDeadManUntil(System.nanoTime() + seconds(600).toNanos(), as);
+      await(
+          "it has the lock", () -> db.ask("SELECT COUNT(grace_until) FROM mpp.armed").equals("0"));
+    }
     db.run("DROP DATABASE mpp");
     await(
         "it is said",
@@ -201,8 +212,8 @@ abstract class AdoptionContract extends RealServers {
           "the new process ends it",
           () -> db.ask("SELECT COUNT(grace_until) FROM mpp.armed").equals("0"));
       writer.awaitWrites(5);
-      server.does(new ServerCommand.Tolerate(seconds(4)));
       long from = System.nanoTime();
+      server.does(new ServerCommand.Tolerate(seconds(4)));
       server.close();
       await("the dead-man fences", db::isFenced);
       long millis = (System.nanoTime() - from) / 1_000_000;

@@ -194,10 +194,16 @@ abstract class ChainContract extends RealServers {
     servers(2);
     promote(1, 1);
     follow(2, 1);
+    Managed passive = managed(process(2).manage(POLL));
+    process(2).run("SET GLOBAL read_only = 0"); // as when the other instance had it ACTIVE
+    passive.facts();
+    process(2).run(process(2).setReadOnly());
+    passive.facts();
     Connection backup = keep(process(2).app());
     Rows.query(backup, "START TRANSACTION WITH CONSISTENT SNAPSHOT");
     process(2).tell("STOP SLAVE SQL_THREAD");
     managed(process(2).manage(POLL)).fence();
+    passive.fence();
     Rows.query(backup, "SELECT * FROM app.t");
 
     process(2).run(either("DO 0", "SET GLOBAL super_read_only = 0")); // as mpp mysql prepare does

@@ -218,6 +218,7 @@ abstract class HeartbeatContract extends RealServers {
         "it acknowledges",
         f -> f.semiSync().clients() == 1 && f.vitals().commits().outcome() == Outcome.DONE);
     second.freeze();
+    keep(second::thaw);
     long start = System.nanoTime();
     Commits waits = server.awaitCommits(Outcome.WAITS_FOR_REPLICA);
     Figures.since("frozen replica: seen after", start);

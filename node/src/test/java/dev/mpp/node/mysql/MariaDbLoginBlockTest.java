@@ -1,6 +1,5 @@
 package dev.mpp.node.mysql;
 
-import dev.mpp.node.mysql.MySqlServer.Done;
 import dev.mpp.node.mysql.account.FenceOptions;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -11,9 +10,7 @@ class MariaDbLoginBlockTest extends LoginBlockContract {
   @Test
   void offlineModeIsSaidToMeanNothing() throws Exception {
     manage(new FenceOptions(List.of(), true));
-    promote();
-    Done fence = fence();
-    assertContains(fence.detail(), "MariaDB has no offline_mode");
+    fencedWith("MariaDB has no offline_mode");
     promote();
   }
 }

@@ -370,6 +370,7 @@ abstract class ServerContract extends RealServers {
   @Test
   void aFrozenServerCostsAPollNoMoreThanItsTimeout() throws Exception {
     db.freeze();
+    keep(db::thaw);
     long worst = 0;
     for (int i = 0; i < 6; i++) {
       long start = System.nanoTime();

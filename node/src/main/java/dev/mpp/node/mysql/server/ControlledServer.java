@@ -77,7 +77,7 @@ final class ControlledServer implements MySqlServer {
   private final AtomicLong lastMark = new AtomicLong();
 
   /**
-   * By which it became ACTIVE, as long as it is. Changed under {@code arming}, as the dead-man is.
+   * By which it became ACTIVE, as long as it is. Ended under {@code arming}, as the dead-man is.
    */
   private volatile ServerCommand.@Nullable Adopt active;
 
@@ -145,9 +145,7 @@ final class ControlledServer implements MySqlServer {
       s.semiSync = facts.semiSync();
       s.readOnly = facts.readOnly();
       fence.met(false);
-      if (facts.access() == ServerFacts.Access.ALL) {
-        fence.sawOpen();
-      }
+      fence.polled(facts);
       if (!s.up) {
         s.up = true;
         keepNow.run();
@@ -253,7 +251,10 @@ final class ControlledServer implements MySqlServer {
     try {
       ServerCommand.Adopt by = active;
       String armed = "SELECT 1 FROM mpp.armed";
-      if (by == null || !s.promoted() || s.admin.within(ARMING, c -> Rows.any(c, armed))) {
+      if (by == null
+          || s.lock.id() == 0
+          || !s.promoted()
+          || s.admin.within(ARMING, c -> Rows.any(c, armed))) {
         return;
       }
       Done again = opening.adopt(by, false, s.clock.getAsLong() + ARMING.toNanos());
@@ -410,6 +411,7 @@ final class ControlledServer implements MySqlServer {
         Done d = opening.adopt(a, true, deadline);
         unmark(mark, d.ok());
         if (d.ok()) {
+          fence.sawOpen();
           active(a);
         }
         yield d;
@@ -492,7 +494,10 @@ final class ControlledServer implements MySqlServer {
   }
 
   @Override
-  public void takeDeadManUntil(long nanos) {
+  public void takeDeadManUntil(long nanos, ServerCommand.Adopt as) {
+    s.promotion.set(lastMark.incrementAndGet());
+    active = as; // who arms it just now may take seconds, and this must not wait
+    fence.sawOpen();
     s.lock.takeUntil(nanos);
   }
 

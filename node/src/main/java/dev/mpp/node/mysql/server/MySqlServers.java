@@ -156,8 +156,8 @@ public final class MySqlServers {
     }
 
     @Override
-    public void takeDeadManUntil(long nanos) {
-      now.takeDeadManUntil(nanos);
+    public void takeDeadManUntil(long nanos, ServerCommand.Adopt as) {
+      now.takeDeadManUntil(nanos, as);
     }
 
     @Override

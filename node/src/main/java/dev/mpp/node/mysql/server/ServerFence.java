@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql.server;
 
+import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.mysql.MySqlServer.Done;
 import dev.mpp.node.mysql.MySqlServer.Done.Outcome;
@@ -66,8 +67,11 @@ final class ServerFence {
   private Future<?> pending = CompletableFuture.completedFuture(true);
   private volatile boolean unfinished;
 
-  /** It was seen open, and no fence has ended its clients since. */
+  /** It was open, and no fence has ended its clients since. */
   private volatile boolean wasOpen;
+
+  /** As polls tell that. Once it follows again it was closed by another process. */
+  private volatile boolean seenOpen;
 
   /** Since when every attempt to reach it, polls included, was told that nothing listens there. */
   private volatile @Nullable Long refusedSince;
@@ -86,7 +90,11 @@ final class ServerFence {
     }
   }
 
-  /** A poll has seen it writable, or it was opened. */
+  void polled(ServerFacts facts) {
+    seenOpen = facts.access() == ServerFacts.Access.ALL || (seenOpen && !facts.receives());
+  }
+
+  /** This process has opened it, or has taken it over open. */
   void sawOpen() {
     wasOpen = true;
   }
@@ -101,6 +109,8 @@ final class ServerFence {
    * @param released its site has given the role up: one refusal is enough
    */
   synchronized Done fence(long start, long deadline, boolean released) {
+    wasOpen |= seenOpen;
+    seenOpen = false;
     return new Attempt(start, deadline, released).run();
   }
 

@@ -46,12 +46,12 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_597,
+          "core", 20_598,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_713,
+          "node", 52_721,
           "deploy", 3_299,
-          "chaos-tests", 18_143,
+          "chaos-tests", 18_141,
           "lab", 795,
           "testkit", 555);
 

@@ -129,7 +129,7 @@ public final class Demo {
   public static void reset(Folder folder) throws IOException {
     try (Closeable _ = claim(folder, new Console())) {
       Site.DEMO.forEach(site -> Folder.wipe(folder.resolve(site.label())));
-      List.of("secrets", "bootstrapped", "port-offset", "servers")
+      List.of("secrets", "bootstrapped", "port-offset", "servers", "known-servers")
           .forEach(name -> Folder.wipe(folder.resolve(name)));
     }
   }

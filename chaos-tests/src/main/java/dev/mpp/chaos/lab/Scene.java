@@ -48,10 +48,9 @@ public record Scene(Deployment lab, Load load, Site active, Site leader, int tur
       load.ease(false);
     }
 
-    Optional<Place> active = whole ? load.active() : Optional.empty();
-    if (active.isEmpty() && whole) {
-      return begin(lab, load, turn, seed); // a probe was late just now
-    } else if (active.isEmpty()) {
+    // One probe may be late.
+    Optional<Place> active = whole ? load.active().or(load::active) : Optional.empty();
+    if (active.isEmpty()) {
       throw new Trouble(
           "the deployment did not become whole within %d s: %s; %s"
               .formatted(LIMIT.toSeconds(), load.complaint(), lab.missing().orElse("")),

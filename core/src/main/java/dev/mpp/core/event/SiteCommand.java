@@ -167,7 +167,7 @@ public sealed interface SiteCommand {
   /**
    * Take the dead-man lock from the site's other instance, which acts no more: its session is ended
    * if it still holds it. Held until that instant. The server is this process's from then on, as if
-   * it had opened it in that epoch.
+   * it had opened it in that epoch; 0 while it is let go, when nobody arms it again.
    */
   record TakeDeadMan(ServiceName service, NodeAddress node, long until, long epoch)
       implements SiteCommand {}

@@ -657,6 +657,7 @@ public final class Openings {
   /** The lock that another process holds becomes this one's. */
   void takeLock(NodeAddress node, StepContext turn) {
     lockIsCurrent();
-    turn.add(new SiteCommand.TakeDeadMan(state.name(), node, heldUntil, state.entry().epoch()));
+    long epoch = state.unmanage.due() ? 0 : state.entry().epoch();
+    turn.add(new SiteCommand.TakeDeadMan(state.name(), node, heldUntil, epoch));
   }
 }

@@ -95,6 +95,7 @@ abstract class AdoptionContract extends RealServers {
         "it works again",
         () -> server.poll() instanceof Poll.Answered a && a.facts().deadMan() && armed());
     assertFalse(db.shows("@@global.read_only"), "it took writes all the while");
+    assertEquals(bySuccessor ? "99" : "1", db.ask("SELECT MAX(epoch) FROM mpp.canary"));
     server.dropDeadMan();
     await("it closes itself", db::isFenced);
   }

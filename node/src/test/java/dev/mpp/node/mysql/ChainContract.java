@@ -195,9 +195,11 @@ abstract class ChainContract extends RealServers {
     promote(1, 1);
     follow(2, 1);
     Managed passive = managed(process(2).manage(POLL));
+    server(2).stopReplication();
     process(2).run("SET GLOBAL read_only = 0"); // as when the other instance had it ACTIVE
     passive.facts();
     process(2).run(process(2).setReadOnly());
+    follow(2, 1);
     passive.facts();
     Connection backup = keep(process(2).app());
     Rows.query(backup, "START TRANSACTION WITH CONSISTENT SNAPSHOT");

@@ -1,5 +1,6 @@
 package dev.mpp.node.mysql;
 
+import dev.mpp.node.mysql.MySqlServer.Done;
 import dev.mpp.node.mysql.account.FenceOptions;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -10,7 +11,9 @@ class MariaDbLoginBlockTest extends LoginBlockContract {
   @Test
   void offlineModeIsSaidToMeanNothing() throws Exception {
     manage(new FenceOptions(List.of(), true));
-    fencedWith("MariaDB has no offline_mode");
+    promote();
+    Done fence = fence();
+    assertContains(fence.detail(), "MariaDB has no offline_mode");
     promote();
   }
 }

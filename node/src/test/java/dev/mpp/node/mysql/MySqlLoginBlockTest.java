@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.mpp.node.mysql.MySqlServer.Done;
 import dev.mpp.node.mysql.MySqlServer.Poll;
 import dev.mpp.node.mysql.account.FenceOptions;
 import dev.mpp.node.mysql.sql.ServerProcess;
@@ -87,7 +88,8 @@ class MySqlLoginBlockTest extends LoginBlockContract {
               other.poll() instanceof Poll.Answered
                   && other.perform(new ServerCommand.StartReplication(), seconds(2)).ok()
                   && !db.ask(READERS).isEmpty());
-      fencedWith("a replica reads here");
+      Done fence = fence();
+      assertContains(fence.detail(), "a replica reads here");
       assertEquals("0", offline());
       db.run(meanwhile);
     }

@@ -496,7 +496,10 @@ final class ControlledServer implements MySqlServer {
   @Override
   public void takeDeadManUntil(long nanos, ServerCommand.Adopt as) {
     s.promotion.set(lastMark.incrementAndGet());
-    active = as; // who arms it just now may take seconds, and this must not wait
+    active =
+        as.epoch() == 0
+            ? null
+            : as; // who arms it just now may take seconds, and this must not wait
     fence.sawOpen();
     s.lock.takeUntil(nanos);
   }

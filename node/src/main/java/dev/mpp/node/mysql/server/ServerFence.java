@@ -70,8 +70,13 @@ final class ServerFence {
   /** It was open, and no fence has ended its clients since. */
   private volatile boolean wasOpen;
 
-  /** As polls tell that. Once it follows again it was closed by another process. */
+  /** As polls tell that; until its receiver is started, by a process that has fenced it. */
   private volatile boolean seenOpen;
+
+  private volatile boolean received;
+
+  /** Until then what a fence left undone is also tried at a server that is not polled. */
+  private volatile long pursuedUntil;
 
   /** Since when every attempt to reach it, polls included, was told that nothing listens there. */
   private volatile @Nullable Long refusedSince;
@@ -91,7 +96,9 @@ final class ServerFence {
   }
 
   void polled(ServerFacts facts) {
-    seenOpen = facts.access() == ServerFacts.Access.ALL || (seenOpen && !facts.receives());
+    boolean started = facts.receives() && !received;
+    received = facts.receives();
+    seenOpen = facts.access() == ServerFacts.Access.ALL || (seenOpen && !started);
   }
 
   /** This process has opened it, or has taken it over open. */
@@ -111,6 +118,7 @@ final class ServerFence {
   synchronized Done fence(long start, long deadline, boolean released) {
     wasOpen |= seenOpen;
     seenOpen = false;
+    pursuedUntil = start + Duration.ofMinutes(1).toNanos();
     return new Attempt(start, deadline, released).run();
   }
 
@@ -157,9 +165,9 @@ final class ServerFence {
     }
   }
 
-  /** The last {@link #stopForeign} did not come to its end. */
+  /** The last {@link #stopForeign} did not come to its end, and it is worth another try. */
   boolean unfinished() {
-    return unfinished;
+    return unfinished && (s.up || s.clock.getAsLong() - pursuedUntil < 0);
   }
 
   private String stopForeign(Connection c) throws SQLException {

@@ -49,7 +49,7 @@ class ArchitectureTest {
           "core", 20_598,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_721,
+          "node", 52_722,
           "deploy", 3_299,
           "chaos-tests", 18_141,
           "lab", 795,

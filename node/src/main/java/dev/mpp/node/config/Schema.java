@@ -80,7 +80,7 @@ public final class Schema {
       election.min | 100ms..1m | 1s; fast 500ms; wan 2s | yes | lower bound of the Raft election time-out
       election.max | 100ms..1m | 2s; fast 1s; wan 4s | yes | upper bound of the Raft election time-out
       dead-man.timeout | whole seconds 1s..1m | 2s; wan 4s | yes | silence of MPP after which the dead-man on the server acts
-      dead-man.period | 100ms..10s | 1s | yes | how often the dead-man looks
+      dead-man.period | 1s..10s | 1s | yes | how often the dead-man looks
       dead-man.kill-budget | 100ms..1m | 1s | yes | what the dead-man needs to end the writes
       services | list | required | pair | what applications connect to, and the servers behind it
       services[].name | service name | once | yes | the name that applications connect to, fully qualified and within `dns.zone`

@@ -189,7 +189,8 @@ public final class TraitsWatch extends Rounds {
   private void strands(NodeSnapshot now, long at) {
     int newest = board.news();
     for (NodeSnapshot.Service s : now.services()) {
-      if (now.activeServer(s.name(), at).filter(a -> a.site().equals(site)).isEmpty()) {
+      if (now.local().passive()
+          || now.activeServer(s.name(), at).filter(a -> a.site().equals(site)).isEmpty()) {
         strands.remove(s.name());
       } else if (newest != compared || !strands.containsKey(s.name())) {
         Map<SiteId, String> next = Standby.strands(now.standbys(s.name(), at, board));

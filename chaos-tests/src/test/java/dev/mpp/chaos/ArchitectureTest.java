@@ -46,10 +46,10 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_598,
+          "core", 20_657,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_722,
+          "node", 52_826,
           "deploy", 3_299,
           "chaos-tests", 18_141,
           "lab", 795,

@@ -20,6 +20,7 @@ import java.util.Set;
  * @param sentWallMillis of its own clock, with which the ends of overrides are compared
  * @param busy services in which a promotion, a fence or a release was under way
  * @param floors of nodes whose status is held down
+ * @param unfenced see {@link dev.mpp.core.model.Kept#unfenced()}
  */
 public record InstanceState(
     SiteView view,
@@ -30,13 +31,15 @@ public record InstanceState(
     long sequence,
     long sentWallMillis,
     Set<ServiceName> busy,
-    List<Floor> floors) {
+    List<Floor> floors,
+    Set<NodeAddress> unfenced) {
 
   /** A status that is held whatever the polls say. */
   public record Floor(ServiceName service, NodeAddress node, Status floor) {}
 
   public InstanceState {
     busy = Set.copyOf(busy);
+    unfenced = Set.copyOf(unfenced);
     floors = List.copyOf(floors);
   }
 

@@ -19,6 +19,8 @@ import java.util.TreeMap;
  * @param active what it had executed as ACTIVE, while nobody was ACTIVE after it
  * @param onDisk whether that was on its disk for certain: no crash takes any of it
  * @param wallMillis when it had that, by the clock of its site; for display
+ * @param unfenced it may have been writable, is silent, and its dead-man has had its time: its
+ *     fence and the operator's hooks are still owed
  */
 public record Kept(
     Map<Doubt, String> doubts,
@@ -26,8 +28,9 @@ public record Kept(
     List<NodeAddress> untold,
     Optional<GtidSet> active,
     boolean onDisk,
-    long wallMillis) {
-  public static final Kept NOTHING = new Kept(Map.of(), "", List.of(), Optional.empty(), false, 0);
+    long wallMillis,
+    boolean unfenced) {
+  public static final Kept NOTHING = parse("");
 
   public Kept {
     doubts = Collections.unmodifiableMap(new TreeMap<>(doubts));
@@ -35,15 +38,19 @@ public record Kept(
   }
 
   public Kept with(Map<Doubt, String> others, String harmlessNow) {
-    return new Kept(others, harmlessNow, untold, active, onDisk, wallMillis);
+    return new Kept(others, harmlessNow, untold, active, onDisk, wallMillis, unfenced);
   }
 
   public Kept untold(List<NodeAddress> servers) {
-    return new Kept(doubts, harmless, servers, active, onDisk, wallMillis);
+    return new Kept(doubts, harmless, servers, active, onDisk, wallMillis, unfenced);
   }
 
   public Kept active(Optional<GtidSet> executed, boolean certain, long at) {
-    return new Kept(doubts, harmless, untold, executed, certain, at);
+    return new Kept(doubts, harmless, untold, executed, certain, at, unfenced);
+  }
+
+  public Kept unfenced(boolean owed) {
+    return new Kept(doubts, harmless, untold, active, onDisk, wallMillis, owed);
   }
 
   /** A line for each thing; empty for nothing. */
@@ -52,6 +59,9 @@ public record Kept(
     doubts.forEach((doubt, by) -> lines.add(doubt + " " + by.replace('\n', ' ')));
     if (!harmless.isEmpty()) {
       lines.add("harmless " + harmless);
+    }
+    if (unfenced) {
+      lines.add("unfenced");
     }
     untold.forEach(server -> lines.add("untold " + server));
     active.ifPresent(a -> lines.add((onDisk ? "stored " : "active ") + wallMillis + " " + a));
@@ -73,12 +83,14 @@ public record Kept(
     String harmless = "";
     GtidSet active = null;
     boolean certain = false;
+    boolean unfenced = false;
     long at = 0;
     for (String line : text.lines().toList()) {
       String[] part = line.split(" ", 3);
       String rest = line.substring(part[0].length()).strip();
       switch (part[0]) {
         case "harmless" -> harmless = rest;
+        case "unfenced" -> unfenced = true;
         case "untold" -> untold.add(NodeAddress.parse(rest));
         case "active", "stored" -> {
           certain = part[0].equals("stored");
@@ -90,6 +102,6 @@ public record Kept(
       }
     }
     GtidSet had = active instanceof MariaDbGtidSet m ? m.withGaps(gaps) : active;
-    return new Kept(doubts, harmless, untold, Optional.ofNullable(had), certain, at);
+    return new Kept(doubts, harmless, untold, Optional.ofNullable(had), certain, at, unfenced);
   }
 }

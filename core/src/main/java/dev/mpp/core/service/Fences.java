@@ -163,6 +163,7 @@ final class Fences {
   /** Pursues every fence until it is verified, by the server, a hook, or its dead-man's time. */
   void pursue(StepContext turn) {
     for (NodeTrack t : state.tracks()) {
+      state.memory.unfenced(t.address, rests(t, turn.now()), turn);
       if (!t.fence.isPending() || isActiveOf(t, turn)) {
         continue;
       }
@@ -181,6 +182,17 @@ final class Fences {
       }
       t.fence.pursue(turn, state.ids);
     }
+  }
+
+  /** Its fence is pending and nothing waits for that: another process could go on with it. */
+  boolean rests(NodeTrack t, long now) {
+    return t.fence.deadManPassed(now)
+        && (t.trouble != null || t.facts().isEmpty())
+        && t.fence.ofWriter()
+        && t.deadManKnown()
+        && !t.staysOpen()
+        && !t.writableInFlight
+        && !state.pending(t.address, PoolState.Pending.FENCING);
   }
 
   /**

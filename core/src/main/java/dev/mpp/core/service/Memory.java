@@ -224,6 +224,14 @@ public final class Memory {
     all.put(node, of(node).with(doubts, shown.harmless()).untold(shown.untold()));
   }
 
+  /** See {@link Kept#unfenced()}. */
+  public void unfenced(NodeAddress node, boolean owed, StepContext turn) {
+    if (of(node).unfenced() != owed) {
+      all.put(node, of(node).unfenced(owed));
+      boolean unused = write(node, turn);
+    }
+  }
+
   // ---- what it had as ACTIVE ------------------------------------------------------------------
 
   /** This site's server is ACTIVE, and has that now; noted once a minute. */

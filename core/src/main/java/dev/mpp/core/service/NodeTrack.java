@@ -22,7 +22,7 @@ public final class NodeTrack {
           + " event_scheduler=ON); a server without one is never made writable";
 
   /** An answer may be that old when it is taken. */
-  private static final long POLL_AT_MOST = 1_000_000_000L;
+  static final long POLL_AT_MOST = 1_000_000_000L;
 
   public final NodeAddress address;
   public final PendingFence fence;

@@ -84,6 +84,18 @@ public final class PendingFence {
     begin(why, false, turn);
   }
 
+  /** As the process before this one left it: its dead-man has had its time. */
+  void inherit(StepContext turn) {
+    begin("it was silent when the process before this one fenced it", true, turn);
+    since -= deadMan + NodeTrack.POLL_AT_MOST; // the first poll that shows it writable counts
+    othersUntil = LeaseClock.NEVER;
+  }
+
+  /** Whether the server may have been writable when the duty began. */
+  boolean ofWriter() {
+    return writer;
+  }
+
   private void begin(String why, boolean mayWrite, StepContext turn) {
     if (isPending) {
       writer |= mayWrite;

@@ -28,6 +28,9 @@ import java.util.Set;
  * ends otherwise                          are fenced
  * </pre>
  *
+ * <p>Who inherits the role also goes on with each fence that {@link Fences#rests rests}, and with
+ * its hooks. Who knows nothing runs no hook: that server may have been mended long ago.
+ *
  * <p>Over a restart the ACTIVE server stays writable. The order is what makes it safe:
  *
  * <pre>
@@ -163,6 +166,9 @@ public final class Succession {
         state.openings.takeLock(t.address, turn);
       } else if (left.opensUntil() != LeaseClock.NEVER && state.hadActive()) {
         t.fence.request("the other instance may have made it writable", turn);
+      } else if (role && state.memory.of(t.address).unfenced()) {
+        t.fence.inherit(turn);
+        t.deadManInherited = true;
       } else if (left.what() == Bequest.What.INSTANCE) {
         // If this process promoted it when it acted last, it would follow nobody.
         turn.add(new SiteCommand.DropDeadMan(state.name(), t.address));
@@ -216,6 +222,11 @@ public final class Succession {
             && state.pool().nodes().stream().allMatch(n -> n.pending() == PoolState.Pending.NONE);
     if (!g.serving() || active().isEmpty() || !still) {
       return Optional.of("a change of its servers is under way");
+    }
+    for (NodeTrack t : state.tracks()) {
+      if (t.staysOpen() || t.fence.hookRuns() || (t.fence.ofWriter() && t.fence.waits(now))) {
+        return Optional.of(t.address + " is being fenced");
+      }
     }
     if (!state.lease.fresh(now)) {
       return Optional.of("its lease was not renewed lately");
@@ -274,7 +285,11 @@ public final class Succession {
   public boolean still(long now) {
     return settled(now)
         && !state.fences.hookRunsElsewhere()
-        && state.tracks().stream().noneMatch(t -> t.fence.isPending() || t.fence.hookRuns());
+        && !state.evidence.silent()
+        && !state.openings.waits()
+        && state.tracks().stream()
+            .noneMatch(
+                t -> t.fence.hookRuns() || (t.fence.isPending() && !state.fences.rests(t, now)));
   }
 
   // ---- a planned restart --------------------------------------------------------------------

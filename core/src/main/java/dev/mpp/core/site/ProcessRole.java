@@ -10,6 +10,7 @@ import dev.mpp.core.lease.LeaseClock;
 import dev.mpp.core.lease.LeaseTiming;
 import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.model.Answer;
+import dev.mpp.core.model.NodeAddress;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -219,8 +220,13 @@ final class ProcessRole {
     }
     List<InstanceState.Floor> floors = new ArrayList<>();
     Set<ServiceName> busy = new HashSet<>();
+    Set<NodeAddress> unfenced = new HashSet<>();
     for (ServiceController service : services.services.values()) {
       ServiceName name = service.service.name();
+      service.pool().nodes().stream()
+          .map(n -> n.address())
+          .filter(n -> service.memory.of(n).unfenced())
+          .forEach(unfenced::add);
       service.pool().nodes().stream()
           .filter(n -> n.floor() != Status.OK)
           .forEach(n -> floors.add(new InstanceState.Floor(name, n.address(), n.floor())));
@@ -240,7 +246,8 @@ final class ProcessRole {
             ledger.sequence,
             wallMillis,
             busy,
-            floors));
+            floors,
+            unfenced));
   }
 
   // ---- a planned restart -----------------------------------------------------------------------

@@ -76,7 +76,10 @@ public final class PassivePool {
   public Set<NodeAddress> guarded(long end) {
     return shown().stream()
         .filter(_ -> end - mirroredAt < RECENT)
-        .filter(n -> n.facts().filter(ServerFacts::deadMan).isPresent())
+        .filter(
+            n ->
+                n.facts().filter(ServerFacts::deadMan).isPresent()
+                    || memory.of(n.address()).unfenced())
         .map(NodeView::address)
         .collect(Collectors.toSet());
   }
@@ -140,6 +143,7 @@ public final class PassivePool {
       return;
     }
     var _ = memory.complete(node, facts, facts.readOnly());
+    memory.unfenced(node, memory.of(node).unfenced() && !facts.readOnly(), turn);
     var _ = memory.write(node, turn);
     boolean writes =
         !facts.readOnly() && entry.serving() && entry.writer().equals(Optional.of(node));
@@ -178,6 +182,7 @@ public final class PassivePool {
                 site, n.address(), executed, turn.now(), turn.now(), n.lastWallMillis(), false, 0);
         memory.active(at, false, turn);
       }
+      memory.unfenced(n.address(), state.unfenced().contains(n.address()), turn);
       boolean unused = memory.write(n.address(), turn);
       if (pool.node(n.address()).isPresent()
           && !memory.overrides.of(n.address()).equals(n.override())) {

@@ -29,7 +29,8 @@ final class KeptTest {
                 List.of(NodeAddress.parse("db2:3306"), NodeAddress.parse("[::1]:3307")),
                 Optional.of(GtidSet.parse("3e11fa47-71ca-11e1-9e33-c80aa9429562:1-900")),
                 true,
-                7))) {
+                7,
+                true))) {
       assertEquals(kept, Kept.parse(kept.text()), kept.text());
     }
   }

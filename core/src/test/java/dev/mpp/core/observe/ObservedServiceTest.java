@@ -285,7 +285,8 @@ final class ObservedServiceTest {
     ObservedLab lab = new ObservedLab(true);
     lab.primary.readOnly = true;
     var had = Optional.of(GtidSet.parse("0-1-5000"));
-    lab.disk.put(PRIMARY, new Kept(Map.of(Doubt.OLDER_COPY, "some"), "", List.of(), had, true, 1));
+    lab.disk.put(
+        PRIMARY, new Kept(Map.of(Doubt.OLDER_COPY, "some"), "", List.of(), had, true, 1, false));
     lab.a.event(new SiteEvent.Remembered(S, PRIMARY, lab.disk.get(PRIMARY)));
     lab.run(5_000);
     assertEquals(Set.of(Doubt.OLDER_COPY), lab.doubts(PRIMARY));

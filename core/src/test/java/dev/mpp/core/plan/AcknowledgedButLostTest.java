@@ -785,7 +785,35 @@ final class AcknowledgedButLostTest extends HandPlay {
     assertContains(guard(Guard.Kind.FENCE_FAILS).remedy(), "--state FAILED_OFFLINE");
   }
 
-  private void restartedWithTheRole() {
+  @Test
+  void aFenceThatIsOwedOutlivesARestartThatKeepsTheRole() {
+    start(NODE, SECOND);
+    restartedWithTheRole(new Remembered(S, SECOND, Kept.NOTHING.unfenced(true)));
+    renewed(300);
+    var fence = last(SiteCommand.FenceNode.class);
+    assertEquals(SECOND, fence.node());
+    assertEquals(State.ACTIVE, state());
+    done(fence);
+    tick();
+    assertTrue(commands.contains(new Remember(S, SECOND, Kept.NOTHING)), commands::toString);
+  }
+
+  @Test
+  void andOnePollThatShowsThatServerWritableKeepsTheRoleAndTheProcessHere() {
+    start(NODE, SECOND);
+    restartedWithTheRole(new Remembered(S, SECOND, Kept.NOTHING.unfenced(true)));
+    renewed(300);
+    poll(Facts.writable());
+    poll(SECOND, Facts.writable());
+    silent(SECOND, 4);
+    renewed(5000);
+    var restart = new SiteEvent.OperatorRestart(10_000 * MS, false, "ann", "again");
+    assertContains(order(restart).line(), SECOND + " is being fenced");
+    silentUntilReleased();
+    assertEquals(Optional.of(A), entry().holder(), this::sentence);
+  }
+
+  private void restartedWithTheRole(Remembered... disk) {
     becomeActive();
     event(new SiteEvent.OperatorRestart(10_000 * MS, false, "ann", "upgrade"));
     commit();
@@ -795,6 +823,7 @@ final class AcknowledgedButLostTest extends HandPlay {
     LeftRole left = LeftRole.of(entry().epoch(), 10_000 * MS, pool, controller.pool(S).nodes());
     CheckpointBoard board = new CheckpointBoard(List.of(), true);
     controller = new SiteController(settings, board, Map.of(), Map.of(S, left), now);
+    List.of(disk).forEach(this::event);
     event(new SiteEvent.LedgerRestored(ledger));
   }
 

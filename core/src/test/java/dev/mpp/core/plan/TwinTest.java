@@ -117,6 +117,39 @@ final class TwinTest {
     assertEquals(Set.of(lab.server(SECOND)), a.permits.keySet());
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void theFenceOfASilentFormerActiveIsHandedOverAndHoldsNothingUp(boolean ordered) {
+    lab.server(NODE).up = false;
+    actsAfter(20_000, a);
+    lab.unwritable = 0;
+    if (ordered) {
+      a.event(new SiteEvent.OperatorTwin("ann", "upgrade"));
+    } else {
+      a.kill();
+    }
+    actsAfter(20_000, b);
+    holds(lab.unwritable < (ordered ? 1 : 2000));
+    lab.story.clear();
+    lab.server(NODE).boot();
+    lab.run(5000);
+    assertContains(lab.story(), "it was silent when the process before this one fenced it");
+  }
+
+  @Test
+  void butNotWhenThePassiveOneHasSeenItClosedSince() {
+    lab.server(NODE).up = false;
+    actsAfter(20_000, a);
+    lab.lan = false;
+    lab.run(3000);
+    b.event(new SiteEvent.NodeAnswered(S, NODE, Facts.stopped().build(), lab.now, 0));
+    a.kill();
+    actsAfter(20_000, b);
+    lab.server(NODE).boot();
+    lab.run(5000);
+    holds(!lab.story().contains("it was silent when"));
+  }
+
   @Test
   void whatAStandbyLeftOutIsKnownToWhoeverActsNext() {
     aKnowsOfRowsLeftOut();

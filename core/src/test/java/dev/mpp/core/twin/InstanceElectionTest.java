@@ -44,7 +44,8 @@ final class InstanceElectionTest {
     long now = 1000 * MS;
     seat.tick(now);
     SiteView view = Sites.view(A, 1, List.of(), List.of());
-    seat.heard(new InstanceState(view, 1, true, false, false, 65, 0, Set.of(), List.of()), now);
+    seat.heard(
+        new InstanceState(view, 1, true, false, false, 65, 0, Set.of(), List.of(), Set.of()), now);
 
     var stated = apply(new LedgerCommand.SetInSyncSites(new Origin(A, "a1", 70), S, 1, Set.of(A)));
     now += 600_000 * MS;

@@ -26,6 +26,7 @@ public final class TwinCodec {
             .setSequence(s.sequence())
             .setSentWallMillis(s.sentWallMillis());
     s.busy().stream().sorted().forEach(n -> b.addBusy(n.name()));
+    s.unfenced().forEach(n -> b.addUnfenced(n.toString()));
     for (InstanceState.Floor f : s.floors()) {
       b.addFloorsBuilder()
           .setService(f.service().name())
@@ -61,7 +62,8 @@ public final class TwinCodec {
         s.getSequence(),
         s.getSentWallMillis(),
         s.getBusyList().stream().map(ServiceName::new).collect(Collectors.toSet()),
-        s.getFloorsList().stream().map(TwinCodec::floor).toList());
+        s.getFloorsList().stream().map(TwinCodec::floor).toList(),
+        s.getUnfencedList().stream().map(NodeAddress::parse).collect(Collectors.toSet()));
   }
 
   private static InstanceState.Floor floor(TwinFloor f) {

@@ -62,7 +62,8 @@ final class Pair {
         sequence,
         123,
         Set.of(S),
-        List.of(new InstanceState.Floor(S, NodeAddress.parse("10.0.0.1:3306"), Status.OK_WARN)));
+        List.of(new InstanceState.Floor(S, NodeAddress.parse("10.0.0.1:3306"), Status.OK_WARN)),
+        Set.of(NodeAddress.parse("[::1]:3306")));
   }
 
   static int freePort() {

@@ -53,6 +53,15 @@ public final class PromptCommits implements RpcType {
     }
 
     /**
+     * The library also says yes as long as it has no stream to the follower, and makes one only
+     * when there is something to send: until then it would spin, whenever a member is down.
+     */
+    @Override
+    public boolean shouldSendAppendEntries() {
+      return hasAppendEntries() || getHeartbeatWaitTimeMs() <= 0;
+    }
+
+    /**
      * A sign of life when there is nothing else to send, once for each commit. While entries are
      * under way it could not tell how far the follower has come; their answer wakes this again.
      */

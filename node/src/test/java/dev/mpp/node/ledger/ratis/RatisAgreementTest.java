@@ -11,6 +11,7 @@ import dev.mpp.core.lease.LedgerCommand;
 import dev.mpp.core.lease.LedgerOutcome;
 import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -54,6 +56,28 @@ class RatisAgreementTest {
             .filter(a -> a.startsWith("Claim") && a.contains("-> Accepted"))
             .count();
     assertEquals(15, claims);
+  }
+
+  @Test
+  void aLeaderDoesNotSpinWhileAFollowerIsDown() {
+    cluster = new RatisCluster(directory, 3, 2000).startAll(true);
+    SiteId leader = cluster.leader();
+    cluster.beat(leader);
+    cluster.awaitSame();
+    cluster.stop(cluster.up().stream().filter(s -> !s.equals(leader)).findFirst().orElseThrow());
+    List<Thread> appenders =
+        Thread.getAllStackTraces().keySet().stream()
+            .filter(t -> t.getName().contains("LogAppenderDaemon"))
+            .toList();
+    assertTrue(appenders.size() >= 2, appenders::toString);
+    var threads = ManagementFactory.getThreadMXBean();
+    LongSupplier spent =
+        () -> appenders.stream().mapToLong(t -> threads.getThreadCpuTime(t.threadId())).sum();
+    long before = spent.getAsLong();
+    long until = System.nanoTime() + 2_000_000_000L;
+    RatisCluster.await(Duration.ofSeconds(10), "two seconds", () -> System.nanoTime() > until);
+    long millis = (spent.getAsLong() - before) / 1_000_000;
+    assertTrue(millis < 400, millis + " ms of a processor");
   }
 
   /** Does not ask the replicas' own state: only what each of them told, entry by entry. */

@@ -257,6 +257,13 @@ record Daemon(
     Consumer<String> fatal = why -> die(holder[0], why);
     var process = new NodeProcess(config, this::read, servers, fatal, System::exit, observe);
     holder[0] = process;
+    Thread.setDefaultUncaughtExceptionHandler(
+        (thread, e) -> {
+          LOG.error("thread {} has ended", thread.getName(), e);
+          if (e instanceof OutOfMemoryError) { // of threads: the JVM ends itself only for memory
+            die(process, "the system gives it no more threads or memory (TasksMax, ulimit -u)");
+          }
+        });
     Runnable shutdown =
         () -> {
           process.close();

@@ -161,7 +161,15 @@ public final class DrillCommand extends Subcommand.Ordering {
     if (!yes && !terminal().confirms("Type the name of the service to begin: ", name)) {
       throw CliFailure.refused("nothing was done");
     }
+    requireAsPlanned(ask(name), before.getActive(), other.get());
     return new Drill(before, reason).run(wanted).passed() ? 0 : CliFailure.REFUSED;
+  }
+
+  /** While a question or a step waited, the server that is to be stopped may have got the role. */
+  private static void requireAsPlanned(ServiceReadiness now, String home, String other) {
+    if (!now.getWorks() || !now.getActive().equals(home) || !next(now).equals(Optional.of(other))) {
+      throw CliFailure.refused("it is not as planned any more: " + now.getSentence());
+    }
   }
 
   /** What cannot be written is said before anything happens. */
@@ -468,7 +476,9 @@ public final class DrillCommand extends Subcommand.Ordering {
      * The standby's server is down for a while; the role stays, and MPP has to say what is missing.
      */
     private long standbyLost(List<Mark> marks) {
-      long before = standbys(readiness());
+      ServiceReadiness now = readiness();
+      requireAsPlanned(now, home, other);
+      long before = standbys(now);
       Predicate<ServiceReadiness> missesOne =
           r -> !next(r).equals(Optional.of(other)) || standbys(r) < before;
       mark(marks, "the server of " + other + " is being stopped");

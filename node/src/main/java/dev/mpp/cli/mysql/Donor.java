@@ -34,6 +34,9 @@ final class Donor {
   /** The journal keeps 500 characters of a reason. */
   private static final int ENTRY = 380;
 
+  private static final String COPYING =
+      "mpp rejoin --copy has to end first, or be run again; from ";
+
   @Option(
       names = "--donor",
       paramLabel = "HOST:PORT",
@@ -172,7 +175,7 @@ final class Donor {
     // What is given up, exactly: in as many orders to MPP of its site as it takes.
     NodeAddress from = rebuild.donor();
     List<String> parts = parts(lacking.items());
-    String begun = "mpp rejoin --copy has to end first, or be run again; from " + from;
+    String begun = COPYING + from;
     if (parts.isEmpty()) {
       hold(cli, here.address(), begun);
     }
@@ -192,6 +195,14 @@ final class Donor {
     return rebuild.await(Duration.ofMinutes(restart));
   }
 
+  /** Who has set something for it last, and why; empty when that was a copy, or nobody. */
+  static Optional<String> overridden(Cli cli, NodeAddress server) {
+    return shown(cli.quietNodes().status(), server)
+        .flatMap(NodeView::override)
+        .filter(o -> !o.reason().startsWith(COPYING))
+        .map(o -> o.by() + ": " + o.reason());
+  }
+
   /** At FAILED_ONLINE; its site's journal has the reason before this returns. */
   static void hold(Cli cli, NodeAddress server, String reason) {
     var failed = Override.newBuilder().setState(State.STATE_FAILED_ONLINE);
@@ -200,15 +211,17 @@ final class Donor {
   }
 
   /**
-   * The order that gives it back what an operator has set beside a state, such as a weight of 0:
-   * for the time that was left by its own site's clock.
+   * The order that gives it back what an operator has set, such as a weight of 0, but for a failed
+   * state: for the time that was left by its own site's clock.
    */
   static Optional<Order.Builder> wishes(Cli cli, NodeAddress server) {
     NodeView n = shown(cli.quietNodes().status(), server).orElse(null);
     if (n == null || n.override().isEmpty()) {
       return Optional.empty();
     }
-    Override what = ViewCodec.encode(n.override().get()).toBuilder().clearState().build();
+    Override all = ViewCodec.encode(n.override().get());
+    Override what =
+        all.getState() == State.STATE_STANDBY ? all : all.toBuilder().clearState().build();
     long until = what.getUntilWallMillis();
     long left = until == 0 ? 0 : Math.clamp((until - n.lastWallMillis()) / 1000, 1, 30 * 86_400);
     var set = Order.SetServer.newBuilder().setServer(server.toString()).setWhat(what);

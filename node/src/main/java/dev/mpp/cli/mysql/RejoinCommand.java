@@ -283,7 +283,15 @@ public final class RejoinCommand extends ServersCommand {
         } catch (TakeBack.Differs e) {
           status = refused(e.getMessage());
           // Its position says that it has everything: it would be a standby after the hold-down.
-          Donor.hold(cli(), d.address(), "its rows differ: mpp rejoin --copy, or mpp server unset");
+          try {
+            Donor.hold(
+                cli(), d.address(), "its rows differ: mpp rejoin --copy, or mpp server unset");
+          } catch (CliFailure notHeld) {
+            status =
+                refused(
+                    "it is NOT held (%s), and may become ACTIVE: at its own site, now, run mpp server set %s --state FAILED_ONLINE --reason 'rows differ'"
+                        .formatted(notHeld.getMessage(), d.address()));
+          }
         }
       }
       return status;
@@ -363,6 +371,7 @@ public final class RejoinCommand extends ServersCommand {
       }
       Donor.requireWhole(cli(), rebuild.donor(), active.address(), another); // a question waited
       var wishes = Donor.wishes(cli(), d.address());
+      Optional<String> before = Donor.overridden(cli(), d.address());
       d.session().close();
       try (ServerSession rebuilt = donor.copy(cli(), rebuild, here, d.errant())) {
         clean(rebuilt, active, "the copy did not come about; look at its error log");
@@ -374,6 +383,12 @@ public final class RejoinCommand extends ServersCommand {
               "%s follows, and stays taken out. If mpp status shows nothing against the donor: mpp server unset %1$s, then mpp recover %1$s --copied; otherwise copy from another one"
                   .formatted(d.address());
           Donor.requireWhole(cli(), rebuild.donor(), active.address(), stays);
+          Optional<String> since = Donor.overridden(cli(), d.address());
+          if (since.isPresent() && !since.equals(before)) {
+            return refused(
+                "%s follows, and stays as it was set meanwhile (%s). To end that: mpp server unset %1$s, then mpp recover %1$s --copied"
+                    .formatted(d.address(), since.get()));
+          }
           String why = "has a new copy of the data";
           var unset = Order.OfServer.newBuilder().setServer(d.address().toString());
           cli().order(Order.newBuilder().setUnsetServer(unset), why);

@@ -38,7 +38,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -246,6 +245,8 @@ final class GivenOrder {
     try (watching) {
       if (answers.stream().anyMatch(Answer.Begun.class::isInstance)) {
         seen.get(left(), TimeUnit.NANOSECONDS);
+      } else if (!Answer.noneAccepted(answers) && !snapshot.hasQuorum(begun)) {
+        throw new NodeControl.NotConfirmed();
       }
       return answers; // without one it is refused, or in force already
     } catch (TimeoutException e) {
@@ -478,8 +479,8 @@ final class GivenOrder {
             answers.add(Answer.begun(event.getPhase().getText()));
           }
         };
-    BooleanSupplier late = () -> nanos.getAsLong() - begun >= FOLLOWED;
-    SwitchoverEnd end = new SwitchoverFollower(control, request.build(), nanos, told, late).run();
+    SwitchoverEnd end =
+        new SwitchoverFollower(control, request.build(), nanos, told, () -> false, FOLLOWED).run();
     if (end.getPauseMillis() > 0) {
       reply.setPauseMillis(end.getPauseMillis());
     }

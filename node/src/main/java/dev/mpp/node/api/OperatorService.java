@@ -206,7 +206,9 @@ public final class OperatorService implements BindableService, OperatorCalls {
     out.setOnCancelHandler(() -> {});
     try {
       var unused =
-          new SwitchoverFollower(control, request, nanos, out::onNext, out::isCancelled).run();
+          new SwitchoverFollower(
+                  control, request, nanos, out::onNext, out::isCancelled, Long.MAX_VALUE)
+              .run();
     } catch (RuntimeException e) {
       out.onError(refusal("switchover", e));
       return;

@@ -71,6 +71,7 @@ final class SwitchoverFollower implements NodeControl.Watcher {
   private final LongSupplier nanos;
   private final Consumer<SwitchoverEvent> out;
   private final BooleanSupplier gone;
+  private final long patience;
   private final LinkedBlockingQueue<NodeSnapshot> snapshots = new LinkedBlockingQueue<>(256);
   private final long begun;
   private String said = "";
@@ -97,13 +98,15 @@ final class SwitchoverFollower implements NodeControl.Watcher {
    * @param nanos the monotonic clock of the snapshots
    * @param out gets the events, the end last
    * @param gone whether the asker has left
+   * @param patience nanoseconds after which a switchover that has begun is not followed any more
    */
   SwitchoverFollower(
       NodeControl control,
       SwitchoverRequest request,
       LongSupplier nanos,
       Consumer<SwitchoverEvent> out,
-      BooleanSupplier gone) {
+      BooleanSupplier gone,
+      long patience) {
     this.control = control;
     this.request = request;
     this.by = Targets.clean(request.getUser());
@@ -111,6 +114,7 @@ final class SwitchoverFollower implements NodeControl.Watcher {
     this.nanos = nanos;
     this.out = out;
     this.gone = gone;
+    this.patience = patience;
     this.begun = nanos.getAsLong();
     this.orderedAt = begun;
     NodeSnapshot now = control.snapshot();
@@ -286,6 +290,9 @@ final class SwitchoverFollower implements NodeControl.Watcher {
     if (veto.isPresent()) {
       return end(Result.REFUSED, "a hook refused it: " + veto.get() + "; " + WITHOUT_HOOK);
     }
+    if (gone.getAsBoolean()) {
+      return end(Result.REFUSED, "whoever asked for it left before it began");
+    }
     orderedAt = nanos.getAsLong();
     return refused(GivenOrder.await(control.order(order)));
   }
@@ -298,7 +305,7 @@ final class SwitchoverFollower implements NodeControl.Watcher {
   }
 
   private Optional<SwitchoverEnd> follow() {
-    long until = orderedAt + budget + MARGIN;
+    long until = orderedAt + Math.min(budget + MARGIN, patience - (orderedAt - begun));
     for (NodeSnapshot snapshot = control.snapshot(); ; snapshot = next(snapshot)) {
       Optional<SwitchoverEnd> end = look(snapshot);
       if (end.isPresent()) {

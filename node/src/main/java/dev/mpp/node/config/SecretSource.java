@@ -63,7 +63,9 @@ public final class SecretSource {
         Thread.currentThread().interrupt();
         throw new IOException("interrupted while " + words.getFirst() + " ran", e);
       } finally {
+        List<ProcessHandle> children = process.descendants().toList(); // none once it has ended
         process.destroyForcibly();
+        children.forEach(ProcessHandle::destroyForcibly);
       }
     }
 

@@ -42,6 +42,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
+import javax.net.ssl.SSLException;
 import org.apache.commons.net.smtp.AuthenticatingSMTPClient;
 import org.apache.commons.net.smtp.AuthenticatingSMTPClient.AUTH_METHOD;
 import org.apache.commons.net.smtp.SMTPReply;
@@ -223,6 +224,9 @@ final class Channels implements AutoCloseable {
       HttpClient client = client(target.authority());
       response = client.send(request.build(), HttpResponse.BodyHandlers.ofInputStream());
     } catch (IOException e) {
+      if (e instanceof SSLException) {
+        forget(target.authority()); // its file may have another certificate by now
+      }
       String why = Objects.requireNonNullElse(e.getMessage(), e.getClass().getSimpleName());
       throw new IOException(to.getHost() + ": " + why, e);
     }
@@ -232,6 +236,10 @@ final class Channels implements AutoCloseable {
       throw new IOException(to.getHost() + " answered " + said);
     }
     return said;
+  }
+
+  private synchronized void forget(Optional<Path> authority) {
+    Optional.ofNullable(clients.remove(authority)).ifPresent(HttpClient::shutdown);
   }
 
   private synchronized HttpClient client(Optional<Path> authority) throws IOException {

@@ -14,6 +14,7 @@ import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.loop.RunningNode;
 import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.check.TraitsReader;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.rounds.Rounds;
@@ -55,6 +56,7 @@ public final class TraitsWatch extends Rounds {
     final ServiceName service;
     final NodeAddress address;
     final Credentials manager;
+    final ServerSession.Logins logins;
 
     /** With which other servers would follow it; where an administrator configures that, none. */
     final Optional<Credentials> follower;
@@ -77,6 +79,7 @@ public final class TraitsWatch extends Rounds {
       this.service = service.name();
       this.address = address;
       this.manager = ServiceWiring.manager(service.mysql());
+      this.logins = new ServerSession.Logins(address, manager, CONNECT);
       var account = service.replication().map(ServiceWiring::replication);
       this.follower = account.map(a -> a.credentials().with(manager.encryption()));
       this.due = due;
@@ -156,6 +159,9 @@ public final class TraitsWatch extends Rounds {
         continue; // It does not answer polls.
       }
       lag(w, polled, at);
+      if (polled.facts().filter(f -> f.vitals().login().refused()).isPresent()) {
+        continue;
+      }
       // An expensive one waits for its turn whatever is changed elsewhere.
       if (at - w.due >= 0 || (soon && w.costs * SHARE < EVERY)) {
         w.due = Math.min(w.due, at);
@@ -226,7 +232,7 @@ public final class TraitsWatch extends Rounds {
 
   private Optional<ServerTraits> read(Watched w) {
     try {
-      ServerTraits traits = TraitsReader.read(w.address, w.manager, CONNECT, w.service);
+      ServerTraits traits = TraitsReader.read(w.logins.open(), w.manager.user(), w.service);
       w.problem = "";
       return Optional.of(traits.refusing(refusal(w, traits)));
     } catch (IOException | RuntimeException e) {

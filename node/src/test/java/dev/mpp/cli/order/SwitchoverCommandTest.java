@@ -283,6 +283,15 @@ final class SwitchoverCommandTest extends AtBench {
     assertEquals(List.of(), control.orders);
   }
 
+  @ParameterizedTest
+  @CsvSource({"resume", "site return site1"})
+  void aNodeWithoutAMajorityDoesNotSayThatSomethingIsSoAlready(String order) {
+    control.answer = FakeControl.done("it is so already");
+    mpp(order + " --reason x").exits(0);
+    control.snapshot = with(control.snapshot, "ledgerFreshAt", Snapshots.NOW - 60_000_000_000L);
+    mpp(order + " --reason x").exits(1).complains("ask another one");
+  }
+
   @Test
   void aDrainPromisesNoMoveToASiteThatIsNotHeard() {
     control.answer = FakeControl.begun("ordering site1");

@@ -11,10 +11,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import dev.mpp.cli.AtBench;
 import dev.mpp.cli.OperatorQuestionsTest;
 import dev.mpp.cli.Result;
+import dev.mpp.cli.Shell;
 import dev.mpp.core.model.State;
 import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.ledger.Agreement;
 import dev.mpp.node.snapshot.NodeSnapshot;
+import java.io.StringWriter;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
@@ -36,6 +38,22 @@ final class ReadyCommandTest extends AtBench {
         "11.4.5-MariaDB-log",
         "sql_mode",
         server -> server.equals(Snapshots.P1) ? "STRICT_TRANS_TABLES" : mode);
+  }
+
+  @Test
+  void aDrillDoesNotBeginWhenTheStandbyHasGoneWhileItsQuestionWaited() {
+    StringWriter out =
+        new StringWriter() {
+          @Override
+          public void flush() {
+            if (toString().contains("Type the name")) {
+              control.snapshot = with(control.snapshot, "peers", List.of());
+            }
+          }
+        };
+    Shell typing = bench.shell().typing(SERVICE + "\n");
+    typing.run(out, new StringWriter(), "drill --reason x").exits(1).complains("not as planned");
+    assertEquals(List.of(), control.orders);
   }
 
   @Test

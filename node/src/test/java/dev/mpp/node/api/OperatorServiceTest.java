@@ -25,6 +25,7 @@ import dev.mpp.proto.v1.OrderAnswer;
 import dev.mpp.proto.v1.OrderReply;
 import dev.mpp.proto.v1.StatusReply;
 import dev.mpp.proto.v1.StatusRequest;
+import dev.mpp.proto.v1.SwitchoverRequest;
 import dev.mpp.proto.v1.WatchEvent;
 import dev.mpp.proto.v1.WatchRequest;
 import dev.mpp.tls.PeerRule;
@@ -55,6 +56,21 @@ final class OperatorServiceTest {
 
   private OperatorGrpc.OperatorBlockingStub stub() {
     return OperatorGrpc.newBlockingStub(channel).withDeadlineAfter(10, TimeUnit.SECONDS);
+  }
+
+  @Test
+  void aSwitchoverDoesNotBeginWhenItsAskerHasLeftDuringTheHook() {
+    FakeControl node = new FakeControl();
+    var request = SwitchoverRequest.newBuilder().setId("x").setReason("x").setUser("ann");
+    request
+        .getWhatBuilder()
+        .setService(Snapshots.SERVICE.name())
+        .setSite("site2")
+        .setIgnoreSilent(true);
+    var follower =
+        new SwitchoverFollower(node, request.build(), () -> Snapshots.NOW, _ -> {}, () -> true, 1);
+    assertEquals("whoever asked for it left before it began", follower.run().getText());
+    assertEquals(List.of(), node.orders);
   }
 
   @Test

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.node.config.SecretSource.Shape;
+import dev.mpp.node.mysql.Eventually;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -98,6 +99,17 @@ final class SecretTest {
     assertTrue(secret.refused("first"));
     assertEquals("second", secret.reveal());
     assertEquals(List.of("first"), secret.older());
+  }
+
+  @Test
+  void aCommandThatHangsLeavesNoProcessBehind() throws Exception {
+    var words = List.of("sh", "-c", "sleep 600 & echo $! > pid; wait");
+    assertThrows(IOException.class, new SecretSource.OfCommand(words, dir, Shape.WHOLE)::read);
+    long pid = Long.parseLong(Files.readString(dir.resolve("pid")).strip());
+    Eventually.within(
+        Duration.ofSeconds(20),
+        "its child has ended",
+        () -> ProcessHandle.of(pid).flatMap(p -> p.info().command()).isEmpty());
   }
 
   @Test

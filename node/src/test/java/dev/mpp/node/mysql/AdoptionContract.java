@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.node.mysql.MySqlServer.Done;
 import dev.mpp.node.mysql.MySqlServer.Poll;
+import dev.mpp.node.mysql.sql.Rows;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -98,6 +99,20 @@ abstract class AdoptionContract extends RealServers {
     assertEquals(bySuccessor ? "99" : "1", db.ask("SELECT MAX(epoch) FROM mpp.canary"));
     server.dropDeadMan();
     await("it closes itself", db::isFenced);
+  }
+
+  @Test
+  void aDeadManThatCannotBeArmedAgainDoesNotCount() throws Exception {
+    adopt();
+    try (Connection holder = db.root()) {
+      Rows.query(holder, "SET sql_log_bin = 0; BEGIN; SELECT * FROM mpp.canary FOR UPDATE");
+      db.unlogged("DELETE FROM mpp.armed");
+      await("it is said", () -> server.poll() instanceof Poll.Answered a && !a.facts().deadMan());
+      assertFalse(armed());
+    }
+    await(
+        "it works again",
+        () -> server.poll() instanceof Poll.Answered a && a.facts().deadMan() && armed());
   }
 
   /** Of every new session, MPP's own among them. */

@@ -520,6 +520,7 @@ abstract class DivergenceContract extends RealPair {
         Rows.query(reader, "LOCK TABLES waits.t READ");
         Thread.startVirtualThread(overtaken);
         await("it drops the old data", () -> first.sessions("state LIKE '%metadata lock'") == 1);
+        mpp.run(again).exits(1).complains("another mpp rejoin is at work there");
         second.run(prepare("'late'", "shop_schema.t VALUES (4)"));
       }
       overtaken

@@ -9,11 +9,13 @@ import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.mysql.account.KnownServersFile;
 import dev.mpp.node.mysql.account.ReplicationAccount;
 import dev.mpp.node.mysql.account.ServerOptions;
+import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.connection.Connector;
 import dev.mpp.node.mysql.connection.Session;
 import dev.mpp.node.mysql.sql.LinkException;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import dev.mpp.node.mysql.statements.Family;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -57,11 +59,14 @@ class MySqlPasswordTest extends PasswordContract {
     boolean limited = session.call(BUDGET.toNanos(), c -> family.get().locksAccounts(c));
     assertTrue(limited);
     connector.passwords().limited(limited);
+    var looks = new ServerSession.Logins(db.address(), MANAGER, seconds(20));
+    looks.open().close();
     session.abort();
     db.locally("ALTER USER mpp@'%' IDENTIFIED BY 'another'");
     for (int i = 0; i < 20; i++) {
       LinkException refused = assertThrows(LinkException.class, connector::prove);
       assertEquals(1045, refused.errorCode(), refused.getMessage());
+      assertThrows(IOException.class, looks::open);
     }
     try (var c = db.connect("mpp", "another")) {
       assertTrue(c.isValid(20));

@@ -10,6 +10,7 @@ import dev.mpp.core.ready.Difference.Weight;
 import dev.mpp.core.ready.Differences;
 import dev.mpp.core.ready.ServerTraits;
 import dev.mpp.node.mysql.account.Credentials;
+import dev.mpp.node.mysql.check.ServerSession;
 import dev.mpp.node.mysql.check.TraitsReader;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.util.List;
@@ -21,7 +22,8 @@ abstract class TraitsContract extends RealServers {
   private static final ServiceName SERVICE = new ServiceName("mysql.eraser.test");
 
   static ServerTraits read(ServerProcess server) throws Exception {
-    return TraitsReader.read(server.address(), MANAGER, seconds(5), SERVICE);
+    return TraitsReader.read(
+        ServerSession.open(server.address(), MANAGER, seconds(5)), MANAGER.user(), SERVICE);
   }
 
   private static List<Difference> differences(ServerProcess active, ServerProcess other)

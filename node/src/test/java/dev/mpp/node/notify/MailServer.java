@@ -22,7 +22,7 @@ import javax.net.ssl.SSLSocket;
 /** Takes mail from whoever logs in over TLS, and keeps every line that it got. */
 final class MailServer implements AutoCloseable {
   private final ServerSocket socket = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
-  private final SSLContext tls;
+  final SSLContext tls;
   final List<String> lines = new CopyOnWriteArrayList<>();
 
   MailServer(TlsFiles files) throws Exception {

@@ -11,6 +11,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
 import dev.mpp.Opened;
 import dev.mpp.Programs;
 import dev.mpp.core.event.SiteCommand;
@@ -139,6 +141,25 @@ class TargetsTest {
                 () -> disk));
     opened.add(notifier);
     return notifier;
+  }
+
+  @Test
+  void anAuthorityThatWasReplacedInItsFileCounts() throws Exception {
+    var its = new Certificates(dir.resolve("new"), "demo").site("site1");
+    Path file = new Certificates(dir.resolve("old"), "demo").site("site1").authority();
+    var server = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    try (MailServer keys = new MailServer(its)) {
+      server.setHttpsConfigurator(new HttpsConfigurator(keys.tls));
+    }
+    server.createContext("/", exchange -> exchange.sendResponseHeaders(204, -1));
+    server.start();
+    opened.add(() -> server.stop(0));
+    String target =
+        "[{name: a, kind: webhook, url: 'https://127.0.0.1:%d/', authority: %s, deadline: 60s}]";
+    Notifier notifier = notifier(target.formatted(server.getAddress().getPort(), file));
+    assertTrue(Answer.noneAccepted(notifier.test("", "ann")));
+    Certificates.replace(file, its.authority());
+    assertEquals(Answer.Done.class, notifier.test("", "ann").getFirst().getClass());
   }
 
   @Test

@@ -173,5 +173,11 @@ public interface NodeControl {
     public NotConfirmed(String why, Throwable cause) {
       super(why + ". It may still come into force: look before you give it again", cause);
     }
+
+    /** Of an order that would change nothing, by a ledger that may be outdated. */
+    public NotConfirmed() {
+      super(
+          "it was so when this node last heard a majority, and it hears none now: ask another one");
+    }
   }
 }

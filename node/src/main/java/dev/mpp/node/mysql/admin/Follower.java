@@ -62,6 +62,7 @@ public final class Follower implements AutoCloseable {
 
   private final NodeAddress address;
   private final Credentials manager;
+  private final ServerSession.Logins logins;
   private final Optional<Credentials> replication;
   private final BiConsumer<String, String> journal;
   private volatile @Nullable ServerSession session;
@@ -88,6 +89,7 @@ public final class Follower implements AutoCloseable {
       BiConsumer<String, String> journal) {
     this.address = address;
     this.manager = manager;
+    this.logins = new ServerSession.Logins(address, manager, CONNECT);
     this.replication = replication;
     this.journal = journal;
   }
@@ -106,7 +108,7 @@ public final class Follower implements AutoCloseable {
   public boolean look(Optional<NodeAddress> active) {
     try {
       ServerSession own = session;
-      own = own == null ? ServerSession.open(address, manager, CONNECT) : own;
+      own = own == null ? logins.open() : own;
       session = own;
       silence(own);
       if (active.isPresent()) {

@@ -118,13 +118,19 @@ public record Rebuild(
   }
 
   /**
-   * Looks whether it can be done; changes nothing.
+   * Looks whether it can be done; changes nothing. No other one can while {@code here} lives.
    *
    * @param here the administrator's session at the server, here and below
    * @return the same, without {@link #tls} where a MySQL donor has none
    * @throws IOException if it cannot; the message says what is missing where
    */
   public Rebuild planned(ServerSession here) throws IOException {
+    if (!here.takes("mpp_rejoin", 2)) {
+      String session = here.ask(c -> Rows.value(c, "SELECT IS_USED_LOCK('mpp_rejoin')"));
+      throw new IOException(
+          "%s: another mpp rejoin is at work there: wait for it, or end it; if it has ended, KILL %s there"
+              .formatted(server, session));
+    }
     try (ServerSession there = open(donor)) {
       for (ServerSession s : List.of(here, there)) {
         if (s.ask(c -> writesNoLog(c, s.mariaDb()))) {

@@ -79,7 +79,7 @@ public record ServerSession(NodeAddress address, Session session, Dialect dialec
       try {
         ServerSession session = open(address, account, timeout);
         // Any account can take that lock: it must not keep MPP out.
-        if (session.stays() || left == 0) {
+        if (session.takes("mpp_command_" + session.session.id(), 0) || left == 0) {
           return session;
         }
         session.close();
@@ -99,22 +99,44 @@ public record ServerSession(NodeAddress address, Session session, Dialect dialec
    */
   public static ServerSession open(NodeAddress address, Credentials account, Duration timeout)
       throws IOException {
-    Family family = new Family();
-    try {
-      Session session =
-          new Connector(ServerOptions.of(address, "mpp", account, timeout), family, SHARE)
-              .connect(READ_MILLIS, dialect -> "");
-      return new ServerSession(address, session, family.get());
-    } catch (LinkException e) {
-      throw new IOException(address + ": " + e.getMessage(), e);
+    return new Logins(address, account, timeout).once();
+  }
+
+  /** For whoever logs in again and again: refused passwords must not lock the account. */
+  public static final class Logins {
+    private final NodeAddress address;
+    private final Family family = new Family();
+    private final Connector connector;
+
+    public Logins(NodeAddress address, Credentials account, Duration timeout) {
+      this.address = address;
+      connector = new Connector(ServerOptions.of(address, "mpp", account, timeout), family, SHARE);
+    }
+
+    private ServerSession once() throws IOException {
+      try {
+        return new ServerSession(address, connector.connect(READ_MILLIS, _ -> ""), family.get());
+      } catch (LinkException e) {
+        throw new IOException(address + ": " + e.getMessage(), e);
+      }
+    }
+
+    /** As {@link ServerSession#open}. */
+    public ServerSession open() throws IOException {
+      ServerSession made = once();
+      try {
+        connector.passwords().limited(made.dialect().locksAccounts(made.connection()));
+      } catch (SQLException e) {
+        // As it was known. If the session is lost, its next statement says so.
+      }
+      return made;
     }
   }
 
-  /** False when somebody else has its lock, as a rule in order to end it. */
-  private boolean stays() throws IOException {
-    String take = "SELECT GET_LOCK('mpp_command_" + session.id() + "', 0)";
+  /** Takes a named lock until it ends; false when somebody else keeps that for so long. */
+  public boolean takes(String lock, int seconds) throws IOException {
     try {
-      return Rows.value(connection(), take).equals("1");
+      return Rows.value(connection(), "SELECT GET_LOCK(?, ?)", lock, seconds).equals("1");
     } catch (SQLException e) {
       LinkException ended = LinkException.of(e);
       if (ended.kind() == LinkException.Kind.SQL) {

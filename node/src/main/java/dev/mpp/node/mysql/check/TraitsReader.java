@@ -80,16 +80,16 @@ public final class TraitsReader {
   /**
    * Blocks for a minute at most.
    *
+   * @param session which this ends
    * @param manager MPP's account, which every server has for itself
-   * @param timeout of each step of connecting
-   * @throws IOException if the server cannot be reached or fails on the way; the message names it
+   * @throws IOException if the server fails on the way; the message names it
    */
-  public static ServerTraits read(
-      NodeAddress server, Credentials manager, Duration timeout, ServiceName service)
+  public static ServerTraits read(ServerSession session, String manager, ServiceName service)
       throws IOException {
-    try (ServerSession session = ServerSession.open(server, manager, timeout);
+    NodeAddress server = session.address();
+    try (session;
         Connection _ = session.connection()) { // It says goodbye, or the server logs an error.
-      TraitsReader reader = new TraitsReader(session, manager.user());
+      TraitsReader reader = new TraitsReader(session, manager);
       String version = reader.settings(session);
       reader.plugins();
       reader.channels();

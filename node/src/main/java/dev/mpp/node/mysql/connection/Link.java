@@ -215,8 +215,8 @@ public final class Link implements AutoCloseable {
     if (a == null) {
       LoginProgress progress = new LoginProgress(true, places.get());
       a = new Attempt(new FutureTask<>(() -> make(progress)), progress);
-      attempt = a;
       connector.thread(role).start(a.task());
+      attempt = a;
     }
     Permit permit = a.progress().permit;
     long before = permit.waited();

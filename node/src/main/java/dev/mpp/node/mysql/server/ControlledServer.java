@@ -92,6 +92,9 @@ final class ControlledServer implements MySqlServer {
   /** Without that table the dead-man cannot be armed, and does not count. */
   private volatile boolean armedMissing;
 
+  /** Nor does it count on the ACTIVE server until it is armed again. */
+  private volatile boolean unarmed;
+
   /**
    * CLONE needs {@code super_read_only} off, and a fence would end it. Meanwhile the server has no
    * data that a poll could show. Its session is known by its locks: the statement shown changes.
@@ -139,7 +142,7 @@ final class ControlledServer implements MySqlServer {
                 }
                 return tripwire.judged(c, read, now, anew);
               });
-      facts = facts.withDeadMan(facts.deadMan() && !armedMissing);
+      facts = facts.withDeadMan(facts.deadMan() && !armedMissing && (facts.readOnly() || !unarmed));
       String hole = s.options.pair() ? "" : s.family.polls().hole();
       facts = facts.with(heartbeats.of(facts.copying()).and(Doubt.HOLE_IN_LOG, hole));
       s.semiSync = facts.semiSync();
@@ -251,13 +254,15 @@ final class ControlledServer implements MySqlServer {
     try {
       ServerCommand.Adopt by = active;
       String armed = "SELECT 1 FROM mpp.armed";
-      if (by == null
-          || s.lock.id() == 0
-          || !s.promoted()
-          || s.admin.within(ARMING, c -> Rows.any(c, armed))) {
+      if (by == null || s.lock.id() == 0 || !s.promoted()) {
+        return;
+      }
+      unarmed = !s.admin.within(ARMING, c -> Rows.any(c, armed));
+      if (!unarmed) {
         return;
       }
       Done again = opening.adopt(by, false, s.clock.getAsLong() + ARMING.toNanos());
+      unarmed = !again.ok();
       log.warn(
           "{}: its dead-man was not armed any more, as after DROP DATABASE mpp: {}",
           address(),
@@ -299,6 +304,7 @@ final class ControlledServer implements MySqlServer {
   private void active(ServerCommand.@Nullable Adopt by) {
     arming.lock();
     active = by;
+    unarmed = false;
     arming.unlock();
   }
 
@@ -496,10 +502,9 @@ final class ControlledServer implements MySqlServer {
   @Override
   public void takeDeadManUntil(long nanos, ServerCommand.Adopt as) {
     s.promotion.set(lastMark.incrementAndGet());
-    active =
-        as.epoch() == 0
-            ? null
-            : as; // who arms it just now may take seconds, and this must not wait
+    // Not under its lock: who arms it just now may take seconds, and this must not wait.
+    active = as.epoch() == 0 ? null : as;
+    unarmed = false;
     fence.sawOpen();
     s.lock.takeUntil(nanos);
   }

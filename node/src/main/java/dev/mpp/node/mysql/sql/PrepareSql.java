@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -25,6 +26,7 @@ import java.util.stream.Stream;
  */
 public final class PrepareSql {
   private static final String FILE = "prepare.sql";
+  private static final Map<String, String> READ = new ConcurrentHashMap<>();
   private static final Pattern MADE =
       Pattern.compile(
           "(?:CREATE|CREATE OR REPLACE|ALTER) DEFINER\\s*=\\s*\\S+ (?:EVENT|PROCEDURE)"
@@ -157,8 +159,12 @@ public final class PrepareSql {
         .replace("${sources}", Sources.ANY);
   }
 
-  /** Without the comments that are for the other family, and with what stands in the own ones. */
   private static String resource(String name, boolean mariaDb) {
+    return READ.computeIfAbsent(name + mariaDb, _ -> read(name, mariaDb));
+  }
+
+  /** Without the comments that are for the other family, and with what stands in the own ones. */
+  private static String read(String name, boolean mariaDb) {
     String path = "/mysql/" + name;
     try (InputStream in = PrepareSql.class.getResourceAsStream(path)) {
       if (in == null) {

@@ -51,7 +51,7 @@ final class NewReplicaTest extends LoopbackSites {
     opened.addFirst(node);
     within(LIMIT, "the only server takes writes", () -> writable(first));
 
-    try (Writers writers = new Writers(first, 4)) {
+    try (Writers writers = Writers.calm(first, 4)) {
       configure("primary:%s;secondary:%s".formatted(first.address(), second.address()));
       node.reload("SIGHUP");
       within(LIMIT, "it follows", () -> second.follows().equals(first.address().toString()));

@@ -13,10 +13,10 @@ public final class KnownSeeds {
   /** Those that show every way from one role to another soonest. */
   static LongStream ofRoles(int sites) {
     return switch (sites) {
-      case 1 -> LongStream.of(12, 43, 1185);
-      case 2 -> LongStream.of(1, 4, 2857, 15_710);
-      case 3 -> LongStream.of(36, 44, 2010, 2235, 2332);
-      default -> LongStream.of(130, 145, 239, 291, 989, 1485, 2280, 3855);
+      case 1 -> LongStream.of(9, 12, 1185);
+      case 2 -> LongStream.of(1, 4, 14, 2857, 15_710);
+      case 3 -> LongStream.of(36, 2235);
+      default -> LongStream.of(130, 989, 1485, 2280, 3855);
     };
   }
 
@@ -34,7 +34,7 @@ public final class KnownSeeds {
       case UNCONDITIONAL_OPEN -> LongStream.of(3);
       case EARLY_ACK -> LongStream.of(24);
       case LOST_RELAY -> LongStream.of(184);
-      case SERVER_FREEZES -> LongStream.of(57);
+      case SERVER_FREEZES -> LongStream.of(50);
       case REUSED_GTIDS -> LongStream.of(393);
       case SKIP_UNSEEN -> LongStream.of(5);
       case RESET_UNSEEN -> LongStream.of(209);
@@ -49,7 +49,7 @@ public final class KnownSeeds {
       case LATE_FENCE -> LongStream.of(5);
       case LONG_LOCK -> LongStream.of(21);
       case NO_INCARNATION -> LongStream.of(4);
-      case STALE_RENEWAL -> LongStream.of(22);
+      case STALE_RENEWAL -> LongStream.of(27);
       case EARLY_RELEASE -> LongStream.of(9);
       case PAIR_FALSE_EVIDENCE -> LongStream.of(128);
       case PAIR_FALSE_WORD -> LongStream.of(15);
@@ -63,7 +63,7 @@ public final class KnownSeeds {
       case DENIED_IS_FENCED -> LongStream.of(11);
       case NO_GRACE -> LongStream.of(2);
       case LONG_TOLERANCE -> LongStream.of(394);
-      case HASTY_ALONE -> LongStream.of(41);
+      case HASTY_ALONE -> LongStream.of(2);
       case LOST_RELAY_UNSEEN -> LongStream.of(153);
       case HEARD_LATER -> LongStream.of(25);
       case SIBLINGS_ACKNOWLEDGE -> LongStream.of(5);

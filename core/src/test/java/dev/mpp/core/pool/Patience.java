@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * given in the next one at the latest. No smaller bound holds: the node above may be UNKNOWN, fail
  * {@code limit - 1} polls, answer the next, and take the role itself with the one after. With a
  * limit of one a node that has not answered since the start may do so in the very cycle in which
- * the one below it could have taken over: two cycles then.
+ * the one below it could have taken over: two cycles then. The count begins anew when a node that
+ * was only starting answers for the first time, as its own does.
  */
 final class Patience {
   private final int bound;
@@ -43,7 +44,8 @@ final class Patience {
     }
     if (!(event instanceof PoolEvent.Polled e)
         || e.results().size() < waiting.length
-        || !free(before)) {
+        || !free(before)
+        || before.nodes().stream().anyMatch(n -> answersFirst(n, e.results().get(n.address())))) {
       forget();
       return null;
     }
@@ -60,6 +62,11 @@ final class Patience {
       waiting[i] = eligible && well ? waiting[i] + 1 : 0;
     }
     return null;
+  }
+
+  private static boolean answersFirst(Node node, PollResult now) {
+    return node.lastPoll() == PoolState.LastPoll.UNANSWERED
+        && !(now instanceof PollResult.Unanswered);
   }
 
   private boolean free(PoolState state) {

@@ -116,7 +116,7 @@ class ShrinkerTest {
   /** What is printed is what was played, down to the last message. */
   @Test
   void everyPlayCanBePrintedAndPlayed() {
-    for (long seed = 0; seed < 400; seed++) {
+    for (long seed = 0; seed < 100 * Integer.getInteger("mpp.seeds.times", 1); seed++) {
       Sequence sequence = new Sequence(seed, LENGTH);
       assertNull(sequence.run(PoolState::step, new Invariants(sequence.config)));
       assertPlaysAlike(sequence.play());

@@ -199,12 +199,18 @@ public final class HostileServer implements AutoCloseable {
     }
 
     public void send(byte[] content) throws IOException {
+      send(1, content);
+    }
+
+    void send(int times, byte[] content) throws IOException {
       ByteArrayOutputStream packet = new ByteArrayOutputStream();
-      packet.write(content.length);
-      packet.write(content.length >> 8);
-      packet.write(content.length >> 16);
-      packet.write(sequence++);
-      packet.writeBytes(content);
+      for (int i = 0; i < times; i++) {
+        packet.write(content.length);
+        packet.write(content.length >> 8);
+        packet.write(content.length >> 16);
+        packet.write(sequence++);
+        packet.writeBytes(content);
+      }
       raw(packet.toByteArray());
     }
 

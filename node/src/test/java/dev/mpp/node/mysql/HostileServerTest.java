@@ -123,7 +123,7 @@ class HostileServerTest {
   private static void rowsWithoutEnd(HostileServer.Wire client) throws IOException {
     client.columns(1);
     while (true) {
-      client.send(new byte[] {0});
+      client.send(1000, new byte[] {0});
     }
   }
 

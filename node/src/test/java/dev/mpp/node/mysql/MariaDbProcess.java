@@ -118,6 +118,10 @@ public final class MariaDbProcess extends ServerProcess {
                 "--no-defaults",
                 "--basedir=" + server.base(),
                 "--innodb-log-file-size=8M",
+                "--innodb-log-buffer-size=2M",
+                "--innodb-buffer-pool-load-at-startup=OFF",
+                "--aria-pagecache-buffer-size=8M",
+                "--key-buffer-size=1M",
                 "--innodb-undo-tablespaces=0",
                 "--innodb-autoextend-increment=4", // MB; every start copies that file
                 "--innodb-data-file-path=ibdata1:4M:autoextend",

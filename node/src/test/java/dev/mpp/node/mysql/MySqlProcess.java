@@ -131,16 +131,16 @@ public final class MySqlProcess extends ServerProcess {
             List.of(
                 server.program().toString(),
                 "--no-defaults",
-                "--basedir="
-                    + server.base(), // Containers run out of places for asynchronous writes.
+                "--basedir=" + server.base(),
+                // Containers run out of places for asynchronous writes.
                 "--innodb-use-native-aio=0",
                 "--innodb-redo-log-capacity=8M",
                 "--mysqlx=OFF",
-                "--secure-file-priv=NULL", // Half of what a start takes goes into memory that no
-                // test needs.
+                "--secure-file-priv=NULL",
+                // Half of what a start takes goes into memory that no test needs.
                 "--innodb-log-buffer-size=1M",
-                "--table-open-cache=200", // Of 16 parts each would be too small for the tables of
-                // the dictionary.
+                "--table-open-cache=200",
+                // Of 16 parts each would be too small for the tables of the dictionary.
                 "--table-open-cache-instances=1",
                 "--performance-schema-digests-size=200",
                 "--performance-schema-events-waits-history-long-size=100",
@@ -161,8 +161,8 @@ public final class MySqlProcess extends ServerProcess {
                 "--performance-schema-max-file-instances=0",
                 "--performance-schema-max-table-instances=0",
                 "--performance-schema-max-table-handles=0",
-                "--innodb-buffer-pool-load-at-startup=OFF", // A dozen servers share the processors:
-                // none spins, or has threads that do.
+                "--innodb-buffer-pool-load-at-startup=OFF",
+                // A dozen servers share the processors: none spins, or has threads that do.
                 "--innodb-log-writer-threads=OFF",
                 "--innodb-sync-spin-loops=0",
                 "--innodb-read-io-threads=1",
@@ -224,6 +224,12 @@ public final class MySqlProcess extends ServerProcess {
           run(new ProcessBuilder(command), work.resolve("initialize.log"), Duration.ofMinutes(5));
           // Every server makes its own UUID.
           Files.delete(data.resolve("auto.cnf"));
+          // Copies of the dictionary that no server reads: half of the files to be copied.
+          try (var copies = Files.newDirectoryStream(data.resolve("performance_schema"), "*.sdi")) {
+            for (Path copy : copies) {
+              Files.delete(copy);
+            }
+          }
         });
   }
 }

@@ -30,6 +30,10 @@ final class BreakTest {
             .filter(r -> !r.violations().isEmpty())
             .findFirst();
     assertTrue(found.isPresent(), bug.word() + " is not found");
+    if (KnownSeeds.of(bug).findFirst().orElseThrow() != found.get().seed()) {
+      System.out.printf(
+          "%s had to be searched for: put %d into KnownSeeds%n", bug, found.get().seed());
+    }
     List<String> without =
         LeaseSimulation.run(
                 new LeaseSimulation.Plan(sites, MINUTES, Broken.NOTHING, bug.ofSiblings()),

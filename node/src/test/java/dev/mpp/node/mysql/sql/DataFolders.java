@@ -9,6 +9,10 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
@@ -22,6 +26,9 @@ public final class DataFolders {
 
   private static final AtomicInteger COUNT = new AtomicInteger();
   private static final int BLOCK = 64 * 1024;
+
+  /** Where the blocks of a template's file begin that are more than zeros. */
+  private static final Map<Path, List<Long>> USED = new ConcurrentHashMap<>();
 
   private DataFolders() {}
 
@@ -70,7 +77,7 @@ public final class DataFolders {
     try (Stream<Path> paths = Files.walk(from)) {
       for (Path path : paths.toList()) {
         Path copy = to.resolve(from.relativize(path));
-        if (MEMORY.equals(to.getParent()) && Files.size(path) > 16 * BLOCK) {
+        if (MEMORY.equals(to.getParent()) && Files.size(path) > 2 * BLOCK) {
           withHoles(path, copy);
         } else {
           Files.copy(path, copy);
@@ -80,20 +87,30 @@ public final class DataFolders {
   }
 
   private static void withHoles(Path from, Path to) throws IOException {
-    ByteBuffer block = ByteBuffer.allocateDirect(BLOCK);
-    ByteBuffer zeros = ByteBuffer.allocate(BLOCK);
     try (FileChannel in = FileChannel.open(from);
         FileChannel out = FileChannel.open(to, CREATE, WRITE)) {
-      long size = in.size();
-      for (long at = 0; in.read(block.clear(), at) > 0; at += block.limit()) {
-        boolean last = at + block.flip().limit() == size; // gives the file its length
-        if (last || !block.equals(zeros)) {
-          while (block.hasRemaining()) {
-            out.write(block, at + block.position());
-          }
+      if (!USED.containsKey(from)) {
+        USED.put(from, used(in));
+      }
+      for (long at : USED.get(from)) {
+        for (long end = Math.min(at + BLOCK, in.size()); at < end; ) {
+          at += in.transferTo(at, end - at, out.position(at));
         }
       }
     }
+  }
+
+  private static List<Long> used(FileChannel in) throws IOException {
+    List<Long> used = new ArrayList<>();
+    ByteBuffer block = ByteBuffer.allocate(BLOCK);
+    ByteBuffer zeros = ByteBuffer.allocate(BLOCK);
+    for (long at = 0; in.read(block.clear(), at) > 0; at += block.limit()) {
+      boolean last = at + block.flip().limit() == in.size(); // gives the file its length
+      if (last || !block.equals(zeros)) {
+        used.add(at);
+      }
+    }
+    return used;
   }
 
   static void delete(Path folder) throws IOException {

@@ -369,11 +369,11 @@ public abstract class ServerProcess implements AutoCloseable {
    * @param flag the statement that leaves it read-only or writable
    */
   public void asNeverOpened(String flag) throws Exception {
-    insist(
-        () -> {
-          locally("DELETE FROM mpp.armed; DELETE FROM mpp.canary");
-          run(flag);
-        });
+    insist(() -> locally("DELETE FROM mpp.armed; DELETE FROM mpp.canary"));
+    String rests = "COUNT(*) = 0 FROM information_schema.PROCESSLIST WHERE USER = 'mppfence'";
+    Eventually.within(
+        Duration.ofSeconds(60), "a run that found it armed has ended", () -> shows(rests));
+    insist(() -> run(flag));
   }
 
   /** For clean-ups, which a fence or the dead-man may still interrupt: again, for a minute. */
@@ -548,6 +548,12 @@ public abstract class ServerProcess implements AutoCloseable {
   }
 
   private static Process start(ProcessBuilder builder) throws IOException {
+    // A start of MySQL takes a quarter less with large pages, taken in large steps.
+    builder
+        .environment()
+        .put(
+            "GLIBC_TUNABLES",
+            "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=16000000:glibc.malloc.arena_max=1:glibc.malloc.tcache_count=500");
     Process p = builder.start();
     ALIVE.add(p);
     return p;

@@ -40,7 +40,7 @@
     <seeds.times>1</seeds.times>
     <!-- With -Dtest and -am the modules before have none of that name. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
-    <node.forks>5</node.forks>
+    <node.forks>6</node.forks>
     <chaos.forks>3</chaos.forks>
     <!-- A second Maven at the same time has another. -->
     <build.folder>target</build.folder>
@@ -295,7 +295,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.4</version>
           <configuration>
-            <argLine>-Xmx512m -XX:+UseSerialGC ${test.compiler} ${test.memory} -Djdk.virtualThreadScheduler.parallelism=16 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dmpp.seeds.times=${seeds.times} ${test.options}</argLine>
+            <argLine>-Xmx512m -XX:+UseSerialGC -XX:MetaspaceSize=256m ${test.compiler} ${test.memory} -Djdk.virtualThreadScheduler.parallelism=16 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dmpp.seeds.times=${seeds.times} ${test.options}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <excludedGroups>${left.out}</excludedGroups>
           </configuration>

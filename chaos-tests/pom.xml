@@ -71,6 +71,10 @@
         <configuration>
           <forkCount>${chaos.forks}</forkCount>
           <runOrder>alphabetical</runOrder>
+          <systemPropertyVariables>
+            <!-- Only for tests that ask for it. -->
+            <junit.jupiter.execution.parallel.enabled>true</junit.jupiter.execution.parallel.enabled>
+          </systemPropertyVariables>
         </configuration>
       </plugin>
       <plugin>

@@ -184,8 +184,12 @@ final class Invariants implements Judge {
         switch (result) {
           case null -> is.req() == was.req();
           case PollResult.Healthy _ -> is.req() == 0 || (is.req() == 1 && is.mayWrite());
-          case PollResult.Unanswered _ -> is.req() == Math.max(was.req(), 0) + 1;
-          case PollResult.ConnectFailure _, PollResult.ReplicationFailure _ ->
+          case PollResult.Unanswered _ when was.override().held().isEmpty() ->
+              is.req() == Math.max(was.req(), 0) + 1;
+          // A node that an operator holds is not taken for one that starts.
+          case PollResult.Unanswered _,
+              PollResult.ConnectFailure _,
+              PollResult.ReplicationFailure _ ->
               is.req() == 1 + (was.lastPoll() == LastPoll.UNANSWERED ? 0 : Math.max(was.req(), 0));
         };
     return right ? null : is.address() + " counts " + was.req() + " -> " + is.req();

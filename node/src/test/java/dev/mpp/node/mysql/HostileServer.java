@@ -58,7 +58,7 @@ public final class HostileServer implements AutoCloseable {
   }
 
   private static SSLContext context(TlsFiles files) throws Exception {
-    KeyStore store = KeyStore.getInstance("PKCS12");
+    KeyStore store = KeyStore.getInstance("JKS"); // PKCS12 derives a key, slowly
     store.load(null, null);
     Certificate[] chain =
         Pem.certificates(files.certificate(), Files.readAllBytes(files.certificate()))

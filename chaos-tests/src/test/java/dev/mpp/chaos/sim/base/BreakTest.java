@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -20,6 +22,7 @@ final class BreakTest {
   private static final int MINUTES = 2;
 
   @ParameterizedTest
+  @Execution(ExecutionMode.CONCURRENT) // it ends last, and would leave a processor idle
   @EnumSource(Break.class)
   void isFoundByItsJudgeAndIsWhatMakesTheSeedUnsafe(Break bug) {
     int sites = IntStream.of(3, 2, 1, 5).filter(bug::belongsTo).findFirst().orElseThrow();

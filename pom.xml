@@ -40,7 +40,7 @@
     <seeds.times>1</seeds.times>
     <!-- With -Dtest and -am the modules before have none of that name. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
-    <node.forks>6</node.forks>
+    <node.forks>5</node.forks>
     <chaos.forks>3</chaos.forks>
     <!-- A second Maven at the same time has another. -->
     <build.folder>target</build.folder>

@@ -155,7 +155,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Most of its tests wait for servers and elections: six at a time (nightly: two). By name, those with whole sites begin
+        <!-- Most of its tests wait for servers and elections: five at a time (nightly: two). By name, those with whole sites begin
              early and none of them is left alone in the end. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>

@@ -49,7 +49,7 @@ class ArchitectureTest {
           "core", 20_657,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
-          "node", 52_826,
+          "node", 52_843,
           "deploy", 3_299,
           "chaos-tests", 18_141,
           "lab", 795,

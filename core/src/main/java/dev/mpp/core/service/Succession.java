@@ -224,7 +224,7 @@ public final class Succession {
       return Optional.of("a change of its servers is under way");
     }
     for (NodeTrack t : state.tracks()) {
-      if (t.staysOpen() || t.fence.hookRuns() || (t.fence.ofWriter() && t.fence.waits(now))) {
+      if (t.staysOpen() || (t.fence.ofWriter() && t.fence.waits(now))) {
         return Optional.of(t.address + " is being fenced");
       }
     }

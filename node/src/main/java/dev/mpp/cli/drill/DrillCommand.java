@@ -165,9 +165,13 @@ public final class DrillCommand extends Subcommand.Ordering {
     return new Drill(before, reason).run(wanted).passed() ? 0 : CliFailure.REFUSED;
   }
 
+  private static boolean asPlanned(ServiceReadiness now, String home, String other) {
+    return now.getWorks() && now.getActive().equals(home) && next(now).equals(Optional.of(other));
+  }
+
   /** While a question or a step waited, the server that is to be stopped may have got the role. */
   private static void requireAsPlanned(ServiceReadiness now, String home, String other) {
-    if (!now.getWorks() || !now.getActive().equals(home) || !next(now).equals(Optional.of(other))) {
+    if (!asPlanned(now, home, other)) {
       throw CliFailure.refused("it is not as planned any more: " + now.getSentence());
     }
   }
@@ -476,7 +480,7 @@ public final class DrillCommand extends Subcommand.Ordering {
      * The standby's server is down for a while; the role stays, and MPP has to say what is missing.
      */
     private long standbyLost(List<Mark> marks) {
-      ServiceReadiness now = readiness();
+      ServiceReadiness now = await(r -> !r.getActive().equals(home) || asPlanned(r, home, other));
       requireAsPlanned(now, home, other);
       long before = standbys(now);
       Predicate<ServiceReadiness> missesOne =

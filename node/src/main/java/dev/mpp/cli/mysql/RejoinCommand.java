@@ -374,6 +374,7 @@ public final class RejoinCommand extends ServersCommand {
       Optional<String> before = Donor.overridden(cli(), d.address());
       d.session().close();
       try (ServerSession rebuilt = donor.copy(cli(), rebuild, here, d.errant())) {
+        rebuild.alone(rebuilt); // the hold that is lifted below might be another one's
         clean(rebuilt, active, "the copy did not come about; look at its error log");
         int status = follow(d, rebuilt, true);
         // MPP may have started it when it followed whom the donor does.

@@ -57,6 +57,7 @@ public final class TraitsWatch extends Rounds {
     final NodeAddress address;
     final Credentials manager;
     final ServerSession.Logins logins;
+    boolean refuses;
 
     /** With which other servers would follow it; where an administrator configures that, none. */
     final Optional<Credentials> follower;
@@ -159,9 +160,7 @@ public final class TraitsWatch extends Rounds {
         continue; // It does not answer polls.
       }
       lag(w, polled, at);
-      if (polled.facts().filter(f -> f.vitals().login().refused()).isPresent()) {
-        continue;
-      }
+      w.refuses = polled.facts().filter(f -> f.vitals().login().refused()).isPresent();
       // An expensive one waits for its turn whatever is changed elsewhere.
       if (at - w.due >= 0 || (soon && w.costs * SHARE < EVERY)) {
         w.due = Math.min(w.due, at);
@@ -232,6 +231,9 @@ public final class TraitsWatch extends Rounds {
 
   private Optional<ServerTraits> read(Watched w) {
     try {
+      if (w.refuses) { // one more try may lock the account
+        throw new IOException("it refuses new logins of MPP");
+      }
       ServerTraits traits = TraitsReader.read(w.logins.open(), w.manager.user(), w.service);
       w.problem = "";
       return Optional.of(traits.refusing(refusal(w, traits)));

@@ -63,6 +63,7 @@ public final class Follower implements AutoCloseable {
   private final NodeAddress address;
   private final Credentials manager;
   private final ServerSession.Logins logins;
+  private final Map<NodeAddress, ServerSession.Logins> sources = new HashMap<>();
   private final Optional<Credentials> replication;
   private final BiConsumer<String, String> journal;
   private volatile @Nullable ServerSession session;
@@ -197,7 +198,8 @@ public final class Follower implements AutoCloseable {
     if (!refusal.isEmpty()) {
       throw new IOException(refusal);
     }
-    try (ServerSession source = ServerSession.open(active, manager, CONNECT)) {
+    var there = sources.computeIfAbsent(active, a -> new ServerSession.Logins(a, manager, CONNECT));
+    try (ServerSession source = there.limitedAs(logins).open()) {
       if (Rows.isSet(source.connection(), "read_only")) {
         return; // The role is on its way elsewhere.
       }

@@ -117,6 +117,16 @@ public record Rebuild(
     return ServerSession.staying(at, account, timeout);
   }
 
+  /** Keeps other copies off the server while that session lives. */
+  public void alone(ServerSession here) throws IOException {
+    if (!here.takes("mpp_rejoin", 2)) {
+      String session = here.ask(c -> Rows.value(c, "SELECT IS_USED_LOCK('mpp_rejoin')"));
+      throw new IOException(
+          "%s: another mpp rejoin is at work there: wait for it, or end it; if it has ended, KILL %s there"
+              .formatted(server, session));
+    }
+  }
+
   /**
    * Looks whether it can be done; changes nothing. No other one can while {@code here} lives.
    *
@@ -125,12 +135,7 @@ public record Rebuild(
    * @throws IOException if it cannot; the message says what is missing where
    */
   public Rebuild planned(ServerSession here) throws IOException {
-    if (!here.takes("mpp_rejoin", 2)) {
-      String session = here.ask(c -> Rows.value(c, "SELECT IS_USED_LOCK('mpp_rejoin')"));
-      throw new IOException(
-          "%s: another mpp rejoin is at work there: wait for it, or end it; if it has ended, KILL %s there"
-              .formatted(server, session));
-    }
+    alone(here);
     try (ServerSession there = open(donor)) {
       for (ServerSession s : List.of(here, there)) {
         if (s.ask(c -> writesNoLog(c, s.mariaDb()))) {

@@ -121,6 +121,14 @@ public record ServerSession(NodeAddress address, Session session, Dialect dialec
       }
     }
 
+    /** An account that locks itself at that server is taken to do so here, too. */
+    public Logins limitedAs(Logins other) {
+      if (other.connector.passwords().limited()) {
+        connector.passwords().limited(true);
+      }
+      return this;
+    }
+
     /** As {@link ServerSession#open}. */
     public ServerSession open() throws IOException {
       ServerSession made = once();

@@ -34,7 +34,12 @@ class MySqlEventsTest extends EventsContract {
   @Order(5)
   void norWhileItsDeadManIsDisarmed() throws Exception {
     second.locally("REPLACE INTO mpp.armed (id) VALUES (1)");
-    assertEventsRest("mpp.armed", () -> second.ask("CALL mpp.disarm()"));
+    try (Connection c = second.root()) {
+      // A run of the dead-man that has just begun would close the server, and the call would fail.
+      String call =
+          "DO GET_LOCK('mpp_prepare', 9), GET_LOCK('mpp_lease', 9); CALL mpp.disarm(); DO RELEASE_ALL_LOCKS()";
+      assertEventsRest("mpp.armed", () -> Rows.query(c, call));
+    }
   }
 
   @Test

@@ -108,8 +108,10 @@ public final class TcpProxy implements AutoCloseable {
 
   private void pump(Socket from, Socket to, boolean held, AtomicBoolean swallowed) {
     byte[] buffer = new byte[16384];
+    // Who waits for a greeting learns of the end by TCP keep-alive, which this would answer.
+    AtomicBoolean greeted = new AtomicBoolean();
     try (Socket _ = from;
-        Closeable _ = () -> (!held && unaware.contains(to) ? from : to).close()) {
+        Closeable _ = () -> (!held && greeted.get() && unaware.contains(to) ? from : to).close()) {
       InputStream in = from.getInputStream();
       OutputStream out = to.getOutputStream();
       for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
@@ -122,6 +124,7 @@ public final class TcpProxy implements AutoCloseable {
         if (passes && !swallowed.get()) {
           out.write(buffer, 0, n);
           out.flush();
+          greeted.set(true);
         }
       }
     } catch (IOException e) {

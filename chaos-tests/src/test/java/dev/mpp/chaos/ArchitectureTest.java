@@ -46,7 +46,7 @@ class ArchitectureTest {
    */
   private static final Map<String, Integer> MOST =
       Map.of(
-          "core", 20_657,
+          "core", 20_658,
           "checkpoints", 2_690,
           "dns-responder", 7_065,
           "node", 52_843,

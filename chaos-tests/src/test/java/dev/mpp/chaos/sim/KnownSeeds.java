@@ -14,9 +14,9 @@ public final class KnownSeeds {
   static LongStream ofRoles(int sites) {
     return switch (sites) {
       case 1 -> LongStream.of(9, 12, 1185);
-      case 2 -> LongStream.of(1, 4, 14, 291, 2857, 15_710);
+      case 2 -> LongStream.of(1, 4, 14, 291, 2857, 3149, 15_710);
       case 3 -> LongStream.of(36, 403, 2235);
-      default -> LongStream.of(130, 989, 1485, 2280, 3855);
+      default -> LongStream.of(130, 989, 1383, 1485, 2280, 3855);
     };
   }
 

@@ -37,6 +37,7 @@ final class RoleTest {
           new RoleWatch.Change(Role.Standby.class, Role.Choosing.class),
           new RoleWatch.Change(Role.Standby.class, Role.Promoting.class),
           new RoleWatch.Change(Role.Promoting.class, Role.Choosing.class),
+          new RoleWatch.Change(Role.Promoting.class, Role.Claiming.class),
           new RoleWatch.Change(Role.Promoting.class, Role.SwitchingOver.class),
           new RoleWatch.Change(Role.SteppingDown.class, Role.SwitchingOver.class),
           new RoleWatch.Change(Role.SwitchingOver.class, Role.SteppingDown.class),

@@ -50,6 +50,7 @@ public sealed interface Role {
       Promoting      Active         the server takes writes, and was read back
       Promoting      SteppingDown   it failed, or the lease is about to end
       Promoting      Choosing       it was called off before it opened anything
+      Promoting      Claiming       an adoption lost its lease
       Promoting      SwitchingOver  a planned switchover fences what was opened
       Active         SteppingDown   the server or the site failed, the lease is about to end, or \
       another server shall be ACTIVE

@@ -70,7 +70,7 @@ abstract class ServerContract extends RealServers {
   }
 
   private void awaitAnswer() throws Exception {
-    await(seconds(5), "the server answers a poll", () -> server.poll() instanceof Poll.Answered);
+    await("the server answers a poll", () -> server.poll() instanceof Poll.Answered);
     facts();
   }
 

@@ -23,27 +23,27 @@
     <module>node</module>
     <module>deploy</module>
     <module>chaos-tests</module>
+    <module>chaos-tests/test-support</module>
     <module>testkit</module>
     <module>lab</module>
   </modules>
 
   <properties>
-    <!-- Of one module, for the Java that runs its tests. -->
+    <!-- Additional JVM options for the tests of one module. -->
     <test.options />
-    <!-- The same, of a machine. -->
-    <test.memory />
     <!-- Most tests run once in a process that lives for a minute: the optimising compiler costs more than it saves. -->
     <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
-    <!-- Classes and methods with @Tag("nightly"); the profile "nightly" leaves out none. -->
-    <left.out>nightly</left.out>
+    <test.jvm>-Xmx512m -XX:+UseSerialGC -XX:MetaspaceSize=256m ${test.compiler} -Djdk.virtualThreadScheduler.parallelism=16 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dmpp.seeds.times=${seeds.times} ${test.options}</test.jvm>
+    <!-- JUnit tag expression that selects the tests. docs/testing.md describes the tags. -->
+    <test.tags>!nightly &amp; !benchmark</test.tags>
+    <!-- Number of test JVMs per module. Integration tests mostly wait for servers, so more of them can share the CPUs. -->
+    <unit.forks>2</unit.forks>
+    <integration.forks>4</integration.forks>
     <!-- Random searches play so many times their seeds. -->
     <seeds.times>1</seeds.times>
     <!-- With -Dtest and -am the modules before have none of that name. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
-    <node.forks>5</node.forks>
-    <chaos.forks>3</chaos.forks>
-    <!-- A second Maven at the same time has another. -->
-    <build.folder>target</build.folder>
+    <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
     <!-- What Error Prone finds breaks the build. Empty: it gives its advice on style, too. -->
     <errorprone.options>-XepDisableAllWarnings</errorprone.options>
     <java.release>25</java.release>
@@ -52,6 +52,7 @@
     <project.build.outputTimestamp>2026-11-21T00:00:00Z</project.build.outputTimestamp>
 
     <archunit.version>1.5.0</archunit.version>
+    <awaitility.version>4.3.0</awaitility.version>
     <axe.version>4.11.3</axe.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
@@ -80,6 +81,7 @@
     <protobuf.version>4.36.1</protobuf.version>
     <ratis.version>3.3.0</ratis.version>
     <jgroups.version>5.5.7.Final</jgroups.version>
+    <surefire.version>3.5.4</surefire.version>
     <sqlite-jdbc.version>3.54.1.0</sqlite-jdbc.version>
   </properties>
 
@@ -111,7 +113,7 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
-      <!-- Newer than Micronaut's, for their known holes (docs/dependencies.md): the first one counts. -->
+      <!-- Newer than Micronaut's versions, which have known vulnerabilities. The first imported BOM wins. -->
       <dependency>
         <groupId>io.netty</groupId>
         <artifactId>netty-bom</artifactId>
@@ -212,7 +214,6 @@
   </dependencies>
 
   <build>
-    <directory>${project.basedir}/${build.folder}</directory>
     <pluginManagement>
       <plugins>
         <plugin>
@@ -293,16 +294,74 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.5.4</version>
+          <version>${surefire.version}</version>
           <configuration>
-            <argLine>-Xmx512m -XX:+UseSerialGC -XX:MetaspaceSize=256m ${test.compiler} ${test.memory} -Djdk.virtualThreadScheduler.parallelism=16 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dmpp.seeds.times=${seeds.times} ${test.options}</argLine>
+            <argLine>${test.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
-            <excludedGroups>${left.out}</excludedGroups>
+            <redirectTestOutputToFile>true</redirectTestOutputToFile>
+            <groups>${test.tags}</groups>
+            <forkCount>${unit.forks}</forkCount>
+            <runOrder>alphabetical</runOrder>
           </configuration>
         </plugin>
       </plugins>
     </pluginManagement>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <version>${surefire.version}</version>
+        <configuration>
+          <argLine>${test.jvm}</argLine>
+          <trimStackTrace>false</trimStackTrace>
+          <redirectTestOutputToFile>true</redirectTestOutputToFile>
+          <runOrder>alphabetical</runOrder>
+        </configuration>
+        <executions>
+          <execution>
+            <!-- Most integration tests. Several classes run at once, and a failure is final. -->
+            <id>parallel</id>
+            <goals>
+              <goal>integration-test</goal>
+            </goals>
+            <configuration>
+              <groups>(${test.tags}) &amp; !safety-deadline &amp; !benchmark &amp; !timing-sensitive</groups>
+              <reportsDirectory>${project.build.directory}/failsafe-reports/parallel</reportsDirectory>
+              <forkCount>${integration.forks}</forkCount>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- Tests that need the machine to themselves. A failure is final. -->
+            <id>exclusive</id>
+            <goals>
+              <goal>integration-test</goal>
+            </goals>
+            <configuration>
+              <groups>(${test.tags}) &amp; (safety-deadline | benchmark)</groups>
+              <reportsDirectory>${project.build.directory}/failsafe-reports/exclusive</reportsDirectory>
+              <forkCount>1</forkCount>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- The only tests that are rerun. They must not check for lost commits or split brain. -->
+            <id>timing-sensitive</id>
+            <goals>
+              <goal>integration-test</goal>
+            </goals>
+            <configuration>
+              <groups>(${test.tags}) &amp; timing-sensitive &amp; !safety-deadline &amp; !benchmark</groups>
+              <reportsDirectory>${project.build.directory}/failsafe-reports/timing-sensitive</reportsDirectory>
+              <rerunFailingTestsCount>1</rerunFailingTestsCount>
+            </configuration>
+          </execution>
+          <execution>
+            <id>verify</id>
+            <goals>
+              <goal>verify</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
@@ -429,14 +488,12 @@
       </build>
     </profile>
     <profile>
-      <!-- ./mvnw verify -Pnightly: every test, also those that take long for what they add. -->
+      <!-- Adds the tests tagged "nightly" or "benchmark". -->
       <id>nightly</id>
       <properties>
-        <left.out />
+        <test.tags>any() | none()</test.tags>
         <seeds.times>4</seeds.times>
-        <!-- Seeds take every processor, and real sites beside them would miss their times. -->
-        <node.forks>2</node.forks>
-        <chaos.forks>1</chaos.forks>
+        <integration.forks>2</integration.forks>
       </properties>
     </profile>
     <profile>

@@ -41,6 +41,12 @@
       <artifactId>jmh-core</artifactId>
       <version>${jmh.version}</version>
     </dependency>
+    <dependency>
+      <groupId>dev.mpp</groupId>
+      <artifactId>mpp-test-support</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -64,13 +70,9 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- By name: the dashboard, which waits for a minute, begins early, and the simulations compute meanwhile.
-             With three at a time the last of them is not left alone for long. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <forkCount>${chaos.forks}</forkCount>
-          <runOrder>alphabetical</runOrder>
           <systemPropertyVariables>
             <!-- Only for tests that ask for it. -->
             <junit.jupiter.execution.parallel.enabled>true</junit.jupiter.execution.parallel.enabled>

@@ -41,17 +41,11 @@
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
     </dependency>
+    <dependency>
+      <groupId>dev.mpp</groupId>
+      <artifactId>mpp-test-support</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <!-- Its tests wait for time-outs, and node waits for them. -->
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <forkCount>3</forkCount>
-        </configuration>
-      </plugin>
-    </plugins>
-  </build>
 </project>

@@ -8,25 +8,4 @@
   </parent>
   <artifactId>mpp-core</artifactId>
   <name>MPP core: decisions: no I/O, no clock, no threads</name>
-
-  <build>
-    <plugins>
-      <plugin>
-        <!-- Its tests compute, and other modules may wait for them. -->
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <forkCount>2</forkCount>
-        </configuration>
-      </plugin>
-    </plugins>
-  </build>
-  <profiles>
-    <profile>
-      <!-- .ci/run has another Maven run these tests, beside the build. -->
-      <id>core-tested-beside</id>
-      <properties>
-        <maven.test.skip>true</maven.test.skip>
-      </properties>
-    </profile>
-  </profiles>
 </project>

@@ -67,6 +67,7 @@ done)
   exit 1
 }
 install -m 644 node/target/bom.json "$home/libraries.cdx.json"
+install -m 644 node/target/THIRD-PARTY.txt "$home"
 
 # The commands describe themselves.
 source .mvn/wrapper/find-jdk.sh

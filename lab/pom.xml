@@ -58,6 +58,12 @@
       <artifactId>testcontainers-mariadb</artifactId>
       <version>${testcontainers.version}</version>
     </dependency>
+    <dependency>
+      <groupId>dev.mpp</groupId>
+      <artifactId>mpp-test-support</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -132,6 +132,12 @@
       <groupId>dnsjava</groupId>
       <artifactId>dnsjava</artifactId>
     </dependency>
+    <dependency>
+      <groupId>dev.mpp</groupId>
+      <artifactId>mpp-test-support</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -153,20 +159,6 @@
             </configuration>
           </execution>
         </executions>
-      </plugin>
-      <plugin>
-        <!-- Most of its tests wait for servers and elections: five at a time (nightly: two). By name, those with whole sites begin
-             early and none of them is left alone in the end. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <forkCount>${node.forks}</forkCount>
-          <runOrder>alphabetical</runOrder>
-          <systemPropertyVariables>
-            <!-- For FreePorts. Maven makes nothing of the placeholder when it stands alone. -->
-            <test.fork>#${surefire.forkNumber}</test.fork>
-          </systemPropertyVariables>
-        </configuration>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -210,7 +202,7 @@
       </dependencies>
     </profile>
     <profile>
-      <!-- deploy/package.sh: the libraries that the daemon needs, and the list of them. -->
+      <!-- Generates the SBOM (target/bom.json) and the licence report (target/THIRD-PARTY.txt). -->
       <id>dist</id>
       <build>
         <plugins>
@@ -220,13 +212,34 @@
             <version>2.9.3</version>
             <executions>
               <execution>
-                <id>list-of-libraries</id>
+                <id>sbom</id>
                 <phase>package</phase>
                 <goals>
                   <goal>makeBom</goal>
                 </goals>
                 <configuration>
                   <outputFormat>json</outputFormat>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>license-maven-plugin</artifactId>
+            <version>2.7.1</version>
+            <executions>
+              <execution>
+                <id>licence-report</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>add-third-party</goal>
+                </goals>
+                <configuration>
+                  <outputDirectory>${project.build.directory}</outputDirectory>
+                  <includedScopes>compile,runtime</includedScopes>
+                  <excludedGroups>dev\.mpp</excludedGroups>
+                  <failOnMissing>true</failOnMissing>
+                  <force>true</force>
                 </configuration>
               </execution>
             </executions>

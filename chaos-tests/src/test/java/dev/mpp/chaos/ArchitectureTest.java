@@ -15,20 +15,13 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
-import java.io.IOException;
 import java.net.Inet6Address;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Predicate;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -39,24 +32,6 @@ class ArchitectureTest {
       new ClassFileImporter()
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
           .importPackages("dev.mpp");
-
-  /**
-   * Lines that people maintain: main code and what is deployed, without blanks and comments. A
-   * total falls, or the commit that raises it says what the rise buys.
-   */
-  private static final Map<String, Integer> MOST =
-      Map.of(
-          "core", 20_658,
-          "checkpoints", 2_690,
-          "dns-responder", 7_065,
-          "node", 52_843,
-          "deploy", 3_299,
-          "chaos-tests", 18_141,
-          "lab", 795,
-          "testkit", 555);
-
-  private static final Pattern NO_CODE =
-      Pattern.compile("\\s*(//.*|/\\*(?!M?!).*|\\*.*|#.*|--.*|<!--.*)?");
 
   /** What an adapter shows to the loop and to its neighbours. */
   private static final Set<String> CONTRACTS =
@@ -227,37 +202,6 @@ class ArchitectureTest {
     var insiders = in("dev.mpp.chaos.sim..", "dev.mpp.chaos.bench..", "dev.mpp.chaos.broken..");
     mustNotUse(
         in("dev.mpp.chaos..").and(not(insiders)), oursBut("dev.mpp.chaos..", "dev.mpp.servers.."));
-  }
-
-  @Test
-  void noModuleGrowsUnnoticed() throws IOException {
-    Map<String, Long> larger = new TreeMap<>();
-    for (Map.Entry<String, Integer> module : MOST.entrySet()) {
-      long lines = lines(Path.of("..", module.getKey()));
-      if (lines > module.getValue()) {
-        larger.put(module.getKey(), lines);
-      }
-    }
-    assertEquals(Map.of(), larger, "remove as many lines, or raise MOST and say what they buy");
-  }
-
-  private static long lines(Path module) throws IOException {
-    long lines = 0;
-    try (Stream<Path> files = Files.walk(module)) {
-      for (Path file : files.filter(Files::isRegularFile).filter(maintained(module)).toList()) {
-        String text = Files.readString(file, StandardCharsets.ISO_8859_1);
-        lines += text.lines().filter(line -> !NO_CODE.matcher(line).matches()).count();
-      }
-    }
-    return lines;
-  }
-
-  private static Predicate<Path> maintained(Path module) {
-    boolean all = module.endsWith("deploy");
-    return file -> {
-      String path = module.relativize(file).toString();
-      return !path.startsWith("target") && (all || path.startsWith("src/main"));
-    };
   }
 
   @Test

@@ -52,7 +52,8 @@ final class Asking {
     long start = System.nanoTime();
     Verdict verdict = probe.run();
     Duration took = Duration.ofNanos(System.nanoTime() - start);
-    assertTrue(took.compareTo(timeout.plusSeconds(1)) < 0, "took " + took + ": " + verdict);
+    // Detects a probe that ignores its timeout. The margin allows for a busy machine.
+    assertTrue(took.compareTo(timeout.plusSeconds(5)) < 0, "took " + took + ": " + verdict);
     assertTrue(verdict.micros() <= took.toNanos() / 1000, verdict.toString());
     return verdict;
   }

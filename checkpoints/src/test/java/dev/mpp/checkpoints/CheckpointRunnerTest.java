@@ -25,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 class CheckpointRunnerTest {
@@ -43,14 +44,9 @@ class CheckpointRunnerTest {
   }
 
   private Result nextOf(String host) throws InterruptedException {
-    long end = System.nanoTime() + 10 * SECOND;
-    while (System.nanoTime() - end < 0) {
-      Result result = next();
-      if (result.spec().host().equals(host)) {
-        return result;
-      }
-    }
-    throw new AssertionError("no result of " + host);
+    return Awaitility.await("a result for " + host)
+        .pollInterval(Duration.ZERO)
+        .until(this::next, result -> result.spec().host().equals(host));
   }
 
   /** Asked every 100 ms. */
@@ -251,10 +247,7 @@ class CheckpointRunnerTest {
     }
 
     void awaitInside(int count) throws InterruptedException {
-      long end = System.nanoTime() + 10 * SECOND;
-      while (inside.get() < count && System.nanoTime() - end < 0) {
-        TimeUnit.MILLISECONDS.sleep(1);
-      }
+      Awaitility.await(count + " running probes").until(() -> inside.get() >= count);
       assertEquals(count, inside.get());
     }
   }

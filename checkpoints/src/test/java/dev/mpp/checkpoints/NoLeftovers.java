@@ -1,7 +1,5 @@
 package dev.mpp.checkpoints;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
-
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -10,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -28,16 +27,12 @@ final class NoLeftovers implements BeforeEachCallback, AfterEachCallback {
 
   @Override
   public void afterEach(ExtensionContext context) throws Exception {
-    long end = System.nanoTime() + SETTLES_WITHIN.toNanos();
-    long open = sockets();
-    List<String> threads = threads();
-    while ((open > before || !threads.isEmpty()) && System.nanoTime() - end < 0) {
-      Thread.sleep(10);
-      open = sockets();
-      threads = threads();
-    }
-    assertTrue(open <= before, open - before + " sockets are left");
-    assertTrue(threads.isEmpty(), "left: " + threads);
+    Awaitility.await("probe sockets are closed")
+        .atMost(SETTLES_WITHIN)
+        .until(NoLeftovers::sockets, open -> open <= before);
+    Awaitility.await("probe threads exit")
+        .atMost(SETTLES_WITHIN)
+        .until(() -> threads(), List::isEmpty);
   }
 
   /** The first socket ever closed under a blocked thread costs this JVM one marker socket. */
@@ -53,9 +48,7 @@ final class NoLeftovers implements BeforeEachCallback, AfterEachCallback {
                       return;
                     }
                   });
-      while (blocked.getState() != Thread.State.WAITING) {
-        Thread.onSpinWait();
-      }
+      Awaitility.await("accept() blocks").until(() -> blocked.getState() == Thread.State.WAITING);
       listener.close();
       blocked.join();
     }

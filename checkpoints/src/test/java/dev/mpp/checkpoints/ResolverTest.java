@@ -8,6 +8,7 @@ import java.net.UnknownHostException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -30,9 +31,8 @@ final class ResolverTest {
     assertThrows(UnknownHostException.class, () -> names.lastKnown("db2"));
 
     answer.set(CompletableFuture.completedFuture("192.0.2.2"));
-    while (names.lastKnown("db1").equals(first)) {
-      Thread.onSpinWait(); // the lookup that failed may not have ended
-    }
+    Awaitility.await("the name is resolved again")
+        .until(() -> !names.lastKnown("db1").equals(first));
     assertEquals(List.of(InetAddress.ofLiteral("192.0.2.2")), names.lastKnown("db1"));
 
     answer.set(CompletableFuture.failedFuture(new IllegalStateException("no such name")));

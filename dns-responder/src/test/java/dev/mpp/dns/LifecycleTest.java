@@ -24,6 +24,7 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -112,7 +113,7 @@ class LifecycleTest {
     assertEquals(2, addresses.size());
     try (Socket client = new Socket(addresses.get(0).getAddress(), addresses.get(0).getPort())) {
       client.setSoTimeout(Loopback.PATIENCE_MILLIS);
-      Eventually.eventually("accepted", () -> responder.tcpConnections() == 1);
+      Awaitility.await("accepted").until(() -> responder.tcpConnections() == 1);
       responder.close();
       assertEquals(-1, client.getInputStream().read());
     }

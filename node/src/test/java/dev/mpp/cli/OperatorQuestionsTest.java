@@ -25,7 +25,6 @@ import dev.mpp.core.pool.PollResult;
 import dev.mpp.core.service.NodeWarnings;
 import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.Snapshots;
-import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.io.StringWriter;
 import java.time.Duration;
@@ -37,6 +36,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 /** Why-not, plan failover, peers and the journal against a real server on loopback. */
@@ -330,8 +330,9 @@ public final class OperatorQuestionsTest extends AtBench {
   }
 
   private static void await(StringWriter out, long lines) throws Exception {
-    Eventually.value(
-        Duration.ofSeconds(60), lines + " lines", out::toString, s -> s.lines().count() >= lines);
+    Awaitility.await(lines + " lines")
+        .atMost(Duration.ofSeconds(60))
+        .until(out::toString, s -> s.lines().count() >= lines);
   }
 
   @Test

@@ -7,7 +7,6 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.OperatorServer;
 import dev.mpp.node.api.Snapshots;
-import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.tls.Certificates;
 import dev.mpp.tls.TlsFiles;
@@ -19,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -78,10 +78,9 @@ final class OperatorTlsTest {
         // Refused while it was still talking.
       }
       int attempts = i;
-      Eventually.within(
-          Duration.ofSeconds(10),
-          "attempt " + i + " is told",
-          () -> turned.all().size() >= attempts);
+      Awaitility.await("attempt " + i + " is told")
+          .atMost(Duration.ofSeconds(10))
+          .until(() -> turned.all().size() >= attempts);
     }
     assertEquals(20, turned.all().size(), turned.all().toString());
   }

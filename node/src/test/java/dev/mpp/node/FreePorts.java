@@ -1,10 +1,16 @@
 package dev.mpp.node;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -16,13 +22,15 @@ public final class FreePorts {
   private static final int FROM = 20_000;
   private static final int COUNT = 12_000;
 
-  /**
-   * Surefire numbers its processes up to forks times threads, twelve: 500 ports or more for each.
-   */
   private static final AtomicInteger NEXT =
-      new AtomicInteger(
-          Integer.parseInt(System.getProperty("test.fork", "#0").substring(1)) * (COUNT / 12)
-              + (int) (ProcessHandle.current().pid() * 97 % 500));
+      new AtomicInteger(ThreadLocalRandom.current().nextInt(COUNT));
+
+  /**
+   * A test JVM reserves port N by locking byte N of this file, and keeps the lock until it exits.
+   * Probing alone is not enough: a port also looks free before its server starts and during a
+   * restart.
+   */
+  private static final FileChannel RESERVATIONS = openReservations();
 
   private FreePorts() {}
 
@@ -31,15 +39,37 @@ public final class FreePorts {
     return next("127.0.0.1");
   }
 
-  /** Free for TCP and UDP on this address; never given twice before all others were. */
+  /** Free for TCP and UDP on this address; never returned twice, not even in another test JVM. */
   public static int next(String address) {
     for (int i = 0; i < COUNT; i++) {
       int port = FROM + Math.floorMod(NEXT.getAndIncrement(), COUNT);
-      if (free(new InetSocketAddress(InetAddress.ofLiteral(address), port))) {
+      if (reserve(port) && free(new InetSocketAddress(InetAddress.ofLiteral(address), port))) {
         return port;
       }
     }
     throw new IllegalStateException("no free port on " + address);
+  }
+
+  private static FileChannel openReservations() {
+    Path file =
+        Path.of(
+            System.getProperty("java.io.tmpdir"),
+            "mpp-test-ports-" + System.getProperty("user.name"));
+    try {
+      return FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static boolean reserve(int port) {
+    try {
+      return RESERVATIONS.tryLock(port, 1, false) != null;
+    } catch (OverlappingFileLockException reservedByThisJvm) {
+      return false;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static boolean free(InetSocketAddress address) {

@@ -6,7 +6,6 @@ import dev.mpp.Programs;
 import dev.mpp.cli.Shell;
 import dev.mpp.node.config.ConfigFixtures;
 import dev.mpp.node.config.read.ConfigFile;
-import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import dev.mpp.node.reload.ConfigReload;
@@ -30,6 +29,8 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
@@ -206,8 +207,8 @@ abstract class LoopbackSites {
 
   final void within(Duration limit, String what, Callable<Boolean> c) throws Exception {
     try {
-      Eventually.within(limit, what, c);
-    } catch (AssertionError e) {
+      Awaitility.await(what).atMost(limit).until(c);
+    } catch (AssertionError | ConditionTimeoutException e) {
       StringBuilder logs = new StringBuilder(String.valueOf(e.getMessage()));
       violations.forEach(why -> logs.append("\n--- ").append(why));
       for (String site : List.of("a", "b", "w")) {

@@ -3,7 +3,6 @@ package dev.mpp.node;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.Result;
-import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.server.MySqlServers;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Path;
@@ -13,6 +12,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -161,8 +162,8 @@ abstract class ManagedSitesContract extends LoopbackSites {
   private void within(Duration limit, Supplier<String> what, Callable<Boolean> condition)
       throws Exception {
     try {
-      Eventually.within(limit, "", condition);
-    } catch (AssertionError e) {
+      Awaitility.await("").atMost(limit).until(condition);
+    } catch (AssertionError | ConditionTimeoutException e) {
       within(Duration.ZERO, what.get(), () -> false); // with the servers' logs
     }
   }

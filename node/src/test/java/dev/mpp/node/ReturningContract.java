@@ -8,7 +8,6 @@ import dev.mpp.core.model.ServerFacts;
 import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.State;
 import dev.mpp.node.loop.PaperSite;
-import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -17,6 +16,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -122,26 +122,26 @@ abstract class ReturningContract {
   /** Those of this moment: a replica that may connect again does so at once. */
   private static void endStreams(Statement s) throws Exception {
     s.execute("SET @newest = (SELECT MAX(ID) FROM information_schema.PROCESSLIST)");
-    Eventually.within(
-        BUDGET,
-        "their streams have ended",
-        () -> {
-          long id = 0;
-          try (ResultSet r =
-              s.executeQuery(
-                  "SELECT ID FROM information_schema.PROCESSLIST"
-                      + " WHERE COMMAND LIKE 'Binlog Dump%' AND ID <= @newest LIMIT 1")) {
-            id = r.next() ? r.getLong(1) : 0;
-          }
-          if (id != 0) {
-            try {
-              s.execute("KILL " + id);
-            } catch (SQLException gone) {
-              // by itself
-            }
-          }
-          return id == 0;
-        });
+    Awaitility.await("their streams have ended")
+        .atMost(BUDGET)
+        .until(
+            () -> {
+              long id = 0;
+              try (ResultSet r =
+                  s.executeQuery(
+                      "SELECT ID FROM information_schema.PROCESSLIST"
+                          + " WHERE COMMAND LIKE 'Binlog Dump%' AND ID <= @newest LIMIT 1")) {
+                id = r.next() ? r.getLong(1) : 0;
+              }
+              if (id != 0) {
+                try {
+                  s.execute("KILL " + id);
+                } catch (SQLException gone) {
+                  // by itself
+                }
+              }
+              return id == 0;
+            });
   }
 
   private void foundAndApart(String errant) throws Exception {

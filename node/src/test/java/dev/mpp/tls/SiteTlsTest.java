@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.mpp.node.mysql.Eventually;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -24,6 +23,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLServerSocket;
 import javax.net.ssl.SSLSocket;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -141,12 +141,13 @@ final class SiteTlsTest {
     TlsFiles ahead = ca.issue(self, Duration.ofDays(20), later);
     Files.copy(ahead.key(), first.key(), StandardCopyOption.REPLACE_EXISTING);
     Files.copy(ahead.certificate(), first.certificate(), StandardCopyOption.REPLACE_EXISTING);
-    Eventually.within(
-        Duration.ofSeconds(20),
-        "it is refused",
-        () -> site.problem().orElse("").contains("not valid before"));
+    Awaitility.await("it is refused")
+        .atMost(Duration.ofSeconds(20))
+        .until(() -> site.problem().orElse("").contains("not valid before"));
     wall.set(later.plusSeconds(60));
-    Eventually.within(Duration.ofSeconds(20), "it is in use", () -> site.problem().isEmpty());
+    Awaitility.await("it is in use")
+        .atMost(Duration.ofSeconds(20))
+        .until(() -> site.problem().isEmpty());
     assertTrue(site.expires().isAfter(later.plus(Duration.ofDays(19))), site.expires().toString());
   }
 
@@ -239,6 +240,6 @@ final class SiteTlsTest {
   }
 
   private static void await(Callable<Boolean> condition) throws Exception {
-    Eventually.within(Duration.ofSeconds(15), "the files are read anew", condition);
+    Awaitility.await("the files are read anew").atMost(Duration.ofSeconds(15)).until(condition);
   }
 }

@@ -2,10 +2,11 @@ package dev.mpp.tls;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.mpp.node.mysql.Eventually;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionTimeoutException;
 
 /** Who was turned away, in the order it happened. */
 public final class Turned implements Rejections {
@@ -26,8 +27,8 @@ public final class Turned implements Rejections {
 
   public void await(String text) throws Exception {
     try {
-      Eventually.within(Duration.ofSeconds(40), "a rejection", () -> says(text));
-    } catch (AssertionError late) {
+      Awaitility.await("a rejection").atMost(Duration.ofSeconds(40)).until(() -> says(text));
+    } catch (AssertionError | ConditionTimeoutException late) {
       throw new AssertionError(text + " is not in " + all, late);
     }
   }

@@ -165,7 +165,7 @@ class DashboardPictures {
       page.navigate("http://%s:%d/".formatted(second.address(), PORTS.http()));
       page.getByText("Drain " + first.label()).click();
       browser.photograph("login");
-      page.getByLabel("Token").fill(DashboardTest.token(demo, second));
+      page.getByLabel("Token").fill(DashboardIT.token(demo, second));
       page.keyboard().press("Enter");
       assertThat(page.locator("dialog")).containsText("What will happen");
       browser.examine("an order");

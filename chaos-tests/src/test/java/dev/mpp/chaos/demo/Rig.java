@@ -1,7 +1,5 @@
 package dev.mpp.chaos.demo;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
-
 import dev.mpp.chaos.check.Attempt;
 import dev.mpp.chaos.client.Login;
 import dev.mpp.chaos.client.Probe;
@@ -10,7 +8,6 @@ import dev.mpp.chaos.lab.Site;
 import dev.mpp.chaos.process.Child;
 import dev.mpp.chaos.process.Children;
 import dev.mpp.chaos.process.DatabaseServer;
-import dev.mpp.chaos.process.Deadline;
 import dev.mpp.chaos.process.Entrance;
 import dev.mpp.chaos.process.Folder;
 import dev.mpp.chaos.process.Machine;
@@ -32,6 +29,8 @@ import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -153,9 +152,11 @@ public abstract class Rig {
   }
 
   final void await(String what, long seconds, BooleanSupplier condition) {
-    assertTrue(
-        Deadline.await(Duration.ofSeconds(seconds), condition),
-        () -> "not in time: " + what + "\n" + evidence());
+    try {
+      Awaitility.await(what).atMost(Duration.ofSeconds(seconds)).until(condition::getAsBoolean);
+    } catch (ConditionTimeoutException e) {
+      throw new AssertionError(e.getMessage() + "\n" + evidence(), e);
+    }
   }
 
   /** Where the time itself is what is tested. */

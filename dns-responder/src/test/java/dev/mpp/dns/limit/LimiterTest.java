@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.dns.Ask;
 import dev.mpp.dns.DnsResponderConfig;
-import dev.mpp.dns.Eventually;
 import dev.mpp.dns.Loopback;
 import dev.mpp.dns.answer.DnsCounters.Event;
 import dev.mpp.dns.answer.Rcode;
@@ -21,6 +20,7 @@ import java.net.SocketTimeoutException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Type;
@@ -169,7 +169,7 @@ class LimiterTest {
   private static void assertDropped(Loopback loopback, Message query) throws Exception {
     try (DatagramSocket socket = Loopback.datagrams("", loopback.address())) {
       Loopback.send(socket, query.toWire());
-      Eventually.eventually("dropped", () -> loopback.events(Event.LIMITED) == 1);
+      Awaitility.await("dropped").until(() -> loopback.events(Event.LIMITED) == 1);
       socket.setSoTimeout(1);
       assertThrows(SocketTimeoutException.class, () -> Loopback.receive(socket));
     }

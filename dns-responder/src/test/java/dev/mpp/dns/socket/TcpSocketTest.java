@@ -1,6 +1,5 @@
 package dev.mpp.dns.socket;
 
-import static dev.mpp.dns.Eventually.eventually;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -24,6 +23,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.xbill.DNS.Message;
@@ -94,7 +94,7 @@ class TcpSocketTest {
       assertTrue(elapsed >= SHORT.toNanos() - SHORT.toNanos() / 10, "after " + elapsed + " ns");
       assertEquals(1, loopback.events(Event.TCP_TIMED_OUT));
       assertEquals(0, loopback.counters().queries(Transport.TCP));
-      eventually("connection gone", () -> loopback.responder.tcpConnections() == 0);
+      Awaitility.await("connection gone").until(() -> loopback.responder.tcpConnections() == 0);
     }
   }
 
@@ -130,7 +130,7 @@ class TcpSocketTest {
               socket.getOutputStream().write(query);
             }
           });
-      eventually("timed out", () -> loopback.events(Event.TCP_TIMED_OUT) == 1);
+      Awaitility.await("timed out").until(() -> loopback.events(Event.TCP_TIMED_OUT) == 1);
     }
   }
 

@@ -1,6 +1,5 @@
 package dev.mpp.dns.socket;
 
-import static dev.mpp.dns.Eventually.eventually;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -27,6 +26,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -97,7 +97,7 @@ class UdpSocketTest {
       for (byte[] packet : List.of(new byte[0], new byte[11], response)) {
         socket.send(new DatagramPacket(packet, packet.length, loopback.address()));
       }
-      eventually("three unanswered", () -> loopback.events(Event.UNANSWERED) == 3);
+      Awaitility.await("three unanswered").until(() -> loopback.events(Event.UNANSWERED) == 3);
       byte[] huge = new byte[20_000];
       assertEquals(12, loopback.udp(huge).length);
       Ask.assertRcode(Rcode.NOERROR, loopback.udp(QUERY));
@@ -161,9 +161,11 @@ class UdpSocketTest {
         answered.set(Ask.decode(Loopback.receive(socket)).getHeader().getID());
       }
       assertEquals(burst, answered.cardinality());
-      eventually(
-          "all counted with a latency",
-          () -> loopback.counters().snapshot().latency().stream().mapToLong(n -> n).sum() == burst);
+      Awaitility.await("all counted with a latency")
+          .until(
+              () ->
+                  loopback.counters().snapshot().latency().stream().mapToLong(n -> n).sum()
+                      == burst);
       assertEquals(burst, loopback.counters().snapshot().asked().get(DnsCounters.Asked.A));
     }
   }

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.dns.Ask;
-import dev.mpp.dns.Eventually;
 import dev.mpp.dns.Example;
 import dev.mpp.dns.Loopback;
 import dev.mpp.dns.answer.DnsCounters.Event;
@@ -26,6 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -284,7 +284,7 @@ class TransferTest extends WithSecondaries {
 
       assertFalse(answers(rude).isEmpty());
     }
-    Eventually.eventually("the place is free", () -> zones.begin());
+    Awaitility.await("the place is free").until(() -> zones.begin());
     zones.end();
   }
 

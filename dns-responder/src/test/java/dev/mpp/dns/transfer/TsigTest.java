@@ -37,7 +37,7 @@ import org.xbill.DNS.TSIG;
 import org.xbill.DNS.TSIGRecord;
 import org.xbill.DNS.Type;
 
-/** Signed queries over sockets. Node's SecondariesTest has the servers of other authors. */
+/** Signed queries over sockets. Node's SecondariesIT has the servers of other authors. */
 class TsigTest extends WithSecondaries {
   private static final byte[] SECRET = new byte[64];
 

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.mpp.cli.Result;
 import dev.mpp.cli.Shell;
-import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.resolve.HostPort;
 import java.io.StringWriter;
 import java.net.DatagramPacket;
@@ -22,6 +21,7 @@ import java.util.Arrays;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -60,7 +60,7 @@ final class DnsCommandsTest {
   }
 
   private static void eventually(String what, Callable<Boolean> condition) throws Exception {
-    Eventually.within(Duration.ofSeconds(30), what, condition);
+    Awaitility.await(what).atMost(Duration.ofSeconds(30)).until(condition);
   }
 
   /** Runs until it is interrupted, as the process would by a signal. */

@@ -22,15 +22,14 @@ import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.State;
 import dev.mpp.node.api.FakeControl;
 import dev.mpp.node.api.Snapshots;
-import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -81,9 +80,7 @@ final class SwitchoverCommandTest extends AtBench {
   }
 
   private SiteEvent.OperatorSwitchover ordered() {
-    while (control.orders.isEmpty()) {
-      LockSupport.parkNanos(1_000_000);
-    }
+    Awaitility.await("the request arrives").until(() -> !control.orders.isEmpty());
     return (SiteEvent.OperatorSwitchover) control.orders.getFirst();
   }
 
@@ -178,8 +175,9 @@ final class SwitchoverCommandTest extends AtBench {
             () -> {
               assertDoesNotThrow(
                   () ->
-                      Eventually.within(
-                          Duration.ofSeconds(30), "the order", () -> !control.orders.isEmpty()));
+                      Awaitility.await("the order")
+                          .atMost(Duration.ofSeconds(30))
+                          .until(() -> !control.orders.isEmpty()));
               control.publish(pool(-2, State.ACTIVE, State.STANDBY));
               control.publish(pool(-1, State.STANDBY, State.STANDBY));
               control.watchers.forEach(w -> w.snapshot(pool(0, State.STANDBY, State.ACTIVE)));
@@ -267,9 +265,8 @@ final class SwitchoverCommandTest extends AtBench {
     control.orders.clear();
     Thread.startVirtualThread(
         () -> {
-          while (control.orders.isEmpty() || control.watchers.isEmpty()) {
-            LockSupport.parkNanos(1_000_000);
-          }
+          Awaitility.await("the command watches its request")
+              .until(() -> !control.orders.isEmpty() && !control.watchers.isEmpty());
           control.snapshot = with(moved("m1", 8), "siteOrders", drained);
           control.watchers.forEach(w -> w.snapshot(control.snapshot));
         });
@@ -311,9 +308,7 @@ final class SwitchoverCommandTest extends AtBench {
     control.answer = FakeControl.begun("the role stays");
     Thread.startVirtualThread(
         () -> {
-          while (control.orders.isEmpty()) {
-            LockSupport.parkNanos(1_000_000);
-          }
+          Awaitility.await("the request arrives").until(() -> !control.orders.isEmpty());
           control.publish(moved("m1", 8));
         });
     mpp("switchover --cancel --reason x")

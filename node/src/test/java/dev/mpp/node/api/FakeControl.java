@@ -18,7 +18,6 @@ import dev.mpp.node.SnapshotAlarms;
 import dev.mpp.node.api.control.Checkpoints;
 import dev.mpp.node.api.control.ConfigControl;
 import dev.mpp.node.api.control.NodeControl;
-import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.snapshot.Chronicle;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import dev.mpp.node.wire.GrpcTransport;
@@ -44,6 +43,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
+import org.awaitility.Awaitility;
 
 /** A node that does what the test says. */
 public final class FakeControl implements NodeControl {
@@ -249,7 +249,9 @@ public final class FakeControl implements NodeControl {
   }
 
   public void awaitWatcher() throws Exception {
-    Eventually.within(Duration.ofSeconds(30), "somebody watches", () -> !watchers.isEmpty());
+    Awaitility.await("somebody watches")
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> !watchers.isEmpty());
   }
 
   /** Entries of the journal with the texts "entry 1" and so on. */

@@ -15,7 +15,6 @@ import dev.mpp.core.event.SiteEvent;
 import dev.mpp.core.model.NodeType;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
-import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.wire.GrpcTransport;
 import dev.mpp.proto.v1.JournalRequest;
 import dev.mpp.proto.v1.NodeChange;
@@ -38,6 +37,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -216,7 +216,9 @@ final class OperatorServiceTest {
     events.next();
     assertEquals(1, control.watchers.size());
     channel.shutdownNow();
-    Eventually.within(Duration.ofSeconds(5), "it is forgotten", control.watchers::isEmpty);
+    Awaitility.await("it is forgotten")
+        .atMost(Duration.ofSeconds(5))
+        .until(control.watchers::isEmpty);
   }
 
   @Test

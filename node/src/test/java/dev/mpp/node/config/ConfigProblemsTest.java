@@ -142,7 +142,9 @@ class ConfigProblemsTest {
   @Test
   void aKeyThatMayNotBeReadIsNotSaidToBeMissing() throws Exception {
     Path key = Path.of("/proc/sys/vm/drop_caches"); // not even by root
-    assumeTrue(Files.isRegularFile(key) && !Files.isReadable(key));
+    assumeTrue(
+        Files.isRegularFile(key) && !Files.isReadable(key),
+        "needs an unprivileged user, because root can read every file");
     oneMistake(
         "password-env: PATH",
         "password-env: PATH, server-public-key-file: " + key,

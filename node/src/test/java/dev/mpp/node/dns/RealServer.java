@@ -18,6 +18,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionTimeoutException;
+import org.awaitility.core.TerminalFailureException;
 import org.xbill.DNS.DClass;
 import org.xbill.DNS.Flags;
 import org.xbill.DNS.Message;
@@ -78,19 +81,17 @@ final class RealServer implements AutoCloseable {
 
   /** Waits until the server answers anything at all. */
   private RealServer ready(String zone) throws Exception {
-    long deadline = System.nanoTime() + START.toNanos();
-    while (true) {
-      try {
-        var unused = ask(zone, Type.SOA, Duration.ofSeconds(5));
-        return this;
-      } catch (IOException e) {
-        if (!process.isAlive() || System.nanoTime() - deadline > 0) {
-          String said = log();
-          close();
-          throw new AssertionError("the server does not answer:\n" + said, e);
-        }
-        Thread.sleep(50);
-      }
+    try {
+      Awaitility.await("the name server answers")
+          .atMost(START)
+          .failFast("the name server exited", () -> !process.isAlive())
+          .ignoreExceptionsInstanceOf(IOException.class)
+          .until(() -> ask(zone, Type.SOA, Duration.ofSeconds(5)) != null);
+      return this;
+    } catch (ConditionTimeoutException | TerminalFailureException e) {
+      String output = log();
+      close();
+      throw new AssertionError("the server does not answer:\n" + output, e);
     }
   }
 
@@ -362,20 +363,14 @@ final class RealServer implements AutoCloseable {
 
   /** Waits until the server says so. */
   void await(String name, int type, String expected) throws Exception {
-    long deadline = System.nanoTime() + START.toNanos();
-    String last = "";
-    while (System.nanoTime() - deadline < 0) {
-      try {
-        last = says(name, type);
-      } catch (IOException e) {
-        last = String.valueOf(e.getMessage());
-      }
-      if (last.equals(expected)) {
-        return;
-      }
-      Thread.sleep(20);
+    try {
+      Awaitility.await(name + " resolves to " + expected)
+          .atMost(START)
+          .ignoreExceptionsInstanceOf(IOException.class)
+          .until(() -> says(name, type), expected::equals);
+    } catch (ConditionTimeoutException e) {
+      throw new AssertionError(e.getMessage() + "\n" + log(), e);
     }
-    throw new AssertionError(name + " is \"" + last + "\", not \"" + expected + "\":\n" + log());
   }
 
   String log() throws IOException {

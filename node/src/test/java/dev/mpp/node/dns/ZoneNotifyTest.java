@@ -1,12 +1,12 @@
 package dev.mpp.node.dns;
 
-import dev.mpp.node.mysql.Eventually;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Optional;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.xbill.DNS.Rcode;
 
@@ -30,8 +30,9 @@ final class ZoneNotifyTest {
         packet.getData()[2] |= (byte) 0x80; // QR, RFC 1035 4.1.1
         packet.getData()[3] = (byte) rcode;
         secondary.send(packet);
-        Eventually.within(
-            SOON, Rcode.string(rcode), () -> notify.alarm().isEmpty() == (rcode == Rcode.NOERROR));
+        Awaitility.await(Rcode.string(rcode))
+            .atMost(SOON)
+            .until(() -> notify.alarm().isEmpty() == (rcode == Rcode.NOERROR));
       }
     }
   }

@@ -15,7 +15,6 @@ import dev.mpp.node.api.Snapshots;
 import dev.mpp.node.http.Http.Answer;
 import dev.mpp.node.http.connection.TlsListener;
 import dev.mpp.node.http.login.Logins;
-import dev.mpp.node.mysql.Eventually;
 import dev.mpp.tls.Certificates;
 import dev.mpp.tls.Identity;
 import dev.mpp.tls.PeerRule;
@@ -33,6 +32,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -161,17 +161,17 @@ final class HttpsTest {
       browser.getOutputStream().write(question);
       assertEquals('H', browser.getInputStream().read());
       later = Duration.ofDays(31);
-      Eventually.within(
-          Duration.ofSeconds(20),
-          "it is hung up on",
-          () -> {
-            try {
-              kept.getOutputStream().write(question);
-              return kept.getInputStream().read(new byte[65_536]) < 0;
-            } catch (IOException hungUp) {
-              return true;
-            }
-          });
+      Awaitility.await("it is hung up on")
+          .atMost(Duration.ofSeconds(20))
+          .until(
+              () -> {
+                try {
+                  kept.getOutputStream().write(question);
+                  return kept.getInputStream().read(new byte[65_536]) < 0;
+                } catch (IOException hungUp) {
+                  return true;
+                }
+              });
       browser.getOutputStream().write(question);
       assertTrue(browser.getInputStream().read() > 0, "it never showed one");
     } finally {

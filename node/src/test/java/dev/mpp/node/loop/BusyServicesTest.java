@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * A site of a thousand services without a majority: each of them wants to think every 20 ms, and
- * all together take longer than that. {@link LoopAtScaleTest} measures what comes of it.
+ * all together take longer than that. {@link LoopAtScaleIT} measures what comes of it.
  */
 class BusyServicesTest {
   private static final long MS = 1_000_000;

@@ -13,7 +13,6 @@ import dev.mpp.core.model.ServiceName;
 import dev.mpp.core.model.SiteId;
 import dev.mpp.node.config.FenceConfig.Hook;
 import dev.mpp.node.config.FenceConfig.HookWhen;
-import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.ServerCommand;
 import dev.mpp.node.mysql.SilentHost;
@@ -22,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -55,10 +55,9 @@ public abstract class FenceHooksContract {
   @BeforeEach
   void open() throws Exception {
     server = db.manage(Duration.ofMillis(1000));
-    Eventually.within(
-        Duration.ofSeconds(30),
-        "the server answers a poll",
-        () -> server.poll() instanceof MySqlServer.Poll.Answered);
+    Awaitility.await("the server answers a poll")
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> server.poll() instanceof MySqlServer.Poll.Answered);
     server.holdDeadManUntil(System.nanoTime() + Duration.ofSeconds(300).toNanos());
     MySqlServer.Done promoted =
         server.perform(new ServerCommand.Open("orders", 7, "paris", false), Duration.ofSeconds(10));
@@ -135,10 +134,10 @@ public abstract class FenceHooksContract {
         "ended with status 4, its last lines: no credentials");
     assertFalse(Files.exists(dir.resolve("never")), "one was enough");
     String child = Files.readString(pids).strip();
-    Eventually.within(
-        Duration.ofSeconds(10),
-        "its child is gone",
-        () -> ProcessHandle.of(Long.parseLong(child)).filter(ProcessHandle::isAlive).isEmpty());
+    Awaitility.await("its child is gone")
+        .atMost(Duration.ofSeconds(10))
+        .until(
+            () -> ProcessHandle.of(Long.parseLong(child)).filter(ProcessHandle::isAlive).isEmpty());
   }
 
   @Test

@@ -22,7 +22,6 @@ import dev.mpp.node.config.ServiceConfig;
 import dev.mpp.node.config.read.ConfigFile;
 import dev.mpp.node.hook.RoleHooks;
 import dev.mpp.node.ledger.Agreement;
-import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.account.ServerOptions;
 import dev.mpp.node.mysql.server.MySqlServers;
@@ -59,12 +58,13 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionTimeoutException;
 
 /**
  * A site with the production controller, loop, pollers, store, operator API and CLI; only the
@@ -277,17 +277,17 @@ public final class PaperSite implements AutoCloseable {
   /** Waits for what real servers do; a failure shows the status. */
   public void within(String what, Callable<Boolean> condition) throws Exception {
     try {
-      Eventually.within(
-          Duration.ofSeconds(90),
-          what,
-          () -> {
-            try {
-              return condition.call();
-            } catch (SQLException slow) {
-              return false; // a loaded machine does not let everybody log in within 2 s
-            }
-          });
-    } catch (AssertionError e) {
+      Awaitility.await(what)
+          .atMost(Duration.ofSeconds(90))
+          .until(
+              () -> {
+                try {
+                  return condition.call();
+                } catch (SQLException slow) {
+                  return false; // a loaded machine does not let everybody log in within 2 s
+                }
+              });
+    } catch (AssertionError | ConditionTimeoutException e) {
       throw new AssertionError(e.getMessage() + "\n" + mpp("status --wide").out() + violations, e);
     }
   }
@@ -298,21 +298,16 @@ public final class PaperSite implements AutoCloseable {
 
   /** Waits until the node is as wanted. */
   public NodeView await(String what, Predicate<NodeView> wanted, NodeAddress address) {
-    long end = System.nanoTime() + 20_000_000_000L;
-    Optional<NodeView> last = Optional.empty();
-    while (System.nanoTime() - end < 0) {
-      last =
-          Stream.ofNullable(node.snapshot())
-              .flatMap(s -> s.local().pools().stream())
-              .flatMap(p -> p.nodes().stream())
-              .filter(n -> n.address().equals(address))
-              .findFirst();
-      if (last.isPresent() && wanted.test(last.get())) {
-        return last.get();
-      }
-      LockSupport.parkNanos(2_000_000);
-    }
-    throw new AssertionError(address + " is not " + what + " within 20 s: " + last);
+    return Awaitility.await(address + " is " + what)
+        .until(
+            () ->
+                Stream.ofNullable(node.snapshot())
+                    .flatMap(s -> s.local().pools().stream())
+                    .flatMap(p -> p.nodes().stream())
+                    .filter(n -> n.address().equals(address))
+                    .findFirst(),
+            view -> view.filter(wanted).isPresent())
+        .orElseThrow();
   }
 
   public NodeView await(State state, NodeAddress address) {

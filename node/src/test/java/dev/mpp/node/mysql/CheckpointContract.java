@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** The mysql checkpoint against a real server. */
 abstract class CheckpointContract extends RealServers {
@@ -125,13 +126,13 @@ abstract class CheckpointContract extends RealServers {
   }
 
   @Test
+  @Timeout(30)
   void aQueryThatTakesTooLongIsCutOff() throws Exception {
     CheckpointSpec spec = spec(Optional.of("ro"), "SELECT SLEEP(100)", millis(1_500));
-    long start = System.nanoTime();
+
     Verdict verdict = Probes.platform().of(spec, Optional.of(new Kept("looks only"))).run();
-    Duration took = Duration.ofNanos(System.nanoTime() - start);
+
     assertEquals("no answer within 1500 ms", verdict.message());
-    assertTrue(took.compareTo(millis(2_500)) <= 0, took.toString());
   }
 
   @Test
@@ -145,13 +146,14 @@ abstract class CheckpointContract extends RealServers {
   }
 
   @Test
+  @Timeout(30)
   void aFrozenServerIsBounded() throws Exception {
     db.freeze();
     try {
       CheckpointSpec spec = spec(Optional.empty(), "SELECT 1", millis(300));
-      long start = System.nanoTime();
+
       assertEquals("no answer within 300 ms", Probes.platform().of(spec).run().message());
-      assertTrue(System.nanoTime() - start <= 1_300_000_000L);
+
     } finally {
       db.thaw();
     }

@@ -8,6 +8,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import org.awaitility.Awaitility;
 
 /** Clients that take every connection of a server that allows few. */
 final class Crowd implements AutoCloseable {
@@ -29,7 +30,9 @@ final class Crowd implements AutoCloseable {
    * The one beyond the limit, which only an administrator gets; who was refused may still be in it.
    */
   Connection takeThePlaceBeyond() throws Exception {
-    Eventually.within(RealServers.BUDGET, "the place beyond is free", () -> takes("root", ""));
+    Awaitility.await("the place beyond is free")
+        .atMost(RealServers.BUDGET)
+        .until(() -> takes("root", ""));
     return taken.getLast();
   }
 

@@ -17,6 +17,7 @@ import java.sql.Connection;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,11 +75,9 @@ abstract class DiskContract extends RealServers {
           return told(server, vitals -> vitals.commits().toString());
         };
     String seen =
-        Eventually.value(
-            seconds(60),
-            "commits fail or hang, and it is said why",
-            trouble,
-            said -> !db.isAlive() || NAMED.matcher(said).find());
+        Awaitility.await("commits fail or hang, and it is said why")
+            .atMost(seconds(60))
+            .until(trouble, said -> !db.isAlive() || NAMED.matcher(said).find());
     Figures.since("disk full: seen as '" + seen + "' after", begin);
   }
 
@@ -121,10 +120,10 @@ abstract class DiskContract extends RealServers {
     try (Managed server = managed(db.manage(seconds(3)))) {
       long begin = System.nanoTime();
       Callable<String> unable = () -> told(server, Vitals::unable);
-      Eventually.value(seconds(60), what, unable, said -> said.contains(what));
+      Awaitility.await(what).atMost(seconds(60)).until(unable, said -> said.contains(what));
       Figures.since("standby: '" + what + "' seen after", begin);
       cause.close();
-      Eventually.value(seconds(60), "it is over", unable, String::isEmpty);
+      Awaitility.await("it is over").atMost(seconds(60)).until(unable, String::isEmpty);
     }
   }
 

@@ -12,6 +12,7 @@ import dev.mpp.node.mysql.statements.Events;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -52,7 +53,7 @@ abstract class EventsContract extends RealPair {
   }
 
   private void awaitEvents(ServerProcess server, String expected) throws Exception {
-    Eventually.value(seconds(30), expected, () -> events(server), expected::equals);
+    Awaitility.await(expected).atMost(seconds(30)).until(() -> events(server), expected::equals);
   }
 
   private static String logged(ServerProcess server) throws SQLException {
@@ -131,7 +132,7 @@ abstract class EventsContract extends RealPair {
   @Test
   @Order(1)
   void theTimeOfAFenceIncludesWhatTheEventsTook() throws Exception {
-    assumeFalse(mariaDb);
+    assumeFalse(mariaDb, "applies to MySQL only");
     first.run("CREATE EVENT app.daily ON SCHEDULE EVERY 1 DAY DO DO 1");
     try (Connection backup = first.root()) {
       Rows.query(backup, "FLUSH TABLES WITH READ LOCK");

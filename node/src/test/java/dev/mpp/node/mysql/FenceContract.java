@@ -189,6 +189,7 @@ public abstract class FenceContract extends RealServers {
   /** One by one, each on a server that was just opened. */
   @ParameterizedTest
   @EnumSource
+  @Tag("safety-deadline")
   void fencesPast(Kind kind) throws Exception {
     promote();
     Blockers blockers = blockers(kind);
@@ -235,6 +236,7 @@ public abstract class FenceContract extends RealServers {
    */
   @ParameterizedTest
   @ValueSource(ints = {0, 150})
+  @Tag("safety-deadline")
   void anAdministratorWhoWritesOnIsStoppedOrNamed(int backAfterMillis) throws Exception {
     promote();
     Writers.Login slowly =
@@ -258,6 +260,7 @@ public abstract class FenceContract extends RealServers {
   /** MariaDB's KILL of one that sleeps, right after that of another one, may take 2 s. */
   @RepeatedTest(10)
   @Tag("nightly")
+  @Tag("safety-deadline")
   void fencesPastManyThatSleep() throws Exception {
     promote();
     blockers(Kind.LONG_DML).sleep(20);
@@ -265,6 +268,7 @@ public abstract class FenceContract extends RealServers {
   }
 
   @Test
+  @Tag("safety-deadline")
   void fencesUnderHardWritersAndBlockers() throws Exception {
     promote();
     blockers();
@@ -283,6 +287,7 @@ public abstract class FenceContract extends RealServers {
   }
 
   @Test
+  @Tag("safety-deadline")
   void fencesHardWriters() throws Exception {
     promote();
     try (Writers writers = new Writers(db, 20)) {
@@ -294,6 +299,7 @@ public abstract class FenceContract extends RealServers {
   }
 
   @Test
+  @Tag("safety-deadline")
   void aServerWhoseManagerDiesFencesItself() throws Exception {
     promote();
     blockers();
@@ -307,6 +313,7 @@ public abstract class FenceContract extends RealServers {
 
   /** MySQL's scheduler starts no event under that lock, and clients write on. */
   @Test
+  @Tag("safety-deadline")
   void itDoesSoUnderTheLockOfABackup() throws Exception {
     promote();
     Renewals renewals = keep(new Renewals(server));
@@ -331,6 +338,7 @@ public abstract class FenceContract extends RealServers {
    */
   @ParameterizedTest
   @ValueSource(strings = {"fence", "dead-man", "one session"})
+  @Tag("safety-deadline")
   void aCommitThatNoReplicaHasIsNeverConfirmed(String endedBy) throws Exception {
     promote();
     Renewals renewals = keep(new Renewals(server));
@@ -372,6 +380,7 @@ public abstract class FenceContract extends RealServers {
 
   /** As on a disk that is full or hangs: what holds the flag up cannot be ended. */
   @Test
+  @Tag("safety-deadline")
   void aFlagThatDoesNotComeStopsClientsThatComeBackAtOnce() throws Exception {
     promote();
     keep(new Renewals(server));
@@ -457,6 +466,7 @@ public abstract class FenceContract extends RealServers {
   /** As {@link #fencesPastManyThatSleep}: one such KILL would take twice the dead-man's budget. */
   @RepeatedTest(10)
   @Tag("nightly")
+  @Tag("safety-deadline")
   void theDeadManFencesPastManyThatSleep() throws Exception {
     promote();
     blockers(Kind.LONG_DML).sleep(20);
@@ -468,6 +478,7 @@ public abstract class FenceContract extends RealServers {
   }
 
   @Test
+  @Tag("safety-deadline")
   void theRefresherStopsWhenItsTimeIsOver() throws Exception {
     promote();
     String position = db.logged();
@@ -485,6 +496,7 @@ public abstract class FenceContract extends RealServers {
   }
 
   @Test
+  @Tag("safety-deadline")
   void staysWritableWhileTheLockIsRefreshed() throws Exception {
     promote();
     long from = System.nanoTime();

@@ -16,6 +16,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.FutureTask;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -89,8 +90,9 @@ abstract class HeartbeatContract extends RealServers {
         SELECT ID, COMMAND, TIME, STATE, INFO FROM information_schema.PROCESSLIST
         WHERE USER = 'mpp' AND IFNULL(INFO, '') NOT LIKE 'DO SLEEP%'
         """;
-    Eventually.value(
-        seconds(30), "no pile", () -> db.rows(sessions), s -> s.size() <= mostSessions);
+    Awaitility.await("no pile")
+        .atMost(seconds(30))
+        .until(() -> db.rows(sessions), s -> s.size() <= mostSessions);
   }
 
   /** How long it took until a poll said so; then how long until all was well again. */
@@ -189,7 +191,9 @@ abstract class HeartbeatContract extends RealServers {
     try (Connection root = db.root()) {
       Rows.query(root, "LOCK TABLES mpp.canary WRITE");
       var first =
-          Eventually.value(seconds(40), "a look", () -> db.rows(waiting), s -> !s.isEmpty());
+          Awaitility.await("a look")
+              .atMost(seconds(40))
+              .until(() -> db.rows(waiting), s -> !s.isEmpty());
       await("it has given up", () -> !db.rows(waiting).containsAll(first));
     }
   }

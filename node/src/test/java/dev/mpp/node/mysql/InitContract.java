@@ -31,6 +31,7 @@ import java.util.StringJoiner;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -306,11 +307,9 @@ abstract class InitContract extends RealServers {
         }
       }
       ServerSession root = keep(replica.administrator());
-      Eventually.value(
-          seconds(90),
-          "it replicates by GTID",
-          () -> ReplicaSetup.read(root),
-          shown -> shown.byGtid() && shown.running());
+      Awaitility.await("it replicates by GTID")
+          .atMost(seconds(90))
+          .until(() -> ReplicaSetup.read(root), shown -> shown.byGtid() && shown.running());
     }
     await("all rows", () -> replica.count("app.t") == primary.count("app.t"));
     init("--from " + replica + " --force").neverSays("by file and position");

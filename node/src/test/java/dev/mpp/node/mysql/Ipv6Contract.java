@@ -27,7 +27,9 @@ abstract class Ipv6Contract extends RealServers {
 
   @Test
   void theyArePreparedAndPolledAndOneFollowsTheOther() throws Exception {
-    assumeTrue(NetworkInterface.getByInetAddress(InetAddress.ofLiteral("::1")) != null, "no ::1");
+    assumeTrue(
+        NetworkInterface.getByInetAddress(InetAddress.ofLiteral("::1")) != null,
+        "the IPv6 loopback address is missing");
     ServerProcess a = listening(1);
     ServerProcess b = listening(2);
     Mpp mpp = new Mpp(dir, Mpp.MANAGED, a.address(), b.address());

@@ -17,6 +17,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -69,18 +70,20 @@ abstract class LoginBlockContract extends RealServers {
           assertEquals(at, db.logged(), "nothing is in the binary log");
           return fence;
         };
-    return Eventually.value(seconds(60), detail, fenced, fence -> fence.detail().contains(detail));
+    return Awaitility.await(detail)
+        .atMost(seconds(60))
+        .until(fenced, fence -> fence.detail().contains(detail));
   }
 
   /** Again where a fence that a starved server had no time for has not ended. */
   void promote() throws Exception {
     server.hold();
     Done opened =
-        Eventually.value(
-            seconds(30),
-            "the fence before has ended",
-            () -> server.perform(opening(++epoch), seconds(5)),
-            done -> !done.detail().contains("has not ended"));
+        Awaitility.await("the fence before has ended")
+            .atMost(seconds(30))
+            .until(
+                () -> server.perform(opening(++epoch), seconds(5)),
+                done -> !done.detail().contains("has not ended"));
     assertTrue(opened.ok(), opened.detail());
   }
 

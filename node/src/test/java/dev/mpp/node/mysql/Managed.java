@@ -15,6 +15,7 @@ import dev.mpp.node.mysql.MySqlServer.Poll;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.time.Duration;
 import java.util.function.Predicate;
+import org.awaitility.Awaitility;
 
 /**
  * MPP's hold on a real server, in a test's words: a command has to succeed unless it is only
@@ -125,21 +126,17 @@ final class Managed implements AutoCloseable {
   /** Polls until one is not answered for that reason; returns its words. */
   String awaitTrouble(PollTrouble trouble) throws Exception {
     Poll last =
-        Eventually.value(
-            patience,
-            trouble.code(),
-            this::poll,
-            p -> p instanceof Poll.ConnectFailed f && f.trouble() == trouble);
+        Awaitility.await(trouble.code())
+            .atMost(patience)
+            .until(this::poll, p -> p instanceof Poll.ConnectFailed f && f.trouble() == trouble);
     return ((Poll.ConnectFailed) last).error();
   }
 
   ServerFacts awaitFacts(String what, Predicate<ServerFacts> wanted) throws Exception {
     Poll last =
-        Eventually.value(
-            patience,
-            what,
-            this::poll,
-            p -> p instanceof Poll.Answered a && wanted.test(a.facts()));
+        Awaitility.await(what)
+            .atMost(patience)
+            .until(this::poll, p -> p instanceof Poll.Answered a && wanted.test(a.facts()));
     return ((Poll.Answered) last).facts();
   }
 
@@ -180,8 +177,9 @@ final class Managed implements AutoCloseable {
 
   /** Until the last heartbeat came to this. */
   Commits awaitCommits(Commits.Outcome outcome) throws Exception {
-    return Eventually.value(
-        patience, "commits are " + outcome, () -> vitals().commits(), c -> c.outcome() == outcome);
+    return Awaitility.await("commits are " + outcome)
+        .atMost(patience)
+        .until(() -> vitals().commits(), c -> c.outcome() == outcome);
   }
 
   void awaitAllOf(Managed source) throws Exception {
@@ -190,7 +188,9 @@ final class Managed implements AutoCloseable {
   }
 
   void awaitReceived(GtidSet goal) throws Exception {
-    Eventually.within(patience, "all is received", () -> replication().received().contains(goal));
+    Awaitility.await("all is received")
+        .atMost(patience)
+        .until(() -> replication().received().contains(goal));
   }
 
   /**
@@ -199,10 +199,9 @@ final class Managed implements AutoCloseable {
    */
   void awaitSessions(ServerProcess db) throws Exception {
     facts();
-    Eventually.within(
-        Duration.ofSeconds(60),
-        "poll, tripwire, fence and the rest have sessions",
-        () -> poll() instanceof Poll.Answered && db.sessions("USER = 'mpp'") >= 5);
+    Awaitility.await("poll, tripwire, fence and the rest have sessions")
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> poll() instanceof Poll.Answered && db.sessions("USER = 'mpp'") >= 5);
   }
 
   @Override

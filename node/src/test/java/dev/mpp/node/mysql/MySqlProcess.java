@@ -114,14 +114,16 @@ public final class MySqlProcess extends ServerProcess {
             + " SOURCE_CONNECT_RETRY=1, SOURCE_SSL=0, GET_SOURCE_PUBLIC_KEY=1");
   }
 
-  /** For {@link WithMySql}. */
-  static boolean isInstalled() {
-    return installed(Maker.MYSQL).isPresent();
+  /**
+   * The condition of {@link WithMySql}. In CI the tests always run, and fail if MySQL is missing.
+   */
+  static boolean isInstalledOrRequired() {
+    return Boolean.parseBoolean(System.getenv("CI")) || installed(Maker.MYSQL).isPresent();
   }
 
   private static InstalledServer server() {
-    return installed(Maker.MYSQL)
-        .orElseGet(() -> Assumptions.abort("no MySQL here: " + Maker.MYSQL.remedy()));
+    Assumptions.assumeTrue(isInstalledOrRequired(), WithMySql.NOT_INSTALLED);
+    return installed(Maker.MYSQL).orElseThrow(() -> new AssertionError(WithMySql.NOT_INSTALLED));
   }
 
   private static List<String> binary() {

@@ -26,6 +26,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -199,11 +200,13 @@ abstract class PollTroubleContract extends RealServers {
             return server.poll();
           };
       Poll refused =
-          Eventually.value(
-              BUDGET,
-              "a login is refused",
-              poll,
-              p -> p instanceof ConnectFailed f && f.trouble() == PollTrouble.TOO_MANY_CONNECTIONS);
+          Awaitility.await("a login is refused")
+              .atMost(BUDGET)
+              .until(
+                  poll,
+                  p ->
+                      p instanceof ConnectFailed f
+                          && f.trouble() == PollTrouble.TOO_MANY_CONNECTIONS);
       assertEquals(
           "too many connections (error 1040: Too many connections)",
           ((ConnectFailed) refused).error());

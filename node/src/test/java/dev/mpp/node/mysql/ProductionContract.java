@@ -7,6 +7,7 @@ import dev.mpp.core.model.ServerFacts;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.nio.file.Path;
 import java.util.List;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,7 +58,7 @@ abstract class ProductionContract extends RealServers {
           () ->
               follower.follows().equals(source.name())
                   && follower.count("app.t") == source.count("app.t"));
-    } catch (AssertionError e) {
+    } catch (AssertionError | ConditionTimeoutException e) {
       throw new AssertionError(e.getMessage() + "\n" + follower.log(), e);
     }
   }

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -120,7 +121,9 @@ public abstract class RealServers {
   }
 
   static long await(Duration limit, String what, Callable<Boolean> condition) throws Exception {
-    return Eventually.within(limit, what, condition);
+    long start = System.nanoTime();
+    Awaitility.await(what).atMost(limit).until(condition);
+    return System.nanoTime() - start;
   }
 
   /** Only to show that something does not happen in that time, or to reach a certain instant. */

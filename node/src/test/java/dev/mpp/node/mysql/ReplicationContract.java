@@ -35,6 +35,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Promotion and semi-synchronous commits, with a real pair. */
@@ -147,6 +148,7 @@ abstract class ReplicationContract extends RealPair {
    * ({@code slave_net_timeout}). What was received counts; nothing more can arrive.
    */
   @Test
+  @Tag("safety-deadline")
   void aPromotionDoesNotWaitForASourceThatSwallowsPackets() throws Exception {
     two.startReplication();
     one.open(1);
@@ -419,6 +421,7 @@ abstract class ReplicationContract extends RealPair {
   }
 
   @Test
+  @Tag("safety-deadline")
   void aSemiSynchronousSourceAcknowledgesNothingThatIsOnOneServerOnly() throws Exception {
     two.startReplication();
     one.waitsForAcks(true);

@@ -7,14 +7,14 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.condition.EnabledIf;
 
 /**
- * Its {@link RealServers} are MySQL. Skipped as a whole where none is installed, before anything is
- * begun that would need it.
+ * Makes a {@link RealServers} test class use MySQL. If MySQL is not installed, the class is
+ * skipped; with {@code CI=true} it fails instead.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 @EnabledIf(
-    value = "dev.mpp.node.mysql.MySqlProcess#isInstalled",
-    disabledReason =
-        "no MySQL here: micromamba create -p DIR -c conda-forge mysql-server, and put DIR/bin on the"
-            + " PATH")
-public @interface WithMySql {}
+    value = "dev.mpp.node.mysql.MySqlProcess#isInstalledOrRequired",
+    disabledReason = WithMySql.NOT_INSTALLED)
+public @interface WithMySql {
+  String NOT_INSTALLED = "MySQL is not installed; put micromamba on the PATH and run ./mpp test";
+}

@@ -19,6 +19,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import org.awaitility.Awaitility;
 
 /** Clients that insert as fast as they can, and remember what was acknowledged. */
 public final class Writers implements AutoCloseable {
@@ -55,8 +56,9 @@ public final class Writers implements AutoCloseable {
     for (int i = 0; i < count; i++) {
       threads.add(Thread.ofPlatform().daemon().name("writer-" + i).start(this::write));
     }
-    Eventually.within(
-        Duration.ofSeconds(20), "writers write", () -> acknowledged.size() > 10 * count);
+    Awaitility.await("writers write")
+        .atMost(Duration.ofSeconds(20))
+        .until(() -> acknowledged.size() > 10 * count);
   }
 
   private void write() {
@@ -102,8 +104,9 @@ public final class Writers implements AutoCloseable {
   /** Waits until that many more writes were acknowledged; none has failed so far. */
   void awaitWrites(int more) throws Exception {
     int goal = count() + more;
-    Eventually.within(
-        Duration.ofSeconds(60), more + " writes", () -> count() >= goal || failures() > 0);
+    Awaitility.await(more + " writes")
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> count() >= goal || failures() > 0);
     assertNull(failures.peek());
   }
 

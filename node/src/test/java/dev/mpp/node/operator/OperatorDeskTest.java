@@ -14,13 +14,13 @@ import dev.mpp.core.model.SiteView.NodeView;
 import dev.mpp.core.model.State;
 import dev.mpp.core.model.Status;
 import dev.mpp.node.loop.PaperSite;
-import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.store.JournalEntry;
 import dev.mpp.node.store.NodeRecord;
 import dev.mpp.node.store.OverrideRecord;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -146,10 +146,9 @@ class OperatorDeskTest {
     site.await(State.ACTIVE, P);
     site.mpp("node restart --dry-run").exits(1).complains("--force");
     site.servers.values().forEach(s -> s.kill());
-    Eventually.within(
-        Duration.ofSeconds(30),
-        "it holds nothing",
-        () -> site.mpp("node restart --dry-run").exit() == 0);
+    Awaitility.await("it holds nothing")
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> site.mpp("node restart --dry-run").exit() == 0);
   }
 
   @Test
@@ -249,10 +248,10 @@ class OperatorDeskTest {
         recovered.out());
     site.servers.get(P).alive = true;
     site.await(State.STANDBY, P);
-    Eventually.within(
-        Duration.ofSeconds(10),
-        "it has caught up, and the order is accepted",
-        () -> site.mpp("activate-primary --reason %s", "it is the better machine").exit() == 0);
+    Awaitility.await("it has caught up, and the order is accepted")
+        .atMost(Duration.ofSeconds(10))
+        .until(
+            () -> site.mpp("activate-primary --reason %s", "it is the better machine").exit() == 0);
     site.await(State.ACTIVE, P);
     assertTrue(site.servers.get(S).readOnly);
     assertEquals("OK: no server of pool eraser is FAILED\n", ok("recover --pool eraser").out());

@@ -7,7 +7,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.mpp.node.api.Snapshots;
-import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.snapshot.NodeSnapshot;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
@@ -19,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -74,17 +74,19 @@ final class SystemdNoticeTest {
         systemd.ready(() -> snapshot, now::get);
         assertEquals("READY=1", heard(arena, fd));
         for (int i = 0; i < 3; i++) {
-          Eventually.within(LONG, "it is alive", () -> heard(arena, fd).equals("WATCHDOG=1"));
+          Awaitility.await("it is alive")
+              .atMost(LONG)
+              .until(() -> heard(arena, fd).equals("WATCHDOG=1"));
         }
         now.addAndGet(Duration.ofMillis(200).toNanos());
-        Eventually.within(
-            LONG,
-            "nothing is said of a loop that hangs",
-            () -> {
-              boolean none = heard(arena, fd).isEmpty();
-              Thread.sleep(300); // three times the pace
-              return none && heard(arena, fd).isEmpty();
-            });
+        Awaitility.await("nothing is said of a loop that hangs")
+            .atMost(LONG)
+            .until(
+                () -> {
+                  boolean none = heard(arena, fd).isEmpty();
+                  Thread.sleep(300); // three times the pace
+                  return none && heard(arena, fd).isEmpty();
+                });
       }
     }
   }

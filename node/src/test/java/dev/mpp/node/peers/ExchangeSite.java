@@ -1,7 +1,6 @@
 package dev.mpp.node.peers;
 
 import static dev.mpp.Records.with;
-import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.mpp.core.model.SiteId;
 import dev.mpp.core.model.SiteView;
@@ -13,6 +12,7 @@ import dev.mpp.node.wire.GrpcTransport;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -20,6 +20,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.awaitility.Awaitility;
 
 /** One exchanging site of a test and what it heard. */
 final class ExchangeSite implements AutoCloseable, PeerExchange.Listener {
@@ -127,12 +128,7 @@ final class ExchangeSite implements AutoCloseable, PeerExchange.Listener {
   /** Waits for a condition and returns how many milliseconds it took. */
   static long await(String what, long limitMillis, BooleanSupplier condition) {
     long start = System.nanoTime();
-    while (!condition.getAsBoolean()) {
-      if (System.nanoTime() - start > limitMillis * 1_000_000) {
-        fail(what + " did not happen within " + limitMillis + " ms");
-      }
-      java.util.concurrent.locks.LockSupport.parkNanos(5_000_000);
-    }
+    Awaitility.await(what).atMost(Duration.ofMillis(limitMillis)).until(condition::getAsBoolean);
     return (System.nanoTime() - start) / 1_000_000;
   }
 

@@ -11,7 +11,6 @@ import dev.mpp.core.model.SiteView;
 import dev.mpp.core.model.Status;
 import dev.mpp.node.FreePorts;
 import dev.mpp.node.api.Snapshots;
-import dev.mpp.node.mysql.Eventually;
 import dev.mpp.tls.MutualTls;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -22,6 +21,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.awaitility.Awaitility;
 
 /** Groups of two instances, a and b, of one site over loopback sockets. */
 final class Pair {
@@ -89,7 +89,7 @@ final class Pair {
   }
 
   static void await(String what, Callable<Boolean> condition) throws Exception {
-    Eventually.within(Duration.ofSeconds(40), what, condition);
+    Awaitility.await(what).atMost(Duration.ofSeconds(40)).until(condition);
   }
 
   private Pair() {}

@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -32,8 +33,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import org.awaitility.Awaitility;
 import org.slf4j.LoggerFactory;
 
 /** Members of one ledger in this JVM, each on its own loopback address. */
@@ -235,10 +236,11 @@ public final class RatisCluster implements AutoCloseable {
 
   /** The site that a running member believes to lead and that believes it itself. */
   public SiteId leader() {
-    await(
-        Duration.ofSeconds(10),
-        "a leader",
-        () -> runs.values().stream().anyMatch(r -> r.agreement.health().role().equals("LEADER")));
+    Awaitility.await("a leader")
+        .atMost(Duration.ofSeconds(10))
+        .until(
+            () ->
+                runs.values().stream().anyMatch(r -> r.agreement.health().role().equals("LEADER")));
     return runs.entrySet().stream()
         .filter(e -> e.getValue().agreement.health().role().equals("LEADER"))
         .findFirst()
@@ -255,19 +257,12 @@ public final class RatisCluster implements AutoCloseable {
    * Proposes until a replica applied it; the commands are compare-and-set, so again is harmless.
    */
   public LedgerOutcome commit(SiteId from, LedgerCommand command, Duration within) {
-    long deadline = System.nanoTime() + within.toNanos();
-    while (true) {
-      CompletableFuture<LedgerOutcome> proposal = run(from).agreement.propose(command);
-      try {
-        return proposal.get(10, TimeUnit.SECONDS);
-      } catch (ExecutionException | TimeoutException e) {
-        if (System.nanoTime() > deadline) {
-          throw new AssertionError("not committed within " + within, e);
-        }
-      } catch (InterruptedException e) {
-        throw new AssertionError(e);
-      }
-    }
+    return Awaitility.await("the command is committed")
+        .atMost(within)
+        .ignoreExceptionsMatching(
+            e -> e instanceof ExecutionException || e instanceof TimeoutException)
+        .until(
+            () -> run(from).agreement.propose(command).get(10, TimeUnit.SECONDS), Objects::nonNull);
   }
 
   /** Once, and without waiting. */
@@ -298,28 +293,13 @@ public final class RatisCluster implements AutoCloseable {
 
   /** Every running replica has the same state and, since its last load, the same stream's end. */
   public void awaitSame() {
-    await(
-        Duration.ofSeconds(10),
-        "equal replicas",
-        () -> same(r -> r.agreement.health().appliedIndex()) && same(Run::state));
+    Awaitility.await("equal replicas")
+        .atMost(Duration.ofSeconds(10))
+        .until(() -> same(r -> r.agreement.health().appliedIndex()) && same(Run::state));
   }
 
   private boolean same(Function<Run, ?> what) {
     return runs.values().stream().map(what).distinct().count() == 1;
-  }
-
-  public static void await(Duration within, String what, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + within.toNanos();
-    while (!condition.getAsBoolean()) {
-      if (System.nanoTime() > deadline) {
-        throw new AssertionError("no " + what + " within " + within);
-      }
-      try {
-        Thread.sleep(5);
-      } catch (InterruptedException e) {
-        throw new AssertionError(e);
-      }
-    }
   }
 
   @Override

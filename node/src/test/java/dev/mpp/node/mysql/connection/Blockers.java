@@ -1,6 +1,5 @@
 package dev.mpp.node.mysql.connection;
 
-import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.MariaDbProcess;
 import dev.mpp.node.mysql.sql.ServerProcess;
 import java.sql.Connection;
@@ -9,6 +8,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.awaitility.Awaitility;
 
 /** Sessions that hold something up which a fence may have to wait for. */
 public final class Blockers implements AutoCloseable {
@@ -122,7 +122,7 @@ public final class Blockers implements AutoCloseable {
           }
         });
     String shown = "USER = 'app' AND INFO = '" + sql.replace("'", "''") + "'";
-    Eventually.within(Duration.ofSeconds(5), sql, () -> server.sessions(shown) > 0);
+    Awaitility.await(sql).atMost(Duration.ofSeconds(5)).until(() -> server.sessions(shown) > 0);
   }
 
   /** Breaks the sessions: one that waits does not notice a polite end. */

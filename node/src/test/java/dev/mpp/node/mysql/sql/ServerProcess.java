@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.mpp.checkpoints.mysql.Fingerprint;
 import dev.mpp.core.model.NodeAddress;
 import dev.mpp.node.FreePorts;
-import dev.mpp.node.mysql.Eventually;
 import dev.mpp.node.mysql.MySqlServer;
 import dev.mpp.node.mysql.account.Credentials;
 import dev.mpp.node.mysql.account.Encryption;
@@ -44,6 +43,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionTimeoutException;
 
 /**
  * A real server as a child process on loopback, with a data directory of its own, prepared for MPP.
@@ -371,24 +372,25 @@ public abstract class ServerProcess implements AutoCloseable {
   public void asNeverOpened(String flag) throws Exception {
     insist(() -> locally("DELETE FROM mpp.armed; DELETE FROM mpp.canary"));
     String rests = "COUNT(*) = 0 FROM information_schema.PROCESSLIST WHERE USER = 'mppfence'";
-    Eventually.within(
-        Duration.ofSeconds(60), "a run that found it armed has ended", () -> shows(rests));
+    Awaitility.await("a run that found it armed has ended")
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> shows(rests));
     insist(() -> run(flag));
   }
 
   /** For clean-ups, which a fence or the dead-man may still interrupt: again, for a minute. */
   public void insist(Executable statements) throws Exception {
-    Eventually.within(
-        Duration.ofSeconds(60),
-        "a clean-up gets through",
-        () -> {
-          try {
-            statements.execute();
-            return true;
-          } catch (SQLException ended) {
-            return false;
-          }
-        });
+    Awaitility.await("a clean-up gets through")
+        .atMost(Duration.ofSeconds(60))
+        .until(
+            () -> {
+              try {
+                statements.execute();
+                return true;
+              } catch (SQLException ended) {
+                return false;
+              }
+            });
   }
 
   public interface Executable {
@@ -459,15 +461,18 @@ public abstract class ServerProcess implements AutoCloseable {
           AND VERSION() LIKE '%MariaDB%'
           AND COALESCE(LAST_EXECUTED, LAST_ALTERED) < NOW() - INTERVAL 2 SECOND
         """;
-    Eventually.within(Duration.ofSeconds(60), "its dead-man runs", () -> ask(late).equals("0"));
+    Awaitility.await("its dead-man runs")
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> ask(late).equals("0"));
   }
 
   /** SIGSTOP; returns when the kernel shows the process stopped. */
   public void freeze() throws Exception {
     signal("-STOP");
     Path stat = Path.of("/proc/" + process.pid() + "/stat");
-    Eventually.within(
-        Duration.ofSeconds(5), "it is stopped", () -> Files.readString(stat).contains(") T "));
+    Awaitility.await("it is stopped")
+        .atMost(Duration.ofSeconds(5))
+        .until(() -> Files.readString(stat).contains(") T "));
   }
 
   public void thaw() throws Exception {
@@ -587,8 +592,10 @@ public abstract class ServerProcess implements AutoCloseable {
   private void awaitUp() throws Exception {
     AtomicReference<String> last = new AtomicReference<>("");
     try {
-      Eventually.within(Duration.ofSeconds(90), "the server answers", () -> answers(last));
-    } catch (AssertionError e) {
+      Awaitility.await("the server answers")
+          .atMost(Duration.ofSeconds(90))
+          .until(() -> answers(last));
+    } catch (AssertionError | ConditionTimeoutException e) {
       String log = Files.readString(data.resolve("error.log"));
       throw new AssertionError(e.getMessage() + ": " + last + "; its log:\n" + log, e);
     }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** The numbers are those that a server of 11.4 shows (see {@link MariaDbCopyingTest}). */
+/** The numbers are those that a server of 11.4 shows (see {@link MariaDbCopyingIT}). */
 class SkipCounterTest {
   private final SkipCounter counter = new SkipCounter();
   private long position = 1_000;

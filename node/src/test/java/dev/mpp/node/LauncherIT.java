@@ -1,0 +1,82 @@
+package dev.mpp.node;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.mpp.Programs;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code bin/mpp} of a distribution, wherever it is unpacked, with a Java that is none. */
+final class LauncherIT {
+  private static final Path SOURCES = Path.of("..").toAbsolutePath().normalize();
+
+  @TempDir private Path folder;
+
+  /** It prints with what it was started. */
+  @BeforeEach
+  void java() throws IOException {
+
+    Files.createDirectories(folder.resolve("java/lib"));
+    Files.writeString(folder.resolve("java/lib/modules"), "25");
+    Files.writeString(folder.resolve("java/release"), "JAVA_VERSION=\"25\"\n");
+    Programs.script(folder.resolve("java/bin/java"), "printf '%s\\n' \"$CLASSPATH\" \"$@\"\n");
+  }
+
+  private Path unpacked(String name) throws IOException {
+    Path home = folder.resolve(name);
+    Files.createDirectories(home.resolve("bin"));
+    Files.createDirectories(home.resolve("lib"));
+    Files.copy(SOURCES.resolve("deploy/dist/mpp"), home.resolve("bin/mpp"));
+    Files.copy(SOURCES.resolve("deploy/dist/java-options.sh"), home.resolve("lib/java-options.sh"));
+    Files.copy(SOURCES.resolve(".mvn/wrapper/find-jdk.sh"), home.resolve("lib/find-jdk.sh"));
+    Files.writeString(home.resolve("lib/mpp-node-1.jar"), "");
+    return home;
+  }
+
+  private String start(int status, Path home, Map<String, String> environment) throws Exception {
+    ProcessBuilder mpp =
+        new ProcessBuilder("bash", home.resolve("bin/mpp").toString(), "status", "--all");
+    mpp.environment().keySet().removeIf(name -> !name.equals("PATH"));
+    mpp.environment().put("JAVA_HOME", folder.resolve("java").toString());
+    mpp.environment().putAll(environment);
+    return Programs.output(status, mpp);
+  }
+
+  @Test
+  void itStartsFromAFolderWithASpaceInItsName() throws Exception {
+    Path home = unpacked("my programs");
+    String out = start(0, home, Map.of("MPP_CACHE", ""));
+    assertEquals(home + "/lib/mpp-node-1.jar", out.lines().findFirst().orElseThrow());
+    assertTrue(out.endsWith("dev.mpp.node.Main\nstatus\n--all\n"), out);
+  }
+
+  /** Java would split the class path there, and say that it does not find a class. */
+  @Test
+  void itSaysThatAColonIsInTheWay() throws Exception {
+    Path home = unpacked("09:30");
+    assertEquals(
+        "mpp: Java cannot read %s/lib, as there is a colon in its name: move MPP to a folder without one\n"
+            .formatted(home),
+        start(1, home, Map.of()));
+  }
+
+  @Test
+  void aHomeThatIsMissingOrTheRootGetsNoFolder() throws Exception {
+    Path home = unpacked("mpp");
+    Path missing = folder.resolve("nonexistent");
+    assertFalse(start(0, home, Map.of("HOME", missing.toString())).contains("ClassList"));
+    assertFalse(Files.exists(missing));
+    assertFalse(start(0, home, Map.of("HOME", "/")).contains("ClassList"));
+    Path there = Files.createDirectory(folder.resolve("there"));
+    assertTrue(
+        start(0, home, Map.of("HOME", there.toString()))
+            .contains("-XX:DumpLoadedClassList=" + there + "/.cache/mpp/status-"));
+  }
+}

@@ -1,0 +1,57 @@
+package dev.mpp.node.mysql;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.mpp.cli.Result;
+import dev.mpp.node.mysql.sql.ServerProcess;
+import java.sql.SQLException;
+import java.util.List;
+
+class MariaDbCheckAndPrepareIT extends CheckAndPrepareContract {
+  @Override
+  void hasOnlyItsUsualFindings(Result checked) throws SQLException {
+    checked.says(
+        """
+        %s (mysql.eraser.test, %s): 0 errors, 5 warnings, 5 unseen, 19 right
+          WARNING  INNODB_FLUSH_LOG_AT_TRX_COMMIT  is 1: once init-rpl-role=SLAVE is in its configuration, a crash loses the last confirmed transactions
+                     -> SET GLOBAL innodb_flush_log_at_trx_commit = 3, and innodb_flush_log_at_trx_commit=3 in the configuration
+        """
+            .formatted(prepared.name(), prepared.ask("SELECT VERSION()")));
+    assertEquals(
+        List.of(
+            "UNSEEN BYPASS",
+            "UNSEEN FENCE_ACCOUNT",
+            "UNSEEN INIT_RPL_ROLE",
+            "UNSEEN SKIP_SLAVE_START",
+            "UNSEEN TABLES",
+            "WARNING INNODB_FLUSH_LOG_AT_TRX_COMMIT",
+            "WARNING RPL_SEMI_SYNC_MASTER_WAIT_POINT",
+            "WARNING RPL_SEMI_SYNC_SLAVE_KILL_CONN_TIMEOUT",
+            "WARNING SOURCE",
+            "WARNING SOURCES"),
+        wrong(checked));
+  }
+
+  @Override
+  void spoil(ServerProcess db) throws SQLException {
+    db.locally(
+        """
+        SET GLOBAL gtid_strict_mode = OFF;
+        REVOKE PROCESS ON *.* FROM mpp@'%';
+        ALTER DEFINER = mppfence@localhost EVENT mpp.dead_man DISABLE ON SLAVE;
+        UPDATE mpp.version SET version = 0;
+        GRANT READ ONLY ADMIN ON *.* TO dba;
+        CREATE DEFINER = batch@'%' PROCEDURE app.passes() DELETE FROM app.t;
+        CHANGE MASTER TO MASTER_HOST='192.0.2.7', MASTER_USE_GTID=no;
+        SET GLOBAL sql_slave_skip_counter = 1\
+        """);
+  }
+
+  @Override
+  void namesWhatWasSpoilt(Result checked) {
+    finds(checked, "ERROR", "GTID_STRICT_MODE", "PREPARED");
+    finds(checked, "WARNING", "SKIPPED", "DEFINERS");
+    checked.says("may: app.passes", "lacks PROCESS ON *.*", "SLAVESIDE_DISABLED");
+    checked.neverSays("'mppfence'@'localhost', "); // it is ours
+  }
+}

@@ -1,0 +1,3 @@
+package dev.mpp.node.mysql;
+
+class MariaDbIpv6IT extends Ipv6Contract {}

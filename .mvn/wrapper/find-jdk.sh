@@ -42,6 +42,7 @@ find_jdk() {
     fi
   fi
   for dir in /usr/lib/jvm/* /usr/java/* /opt/*jdk* /opt/java/* /opt/*/jdk* \
+    "${XDG_CACHE_HOME:-${HOME:-/nonexistent}/.cache}"/mpp/jdk-*/lib/jvm \
     "${HOME:-/nonexistent}"/.sdkman/candidates/java/* "${HOME:-/nonexistent}"/.jdks/* \
     /Library/Java/JavaVirtualMachines/*/Contents/Home \
     "${HOME:-/nonexistent}"/Library/Java/JavaVirtualMachines/*/Contents/Home \
@@ -66,7 +67,7 @@ find_jdk() {
     [[ -n $seen ]] && printf 'Found, but not usable:\n%s' "$seen"
     echo "Get one, for example:"
     echo "  https://adoptium.net/temurin/releases/?version=$mpp_java_release   (packages and archives)"
-    echo "  curl -s https://get.sdkman.io | bash && sdk install java $mpp_java_release-tem"
+    echo "  curl -s https://get.sdkman.io | bash && source ~/.sdkman/bin/sdkman-init.sh && sdk install java $mpp_java_release-tem"
     echo "and set JAVA_HOME to its folder when it is not in a usual place."
   } >&2
   return 1

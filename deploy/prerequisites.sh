@@ -1,0 +1,201 @@
+# shellcheck shell=bash
+# Installs what `./mpp demo` and `./mpp test` need. Sourced by ./mpp, after find-jdk.sh.
+#
+# The require_* functions collect what is missing. install_missing prints that plan and carries it out.
+# MPP_INSTALL=yes uses sudo without asking, as does CI=true. MPP_INSTALL=no installs nothing.
+
+tool_cache=${XDG_CACHE_HOME:-${HOME:-/nonexistent}/.cache}/mpp
+cached_mysql=$tool_cache/mysql-8.4
+system_packages=()
+# Services that Debian would enable with those packages. The tests start their own instances.
+unwanted_services=()
+# Each entry is a directory name in the cache, followed by conda-forge packages.
+conda_environments=()
+
+has_program() {
+  PATH=$PATH:/usr/sbin:/sbin:/usr/libexec:/usr/local/sbin:/usr/local/mysql/bin command -v "$1" >/dev/null
+}
+
+has_micromamba() {
+  command -v micromamba >/dev/null
+}
+
+package_manager=
+if command -v apt-get >/dev/null; then
+  package_manager=apt
+elif command -v dnf >/dev/null; then
+  package_manager=dnf
+fi
+
+# fail LINE...: prints the lines and exits with the status for "could not start".
+fail() {
+  printf '%s\n' "$@" >&2
+  exit 2
+}
+
+is_sudo_approved() {
+  [[ ${MPP_INSTALL:-} == yes || ${CI:-} == true ]]
+}
+
+can_install_system_packages() {
+  [[ -n $package_manager ]] || return 1
+  ((EUID == 0)) || { has_program sudo && { [[ -t 0 ]] || is_sudo_approved; }; }
+}
+
+# add_package APT_PACKAGE DNF_PACKAGE [SERVICE]
+add_package() {
+  local package=$1
+  [[ $package_manager != dnf ]] || package=$2
+  [[ " ${system_packages[*]} " == *" $package "* ]] || system_packages+=("$package")
+  [[ -z ${3:-} ]] || unwanted_services+=("$3")
+}
+
+# require_program PROGRAM APT_PACKAGE DNF_PACKAGE [SERVICE]
+require_program() {
+  has_program "$1" || add_package "${@:2}"
+}
+
+require_build_tools() {
+  require_program tar tar tar
+  require_program gzip gzip gzip
+  require_program find findutils findutils
+  if find_jdk 2>/dev/null; then
+    return
+  elif has_micromamba; then
+    conda_environments+=("jdk-25 openjdk=25")
+  elif [[ -z $package_manager ]] || grep -qsE '^1[0-2]\.' /etc/debian_version; then
+    find_jdk || fail "This system has no JDK 25 package. With micromamba on the PATH, ./mpp installs the JDK itself."
+  else
+    add_package openjdk-25-jdk-headless java-25-openjdk-devel
+  fi
+}
+
+require_cached_mysql() {
+  [[ -e $cached_mysql/complete ]] || conda_environments+=("${cached_mysql##*/} mysql-server=8.4 mysql-client=8.4")
+}
+
+require_mariadb() {
+  require_program mariadbd mariadb-server-core mariadb-server
+  require_program mariadb-dump mariadb-client mariadb
+}
+
+# The demo prefers MariaDB. conda-forge has no MariaDB server, so a user who is not root gets MySQL from there.
+require_demo_server() {
+  if has_program mariadbd; then
+    return
+  elif [[ -e $cached_mysql/complete ]] || { has_micromamba && [[ $EUID != 0 || -z $package_manager ]]; }; then
+    require_cached_mysql
+  elif ! has_program mysqld; then # MariaDB's packages would replace an installed MySQL
+    require_mariadb
+  fi
+}
+
+# Prints the base directory of the MySQL server for the demo, or nothing if the demo uses MariaDB.
+demo_mysql_directory() {
+  local program
+  if has_program mariadbd; then
+    return
+  elif [[ -e $cached_mysql/complete ]]; then
+    echo "$cached_mysql"
+  elif program=$(PATH=$PATH:/usr/sbin:/usr/libexec:/usr/local/mysql/bin command -v mysqld); then
+    echo "${program%/*/mysqld}"
+  fi
+}
+
+require_test_mysql() {
+  local remedy="micromamba create -p DIR -c conda-forge mysql-server=8.4 && ./mpp test -Dmpp.mysql.base=DIR"
+  if [[ -e $cached_mysql/complete ]] || has_micromamba; then
+    require_cached_mysql
+  elif [[ $(mysqld --version 2>/dev/null || echo MariaDB) != *MariaDB* ]]; then
+    return
+  elif [[ ${CI:-} == true ]]; then
+    fail "CI=true requires MySQL, which cannot be installed beside MariaDB without micromamba." \
+      "Put micromamba on the PATH, or run: $remedy"
+  else
+    echo "The MySQL tests will be skipped. To include them, put micromamba on the PATH." >&2
+  fi
+}
+
+require_test_tools() {
+  require_mariadb
+  require_program ps procps procps-ng
+  require_program curl curl curl
+  require_program openssl openssl openssl
+  require_program ip iproute2 iproute
+  require_program nft nftables nftables
+  require_program mkfs.ext4 e2fsprogs e2fsprogs
+  require_program haproxy haproxy haproxy haproxy
+  require_program keepalived keepalived keepalived keepalived
+  require_program named bind9 bind named
+  require_program dig bind9-dnsutils bind-utils
+  require_program dnssec-verify bind9-utils bind-dnssec-utils
+  require_program knotd knot knot knot
+  require_program kdig knot-dnsutils knot-utils
+  require_program nsd nsd nsd nsd
+  require_program unbound unbound unbound unbound
+  require_program dnsmasq dnsmasq-base dnsmasq
+  require_program dnsperf dnsperf dnsperf
+  require_program ldns-verify-zone ldnsutils ldns-utils
+  require_program pdns_server pdns-server pdns pdns
+  require_program pdns_server pdns-backend-sqlite3 pdns-backend-sqlite
+  require_program sqlite3 sqlite3 sqlite
+}
+
+# Prints the shell command that installs the missing system packages when root runs it.
+system_install_command() {
+  if [[ $package_manager == dnf ]]; then
+    echo "dnf install -y ${system_packages[*]}"
+    return
+  fi
+  # An unreachable third-party repository fails the update, but need not stop the installation.
+  # SYSTEMD_OFFLINE keeps Debian from starting five name servers that compete for port 53.
+  printf '%s' "apt-get -qq update; DEBIAN_FRONTEND=noninteractive SYSTEMD_OFFLINE=1" \
+    " apt-get -qq install -y --no-install-recommends --no-remove ${system_packages[*]}"
+  if ((${#unwanted_services[@]} > 0)) && [[ -d /run/systemd/system ]]; then
+    printf '%s' " && systemctl disable --now ${unwanted_services[*]}"
+  fi
+}
+
+install_system_packages() {
+  local command remedy answer sudo=()
+  [[ -n $package_manager ]] ||
+    fail "Neither apt nor dnf was found. Install your system's equivalents of: ${system_packages[*]}"
+  command=$(system_install_command)
+  remedy=("Run this command as root, then try again:" "  $command"
+    "To continue without these packages, set MPP_INSTALL=no.")
+  can_install_system_packages || fail "Installing packages requires root, or sudo on a terminal." "${remedy[@]}"
+  if ((EUID != 0)); then
+    sudo=(sudo)
+    [[ -t 0 ]] || sudo+=(-n)
+    if ! is_sudo_approved; then
+      read -r -p "Install the $package_manager packages with sudo? [y/N] " answer || true
+      [[ $answer == [yY]* ]] || fail "Nothing was installed." "${remedy[@]}"
+    fi
+  fi
+  "${sudo[@]}" sh -c "$command" </dev/null >&2 || fail "The packages could not be installed." "${remedy[@]}"
+}
+
+# install_conda_environment NAME PACKAGE...
+install_conda_environment() {
+  local directory=$tool_cache/$1
+  local command=(micromamba create -y -q -p "$directory" --override-channels -c conda-forge "${@:2}")
+  "${command[@]}" </dev/null >&2 ||
+    fail "micromamba could not install ${*:2}. Run this command, then try again:" "  ${command[*]}"
+  touch "$directory/complete"
+}
+
+install_missing() {
+  local environment
+  [[ ${MPP_INSTALL:-} != no ]] || return 0
+  ((${#system_packages[@]} + ${#conda_environments[@]} > 0)) || return 0
+  echo "MPP needs to install:" >&2
+  ((${#system_packages[@]} == 0)) || echo "  with ${package_manager:-the package manager}: ${system_packages[*]}" >&2
+  for environment in "${conda_environments[@]}"; do
+    echo "  with micromamba, into $tool_cache/${environment%% *}: ${environment#* }" >&2
+  done
+  ((${#system_packages[@]} == 0)) || install_system_packages
+  for environment in "${conda_environments[@]}"; do
+    # shellcheck disable=SC2086 # an entry is a list of words
+    install_conda_environment $environment
+  done
+}

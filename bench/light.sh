@@ -83,7 +83,7 @@ END
 
 ./mpp --version >/dev/null # builds it, which may take minutes
 echo "starting the demo" >&2
-./mpp demo </dev/null >"$work/demo.log" 2>&1 &
+./mpp demo --no-relays </dev/null >"$work/demo.log" 2>&1 &
 children+=($!)
 active() { grep -q ACTIVE < <(./mpp status 2>/dev/null); }
 until_true 300 active

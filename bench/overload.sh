@@ -41,7 +41,7 @@ writable() { grep -q 'WRITABLE — ' "$MPP_DEMO_DIR"/site*/node.log 2>/dev/null;
 starting() { grep -q 'is starting' "$MPP_DEMO_DIR/$1/node.log" 2>/dev/null; }
 
 demo() {
-  ./mpp demo </dev/null >>"$work/demo.log" 2>&1 &
+  ./mpp demo --no-relays </dev/null >>"$work/demo.log" 2>&1 &
   demo=$!
   children+=("$demo")
 }

@@ -14,14 +14,16 @@ const pool = mysql.createPool({
   ...(settings && { connectTimeout: 2000 }),
 });
 
+// Every query needs a timeout, because a lost site never closes its connections. In ms; longer than your longest statement.
+const timeout = settings ? 10000 : undefined;
+
 async function write() {
   const connection = await pool.getConnection();
   let server = '-';
   try {
-    const [rows] = await connection.query('SELECT @@server_id AS id');
+    const [rows] = await connection.query({ sql: 'SELECT @@server_id AS id', timeout });
     server = rows[0].id;
-    // A server that hangs never closes a connection: longer than your longest statement.
-    await connection.query({ sql: "INSERT INTO notes (note) VALUES ('node')", ...(settings && { timeout: 10000 }) });
+    await connection.query({ sql: "INSERT INTO notes (note) VALUES ('node')", timeout });
     connection.release();
     return server;
   } catch (e) {

@@ -13,5 +13,6 @@ checkpoints:${checkpoints}
 dns:
   zone: ${zone}
   ttl: ${ttl}s
+  stale: ${stale}
   name-servers:
 ${name.servers}

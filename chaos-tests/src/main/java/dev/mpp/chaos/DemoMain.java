@@ -2,6 +2,7 @@ package dev.mpp.chaos;
 
 import dev.mpp.chaos.demo.Control;
 import dev.mpp.chaos.demo.Demo;
+import dev.mpp.chaos.demo.DemoMonitor;
 import dev.mpp.chaos.demo.Interactive;
 import dev.mpp.chaos.lab.Case;
 import dev.mpp.chaos.lab.Cases;
@@ -48,7 +49,7 @@ public final class DemoMain implements Callable<Integer> {
       paramLabel = "SCRIPT",
       description =
           "run unattended: failover, node-kill, node-freeze, node-restart, reload, all-kill,"
-              + " power-loss, switchover")
+              + " power-loss, switchover, isolate, uplink-down")
   private Optional<String> script = Optional.empty();
 
   @Option(
@@ -60,6 +61,12 @@ public final class DemoMain implements Callable<Integer> {
 
   @Option(names = "--port-offset", description = "added to every port (default: 0)")
   private int portOffset;
+
+  @Option(
+      names = "--no-relays",
+      description =
+          "connect the processes directly, for benchmarks; disables isolate and uplink-down")
+  private boolean noRelays;
 
   @Option(
       names = "--until-end-of-input",
@@ -83,7 +90,14 @@ public final class DemoMain implements Callable<Integer> {
     if (chosen.isPresent() && servers > 1) {
       throw new Trouble("--script plays with one server at each site", "leave --servers out");
     }
+    boolean isolates = chosen.filter(Case::isolatesSite).isPresent();
+    if (isolates && noRelays) {
+      throw new Trouble("this script needs the relays to cut links", "omit --no-relays");
+    }
     Lab demo = Demo.prepare(Demo.folder(), portOffset, servers, options.server, console);
+    if (isolates || (chosen.isEmpty() && !noRelays && !untilEndOfInput)) {
+      demo.useRelays();
+    }
     Runnable end =
         () -> {
           console.say("stopping everything");
@@ -100,6 +114,9 @@ public final class DemoMain implements Callable<Integer> {
       return 0;
     }
     demo.up();
+    if (isolates) {
+      new DemoMonitor(demo).start();
+    }
     // Whoever tries it does so on any machine.
     Load.Clients ten = new Load.Clients(10, 0, true);
     return options.play(demo, List.of(chosen.get().tried(ten, scene -> List.of())));
@@ -129,6 +146,25 @@ public final class DemoMain implements Callable<Integer> {
   @Command(description = "Start a killed process of the running demo again.")
   int start(@Mixin Victim victim) {
     return ask("start", victim.part, victim.site);
+  }
+
+  @Command(description = "Cut all links of a site: its uplink and the private link.")
+  int isolate(
+      @Parameters(paramLabel = "SITE", description = "site1, site2 or witness") String site) {
+    return ask("isolate", site);
+  }
+
+  @Command(
+      name = "uplink-down",
+      description = "Cut a site off from clients, the witness and its external checkpoints.")
+  int uplinkDown(
+      @Parameters(paramLabel = "SITE", description = "site1, site2 or witness") String site) {
+    return ask("uplink-down", site);
+  }
+
+  @Command(description = "Restore all links after isolate or uplink-down.")
+  int heal() {
+    return ask("heal");
   }
 
   @Command(description = "What runs, who is writable, what DNS says.")

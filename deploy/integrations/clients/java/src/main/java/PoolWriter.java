@@ -82,6 +82,7 @@ public final class PoolWriter {
     config.setInitializationFailTimeout(-1);
     if (SETTINGS) {
       config.setConnectionTimeout(1_000); // how long a request waits for a connection: 30 s otherwise
+      config.setValidationTimeout(500); // spent on each idle connection to a lost site: 5 s otherwise
       config.setExceptionOverrideClassName(ReadOnly.class.getName());
     }
     return new HikariDataSource(config);
@@ -103,7 +104,7 @@ public final class PoolWriter {
     pool.setPassword(PASSWORD);
     if (SETTINGS) {
       pool.setTestOnBorrow(true); // connections that were ended are found out before the application has them
-      pool.setValidationQuery("SELECT 1");
+      pool.setValidationQueryTimeout(1); // without a validation query, this limits the driver's ping
       pool.setMaxWait(2_000);
     }
     return pool;
@@ -116,6 +117,7 @@ public final class PoolWriter {
     pool.setPassword(PASSWORD);
     if (SETTINGS) {
       pool.setTestConnectionOnCheckout(true);
+      pool.setConnectionIsValidTimeout(1);
       pool.setCheckoutTimeout(2_000); // for ever otherwise
     }
     return pool;
@@ -147,7 +149,7 @@ public final class PoolWriter {
             .build();
     var config = ConnectionPoolConfiguration.builder(ConnectionFactories.get(options));
     if (SETTINGS) {
-      config.validationQuery("SELECT 1").maxAcquireTime(Duration.ofSeconds(2));
+      config.validationQuery("SELECT 1").maxValidationTime(Duration.ofMillis(500)).maxAcquireTime(Duration.ofSeconds(2));
     }
     ConnectionPool pool = new ConnectionPool(config.build());
     return () -> {
@@ -163,7 +165,7 @@ public final class PoolWriter {
                         .doOnNext(id -> server[0] = id)
                         .flatMap(id -> insert(c).thenReturn(id)),
                 Connection::close);
-        return write.block();
+        return (SETTINGS ? write.timeout(Duration.ofSeconds(10)) : write).block();
       } catch (RuntimeException e) {
         throw new Failed(server[0], e);
       }

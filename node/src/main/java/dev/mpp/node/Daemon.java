@@ -1,6 +1,7 @@
 package dev.mpp.node;
 
 import dev.mpp.checkpoints.Probes;
+import dev.mpp.core.model.HostText;
 import dev.mpp.core.text.PlainText;
 import dev.mpp.node.NodeProcess.Start;
 import dev.mpp.node.config.MppConfig;
@@ -49,11 +50,18 @@ import sun.misc.SignalHandler;
  * @param file the configuration
  * @param site which site this is, in place of the file's {@code site:}
  * @param instance which of the site's two instances this is, in place of the file's
+ * @param listenPeerAddress where to accept connections from other sites; empty for the site's
+ *     address
  * @param start what an empty data directory means
  * @param observe to change nothing on any MySQL server
  */
 record Daemon(
-    Path file, Optional<String> site, Optional<String> instance, Start start, boolean observe) {
+    Path file,
+    Optional<String> site,
+    Optional<String> instance,
+    Optional<String> listenPeerAddress,
+    Start start,
+    boolean observe) {
   private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
 
   /** Kept, because the logging framework holds its loggers weakly. */
@@ -63,7 +71,8 @@ record Daemon(
   private static final Duration RETRY_AFTER = Duration.ofSeconds(30);
   private static final int WRONG_CONFIGURATION = 2;
 
-  private static final Set<String> WITH_VALUE = Set.of("--config", "--site", "--instance");
+  private static final Set<String> WITH_VALUE =
+      Set.of("--config", "--site", "--instance", "--listen-peer-address");
   private static final Set<String> ALONE = Set.of("--bootstrap", "--join", "--observe");
 
   /**
@@ -101,6 +110,7 @@ record Daemon(
               Path.of(values.get("--config")),
               Optional.ofNullable(values.get("--site")),
               Optional.ofNullable(values.get("--instance")),
+              Optional.ofNullable(values.get("--listen-peer-address")),
               start(switches.contains("--bootstrap"), switches.contains("--join")),
               switches.contains("--observe")));
     } catch (InvalidPathException notOfThisLocale) {
@@ -128,6 +138,10 @@ record Daemon(
   }
 
   private int start(MySqlServers.Opener servers) throws InterruptedException {
+    if (!listenPeerAddress.map(HostText::isLiteral).orElse(true)) {
+      complain("--listen-peer-address must be an IP address of this host, without a port");
+      return WRONG_CONFIGURATION;
+    }
     ConfigFile.Loaded loaded = readOrReport();
     if (loaded == null) {
       return WRONG_CONFIGURATION;
@@ -276,7 +290,7 @@ record Daemon(
     Runnable reload = () -> process.reload("SIGHUP");
     on("HUP", _ -> Thread.startVirtualThread(reload), "does not reload the configuration");
     try {
-      process.start(start);
+      process.start(start, listenPeerAddress);
     } catch (Exception e) {
       if (!process.closing()) {
         LOG.debug("start failed", e);

@@ -39,7 +39,7 @@ public final class EmbeddedNode implements AutoCloseable {
     var process =
         new NodeProcess(source.read().config(), source, MySqlServers::open, fatal, exit, false);
     try {
-      process.start(NodeProcess.Start.KNOWN);
+      process.start(NodeProcess.Start.KNOWN, Optional.empty());
     } catch (StoreException | DnsBindException e) {
       process.close();
       throw new IOException(config + ": " + e.getMessage(), e);

@@ -62,6 +62,14 @@ final class NodeCommand implements Callable<Integer> {
   private Optional<String> instance = Optional.empty();
 
   @Option(
+      names = "--listen-peer-address",
+      paramLabel = "IP",
+      description =
+          "Where to listen on ports.exchange and ports.ledger when a TCP proxy or tunnel occupies these"
+              + " ports at the site's address. Default: the site's address.")
+  private Optional<String> listenPeerAddress = Optional.empty();
+
+  @Option(
       names = "--bootstrap",
       description =
           "Allow an empty data directory. Only for the first start of a new deployment: a member"
@@ -98,7 +106,8 @@ final class NodeCommand implements Callable<Integer> {
       throw new ParameterException(
           spec.commandLine(), "--bootstrap founds a new deployment, --join enters one: not both");
     }
-    Daemon daemon = new Daemon(from, site, instance, Daemon.start(bootstrap, join), observe);
+    Daemon daemon =
+        new Daemon(from, site, instance, listenPeerAddress, Daemon.start(bootstrap, join), observe);
     return check ? daemon.check() : daemon.run(MySqlServers::open);
   }
 }

@@ -175,8 +175,11 @@ final class NodeProcess implements AutoCloseable {
    * first. Nothing is writable before a fresh lease.
    *
    * @param how what an empty data directory means
+   * @param listenPeerAddress where to accept connections from other sites; empty for the site's
+   *     address
    */
-  void start(Start how) throws IOException, StoreException, DnsBindException {
+  void start(Start how, Optional<String> listenPeerAddress)
+      throws IOException, StoreException, DnsBindException {
     LOG.info("site {} of deployment {} is starting", config.site(), config.deployment());
     SystemTime time = node.time();
     NodeStore store = open(NodeStore.open(config.dataDir(), storeAlarm));
@@ -201,7 +204,9 @@ final class NodeProcess implements AutoCloseable {
     GrpcTransport transport = open(secured.orElseGet(GrpcTransport::plaintext));
     var versions = new PeerVersions(() -> node.settings().hash(), node::journal);
     Optional<MutualTls> mutual = tls.map(site -> new MutualTls(site, rejected));
-    PeerWiring peers = new PeerWiring(config, node, incarnation, mutual, versions, how, fatal);
+    String listenAddress = listenPeerAddress.orElse(config.self().address());
+    PeerWiring peers =
+        new PeerWiring(config, listenAddress, node, incarnation, mutual, versions, how, fatal);
     Agreement agreement =
         switch (config.mode()) {
           case QUORUM -> peers.quorum();

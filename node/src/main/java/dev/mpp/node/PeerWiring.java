@@ -48,11 +48,13 @@ import java.util.stream.Stream;
  * From the configuration to the processes that this one talks to, and from what they say to events.
  *
  * @param config with which the node started
+ * @param listenAddress where this node accepts connections from other sites
  * @param how what an empty data directory means
  * @param fatal told when the ledger cannot go on
  */
 record PeerWiring(
     MppConfig config,
+    String listenAddress,
     RunningNode node,
     String incarnation,
     Optional<MutualTls> tls,
@@ -69,6 +71,7 @@ record PeerWiring(
         new LedgerConfig(
             config.deployment(),
             own,
+            listenAddress,
             members,
             config.dataDir().resolve("ledger"),
             how == NodeProcess.Start.BOOTSTRAP,
@@ -107,7 +110,7 @@ record PeerWiring(
     PairAgreement.Settings settings =
         new PairAgreement.Settings(
             config.deployment(),
-            config.self().socket(config.self().ports().ledger()),
+            new InetSocketAddress(listenAddress, config.self().ports().ledger()),
             config.peers().stream().flatMap(p -> ways(p, p.ports().ledger()).stream()).toList(),
             config.dataDir().resolve("ledger"),
             how == NodeProcess.Start.BOOTSTRAP);
@@ -149,7 +152,7 @@ record PeerWiring(
             config.deployment(),
             () -> node.settings().shared(),
             () -> new ExchangeConfig.Ledger(LedgerCodec.FORMAT, agreement.ownMember()),
-            config.self().socket(config.self().ports().exchange()),
+            new InetSocketAddress(listenAddress, config.self().ports().exchange()),
             config.peers().stream().flatMap(PeerWiring::processes).toList());
     PeerEvents events = new PeerEvents(node, agreement, versions, traits, notifier);
     return new PeerExchange(exchange, transport, node::nanos, events);

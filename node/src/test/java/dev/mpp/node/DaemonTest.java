@@ -21,7 +21,13 @@ final class DaemonTest {
   }
 
   private static Daemon daemon(NodeProcess.Start start, boolean observe) {
-    return new Daemon(Path.of("mpp.yml"), Optional.of("site1"), Optional.of("b"), start, observe);
+    return new Daemon(
+        Path.of("mpp.yml"),
+        Optional.of("site1"),
+        Optional.of("b"),
+        Optional.empty(),
+        start,
+        observe);
   }
 
   @Test
@@ -34,7 +40,8 @@ final class DaemonTest {
         Optional.of(daemon(NodeProcess.Start.JOIN, true)),
         plain("node --observe --join --instance=b --site=site1 --config=mpp.yml"));
     assertEquals(
-        Optional.of(new Daemon(Path.of("mpp.yml"), none, none, NodeProcess.Start.KNOWN, false)),
+        Optional.of(
+            new Daemon(Path.of("mpp.yml"), none, none, none, NodeProcess.Start.KNOWN, false)),
         plain("node --config mpp.yml"));
   }
 

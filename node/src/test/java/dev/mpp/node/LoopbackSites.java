@@ -174,7 +174,7 @@ abstract class LoopbackSites {
     IntConsumer exit = status -> violations.accept("it ended with " + status);
     var node = new NodeProcess(source.read().config(), source, servers, violations, exit, false);
     try {
-      node.start(NodeProcess.Start.BOOTSTRAP);
+      node.start(NodeProcess.Start.BOOTSTRAP, Optional.empty());
       return node;
     } catch (Exception e) {
       node.close();

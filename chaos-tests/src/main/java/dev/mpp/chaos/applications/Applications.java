@@ -38,11 +38,21 @@ final class Applications implements Observer {
    * What is done to the ACTIVE site, and how soon every program's writes have to succeed again.
    *
    * @param seconds 0: nobody may notice it
+   * @param configured whether all programs use the recommended timeouts and pool settings
    */
-  record Incident(String label, String text, int seconds, Function<Scene, Injury> injury)
+  record Incident(
+      String label, String text, int seconds, boolean configured, Function<Scene, Injury> injury)
       implements Listed {
+    Incident(String label, String text, int seconds, Function<Scene, Injury> injury) {
+      this(label, text, seconds, false, injury);
+    }
+
     @Override
     public String expects() {
+      if (configured) {
+        return "with the recommended timeouts, every program writes again within %d s"
+            .formatted(seconds);
+      }
       return seconds == 0
           ? "no program notices it"
           : "every program writes again within %d s, or 30 s later where Java keeps the address"
@@ -50,6 +60,9 @@ final class Applications implements Observer {
     }
 
     private Duration goal(Client client) {
+      if (configured) {
+        return Duration.ofSeconds(seconds);
+      }
       return seconds == 0 ? Duration.ZERO : client.addressCache().plusSeconds(seconds);
     }
   }
@@ -63,6 +76,13 @@ final class Applications implements Observer {
               "restart-database", "database killed, back after 5 s", 3, Applications::away),
           new Incident("kill-mpp", "MPP killed", 6 + 3, s -> s.kill(s.active(), Part.NODE)),
           new Incident("freeze-mpp", "MPP frozen", 6 + 3, s -> s.freeze(s.active(), Part.NODE)),
+          // A request can meet the 10 s read timeout twice: on its own and on an idle connection.
+          new Incident(
+              "site-lost",
+              "site lost without TCP resets",
+              25,
+              true,
+              s -> new Injury("isolate " + s.active(), () -> s.lab().isolate(s.active()))),
           new Incident(
               "restart-mpp",
               "MPP restarted",
@@ -80,7 +100,8 @@ final class Applications implements Observer {
     this.programs = programs;
     this.clients = clients;
     this.incident = incident;
-    running = clients.stream().map(client -> programs.start(client, lab)).toList();
+    running =
+        clients.stream().map(client -> programs.start(client, lab, incident.configured)).toList();
     if (!Deadline.await(START, Duration.ofMillis(200), () -> waiting().isEmpty())) {
       var who =
           waiting().stream()

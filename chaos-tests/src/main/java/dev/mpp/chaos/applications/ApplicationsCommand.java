@@ -3,19 +3,19 @@ package dev.mpp.chaos.applications;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mpp.chaos.applications.Applications.Incident;
 import dev.mpp.chaos.applications.Client.Way;
-import dev.mpp.chaos.demo.Demo;
 import dev.mpp.chaos.lab.Case;
 import dev.mpp.chaos.lab.Lab;
 import dev.mpp.chaos.lab.LabOptions;
 import dev.mpp.chaos.lab.Listed;
 import dev.mpp.chaos.lab.Load;
+import dev.mpp.chaos.lab.Production;
 import dev.mpp.chaos.lab.Report;
 import dev.mpp.chaos.lab.Run;
 import dev.mpp.chaos.lab.Script;
 import dev.mpp.chaos.lab.Table;
-import dev.mpp.chaos.process.Console;
 import dev.mpp.chaos.process.Folder;
 import dev.mpp.chaos.process.Machine;
+import dev.mpp.chaos.process.Mpp;
 import dev.mpp.chaos.process.Trouble;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
     name = "applications",
     mixinStandardHelpOptions = true,
     description = {
-      "Real programs with the connection pools that people have write to a demo while it is broken:"
+      "Real programs with the connection pools that people have write to a lab while it is broken:"
           + " how long until the writes of each succeed again, by the programs' own lines.",
       "They find the service by DNS, through a resolver of this run, or go through a balancer with"
           + " the configuration that mpp integrations writes. Each fault is repeated until all have"
@@ -54,7 +54,8 @@ public final class ApplicationsCommand implements Callable<Integer> {
       paramLabel = "CLIENT",
       description =
           "hikari-mysql, hikari-mariadb, tomcat, c3p0, r2dbc-mariadb, r2dbc-mysql, hikari-settings,"
-              + " sqlalchemy, mysql2, go, php-request, php-worker by DNS; haproxy, ldirectord with"
+              + " sqlalchemy, mysql2, go, php-request, php-worker through dnsmasq;"
+              + " unbound, bind, haproxy, ldirectord with"
               + " sqlalchemy behind them (default: all)")
   private List<String> clients = List.of();
 
@@ -63,8 +64,8 @@ public final class ApplicationsCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "FAULT",
       description =
-          "switchover, kill-database, restart-database, kill-mpp, freeze-mpp, restart-mpp"
-              + " (default: all)")
+          "switchover, kill-database, restart-database, kill-mpp, freeze-mpp, restart-mpp,"
+              + " site-lost (default: all)")
   private List<String> faults = List.of();
 
   @Option(
@@ -82,7 +83,7 @@ public final class ApplicationsCommand implements Callable<Integer> {
       throw new Trouble(
           "only root may give a program another resolver", "sudo ./mpp chaos applications");
     }
-    Folder home = Demo.folder();
+    Folder home = Lab.usualFolder();
     Programs programs = new Programs(home.resolve("applications/clients"), home.children());
     Map<Client, String> missing = programs.prepare(wanted);
     missing.forEach((client, why) -> options.note("skipped: " + client.label() + "; " + why));
@@ -92,9 +93,9 @@ public final class ApplicationsCommand implements Callable<Integer> {
     List<Client> able = wanted.stream().filter(client -> !missing.containsKey(client)).toList();
     Set<Way> ways = EnumSet.of(Way.DNS);
     able.forEach(client -> ways.add(client.way));
-    try (Lab demo = Demo.prepare(home, 0, options.server, new Console())) {
-      demo.endsWithThisProcess(); // and so do the programs
-      demo.up();
+    // dnsmasq.conf requires this setting; the other resolvers accept either value.
+    Production production = Production.network(3).with("stale", "refused");
+    try (Lab demo = options.lab(production, Mpp.Program.installed(Mpp.SMALL))) {
       new Surroundings(demo, home.resolve("applications/integrations"), options::note).start(ways);
       // The programs are the load; these two say that the deployment is whole, and count rows.
       Load.Clients two = new Load.Clients(2, 0, true);

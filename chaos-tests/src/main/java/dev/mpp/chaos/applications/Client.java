@@ -21,6 +21,8 @@ enum Client {
   GO(Language.GO, Way.DNS, "%s %d"),
   PHP_REQUEST(Language.PHP, Way.DNS, "%s %d request"),
   PHP_WORKER(Language.PHP, Way.DNS, "%s %d worker"),
+  UNBOUND(Language.PYTHON, Way.UNBOUND, "%s %d"),
+  BIND(Language.PYTHON, Way.BIND, "%s %d"),
   HAPROXY(Language.PYTHON, Way.HAPROXY, "%s %d"),
   LDIRECTORD(Language.PYTHON, Way.LDIRECTORD, "%s %d");
 
@@ -84,6 +86,9 @@ enum Client {
   enum Way {
     /** By the service's name, through a resolver beside the program. */
     DNS("dnsmasq", "127.0.9.53", 53),
+    UNBOUND("unbound", "127.0.9.56", 53),
+    /** BIND listens only at addresses that are assigned to an interface. */
+    BIND("named", "127.0.0.1", 53),
     HAPROXY("haproxy", "127.0.9.54", 3306),
     /** LVS; where the kernel has no IPVS, {@link Surroundings} has a stand-in. */
     LDIRECTORD("ldirectord", "127.0.9.55", 3306);
@@ -98,9 +103,18 @@ enum Client {
       this.port = port;
     }
 
+    boolean isResolver() {
+      return port == DNS.port;
+    }
+
     /** Empty when it can be gone here; otherwise what is to be done. */
     Optional<String> missing() {
-      String debian = this == DNS ? "dnsmasq-base" : program;
+      String debian =
+          switch (this) {
+            case DNS -> "dnsmasq-base";
+            case BIND -> "bind9";
+            default -> program;
+          };
       return Optional.of(
               "%s is not on the PATH: apt-get install %s (no service of it has to run)"
                   .formatted(program, debian))
@@ -130,8 +144,8 @@ enum Client {
 
   /** For a shell, in the folder of the programs. */
   String command(Production demo) {
-    String host = way == Way.DNS ? demo.service() : way.address;
-    int port = way == Way.DNS ? demo.ports().mysql() : way.port;
+    String host = way.isResolver() ? demo.service() : way.address;
+    int port = way.isResolver() ? demo.ports().mysql() : way.port;
     return "exec " + language.start + " " + arguments.formatted(host, port);
   }
 }

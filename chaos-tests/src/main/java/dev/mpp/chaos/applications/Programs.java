@@ -25,7 +25,7 @@ import java.util.regex.Pattern;
 record Programs(Path folder, Children children) {
   /** The host's own files are never touched: the others lie over them for one process. */
   private static final String RESOLVING =
-      "mount --bind resolv.conf /etc/resolv.conf && mount --bind nsswitch.conf /etc/nsswitch.conf"
+      "mount --bind resolv-%s.conf /etc/resolv.conf && mount --bind nsswitch.conf /etc/nsswitch.conf"
           + " && ";
 
   private static final Path SOURCE = Folder.HOME.resolve("deploy/integrations/clients");
@@ -40,7 +40,11 @@ record Programs(Path folder, Children children) {
    */
   Map<Client, String> prepare(List<Client> clients) {
     copy();
-    Folder.write(folder.resolve("resolv.conf"), "nameserver " + Client.Way.DNS.address + "\n");
+    for (Client.Way way : Client.Way.values()) {
+      String resolver = (way.isResolver() ? way : Client.Way.DNS).address;
+      Folder.write(
+          folder.resolve("resolv-" + way.program + ".conf"), "nameserver " + resolver + "\n");
+    }
     Folder.write(folder.resolve("nsswitch.conf"), "passwd: files\nhosts: files dns\n");
     Map<Language, Boolean> able = new EnumMap<>(Language.class);
     Map<Client, String> missing = new EnumMap<>(Client.class);
@@ -86,14 +90,18 @@ record Programs(Path folder, Children children) {
     return folder.resolve(client.label() + ".log");
   }
 
-  /** It asks the run's resolver. Its lines so far are forgotten. */
-  Child start(Client client, Lab demo) {
+  /**
+   * It asks the run's resolver. Its lines so far are forgotten.
+   *
+   * @param configured whether to apply the settings that docs/applications.md recommends
+   */
+  Child start(Client client, Lab demo, boolean configured) {
     Map<String, String> environment = new HashMap<>(ENVIRONMENT);
     environment.put("MYSQL_PWD", demo.stage().password());
-    if (client == Client.HIKARI_SETTINGS) {
+    if (configured || client == Client.HIKARI_SETTINGS) {
       environment.put("SETTINGS", "1");
     }
-    String shell = RESOLVING + client.command(demo.production());
+    String shell = RESOLVING.formatted(client.way.program) + client.command(demo.production());
     List<String> command = List.of("unshare", "--mount", "/bin/sh", "-c", shell);
     Path log = Folder.write(log(client), "");
     return children.start("client-" + client.label(), command, environment, folder, log);

@@ -2,7 +2,6 @@ package dev.mpp.chaos.applications;
 
 import dev.mpp.chaos.applications.Client.Way;
 import dev.mpp.chaos.lab.Lab;
-import dev.mpp.chaos.lab.Site;
 import dev.mpp.chaos.process.Entrance;
 import dev.mpp.chaos.process.Folder;
 import dev.mpp.chaos.process.Forwarder;
@@ -30,6 +29,22 @@ import java.util.function.UnaryOperator;
  * @param notes are told what was put in the place of something that this machine does not have
  */
 record Surroundings(Lab demo, Path folder, Consumer<String> notes) {
+  private static final String UNBOUND_OPTIONS =
+      """
+      server:
+          interface: %s
+          username: ""
+          chroot: ""
+          pidfile: ""
+          use-syslog: no
+      """;
+
+  private static final String BIND_OPTIONS =
+      """
+      options { listen-on { %s; }; pid-file none; session-keyfile none; dnssec-validation no; };
+      controls { };
+      """;
+
   /** ldirectord prefers an ipvsadm in its own folder. */
   private static final String STAND_IN =
       """
@@ -58,7 +73,7 @@ record Surroundings(Lab demo, Path folder, Consumer<String> notes) {
   /** Starts what these ways need; it has answers as soon as MPP has some. */
   void start(Collection<Way> ways) {
     Folder.wipe(folder);
-    Mpp node = demo.node(Site.SITE1);
+    Mpp node = demo.node(demo.data().getFirst());
     node.typing("", "integrations", "--config", "mpp.yml", "--out", folder.toString());
     for (Way way : ways) {
       List<String> command = List.of("/bin/sh", "-c", command(way));
@@ -73,6 +88,14 @@ record Surroundings(Lab demo, Path folder, Consumer<String> notes) {
           "exec dnsmasq --no-daemon --no-resolv --no-hosts --bind-interfaces"
               + " --conf-file=\"$PWD/dnsmasq.conf\" --listen-address="
               + way.address;
+      case UNBOUND -> {
+        edit("unbound.conf", text -> UNBOUND_OPTIONS.formatted(way.address) + text);
+        yield "exec unbound -d -c \"$PWD/unbound.conf\"";
+      }
+      case BIND -> {
+        edit("named.conf", text -> BIND_OPTIONS.formatted(way.address) + text);
+        yield "exec named -g -n 1 -c \"$PWD/named.conf\"";
+      }
       case HAPROXY -> {
         edit("haproxy.cfg", text -> "defaults\n    mode tcp\n\n" + text);
         edit("haproxy.cfg", text -> text.replace(" :33", " " + way.address + ":33"));

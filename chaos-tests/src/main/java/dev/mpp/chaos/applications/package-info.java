@@ -1,5 +1,5 @@
 /**
- * Real programs with the connection pools that people have, beside a demo that is broken: how long
+ * Real programs with the connection pools that people have, beside a lab that is broken: how long
  * their writes fail.
  */
 @NullMarked

@@ -11,6 +11,9 @@ import java.sql.SQLException;
  * @param socketMillis bound of each answer
  */
 public record Login(int port, String user, String password, int connectMillis, int socketMillis) {
+  /** The source address by which the demo's relays recognize a client outside both sites. */
+  public static final String OUTSIDE_ADDRESS = "127.0.8.1";
+
   /** The unprivileged account of the application. */
   public static Login app(int port, String password) {
     return new Login(port, "app", password, 500, 900);
@@ -22,11 +25,23 @@ public record Login(int port, String user, String password, int connectMillis, i
   }
 
   public Connection open(String address) throws SQLException {
+    return open(address, "");
+  }
+
+  /** Connects as an application, which the demo's network faults affect, unlike the checker. */
+  Connection openAsApplication(String address) throws SQLException {
+    return open(
+        address, address.startsWith("127.0.") ? "&localSocketAddress=" + OUTSIDE_ADDRESS : "");
+  }
+
+  private Connection open(String address, String extraOptions) throws SQLException {
     String options =
         "sslMode=DISABLED&allowPublicKeyRetrieval=true&connectTimeout=%d&socketTimeout=%d"
             .formatted(connectMillis, socketMillis);
     return DriverManager.getConnection(
-        "jdbc:mysql://%s:%d/demo?%s".formatted(address, port, options), user, password);
+        "jdbc:mysql://%s:%d/demo?%s".formatted(address, port, options + extraOptions),
+        user,
+        password);
   }
 
   /** Gives a connection up without talking to the server, which may be frozen. */

@@ -111,7 +111,7 @@ public final class Writer implements AutoCloseable {
           LockSupport.parkNanos(20_000_000L);
           return;
         }
-        connection = Optional.of(login.open(server));
+        connection = Optional.of(login.openAsApplication(server));
       }
       seq++;
       sent = System.nanoTime();

@@ -1,7 +1,5 @@
 package dev.mpp.chaos.demo;
 
-import dev.mpp.chaos.client.Look;
-import dev.mpp.chaos.client.Responder;
 import dev.mpp.chaos.lab.Lab;
 import dev.mpp.chaos.lab.Part;
 import dev.mpp.chaos.lab.Part.Order;
@@ -12,8 +10,6 @@ import dev.mpp.chaos.process.Child;
 import dev.mpp.chaos.process.Daemon;
 import dev.mpp.chaos.process.Deadline;
 import dev.mpp.chaos.process.Io;
-import dev.mpp.chaos.process.Place;
-import dev.mpp.chaos.process.Repeated;
 import dev.mpp.chaos.process.Template;
 import dev.mpp.chaos.process.Trouble;
 import java.io.OutputStream;
@@ -22,15 +18,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
-import java.util.function.Supplier;
+import java.util.function.Consumer;
 
 /**
  * {@code ./mpp demo}: everything up, then obey other terminals until told to stop. Meanwhile it
@@ -63,6 +57,9 @@ public final class Interactive {
         ./mpp demo start mysql ${active}       … and comes back, as a standby
         ./mpp demo kill node ${active}         MPP itself dies;   start node ${active}
         ./mpp demo freeze node ${active}       … or hangs;        thaw node ${active}
+        ./mpp demo uplink-down ${active}       the site loses the internet; the private link stays up
+        ./mpp demo isolate ${active}           the site loses all of its links
+        ./mpp demo heal                    all links work again
         ./mpp demo status                  who is up, who is writable, what DNS says
         ./mpp demo stop                    the end (or Ctrl-C here)
 
@@ -72,13 +69,13 @@ public final class Interactive {
   private final Lab demo;
   private final CountDownLatch stopAsked = new CountDownLatch(1);
 
-  /** What was seen last of each thing that is watched. */
-  private final Map<String, String> known = Collections.synchronizedMap(new LinkedHashMap<>());
+  private final DemoMonitor monitor;
 
   private Optional<Site> active = Optional.empty();
 
   public Interactive(Lab demo) {
     this.demo = demo;
+    monitor = new DemoMonitor(demo);
   }
 
   /** Stops when its standard input ends: who started it is gone, however it ended. */
@@ -93,18 +90,7 @@ public final class Interactive {
   public void run() throws InterruptedException {
     demo.up();
     Stage stage = demo.stage();
-    for (Place place : stage.places()) {
-      Responder dns = stage.responder(place, 500);
-      watch(
-          "DNS at " + place.label(),
-          () -> stage.service() + " → " + dns.ask(stage.service()).said());
-    }
-    for (Place place : stage.servers()) {
-      Look look = stage.look(place);
-      watch(
-          "MySQL at " + place.label(),
-          () -> look.readOnly().map(on -> on ? "read-only" : "WRITABLE").orElse("no answer"));
-    }
+    monitor.start();
     try (Control _ = new Control(demo.folder().resolve(Demo.SOCKET), this::obey)) {
       while (!Deadline.await(PATIENCE, Duration.ofMillis(100), this::decided)) {
         demo.console()
@@ -142,17 +128,6 @@ public final class Interactive {
     return Template.fillText(GUIDE, values);
   }
 
-  private void watch(String what, Supplier<String> view) {
-    Runnable look =
-        () -> {
-          String now = view.get();
-          if (!now.equals(known.put(what, now)) && !demo.closed()) {
-            demo.console().say(what + ": " + now);
-          }
-        };
-    demo.endsWithIt(new Repeated(what, Duration.ofMillis(200), look));
-  }
-
   private String obey(String line) {
     String[] words = line.strip().split(" +");
     return switch (words[0]) {
@@ -174,9 +149,27 @@ public final class Interactive {
       case "resolve" -> demo.stage().resolve().orElseThrow(() -> new Trouble("no site is ACTIVE"));
       case "login" -> demo.stage().password();
       case "status" -> status();
+      case "isolate" -> cutLinks(words, demo::isolate, "all links are down");
+      case "uplink-down" -> cutLinks(words, demo::cutUplink, "the uplink is down");
+      case "heal" -> {
+        demo.healNetwork();
+        demo.console().say("all links are restored");
+        yield "done: all links are restored";
+      }
       case "kill", "freeze", "thaw", "start" -> act(line, words);
       default -> throw new Trouble("unknown request: " + words[0]);
     };
+  }
+
+  private String cutLinks(String[] words, Consumer<Site> fault, String result) {
+    if (words.length != 2) {
+      throw new Trouble("usage: " + words[0] + " site1|site2|witness");
+    }
+    Site site = demo.named(words[1]);
+    fault.accept(site);
+    demo.console().say(site + ": " + result);
+    return "done: %s at %s. Follow it with ./mpp watch; undo it with ./mpp demo heal"
+        .formatted(result, site);
   }
 
   private String act(String line, String[] words) {
@@ -223,7 +216,7 @@ public final class Interactive {
         }
       }
     }
-    known.forEach((what, now) -> lines.add("%-18s %s".formatted(what, now)));
+    lines.addAll(monitor.describe());
     return String.join("\n", lines);
   }
 }

@@ -68,6 +68,10 @@ public final class Case implements Listed {
     NEXT_EPOCH,
     /** A pair has no proof that the site is gone, and waits for an operator. */
     WITNESS,
+    /**
+     * The ACTIVE site loses the internet: its external checkpoints and its pool must become FAIL.
+     */
+    ISOLATES,
     /** It comes and goes, 2 s each. */
     FLAPS,
     /** A standby that is behind is mended by waiting. */
@@ -149,6 +153,8 @@ public final class Case implements Listed {
     traits.add(trait);
     return switch (trait) {
       case TOO_MANY -> promises("until then the status says which server to start");
+      case ISOLATES ->
+          promises("clients outside both sites write again; the isolated pool is FAIL");
       case DEAD_MAN ->
           promises("the old one is fenced within its dead-man's " + Cases.DEAD_MAN + " ms");
       default -> this;
@@ -182,6 +188,11 @@ public final class Case implements Listed {
   public Case promises(String what) {
     promises.add(what);
     return this;
+  }
+
+  /** Whether the case isolates a site, for which the demo needs its relays. */
+  public boolean isolatesSite() {
+    return has(Trait.ISOLATES);
   }
 
   boolean has(Trait trait) {

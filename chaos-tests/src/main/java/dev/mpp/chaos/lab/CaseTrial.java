@@ -105,6 +105,9 @@ final class CaseTrial extends Trial {
       // In a pair commits wait until a silent standby could no longer take over (P7).
       awaitWriters(pair ? TAKEOVER_LIMIT : Duration.ofSeconds(5), ANYBODY, at);
     }
+    if (one.isolatesSite() && untroubled()) {
+      awaitPoolFailure();
+    }
     if (one.has(Trait.TOO_MANY)) {
       awaitAdvice(scene.own());
     }
@@ -137,6 +140,16 @@ final class CaseTrial extends Trial {
     if (!Deadline.await(limit, served)) {
       String where = at.equals(ANYBODY) ? "" : ", " + then;
       trouble("the writers did not all get on" + where + ": " + load.complaint());
+    }
+  }
+
+  private void awaitPoolFailure() {
+    Predicate<Gauges> failed = g -> g.haveCheckpointsFailed("external") && g.isPoolFailed();
+    if (Deadline.await(TAKEOVER_LIMIT, LOOK, () -> lab.says(scene.active(), failed))) {
+      note("the external checkpoints and the pool of " + scene.active() + " are FAIL");
+      note("status: " + scene.own().verdict(scene.active()));
+    } else {
+      trouble("the external checkpoints or the pool of " + scene.active() + " did not become FAIL");
     }
   }
 

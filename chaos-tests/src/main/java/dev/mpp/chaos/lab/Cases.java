@@ -49,6 +49,9 @@ public final class Cases {
   /** From the last refresh of the dead-man's lock: time-out 2 s, period 1 s, kill budget 1 s. */
   static final long DEAD_MAN = 4_000;
 
+  /** The time allowed from the loss of an uplink until another site accepts writes. */
+  private static final long ISOLATION_MILLIS = 60_000;
+
   /** Longer than an orderly end of a server that still has clients. */
   private static final Duration SHUTDOWN = Duration.ofSeconds(90);
 
@@ -103,6 +106,15 @@ public final class Cases {
                   "who acknowledges hears the ACTIVE site alone, which is cut off 10 s later; needs --data-sites 4 --servers 1")
               .by(Cases::acknowledgerAlone)
               .takeover(0),
+          new Case(
+                  "private-link",
+                  "the private link between the data sites fails for 60 s; both uplinks stay up")
+              .by(Cases::cutPrivateLink)
+              .stays(60),
+          new Case("external-targets-down", "the external checkpoints fail for every site for 45 s")
+              .by(Cases::cutExternalTargets)
+              .then(Then.UNNOTICED)
+              .lasts(45),
           new Case(
                   "firewall",
                   "with --sites 2: the sites cut apart, and the ACTIVE's edge rejects the other one")
@@ -328,6 +340,17 @@ public final class Cases {
           new Case("node-freeze", "SIGSTOP to the ACTIVE site's MPP; thawed after the takeover")
               .by(s -> s.freeze(s.active(), NODE))
               .takeover(LEASE + 500),
+          new Case("isolate", "the ACTIVE site loses its uplink and the private link")
+              .by(s -> new Injury("isolate " + s.active(), () -> s.lab().isolate(s.active())))
+              .with(Trait.ISOLATES)
+              .takeover(ISOLATION_MILLIS),
+          new Case("uplink-down", "the ACTIVE site loses its uplink; the private link stays up")
+              .by(
+                  s ->
+                      new Injury(
+                          "uplink of " + s.active() + " down", () -> s.own().cutUplink(s.active())))
+              .with(Trait.ISOLATES)
+              .takeover(ISOLATION_MILLIS),
           new Case(
                   "node-restart",
                   "SIGTERM to the ACTIVE site's MPP, which is started again at once, as systemd"
@@ -450,10 +473,20 @@ public final class Cases {
     return new Injury(cut.what() + ", " + kill.what(), cut.severed(), both);
   }
 
+  private static Injury cutPrivateLink(Scene s) {
+    return new Injury(
+        "private link down", () -> s.own().links().severSites(s.active(), s.standby()));
+  }
+
+  private static Injury cutExternalTargets(Scene s) {
+    return new Injury(
+        "external targets down", () -> s.own().links().sever(Network.WORLD, Network.ALL));
+  }
+
   private static Injury firewall(Scene s) {
     Injury cut = s.link(s.active(), s.standby());
     Runnable reject =
-        () -> s.own().links().rule(s.standby().address(), s.active().inside(), "prohibit");
+        () -> s.own().links().rule(s.standby().address(), s.active().publicAddress(), "prohibit");
     return new Injury(cut.what() + " by a firewall", cut.severed(), reject, cut.make(), cut.mend());
   }
 

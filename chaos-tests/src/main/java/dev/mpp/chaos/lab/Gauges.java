@@ -14,6 +14,7 @@ import java.util.stream.DoubleStream;
 /** What one node says about itself on {@code /metrics} (Prometheus text). */
 public record Gauges(Map<String, Double> samples) {
   private static final Pattern LEADER = Pattern.compile("mpp_ledger_leader\\{site=\"([^\"]+)\"}");
+  private static final int LEVEL_FAIL = 4;
   private static final int TIMEOUT_MILLIS = 700;
   private static final double FRESH_SECONDS = 1.2;
   private static final double HEARD_SECONDS = 1.5;
@@ -103,7 +104,27 @@ public record Gauges(Map<String, Double> samples) {
 
   /** The site could take the role over now, by its own word; false for the one that has it. */
   boolean eligible() {
-    return sum("mpp_service_holding") == 0 && sum("mpp_pool_eligible") == 1;
+    return sum("mpp_service_holding") == 0 && sum("mpp_pool_eligible") == 1 && !isPoolFailed();
+  }
+
+  /** Whether the site's pool is FAIL. */
+  public boolean isPoolFailed() {
+    return all("mpp_pool_ok").anyMatch(ok -> ok == 0);
+  }
+
+  /**
+   * Whether the site has checkpoints of a class, and all of them are FAIL.
+   *
+   * @param checkpointClass {@code external}, {@code edge} or {@code internal}
+   */
+  public boolean haveCheckpointsFailed(String checkpointClass) {
+    return samples.entrySet().stream()
+            .filter(sample -> sample.getKey().startsWith("mpp_checkpoint_status{"))
+            .filter(sample -> sample.getKey().contains("checkpoint=\"" + checkpointClass + ":"))
+            .mapToDouble(Map.Entry::getValue)
+            .min()
+            .orElse(0)
+        == LEVEL_FAIL;
   }
 
   /**

@@ -2,9 +2,6 @@ package dev.mpp.chaos.lab;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.sun.net.httpserver.Headers;
-import com.sun.net.httpserver.HttpHandlers;
-import com.sun.net.httpserver.HttpServer;
 import dev.mpp.chaos.lab.Part.Order;
 import dev.mpp.chaos.process.Child;
 import dev.mpp.chaos.process.Console;
@@ -14,7 +11,6 @@ import dev.mpp.chaos.process.Deadline;
 import dev.mpp.chaos.process.Entrance;
 import dev.mpp.chaos.process.Family;
 import dev.mpp.chaos.process.Folder;
-import dev.mpp.chaos.process.Forwarder;
 import dev.mpp.chaos.process.Io;
 import dev.mpp.chaos.process.Machine;
 import dev.mpp.chaos.process.Mpp;
@@ -24,9 +20,6 @@ import dev.mpp.chaos.process.Reachable;
 import dev.mpp.chaos.process.Tool;
 import dev.mpp.chaos.process.Trouble;
 import dev.mpp.servers.InstalledServer;
-import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -64,6 +57,8 @@ public final class Lab implements Deployment {
   private final Ports ports;
   private final Optional<Network> network;
   private final Family family;
+  private final CheckpointTargets checkpointTargets;
+  private volatile Optional<LoopbackNetwork> relays = Optional.empty();
   private final Map<Site, List<DatabaseServer>> servers = new LinkedHashMap<>();
   private final Map<Site, Mpp> nodes = new LinkedHashMap<>();
 
@@ -90,6 +85,7 @@ public final class Lab implements Deployment {
     this.production = production;
     this.network = network;
     ports = production.ports();
+    checkpointTargets = endsWithIt(new CheckpointTargets(ports));
     family = Family.of(installed);
     // Made before the sites are prepared side by side.
     List.of("app", "repl", "root", "mpp").forEach(folder::secret);
@@ -165,13 +161,21 @@ public final class Lab implements Deployment {
     Runtime.getRuntime().addShutdownHook(new Thread(this::close));
   }
 
+  /**
+   * Puts TCP relays in front of a loopback lab so that its links can fail. Call before {@link #up}.
+   */
+  public void useRelays() {
+    relays = Optional.of(endsWithIt(new LoopbackNetwork()));
+    daemons().forEach(daemon -> daemon.listenAt(LoopbackNetwork.backendAddress(daemon.address())));
+  }
+
   /** Starts everything: servers side by side, then the nodes. What is missing is made. */
   public void up() {
     if (production.disks() == Production.Disks.OWN) {
       sites().forEach(site -> disks.put(site, endsWithIt(Disk.at(place(site).folder()))));
     }
     nodes.forEach((site, node) -> node.configure(production.text(site)));
-    production.world().forEach(this::checkpoint);
+    data().forEach(site -> checkpointTargets.start(production.externalTarget(site)));
     together(data(), this::upWithServers);
     boolean first = !Files.exists(folder.resolve("bootstrapped"));
     nodes.forEach((site, node) -> started(site, node, first ? node.bootstrap() : node.start()));
@@ -179,6 +183,10 @@ public final class Lab implements Deployment {
 
   private void upWithServers(Site site) {
     place(site).entrance().inside(() -> checkpoint(site.inside()));
+    place(site).entrance().inside(() -> checkpoint(site.edge()));
+    if (network.isPresent()) {
+      place(site).entrance().inside(() -> checkpoint(site.publicAddress()));
+    }
     if (!servers.containsKey(site)) {
       return;
     }
@@ -208,18 +216,8 @@ public final class Lab implements Deployment {
    * @return where the second one is
    */
   public String checkpoint(String address) {
-    try {
-      HttpServer http = HttpServer.create(new InetSocketAddress(address, ports.world()), 16);
-      open.add(() -> http.stop(0));
-      http.setExecutor(Thread::startVirtualThread);
-      http.createContext("/", HttpHandlers.of(200, new Headers(), "here\n"));
-      http.start();
-      ServerSocket tcp = Reachable.listen(address, ports.worldTcp(), 50);
-      open.add(new Forwarder(tcp, Optional::empty, Duration.ZERO));
-      return address + ":" + ports.worldTcp();
-    } catch (IOException e) {
-      throw new Trouble("cannot open the checkpoints' targets: " + e.getMessage());
-    }
+    checkpointTargets.start(address);
+    return address + ":" + ports.worldTcp();
   }
 
   /** It has more servers than a pair. */
@@ -292,6 +290,11 @@ public final class Lab implements Deployment {
       child.kill();
       throw new Trouble("everything is being taken down");
     }
+    int[] relayed =
+        daemon instanceof Mpp
+            ? new int[] {ports.exchange(), ports.ledger()}
+            : new int[] {ports.mysql()};
+    relays.ifPresent(loopback -> loopback.attach(site, child, daemon.address(), relayed));
     String who = site + ": " + (daemon instanceof Mpp ? Part.NODE : Part.MYSQL);
     console.say("%s is up (pid %d)".formatted(who, child.pid()));
 
@@ -372,14 +375,47 @@ public final class Lab implements Deployment {
 
   @Override
   public void isolate(Site site) {
-    places(site).forEach(place -> links().sever(place.address(), Network.ALL));
-    links().sever(site.inside(), Network.ALL);
+    if (relays.isPresent()) {
+      relays.get().isolate(site);
+      checkpointTargets.stop(production.externalTarget(site));
+      checkpointTargets.stop(site.edge());
+    } else {
+      links().isolate(site);
+    }
+  }
+
+  /**
+   * Cuts a site off from clients, witnesses and its external checkpoints. The site still reaches
+   * its edge router, and the other data sites over the private link.
+   */
+  public void cutUplink(Site site) {
+    if (relays.isPresent()) {
+      relays.get().cutUplink(site);
+      checkpointTargets.stop(production.externalTarget(site));
+    } else {
+      links().cutUplink(site, sites().stream().filter(Site::witness).toList());
+    }
+  }
+
+  /** Restores every link. Processes that were killed or frozen stay as they are. */
+  public void healNetwork() {
+    network.ifPresent(Network::heal);
+    if (relays.isPresent()) {
+      relays.get().heal();
+      for (Site site : data()) {
+        checkpointTargets.start(production.externalTarget(site));
+        checkpointTargets.start(site.edge());
+      }
+    }
   }
 
   /** Where links can be cut. */
   public Network links() {
     return network.orElseThrow(
-        () -> new Trouble("on loopback no link can be cut", "./mpp chaos has a network"));
+        () ->
+            new Trouble(
+                "this deployment cannot cut that link",
+                "start the demo without --no-relays, or use ./mpp chaos"));
   }
 
   Disk disk(Site site) {
@@ -388,7 +424,7 @@ public final class Lab implements Deployment {
 
   @Override
   public void heal() {
-    network.ifPresent(Network::heal);
+    healNetwork();
     disks.values().forEach(Disk::thaw);
     together(List.copyOf(servers.keySet()), site -> servers(site).forEach(s -> heal(site, s)));
     together(sites(), site -> heal(site, node(site)));

@@ -10,6 +10,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -21,6 +24,9 @@ import java.util.stream.Stream;
  * blackhole) takes any ordered pair of addresses, tells nobody, and needs no firewall. The judge
  * goes around it: it enters the namespaces themselves.
  *
+ * <p>Traffic between two data sites counts as their private link. Traffic to clients, witnesses,
+ * external checkpoints and public addresses counts as the site's uplink. Each can fail separately.
+ *
  * <p>A lab writes its identity down before it makes the first one; the next lab removes those whose
  * owner is gone, and the processes left in them, and nothing else.
  */
@@ -31,8 +37,8 @@ public final class Network implements AutoCloseable {
   /** External targets of checkpoints. */
   static final String WORLD = "192.0.2.10";
 
-  /** The provider's targets of checkpoints. */
-  static final String EDGE = "192.0.2.20";
+  /** Clients, external checkpoints and the public addresses of the sites. */
+  private static final String INTERNET = "192.0.2.0/24";
 
   /** Everybody: other sites, clients, the targets of checkpoints. */
   public static final String ALL = "all";
@@ -45,6 +51,9 @@ public final class Network implements AutoCloseable {
   final Namespace middle = namespace("middle");
   private final List<Namespace> all = new ArrayList<>(List.of(middle));
   private final List<String> drops = new ArrayList<>();
+
+  /** Each site's internal addresses by site label, with the site's own address first. */
+  private final Map<String, List<String>> addresses = new ConcurrentHashMap<>();
 
   private Network() {
     Folder.write(OWNERS.resolve(id), Identity.self().format());
@@ -75,22 +84,52 @@ public final class Network implements AutoCloseable {
     middle.set("0", "conf/all/rp_filter", "conf/default/rp_filter");
     sites.forEach(this::lay);
     Namespace clients = link(CLIENTS);
-    Stream.of("192.0.2.1", WORLD, EDGE)
-        .forEach(own -> clients.ip("addr add " + own + "/24 dev wan"));
+    Stream.of("192.0.2.1", WORLD).forEach(own -> clients.ip("addr add " + own + "/24 dev wan"));
     clients.ip("route add default via 192.0.2.254");
     middle.ip("addr add 192.0.2.254/24 dev " + CLIENTS);
   }
 
   private void lay(String label, String address) {
-    String inside = "198.51.100." + (100 + Site.lastByte(address));
     link(label)
         .ip(
             "addr add %s peer %s dev wan".formatted(address, GATEWAY),
-            "addr add %s/32 dev lo".formatted(inside),
             "route add default via " + GATEWAY);
-    middle.ip(
-        "addr add %s peer %s dev %s".formatted(GATEWAY, address, label),
-        "route add %s dev %s".formatted(inside, label));
+    middle.ip("addr add %s peer %s dev %s".formatted(GATEWAY, address, label));
+    addresses.put(label, new CopyOnWriteArrayList<>(List.of(address)));
+    add(label, "198.51.100." + (100 + Site.lastByte(address)));
+    add(label, edgeAddress(address));
+    assignAddress(label, publicAddress(address));
+  }
+
+  static String edgeAddress(String siteAddress) {
+    return siteAddress.substring(0, siteAddress.lastIndexOf('.') + 1)
+        + (200 + Site.lastByte(siteAddress));
+  }
+
+  static String publicAddress(String siteAddress) {
+    return "192.0.2." + (100 + Site.lastByte(siteAddress));
+  }
+
+  private List<String> addressesOf(Site site) {
+    return Objects.requireNonNull(addresses.get(site.label()));
+  }
+
+  /** Drops the site's traffic with the internet and the witnesses. The private link stays up. */
+  void cutUplink(Site site, List<Site> witnesses) {
+    sever(site.publicAddress(), ALL);
+    addressesOf(site).forEach(address -> sever(address, INTERNET));
+    witnesses.forEach(witness -> severSites(site, witness));
+  }
+
+  /** Drops all traffic between the internal addresses of two sites, edge routers included. */
+  void severSites(Site first, Site second) {
+    addressesOf(first).forEach(a -> addressesOf(second).forEach(b -> sever(a, b)));
+  }
+
+  /** Drops all traffic to and from the site. */
+  void isolate(Site site) {
+    addressesOf(site).forEach(address -> sever(address, ALL));
+    sever(site.publicAddress(), ALL);
   }
 
   /** One more namespace, with its link to the middle. */
@@ -112,6 +151,11 @@ public final class Network implements AutoCloseable {
 
   /** One more address of a site, for another server there. */
   void add(String label, String address) {
+    Objects.requireNonNull(addresses.get(label)).add(address);
+    assignAddress(label, address);
+  }
+
+  private void assignAddress(String label, String address) {
     namespace(label).ip("addr add %s/32 dev lo".formatted(address));
     middle.ip("route add %s dev %s".formatted(address, label));
   }

@@ -108,9 +108,9 @@ public record Production(
     return sites.stream().filter(site -> !site.witness()).toList();
   }
 
-  /** Address of external targets of checkpoints, and the provider's. */
-  List<String> world() {
-    return demo() ? List.of("127.0.9.1", "127.0.9.2") : List.of(Network.WORLD, Network.EDGE);
+  /** The address of a site's external checkpoints. In the demo, each site has its own. */
+  String externalTarget(Site site) {
+    return demo() ? "127.0.9." + site.number() : Network.WORLD;
   }
 
   /** The arguments of {@code mpp} for a planned switchover. */
@@ -121,7 +121,7 @@ public record Production(
   /** Those of its ports that somebody holds. */
   public List<String> taken() {
     List<String> taken = new ArrayList<>();
-    List<String> targets = new ArrayList<>(world());
+    List<String> targets = new ArrayList<>();
     sites.forEach(site -> taken.addAll(Reachable.taken(site.address(), ports.ofNode())));
     for (Site site : data()) {
       taken.addAll(Reachable.taken(site.address(), ports.dns()));
@@ -129,7 +129,7 @@ public record Production(
       if (!Reachable.freeUdp(site.address(), ports.dns())) {
         taken.add(site.address() + ":" + ports.dns() + " (UDP)");
       }
-      targets.add(site.inside());
+      targets.addAll(List.of(site.inside(), site.edge(), externalTarget(site)));
     }
     targets.forEach(at -> taken.addAll(Reachable.taken(at, ports.world(), ports.worldTcp())));
     return taken;
@@ -139,6 +139,7 @@ public record Production(
   public String text(Site site) {
     Map<String, Object> values = new HashMap<>(Map.of("profile", "default", "ttl", "1"));
     values.putAll(Map.of("hold-down", "5s", "lag-limit", "30s", "replication", ""));
+    values.put("stale", "servfail");
     values.put("deployment", demo() ? "demo" : "lab");
     values.put("insecure", !demo()); // between namespaces of one machine
     values.put("poll", "{interval: 1s, retry-interval: 200ms, timeout: 700ms}");
@@ -185,10 +186,10 @@ public record Production(
 
   private String checkpoints(Site site) {
     String both = "\n      - \"%1$s:http:%2$s:%3$d\"\n      - \"%1$s:simple:%2$s:%4$d\"";
-    String edge = sites.size() == 2 ? site.inside() : world().getLast(); // a pair's falls with it
+
     return "  - site: %s\n    interval: 2s\n    probes:".formatted(site)
-        + both.formatted("external", world().getFirst(), ports.world(), ports.worldTcp())
-        + both.formatted("edge", edge, ports.world(), ports.worldTcp())
+        + both.formatted("external", externalTarget(site), ports.world(), ports.worldTcp())
+        + both.formatted("edge", site.edge(), ports.world(), ports.worldTcp())
         + both.formatted("internal", site.inside(), ports.world(), ports.worldTcp());
   }
 }

@@ -38,6 +38,16 @@ public record Site(String label, int number, boolean witness, String address, St
     return new Site(label, number, witness, net + number, net + (100 + number));
   }
 
+  /** The internal address of the site's edge router. Other sites reach it over the private link. */
+  public String edge() {
+    return Network.edgeAddress(address);
+  }
+
+  /** The public address of the edge router. Other sites reach it over both sites' uplinks. */
+  public String publicAddress() {
+    return Network.publicAddress(address);
+  }
+
   /** Of its first server. */
   public int serverId() {
     return 10 * number + 1;

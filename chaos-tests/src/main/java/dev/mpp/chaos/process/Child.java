@@ -61,6 +61,11 @@ public final class Child {
     var unused = process.onExit().thenRun(tell);
   }
 
+  /** Runs the action on an unspecified thread when the process has exited, for any reason. */
+  public void onExit(Runnable action) {
+    var unused = process.onExit().thenRun(action);
+  }
+
   /** Whether the kernel keeps it stopped. */
   public boolean frozen() {
     return Identity.stat(pid()).filter(fields -> fields[0].equals("T")).isPresent();

@@ -11,9 +11,17 @@ public abstract sealed class Daemon permits DatabaseServer, Mpp {
   private final Children children;
   private volatile Optional<Child> newest = Optional.empty();
 
+  /** Where the process listens if a relay occupies its configured address. */
+  volatile Optional<String> backendAddress = Optional.empty();
+
   Daemon(Place place, Children children) {
     this.place = place;
     this.children = children;
+  }
+
+  /** From its next start, the process listens at this address, behind a relay. */
+  public final void listenAt(String address) {
+    backendAddress = Optional.of(address);
   }
 
   abstract Child launch();

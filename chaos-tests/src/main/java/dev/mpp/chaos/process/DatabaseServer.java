@@ -193,7 +193,9 @@ public final class DatabaseServer extends Daemon {
   Child launch() {
     // A lock of a killed server, whose pid may be somebody else's by now, keeps the next one out.
     LOCKS.forEach(name -> Io.get(() -> Files.deleteIfExists(data().resolve(name))));
-    Child child = spawn("mysql", command("--defaults-file=" + configuration()), Map.of(), log());
+    List<String> command = command("--defaults-file=" + configuration());
+    backendAddress.ifPresent(address -> command.add("--bind-address=" + address));
+    Child child = spawn("mysql", command, Map.of(), log());
     if (!child.comesTo(START_LIMIT, () -> listens(child))) {
       child.kill();
       String what = "the server of " + place.label() + " did not start; the end of " + log() + ":";
@@ -208,7 +210,7 @@ public final class DatabaseServer extends Daemon {
   /** At its port, and at its own socket, which it opens later. */
   private boolean listens(Child child) {
     var own = UnixDomainSocketAddress.of(socket(child.pid()));
-    return place.entrance().inside(() -> Reachable.tcp(address(), port))
+    return place.entrance().inside(() -> Reachable.tcp(backendAddress.orElse(address()), port))
         && Io.quietly(() -> SocketChannel.open(own).close());
   }
 

@@ -117,7 +117,9 @@ public final class Mpp extends Daemon {
 
   private Child launch(String... arguments) {
     Folder.write(file(), configuration);
-    return spawn("node", program.with(arguments), program.environment, log());
+    List<String> command = new ArrayList<>(program.with(arguments));
+    backendAddress.ifPresent(address -> command.add("--listen-peer-address=" + address));
+    return spawn("node", command, program.environment, log());
   }
 
   /** Runs one command to its end, which has to come within some minutes. */

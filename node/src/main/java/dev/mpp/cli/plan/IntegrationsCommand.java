@@ -4,7 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.mpp.cli.client.CliFailure;
 import dev.mpp.cli.client.Subcommand;
+import dev.mpp.core.model.HostText;
 import dev.mpp.core.model.NodeAddress;
+import dev.mpp.core.model.SiteId;
 import dev.mpp.core.pool.PoolConfig;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.ServiceConfig;
@@ -42,6 +44,8 @@ import picocli.CommandLine.Option;
  * below it, that names site1's
  * the same of other sites             nothing more
  * </pre>
+ *
+ * <p>A file with SITE in its name is written once per data site, from the example for site1.
  */
 @Command(
     name = "integrations",
@@ -64,8 +68,12 @@ public final class IntegrationsCommand extends Subcommand {
 
   static {
     FILES.put("haproxy.cfg", "HAProxy, for writes and reads");
-    FILES.put("keepalived.conf", "LVS with keepalived; uses mpp-check");
-    FILES.put("ldirectord.cf", "LVS with ldirectord; uses mpp-check");
+    FILES.put("keepalived-SITE.conf", "LVS with keepalived, one director per site");
+    FILES.put("ldirectord-SITE.cf", "LVS with ldirectord, one director per site");
+    FILES.put("keepalived.conf", "LVS with keepalived, one director for all sites");
+    FILES.put("ldirectord.cf", "LVS with ldirectord, one director for all sites");
+    FILES.put("lvs-sysctl.conf", "kernel settings for an LVS director");
+    FILES.put("lvs-masquerade.nft", "source NAT for an LVS director");
     FILES.put("mpp-check", "the check of a server, as a script");
     FILES.put("proxysql.sql", "ProxySQL");
     FILES.put("dnsmasq.conf", "MPP's zone in dnsmasq");
@@ -84,6 +92,7 @@ public final class IntegrationsCommand extends Subcommand {
   private static final Pattern EXAMPLE =
       Pattern.compile(
           "10\\.1\\.0\\.10?(?:(?<between>\\D{1,4})(?:3306|7480|53)\\b)?"
+              + "|(?<site>site1)|(?<virtual>192\\.0\\.2\\.1)(?<colon>:?)|(?<family>ip daddr)"
               + "|(?<name>db\\.example\\.com)|\\b(?<front>330[67])\\b");
 
   @Option(names = "--config", paramLabel = "FILE", description = ConfigFile.HELP)
@@ -105,7 +114,7 @@ public final class IntegrationsCommand extends Subcommand {
   public Integer call() {
 
     if (out.isEmpty()) {
-      FILES.forEach((name, what) -> line("%-16s %s", name, what));
+      FILES.forEach((name, what) -> line("%-21s %s", name, what));
       line("Written with the addresses of %s by: mpp integrations --out DIR", config);
       return 0;
     }
@@ -176,14 +185,27 @@ public final class IntegrationsCommand extends Subcommand {
     }
     Map<String, String> files = new LinkedHashMap<>();
     for (String name : FILES.keySet()) {
-      if (!RESOLVERS.contains(name)) {
-        files.put(name, new Filled(name, "", nodes, services).text());
+      if (name.contains("SITE")) {
+        for (SiteConfig site : config.sites()) {
+          if (services.stream().anyMatch(s -> s.siteIds().contains(site.id()))) {
+            var director = new Director(site.id(), config.sites().indexOf(site) + 1);
+            var file =
+                new Filled(
+                    name.replace("SITE", "site1"), "", nodes, services, Optional.of(director));
+            files.put(name.replace("SITE", site.id().name()), file.text());
+          }
+        }
+      } else if (!RESOLVERS.contains(name)) {
+        files.put(name, new Filled(name, "", nodes, services, Optional.empty()).text());
       } else if (config.dns().isPresent()) {
         List<NodeAddress> servers =
             config.dns().get().nameServers().stream()
                 .map(n -> new NodeAddress(n.address(), dnsPort(config, n.address())))
                 .toList();
-        files.put(name, new Filled(name, config.dns().get().zone(), servers, services).text());
+        files.put(
+            name,
+            new Filled(name, config.dns().get().zone(), servers, services, Optional.empty())
+                .text());
       }
     }
     return files;
@@ -199,13 +221,40 @@ public final class IntegrationsCommand extends Subcommand {
   }
 
   /**
+   * The LVS director of one site.
+   *
+   * @param number the site's position in the configuration, from 1
+   */
+  private record Director(SiteId site, int number) {
+    /** The address that DNS returns for this site, or a placeholder if that is a server's own. */
+    String virtualAddress(ServiceConfig service) {
+      return service.sites().stream()
+          .filter(s -> s.site().equals(site))
+          .flatMap(
+              s ->
+                  s.addresses().stream()
+                      .filter(
+                          address ->
+                              s.servers().stream()
+                                  .noneMatch(server -> server.host().equals(address))))
+          .findFirst()
+          .orElse("192.0.2." + number);
+    }
+  }
+
+  /**
    * One file.
    *
    * @param zone for a file of a name server; empty where the example's name is a service
    * @param nodes of MPP, where this file wants to reach them
+   * @param director limits the file to the servers of one site; empty for all sites
    */
   private record Filled(
-      String name, String zone, List<NodeAddress> nodes, List<ServiceConfig> services) {
+      String name,
+      String zone,
+      List<NodeAddress> nodes,
+      List<ServiceConfig> services,
+      Optional<Director> director) {
 
     String text() {
       String example;
@@ -218,9 +267,11 @@ public final class IntegrationsCommand extends Subcommand {
       List<String> paragraphs = new ArrayList<>();
       for (String paragraph : example.strip().split("\n\n")) {
         List<String> lines = paragraph.lines().toList();
-        int copies = zone.isEmpty() && paragraph.contains(SERVICE) ? services.size() : 1;
-        for (int i = 0; i < copies; i++) {
-          paragraphs.add(String.join("\n", lines(lines, i)));
+        boolean perService = zone.isEmpty() && paragraph.contains(SERVICE);
+        for (int i = 0; i < (perService ? services.size() : 1); i++) {
+          if (!perService || !servers(i).isEmpty()) {
+            paragraphs.add(String.join("\n", lines(lines, i)));
+          }
         }
       }
       return String.join("\n\n", paragraphs) + "\n";
@@ -263,6 +314,7 @@ public final class IntegrationsCommand extends Subcommand {
 
     private List<NodeAddress> servers(int service) {
       return services.get(service).sites().stream()
+          .filter(s -> director.map(d -> d.site().equals(s.site())).orElse(true))
           .flatMap(s -> s.pool().nodes().stream())
           .map(PoolConfig.Member::address)
           .toList();
@@ -276,6 +328,17 @@ public final class IntegrationsCommand extends Subcommand {
 
     /** What stands in place of the example's. */
     private String own(MatchResult m, NodeAddress address, int service) {
+      if (m.group("site") != null) {
+        return director.orElseThrow().site().name();
+      }
+      if (m.group("virtual") != null) {
+        String virtual =
+            director.map(d -> d.virtualAddress(services.get(service))).orElse(m.group("virtual"));
+        return m.group("colon").isEmpty() ? virtual : HostText.bracketed(virtual) + ":";
+      }
+      if (m.group("family") != null) {
+        return address.host().contains(":") ? "ip6 daddr" : m.group();
+      }
       if (m.group("name") != null) {
         return zone.isEmpty() ? services.get(service).name().name() : zone;
       }

@@ -17,6 +17,7 @@ import java.util.function.Supplier;
  *
  * @param deployment name shared by all members; members of another name are not understood
  * @param own this member, one of {@code members}
+ * @param listenAddress the address to bind; differs from that of {@code own} behind a TCP proxy
  * @param members every voter and every follower, the same list on every member
  * @param storage directory of this member alone, on a disk that keeps what was forced to it
  * @param bootstrap allows an empty {@code storage}: only for a new deployment, see {@link
@@ -32,6 +33,7 @@ import java.util.function.Supplier;
 public record LedgerConfig(
     String deployment,
     LedgerMember own,
+    String listenAddress,
     List<LedgerMember> members,
     Path storage,
     boolean bootstrap,

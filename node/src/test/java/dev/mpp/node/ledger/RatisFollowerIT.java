@@ -52,6 +52,7 @@ class RatisFollowerIT {
         new LedgerConfig(
             "test",
             own,
+            own.address(),
             members,
             directory.resolve(own.id()),
             bootstrap,

@@ -190,7 +190,7 @@ public final class RatisAgreement implements Agreement {
         text -> chain.stream().anyMatch(t -> String.valueOf(t.getMessage()).contains(text));
     if (has.test(BindException.class) || says.test("Failed to bind to address")) {
       return "%s cannot listen on port %d of \"%s\" (%s). Stop the other process, or correct the member's address, port or bind address."
-          .formatted(config.self(), config.own().port(), config.own().address(), detail);
+          .formatted(config.self(), config.own().port(), config.listenAddress(), detail);
     }
     if (has.test(OverlappingFileLockException.class) || says.test("already locked")) {
       return "the ledger storage %s is in use by another process (%s). Stop it; never share one."

@@ -38,7 +38,7 @@ final class RatisSettings {
     RaftConfigKeys.Rpc.setType(p, new PromptCommits());
     RaftServerConfigKeys.setStorageDir(p, List.of(storage.raft().toFile()));
     GrpcConfigKeys.Server.setPort(p, config.own().port());
-    GrpcConfigKeys.Server.setHost(p, config.own().address());
+    GrpcConfigKeys.Server.setHost(p, config.listenAddress());
 
     LedgerConfig.Timings timings = config.timings();
     RaftServerConfigKeys.Rpc.setTimeoutMin(p, of(timings.electionMin()));

@@ -152,6 +152,7 @@ public final class RatisCluster implements AutoCloseable {
     return new LedgerConfig(
         "test",
         own,
+        own.address(),
         members,
         storage(site),
         bootstrap,
@@ -324,6 +325,7 @@ public final class RatisCluster implements AutoCloseable {
     return new LedgerConfig(
         deployment,
         own,
+        own.address(),
         members,
         storage,
         bootstrap,

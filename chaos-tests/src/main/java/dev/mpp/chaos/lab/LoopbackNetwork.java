@@ -1,0 +1,130 @@
+package dev.mpp.chaos.lab;
+
+import dev.mpp.chaos.client.Login;
+import dev.mpp.chaos.process.Child;
+import dev.mpp.chaos.process.Forwarder;
+import dev.mpp.chaos.process.Io;
+import dev.mpp.chaos.process.Reachable;
+import dev.mpp.chaos.process.SocketOwner;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Interrupts the demo's connections without root, using TCP relays (ADR 31). Thread-safe.
+ *
+ * <p>Each server and node listens at a backend address, and a relay occupies its configured address
+ * while the process runs. During a fault, the relay finds the process that opened each connection
+ * and stalls those that cross a failed link. The demo's own monitoring connections always pass.
+ */
+final class LoopbackNetwork implements AutoCloseable {
+  /** The source of a connection. */
+  private sealed interface Origin {}
+
+  private record AtSite(Site site) implements Origin {}
+
+  private record OutsideClient() implements Origin {}
+
+  private record Monitor() implements Origin {}
+
+  private final Set<Site> isolated = ConcurrentHashMap.newKeySet();
+  private final Set<Site> withoutUplink = ConcurrentHashMap.newKeySet();
+  private final Map<Long, Site> sitesByPid = new ConcurrentHashMap<>();
+  private final Map<InetSocketAddress, Forwarder> relays = new ConcurrentHashMap<>();
+
+  /** Returns the address at which the process behind a relay listens. */
+  static String backendAddress(String address) {
+    return address.replace("127.0.", "127.1.");
+  }
+
+  /** Relays these ports to a process. Connections are refused once the process has exited. */
+  void attach(Site site, Child process, String address, int... ports) {
+    sitesByPid.put(process.pid(), site);
+    process.onExit(() -> sitesByPid.remove(process.pid()));
+    for (int port : ports) {
+      var frontend = new InetSocketAddress(address, port);
+      var backend = Optional.of(new InetSocketAddress(backendAddress(address), port));
+      // The exit callback of the previous process may not have run yet.
+      Optional.ofNullable(relays.remove(frontend)).ifPresent(Forwarder::close);
+      ServerSocket listener = Io.get(() -> Reachable.listen(address, port, 512));
+      var relay =
+          new Forwarder(
+              listener, () -> backend, Duration.ZERO, client -> new Route(client, site)::isBlocked);
+      relays.put(frontend, relay);
+      process.onExit(relay::close);
+    }
+  }
+
+  /** Blocks every connection that enters or leaves the site. */
+  void isolate(Site site) {
+    isolated.add(site);
+  }
+
+  /** Blocks the site's connections with clients and the witness, but not with other data sites. */
+  void cutUplink(Site site) {
+    withoutUplink.add(site);
+  }
+
+  /** Restores all links. Stalled connections resume. */
+  void heal() {
+    isolated.clear();
+    withoutUplink.clear();
+  }
+
+  @Override
+  public void close() {
+    relays.values().forEach(Forwarder::close);
+  }
+
+  /** The path of one connection. Finding its origin is slow, so that waits for the first fault. */
+  private final class Route {
+    private final Socket client;
+    private final Site destination;
+    private @Nullable Origin origin;
+
+    Route(Socket client, Site destination) {
+      this.client = client;
+      this.destination = destination;
+    }
+
+    synchronized boolean isBlocked() {
+      if (isolated.isEmpty() && withoutUplink.isEmpty()) {
+        return false;
+      }
+      if (origin == null) {
+        origin = findOrigin();
+      }
+      return switch (origin) {
+        case Monitor _ -> false;
+        case OutsideClient _ -> isOffline(destination);
+        case AtSite(Site source) when source.equals(destination) -> false;
+        case AtSite(Site source) when source.witness() || destination.witness() ->
+            isOffline(source) || isOffline(destination);
+        case AtSite(Site source) -> isolated.contains(source) || isolated.contains(destination);
+      };
+    }
+
+    private boolean isOffline(Site site) {
+      return isolated.contains(site) || withoutUplink.contains(site);
+    }
+
+    private Origin findOrigin() {
+      if (client.getInetAddress().getHostAddress().equals(Login.OUTSIDE_ADDRESS)) {
+        return new OutsideClient();
+      }
+      Map<Long, Origin> origins = new HashMap<>();
+      sitesByPid.forEach((pid, site) -> origins.put(pid, new AtSite(site)));
+      origins.put(ProcessHandle.current().pid(), new Monitor());
+      return SocketOwner.findClientPid(client, origins.keySet())
+          .map(origins::get)
+          .orElseGet(OutsideClient::new);
+    }
+  }
+}

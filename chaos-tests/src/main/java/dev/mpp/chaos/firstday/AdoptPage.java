@@ -128,28 +128,28 @@ record AdoptPage(Day day) {
     return day.folder.children().start("shell-" + host, shell, environment, folder, log);
   }
 
-  /** What the page says to do with the new file: its questions, observe, dns, and the copies. */
+  /** What the page says to do with the new file: its questions, observe, and the copies. */
   private void answer() {
-    String outside = "external:simple:" + day.lab.checkpoint(day.net + 20);
+
     String text =
         Io.read(file(Host.SITE1, "mpp.yml"))
             .replace("<PASSWORD-FILE>", PASSWORD)
             .replace("<REPLICATION-PASSWORD-FILE>", REPLICATION)
             .replace("<INSECURE>", "true")
-            .replace("external:dns:<OUTSIDE>:default", outside)
+            .replace("dns:<OUTSIDE>:default", "simple:" + day.lab.checkpoint(day.net + 20))
+            .replace("dns:<OUTSIDE-2>:default", "simple:" + day.lab.checkpoint(day.net + 21))
+            // The lab needs no permission to ping, and sends nothing to the host's real gateway.
+            .replaceAll("edge:icmp:.*:default", "edge:simple:" + day.lab.checkpoint(day.net + 22))
+            .replaceAll(
+                "internal:icmp:.*:default", "internal:simple:" + day.lab.checkpoint(day.net + 23))
             .replaceFirst("(?m)^  - name: " + Day.SERVICE + "$", "$0\n    observe: true");
     // Because everything runs on one machine.
     text +=
         """
         lease: {profile: wan}
         ports: {dns: %d}
-        dns:
-          zone: example.com
-          name-servers:
-            - {name: ns1.example.com, address: %s}
-            - {name: ns2.example.com, address: %s}
         """
-            .formatted(Day.PORTS.dns(), day.primary().address(), day.replica().address());
+            .formatted(Day.PORTS.dns());
     for (Host host : Host.values()) {
       Folder.write(file(host, "mpp.yml"), text.replaceFirst("(?m)^site: .*$", "site: " + host));
       copy("secrets/mpp", host, PASSWORD);

@@ -90,6 +90,13 @@ public final class InitCommand extends Subcommand {
   private Optional<String> witness = Optional.empty();
 
   @Option(
+      names = "--pair",
+      description =
+          "Run two sites without a witness. A witness is recommended: a pair fails over from a lost"
+              + " site automatically only if you configure independent-paths.")
+  private boolean pair;
+
+  @Option(
       names = "--out",
       paramLabel = "FILE",
       description =
@@ -134,6 +141,9 @@ public final class InitCommand extends Subcommand {
     if (stream && json) {
       return nothing("--json and --out - both want standard output", "mpp init --help");
     }
+    if (pair && witness.isPresent()) {
+      return nothing("--pair and --witness exclude each other", "mpp init … without --pair");
+    }
     Path file = Path.of(out);
     if (!stream && !force && Files.exists(file)) {
       return nothing(
@@ -148,7 +158,8 @@ public final class InitCommand extends Subcommand {
     Survey survey;
     try {
       List<NodeAddress> first = from.stream().map(NodeAddress::parse).toList();
-      survey = Survey.of(new Survey.Wish(first, sites, service, witness, asksForKey), this::open);
+      survey =
+          Survey.of(new Survey.Wish(first, sites, service, witness, pair, asksForKey), this::open);
     } catch (IllegalArgumentException e) {
       return nothing(String.valueOf(e.getMessage()), "mpp init --help");
     } catch (IOException e) {

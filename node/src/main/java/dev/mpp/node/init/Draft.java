@@ -4,9 +4,11 @@ import dev.mpp.cli.terminal.Text;
 import dev.mpp.core.model.HostText;
 import dev.mpp.node.config.yaml.Question;
 import dev.mpp.node.mysql.check.Portrait;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -14,32 +16,53 @@ import java.util.stream.Stream;
 final class Draft {
   private static final int WIDTH = 100;
 
+  static final String TWO_SITE_CHOICES =
+      """
+      Two sites alone cannot tell a lost site from a failed link between them. Your choices:
+      1. Recommended: a witness (mpp init --witness ADDRESS), a small MPP process without MySQL at a
+         third location. A lost site fails over automatically within seconds.
+      2. No witness (mpp init --pair). When a site is lost, the other site alerts and waits for
+         mpp takeover --force. A failed link cannot cause split brain.
+      3. No witness, with sites[].independent-paths. A lost site fails over automatically, but a
+         path that uses the inter-site link in either direction can cause split brain.
+      See docs/topologies.md#independent-paths.
+      """;
+
+  static final String ICMP_PERMISSION =
+      """
+      The icmp checkpoints need permission to ping: include MPP's group in the sysctl
+      net.ipv4.ping_group_range, or grant CAP_NET_RAW (docs/install.md).
+      """;
+
   private static final String CHECKPOINTS =
       """
 
-      # What tells a site that it is cut off, and not the others gone. More of them are better
-      # (docs/configuration.md). OUTSIDE is the address of a DNS server beyond your own networks;
-      # without one, delete this block.
-      checkpoints:
+      # Checkpoints detect that a site is isolated, so that it gives up ACTIVE (docs/configuration.md).
+      #   external: two public DNS resolvers of different operators, reached over the site's uplink
+      #   edge: the site's router to the internet
+      #   internal: a host inside the site; prefer a switch if MPP runs on the database host
       """;
 
   private static final String DNS =
       """
 
-      # Later, when applications are to find the ACTIVE site by name (docs/applications.md); a load
-      # balancer can ask MPP over HTTP instead.
-      # dns:
-      #   zone: db.example.com
-      #   name-servers: # one for each site
-      #     - {name: ns1.db.example.com, address: 192.0.2.1}
-      #     - {name: ns2.db.example.com, address: 198.51.100.1}
+      # MPP answers DNS queries for this zone, on port 53, with the address of the ACTIVE site.
+      # mpp dns check prints the delegation records for the parent zone (docs/applications.md).
+      # Delete this block if applications connect only through a load balancer for all sites.
+      dns:
       """;
+
+  private final Optional<DefaultGateway> gateway;
+
+  /** The address of each data site's node as YAML, which may be a placeholder. */
+  private final List<String> nodeAddresses = new ArrayList<>();
 
   private final Sites sites;
   private final Survey.Wish wish;
   private final StringBuilder out = new StringBuilder();
 
-  private Draft(Survey survey) {
+  private Draft(Survey survey, Optional<DefaultGateway> gateway) {
+    this.gateway = gateway;
     this.sites = survey.sites();
     this.wish = survey.wish();
   }
@@ -47,8 +70,8 @@ final class Draft {
   /**
    * @param day on which it was written
    */
-  static String of(Survey survey, String day) {
-    return new Draft(survey).whole(survey.trees(), survey.advice(), day);
+  static String of(Survey survey, Optional<DefaultGateway> gateway, String day) {
+    return new Draft(survey, gateway).whole(survey.trees(), survey.advice(), day);
   }
 
   private String whole(List<Tree> trees, List<String> changes, String day) {
@@ -78,12 +101,54 @@ final class Draft {
     for (int i = 0; i < trees.size(); i++) {
       service(trees.get(i), i + 1);
     }
-    out.append(CHECKPOINTS);
-    String probes = "probes: [\"external:dns:" + Question.OUTSIDE.token() + ":default\"]";
-    sites.names().forEach(site -> line("  - {site: " + site + ", " + probes + "}"));
-    out.append(DNS).append(changes.isEmpty() ? "" : "\n");
+    writeCheckpoints();
+    writeDns(trees.size());
+    out.append(changes.isEmpty() ? "" : "\n");
     changes.forEach(c -> line(Yaml.comment(c).stripTrailing()));
     return out.toString();
+  }
+
+  private void writeCheckpoints() {
+    out.append(CHECKPOINTS);
+    ICMP_PERMISSION.lines().forEach(text -> line("# " + text));
+    line("checkpoints:");
+    int unknownEdges = 0;
+    for (Map.Entry<String, List<Member>> site : sites.servers().entrySet()) {
+      List<String> hosts = site.getValue().stream().map(Member::host).toList();
+      line("  - site: " + site.getKey());
+      line("    probes:");
+      writeProbe("external:dns", Question.OUTSIDE.token(1), "");
+      writeProbe("external:dns", Question.OUTSIDE.token(2), "");
+      if (gateway.isPresent() && hosts.stream().anyMatch(gateway.get()::isGatewayFor)) {
+        writeProbe(
+            "edge:icmp",
+            gateway.get().address(),
+            "the default gateway of the host that ran mpp init");
+      } else {
+        writeProbe(
+            "edge:icmp",
+            Question.EDGE.token(++unknownEdges),
+            "run at this site: ip route show default");
+      }
+      writeProbe("internal:icmp", hosts.getLast(), "a database host");
+    }
+  }
+
+  private void writeProbe(String classAndMethod, String host, String comment) {
+    String probe = Yaml.scalar(classAndMethod + ":" + HostText.bracketed(host) + ":default");
+    line("      - " + probe + (comment.isEmpty() ? "" : "  " + Yaml.comment(comment)));
+  }
+
+  private void writeDns(int serviceCount) {
+    String zone =
+        serviceCount == 1 ? wish.service().orElse(Question.SERVICE.token()) : Question.ZONE.token();
+    out.append(DNS);
+    line("  zone: " + Yaml.scalar(zone));
+    line("  name-servers:");
+    for (int i = 0; i < nodeAddresses.size(); i++) {
+      line("    - name: " + Yaml.scalar("ns" + (i + 1) + "." + zone));
+      line("      address: " + nodeAddresses.get(i));
+    }
   }
 
   private void sites() {
@@ -101,11 +166,17 @@ final class Draft {
       boolean usable = HostText.isLiteral(host) && taken.add(host);
       String address = usable ? Yaml.scalar(host) : Question.MPP_ADDRESS.token(++open);
       line("  - {name: %s, address: %s, priority: %d}".formatted(site.getKey(), address, priority));
+      nodeAddresses.add(address);
       priority = Math.max(10, priority / 2);
     }
     if (sites.names().size() == 2) {
-      say(
-          "  Two sites that do not hear each other cannot tell which of them is cut off. A third vote can: one small process without MySQL, on a host that fails with neither of them.");
+      TWO_SITE_CHOICES.lines().forEach(text -> line("  # " + text));
+      if (wish.pair()) {
+        line(
+            "  # For choice 3, add to each site: independent-paths: [\"icmp:ITS-PUBLIC-ADDRESS:default\"]");
+        line("mode: pair");
+        return;
+      }
       String name = sites.names().contains("witness") ? "third-vote" : "witness";
       String address = Yaml.scalar(wish.witness().orElse(Question.WITNESS.token()));
       line("  - {name: %s, address: %s, witness: true}".formatted(name, address));

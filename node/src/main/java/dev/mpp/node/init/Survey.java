@@ -28,6 +28,7 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
    * @param sites each {@code NAME=HOST,HOST:PORT}
    * @param service empty: left open in the file
    * @param witness empty: left open in the file
+   * @param pair two sites run without a witness
    * @param asksForKey MySQL servers without TLS are asked for their keys
    */
   public record Wish(
@@ -35,6 +36,7 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
       List<String> sites,
       Optional<String> service,
       Optional<String> witness,
+      boolean pair,
       boolean asksForKey) {}
 
   /** Opens a session with the operator's account. */
@@ -45,7 +47,8 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
   /**
    * Follows the replication from the given servers and looks at each. Blocks for seconds.
    *
-   * @throws IllegalArgumentException if a site is written wrongly, or a server is in a cluster
+   * @throws IllegalArgumentException if a site is written wrongly, a server is in a cluster, or
+   *     pair mode was requested for other than two sites
    * @throws IOException if no server could be looked at; the message says why, for each
    */
   public static Survey of(Wish wish, Opener opener) throws IOException, InterruptedException {
@@ -65,6 +68,11 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
       Sites ofAll = Sites.of(trees, said);
       trees.replaceAll(tree -> tree.sorted(ofAll));
       Sites sites = Sites.of(trees, said);
+      if (wish.pair() && sites.names().size() != 2) {
+        throw new IllegalArgumentException(
+            "--pair needs exactly two sites, but the servers are at %s: group them with --site NAME=HOST,HOST"
+                .formatted(String.join(", ", sites.names())));
+      }
       boolean prepared = true;
       for (Tree tree : trees) {
         prepared &= new TreeCheck(found, tree, sites, changes).look();
@@ -120,7 +128,7 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
 
   /** The file's text. */
   public String file(String day) {
-    return Draft.of(this, day);
+    return Draft.of(this, DefaultGateway.detect(), day);
   }
 
   /** For each address in the file the name under which that server was met first. */
@@ -146,6 +154,13 @@ public record Survey(Wish wish, List<Tree> trees, Sites sites, Changes changes, 
     }
     lines.add("");
     lines.addAll(advice());
+    if (sites.names().size() == 2 && wish.witness().isEmpty()) {
+      lines.add("");
+      lines.addAll(Draft.TWO_SITE_CHOICES.lines().toList());
+    }
+    lines.add("");
+    lines.add("Review the proposed checkpoints and DNS zone in the file.");
+    lines.addAll(Draft.ICMP_PERMISSION.lines().toList());
     return lines;
   }
 

@@ -121,6 +121,42 @@ final class IntegrationsCommandIT {
   }
 
   @Test
+  void siteDirectorUsesItsDnsAddressAndOnlyLocalServers() throws IOException {
+    Files.writeString(
+        large,
+        LARGE
+            .replace("paris, addresses: servers", "paris, addresses: [10.7.0.100]")
+            .replace("rome, addresses: servers", "rome, addresses: [\"2001:db8::100\"]"));
+    mpp("integrations --config %s --out %s", large, folder).exits(0);
+    assertEquals(
+        List.of(
+            "virtual_server 10.7.0.100 3306 {",
+            "real_server 10.7.0.1 3306 {",
+            "real_server 10.7.0.2 3306 {",
+            "virtual_server 10.7.0.100 3307 {",
+            "virtual_server 10.7.0.100 3316 {",
+            "real_server 10.7.0.1 3316 {",
+            "virtual_server 10.7.0.100 3317 {"),
+        readEndpoints("keepalived-paris.conf"));
+    // The second service keeps its ports at a site that lacks the first service.
+    assertEquals(
+        List.of("virtual=192.0.2.3:3316", "real=10.9.0.1:3316 masq", "virtual=192.0.2.3:3317"),
+        readEndpoints("ldirectord-oslo.cf"));
+    assertEquals("virtual=[2001:db8::100]:3306", readEndpoints("ldirectord-rome.cf").getFirst());
+    assertTrue(
+        Files.readString(folder.resolve("lvs-masquerade.nft"))
+            .contains("ip6 daddr 2001:db8::8 ct original ip6 daddr != 2001:db8::8 masquerade"));
+  }
+
+  private List<String> readEndpoints(String file) throws IOException {
+    return Files.readAllLines(folder.resolve(file)).stream()
+        .map(String::strip)
+        .filter(line -> line.matches("(virtual|real).*"))
+        .distinct()
+        .toList();
+  }
+
+  @Test
   void nothingIsReplacedUnasked() throws IOException {
     Shell shell =
         Shell.of("integrations", "--config", large.toString(), "--out", folder.toString());
@@ -146,6 +182,7 @@ final class IntegrationsCommandIT {
       strings = {
         "haproxy -c -f haproxy.cfg",
         "keepalived -t -f keepalived.conf",
+        "keepalived -t -f keepalived-site1.conf",
         "unbound-checkconf unbound.conf",
         "dnsmasq --test -C dnsmasq.conf",
         "named-checkconf named.conf",
@@ -161,7 +198,8 @@ final class IntegrationsCommandIT {
     Assumptions.assumeTrue(program.isPresent(), words.getFirst() + " is not installed");
     words.set(0, program.get().toString());
     if (command.startsWith("keepalived")) { // LVS: all servers of an address are of its family
-      Files.writeString(large, LARGE.replace("[2001:db8::8]", "10.8.0.2"));
+      Files.writeString(
+          large, LARGE.replace("[2001:db8::8]", "10.8.0.2").replace("paris", "site1"));
     }
     for (Path config : List.of(example, large)) {
       Path out = folder.resolve(config.getFileName() + ".out");

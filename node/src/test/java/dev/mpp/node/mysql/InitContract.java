@@ -46,16 +46,19 @@ abstract class InitContract extends RealServers {
 
   /** What a person answers; the longer ones first. */
   private static final Map<String, String> ANSWERS =
-      Map.of(
-          "<SERVICE>", "db.example.com",
-          "<SERVICE-ADDRESS>", "127.0.1.2",
-          "<SERVICE-ADDRESS-2>", "127.0.2.2",
-          "<MPP-ADDRESS>", "127.0.2.1",
-          "<WITNESS>", "127.0.3.1",
-          "<PASSWORD-FILE>", "secret",
-          "<REPLICATION-PASSWORD-FILE>", "secret",
-          "<INSECURE>", "true",
-          "<OUTSIDE>", "192.0.2.53");
+      Map.ofEntries(
+          Map.entry("<SERVICE>", "db.example.com"),
+          Map.entry("<SERVICE-ADDRESS>", "127.0.1.2"),
+          Map.entry("<SERVICE-ADDRESS-2>", "127.0.2.2"),
+          Map.entry("<MPP-ADDRESS>", "127.0.2.1"),
+          Map.entry("<WITNESS>", "127.0.3.1"),
+          Map.entry("<PASSWORD-FILE>", "secret"),
+          Map.entry("<REPLICATION-PASSWORD-FILE>", "secret"),
+          Map.entry("<INSECURE>", "true"),
+          Map.entry("<OUTSIDE>", "192.0.2.53"),
+          Map.entry("<OUTSIDE-2>", "198.51.100.53"),
+          Map.entry("<EDGE>", "127.0.1.254"),
+          Map.entry("<EDGE-2>", "127.0.2.254"));
 
   @TempDir Path dir;
   private final List<ServerProcess> servers = new ArrayList<>();
@@ -143,7 +146,7 @@ abstract class InitContract extends RealServers {
   }
 
   /** Every problem is a question, and the answers are all it takes. */
-  MppConfig filledIn() throws Exception {
+  MppConfig filledIn(String... expectedWarnings) throws Exception {
     String text = Files.readString(file);
     assertFalse(text.contains(SECRET), text);
     var problems =
@@ -163,8 +166,10 @@ abstract class InitContract extends RealServers {
     }
     Path complete = Files.writeString(dir.resolve("filled-in.yml"), answered);
     ConfigFile.Loaded loaded = ConfigFile.load(complete, Optional.empty());
+    List<String> allowed = new ArrayList<>(List.of("lists one site"));
+    allowed.addAll(List.of(expectedWarnings));
     assertTrue(
-        loaded.warnings().stream().allMatch(w -> w.what().contains("lists one site")),
+        loaded.warnings().stream().allMatch(w -> allowed.stream().anyMatch(w.toString()::contains)),
         loaded.warnings() + "\n" + answered);
     return loaded.config();
   }
@@ -202,6 +207,24 @@ abstract class InitContract extends RealServers {
     assertEquals("paris[" + primary + "] rome[" + replica + "]", pools(config));
     assertEquals(MppConfig.Mode.QUORUM, config.mode());
     assertEquals(ServiceConfig.Rpo.ZERO, config.services().getFirst().rpo());
+
+    for (var site : config.services().getFirst().sites()) {
+      List<String> probes = config.checkpointsOf(site.site()).orElseThrow().probes();
+      assertEquals(
+          List.of("external", "external", "edge", "internal"),
+          probes.stream().map(probe -> probe.split(":")[0]).toList());
+    }
+    var dns = config.dns().orElseThrow();
+    assertEquals("db.example.com", dns.zone());
+    assertEquals(
+        List.of("127.0.0.1", "127.0.2.1"),
+        dns.nameServers().stream().map(server -> server.address()).toList());
+
+    r.says("Recommended: a witness");
+    init(sites + " --force --pair").exits(0).says("Recommended: a witness", "independent-paths");
+    assertEquals(MppConfig.Mode.PAIR, filledIn("witness", "independent-paths").mode());
+    init(sites + " --force --pair --witness 127.0.3.1").exits(2).complains("exclude each other");
+    init("--from " + primary + " --force --pair").exits(2).complains("exactly two sites");
 
     init(sites).exits(2).complains("is there already, and was not touched");
     init("--from " + primary + " --force").exits(0);

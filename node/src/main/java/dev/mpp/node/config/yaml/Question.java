@@ -14,7 +14,7 @@ public enum Question {
   MPP_ADDRESS("write the IP address of the host at this site where MPP runs"),
   WITNESS(
       "write the IP address of a third host that does not fail together with either site: MPP runs"
-          + " there without MySQL, as a witness"),
+          + " there without MySQL, as a witness. If you have no such host, run mpp init --pair"),
   PASSWORD_FILE(
       "name a file with the password of MPP's account on the servers in its first line, mode 0600"),
   REPLICATION_PASSWORD_FILE(
@@ -23,8 +23,13 @@ public enum Question {
       "write true if the network between the sites is private or a tunnel; otherwise remove the key"
           + " and give \"tls\""),
   OUTSIDE(
-      "write the IP address of a DNS server outside of your own networks: by it MPP sees whether"
-          + " this site is cut off. With a witness you may leave checkpoints out");
+      "write the IP address of a public DNS resolver outside your own networks, and use a different"
+          + " operator for each one: a site that reaches none of them is isolated"),
+  EDGE(
+      "write the IP address of this site's edge router, usually the default gateway: run"
+          + " \"ip route show default\" on the site's MPP host"),
+  ZONE(
+      "write a DNS zone for MPP alone that contains every service name, for example db.example.com");
 
   private static final Pattern TOKEN = Pattern.compile("<([A-Z]+(?:-[A-Z]+)*)(?:-[0-9]+)?>");
 

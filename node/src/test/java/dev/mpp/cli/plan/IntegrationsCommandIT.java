@@ -133,9 +133,9 @@ final class IntegrationsCommandIT {
             "virtual_server 10.7.0.100 3306 {",
             "real_server 10.7.0.1 3306 {",
             "real_server 10.7.0.2 3306 {",
-            "virtual_server 10.7.0.100 3307 {",
             "virtual_server 10.7.0.100 3316 {",
             "real_server 10.7.0.1 3316 {",
+            "virtual_server 10.7.0.100 3307 {",
             "virtual_server 10.7.0.100 3317 {"),
         readEndpoints("keepalived-paris.conf"));
     // The second service keeps its ports at a site that lacks the first service.

@@ -102,8 +102,11 @@ if [[ -n ${MVNW_MAVEN:-} ]]; then
   suitable "$MVNW_MAVEN" || die "MVNW_MAVEN=$MVNW_MAVEN is not a Maven 3.8 or newer"
   exec "$MVNW_MAVEN" "$@"
 fi
-if command -v mvn >/dev/null && suitable mvn; then
-  exec mvn "$@"
-fi
+# ./mpp installs the second candidate with micromamba.
+for maven in mvn "${XDG_CACHE_HOME:-${HOME:-/nonexistent}/.cache}/mpp/jdk-25/bin/mvn"; do
+  if suitable "$maven"; then
+    exec "$maven" "$@"
+  fi
+done
 installed_wrapper
 exec "$REPLY/bin/mvn" "$@"

@@ -55,6 +55,7 @@ require_program() {
   has_program "$1" || add_package "${@:2}"
 }
 
+# Maven is installed together with the JDK. If only Maven is missing, ./mvnw downloads it.
 require_build_tools() {
   require_program tar tar tar
   require_program gzip gzip gzip
@@ -62,11 +63,12 @@ require_build_tools() {
   if find_jdk 2>/dev/null; then
     return
   elif has_micromamba; then
-    conda_environments+=("jdk-25 openjdk=25")
+    conda_environments+=("jdk-25 openjdk=25 maven=3.9")
   elif [[ -z $package_manager ]] || grep -qsE '^1[0-2]\.' /etc/debian_version; then
     find_jdk || fail "This system has no JDK 25 package. With micromamba on the PATH, ./mpp installs the JDK itself."
   else
     add_package openjdk-25-jdk-headless java-25-openjdk-devel
+    require_program mvn maven maven
   fi
 }
 

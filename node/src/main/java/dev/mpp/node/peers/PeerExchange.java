@@ -239,7 +239,8 @@ public final class PeerExchange implements AutoCloseable {
     try {
       thread.submit(this::stop).get(2, TimeUnit.SECONDS);
       if (server != null) {
-        server.shutdownNow().awaitTermination(2, TimeUnit.SECONDS);
+        transport.stopServer(server);
+        server.awaitTermination(2, TimeUnit.SECONDS);
       }
       thread.shutdown();
       if (!thread.awaitTermination(2, TimeUnit.SECONDS)) {

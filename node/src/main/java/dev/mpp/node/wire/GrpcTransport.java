@@ -10,6 +10,7 @@ import dev.mpp.tls.Rejections;
 import dev.mpp.tls.SiteTls;
 import io.grpc.BindableService;
 import io.grpc.ManagedChannelBuilder;
+import io.grpc.Server;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.GrpcSslContexts;
@@ -29,6 +30,7 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
+import io.netty.util.concurrent.EventExecutor;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -147,6 +149,21 @@ public final class GrpcTransport implements AutoCloseable {
         .keepAliveTimeout(2, TimeUnit.SECONDS)
         .permitKeepAliveTime(5, TimeUnit.SECONDS)
         .permitKeepAliveWithoutCalls(true);
+  }
+
+  /**
+   * Stops a server of this transport, cancels its calls, and waits up to two seconds until its port
+   * can be bound again. Must not be called on one of the transport's threads.
+   */
+  public void stopServer(Server server) {
+    server.shutdownNow();
+    // The JDK releases a registered socket only at the selector's next select, and an event loop
+    // selects before it runs a delayed task.
+    for (EventExecutor loop : loops) {
+      if (!loop.isShuttingDown()) {
+        loop.schedule(() -> {}, 1, TimeUnit.MILLISECONDS).awaitUninterruptibly(1, TimeUnit.SECONDS);
+      }
+    }
   }
 
   private NioServerSocketChannel listening(String endpoint) {

@@ -346,7 +346,7 @@ public final class PairAgreement implements Agreement {
     }
     closed = true;
     if (server != null) {
-      server.shutdownNow();
+      transport.stopServer(server);
     }
     thread.execute(
         () -> {

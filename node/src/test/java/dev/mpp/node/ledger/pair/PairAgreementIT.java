@@ -5,6 +5,7 @@ import static dev.mpp.Texts.assertFails;
 import static dev.mpp.node.ledger.pair.PairSite.A;
 import static dev.mpp.node.ledger.pair.PairSite.B;
 import static dev.mpp.node.ledger.pair.PairSite.SERVICE;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -19,7 +20,9 @@ import dev.mpp.core.pair.PairInput;
 import dev.mpp.node.FreePorts;
 import dev.mpp.node.ledger.LedgerStartException;
 import dev.mpp.node.ledger.PairStorage;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -101,6 +104,18 @@ class PairAgreementIT {
   private static void heard(PairSite... both) throws Exception {
     for (PairSite s : both) {
       within(15, s.site + " has the other's word", () -> s.snapshot().acknowledged());
+    }
+  }
+
+  @Test
+  void releasesItsPortBeforeCloseReturns() throws Exception {
+    for (int i = 0; i < 200; i++) {
+      try (PairSite site = new PairSite(A, portA, List.of(), dir.resolve("a"), i == 0)) {
+        site.agreement.start();
+      }
+      assertDoesNotThrow(
+          () -> new ServerSocket(portA, 1, InetAddress.getLoopbackAddress()).close(),
+          "attempt " + i);
     }
   }
 

@@ -1,5 +1,6 @@
 package example;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -58,11 +59,11 @@ class OrdersTest {
                   return null;
                 }));
       }
-      assertTrue(reaches(confirmed, 100), "the customers order nothing");
+      await("the first 100 orders").atMost(PATIENCE).until(() -> confirmed.size() >= 100);
       String before = fault.at(cluster);
       int then = confirmed.size();
       // Orders go on at the other site.
-      assertTrue(reaches(confirmed, then + 100), () -> "no orders since " + before + " failed");
+      await("100 more orders").atMost(PATIENCE).until(() -> confirmed.size() >= then + 100);
       customers.shutdownNow();
       for (Future<?> one : all) {
         try {
@@ -80,14 +81,6 @@ class OrdersTest {
     } finally {
       customers.shutdownNow();
     }
-  }
-
-  private static boolean reaches(Set<UUID> confirmed, int orders) throws InterruptedException {
-    long end = System.nanoTime() + PATIENCE.toNanos();
-    while (confirmed.size() < orders && System.nanoTime() - end < 0) {
-      Thread.sleep(20);
-    }
-    return confirmed.size() >= orders;
   }
 
   private static boolean interrupted(Throwable e) {

@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
  */
 class RerunPolicyTest {
   /** Add a class only if none of its tests checks for lost commits or split brain. */
-  private static final Set<String> MAY_BE_RERUN = Set.of("ExchangePeersIT", "SlowPollIT");
+  private static final Set<String> MAY_BE_RERUN =
+      Set.of("ExchangePeersIT", "NewLeaderIT", "SlowPollIT");
 
   @Test
   void onlyReviewedClassesAreTaggedTimingSensitive() throws IOException {

@@ -138,14 +138,21 @@ class RatisFollowerIT {
   void theLeaderGivesTheLeadershipAway() throws Exception {
     voters.forEach(v -> start(v, voters, true));
     await("they agree", () -> proposes(runs.getFirst()));
-    String leader = runs.getFirst().agreement.health().leader();
-    Run leading = runs.get(voters.stream().map(LedgerMember::id).toList().indexOf(leader));
-    SiteId other = new SiteId(leader.equals("site2") ? "site3" : "site2");
+    // A member can apply a proposal and still know no leader, if a new election has started.
+    String leader =
+        Awaitility.await("a known leader")
+            .until(() -> runs.getFirst().agreement.health().leader(), name -> !name.isEmpty());
+    SiteId target = new SiteId(leader.equals("site2") ? "site3" : "site2");
     await(
-        "the other one leads",
+        "the target leads",
         () -> {
-          leading.agreement.yieldLeadership(other);
-          return leading.agreement.health().leader().equals(other.name());
+          // The third member can win an election meanwhile. Only the current leader acts on this
+          // call.
+          runs.stream()
+              .filter(run -> !run.agreement.health().leader().equals(target.name()))
+              .forEach(run -> run.agreement.yieldLeadership(target));
+          return runs.stream()
+              .allMatch(run -> run.agreement.health().leader().equals(target.name()));
         });
   }
 }

@@ -505,7 +505,7 @@ abstract class DivergenceContract extends RealPair {
       assertEquals(lost, errant(), "nothing was done");
       control.orders.clear();
       // It breaks off when much is dropped, and is given again.
-      first.run("SET GLOBAL max_session_mem_used = 16000000");
+      first.run("SET GLOBAL max_session_mem_used = 40000000");
       mpp.run(rejoin).exits(1).says(WHY_A_COPY).complains("run this again with --copy");
       first.run("SET GLOBAL max_session_mem_used = DEFAULT");
       // None of these stops it, though the donor has a larger row, and tables without a key.

@@ -256,7 +256,7 @@ abstract class InitContract extends RealServers {
       String sql = Rows.text(row, "sql_text").replaceFirst("^/\\*.*?\\*/\\s*", "");
       assertTrue(
           sql.matches(
-              "(?is)(SELECT|SHOW|WITH RECURSIVE holder)\\b.*|SET (SESSION |STATEMENT |[a-z_]+ ?=).*"),
+              "(?is)(SELECT|SHOW|WITH RECURSIVE holder)\\b.*|SET (NAMES |SESSION |STATEMENT |[a-z_]+ ?=).*"),
           sql);
       assertFalse(
           sql.matches("(?is).*(GLOBAL [a-z_]+ *=|PERSIST(_ONLY)?\\b|GET_LOCK|INTO |SLEEP).*"), sql);
@@ -405,7 +405,8 @@ abstract class InitContract extends RealServers {
     Files.writeString(dir.resolve("blind"), "\n");
     as("blind", "--from " + primary + " --from " + servers.get(1) + " --force")
         .exits(1)
-        .says("-> GRANT PROCESS ON *.* TO 'blind'@'%'", "(error 1045");
-    as("blind", "--from " + replica + " --force").exits(2).complains("1045");
+        .says("-> GRANT PROCESS ON *.* TO 'blind'@'%'", "authentication failed");
+    // For an unknown account, MySQL 8.4 returns error 1045 or 1524 at random.
+    as("blind", "--from " + replica + " --force").exits(2).complains("authentication failed");
   }
 }

@@ -200,10 +200,10 @@ class MySqlDivergenceIT extends DivergenceContract {
   void aCopyIsPlannedWithTheRightsThatHelpNamesAndNotWithoutABinaryLog() throws Exception {
     for (ServerProcess db : List.of(first, second)) {
       db.run(
-          "SET GLOBAL super_read_only = 0; SET sql_log_bin = 0; CREATE USER cloner IDENTIFIED WITH mysql_native_password BY 'c';"
+          "SET GLOBAL super_read_only = 0; SET sql_log_bin = 0; CREATE USER cloner IDENTIFIED BY 'c';"
               + " GRANT CLONE_ADMIN, SYSTEM_VARIABLES_ADMIN, REPLICATION SLAVE, BACKUP_ADMIN ON *.* TO cloner");
     }
-    plan(new Credentials("cloner", () -> "c"));
+    plan(new Credentials("cloner", () -> "c", ServerProcess.TLS));
     second.restartWith("--skip-log-bin");
     String why = assertThrows(IOException.class, () -> plan(ServerProcess.ROOT)).getMessage();
     assertEquals(second.address() + " writes no binary log", why.replaceFirst(": .*", ""));

@@ -25,6 +25,7 @@ import dev.mpp.node.mysql.sql.ServerProcess;
 import dev.mpp.node.mysql.statements.Family;
 import dev.mpp.node.mysql.statements.SemiSyncNames;
 import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -253,7 +254,12 @@ abstract class ReplicationContract extends RealPair {
               && ((String) args[0]).startsWith(sql)) {
             happens.call();
           }
-          Object result = method.invoke(real, args);
+          Object result;
+          try {
+            result = method.invoke(real, args);
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          }
           return method.getName().equals("createStatement")
               ? before(sql, happens, Statement.class, (Statement) result)
               : result;

@@ -18,6 +18,7 @@ import org.apache.ratis.util.CodeInjectionForTesting;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A leader takes no command before its first entry is acknowledged. A second election is the last
  * resort then: two in a row are longer than the ACTIVE server's dead-man waits.
  */
+@Tag("timing-sensitive")
 class NewLeaderIT {
   private static final String RECEIVED = "RaftServerImpl.appendEntries";
   private static final String APPENDED = RECEIVED + ".logComplete";

@@ -46,6 +46,8 @@ class DynamicUpdateIT {
   /** Nothing here depends on how fast the machine is. */
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
+  private Duration updateTimeout = PATIENCE;
+
   enum Program {
     KNOT,
     BIND,
@@ -78,7 +80,7 @@ class DynamicUpdateIT {
         Name.fromConstantString(ZONE + "."),
         Name.fromConstantString(name + "."),
         TTL,
-        PATIENCE);
+        updateTimeout);
   }
 
   private PushWorker worker(String name, boolean withdraw, TsigKey key) {
@@ -179,6 +181,9 @@ class DynamicUpdateIT {
   @ParameterizedTest
   @EnumSource
   void whatAnOperatorHasToPutRightIsTold(Program program) throws Exception {
+    // Some servers reject these requests without a valid signature, so the client waits for its
+    // timeout.
+    updateTimeout = Duration.ofSeconds(5);
     start(program);
     PushWorker alias = worker("alias." + ZONE, false, KEY);
     alias.step();
@@ -198,7 +203,7 @@ class DynamicUpdateIT {
             Name.fromConstantString("elsewhere.test."),
             Name.fromConstantString("mysql.elsewhere.test."),
             TTL,
-            PATIENCE);
+            updateTimeout);
     assertThrows(
         IOException.class, () -> elsewhere.send(update, Set.of("192.0.2.1"), KEY.tsig(), true));
     assertFalse(journal.isEmpty());

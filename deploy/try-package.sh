@@ -192,7 +192,7 @@ check "the databases are prepared" inside mpp mysql prepare --all --config /etc/
 for site in site2 witness; do
   # The same unit, for other sites on this one machine. They make no archive of classes: with their units' weight that
   # took the processors just when site1 was restarted, and made its start half as long again.
-  sed "s|--config /etc/mpp/mpp.yml|& --site $site|; s|^User=mpp|&\nEnvironment=MPP_CACHE=|" \
+  sed "s|--config /etc/mpp/mpp.yml|& --site $site|" \
     "$root/usr/lib/systemd/system/mpp.service" >"$root/etc/systemd/system/mpp-$site.service"
 done
 inside systemctl daemon-reload

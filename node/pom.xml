@@ -76,7 +76,7 @@
     </dependency>
     <dependency>
       <groupId>io.micronaut</groupId>
-      <artifactId>micronaut-inject</artifactId>
+      <artifactId>micronaut-runtime</artifactId>
     </dependency>
     <dependency>
       <groupId>io.micronaut</groupId>

@@ -7,7 +7,7 @@ FROM ${DEBIAN} AS build
 RUN apt-get update \
  && apt-get install -y --no-install-recommends openjdk-25-jdk-headless binutils \
  && jlink --add-modules java.se,jdk.crypto.ec,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.naming.dns,jdk.net,jdk.unsupported,jdk.zipfs \
-      --strip-debug --no-header-files --no-man-pages --compress zip-6 --output /java \
+      --strip-debug --no-header-files --no-man-pages --compress zip-6 --generate-cds-archive --output /java \
  && find /java -name '*.debuginfo' -delete
 ADD mpp-[0-9]*.tar.gz /unpacked/
 RUN mv /unpacked/mpp-* /mpp

@@ -11,10 +11,6 @@ import java.util.List;
 
 /** Other processes, and files for them. */
 public final class Programs {
-  /** The part of the launchers that chooses how Java is started. */
-  public static final String JAVA_OPTIONS =
-      Path.of("..", "deploy", "dist", "java-options.sh").toAbsolutePath().toString();
-
   public static final String JAVA =
       Path.of(System.getProperty("java.home"), "bin", "java").toString();
 

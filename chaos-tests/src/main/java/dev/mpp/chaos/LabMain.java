@@ -140,7 +140,7 @@ public final class LabMain implements Callable<Integer> {
                 + " servers are played",
             "the first ones: ./mpp chaos servers");
       }
-      // Hundreds of runs: nodes start with their archive of classes, and servers return sooner.
+      // Hundreds of runs: a short hold-down lets servers return sooner.
       Production several = Production.dataSites(dataSites).withServers(servers);
       return play(several.with("hold-down", "2s"), Program.installed(Mpp.SMALL), chosen);
     }

@@ -3,6 +3,8 @@ package dev.mpp.node;
 import dev.mpp.checkpoints.Probes;
 import dev.mpp.core.model.HostText;
 import dev.mpp.core.text.PlainText;
+import dev.mpp.logging.LogSanitizer;
+import dev.mpp.logging.Logging;
 import dev.mpp.node.NodeProcess.Start;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.SiteConfig;
@@ -23,18 +25,12 @@ import dev.mpp.tls.ServerCertificate;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -71,53 +67,6 @@ record Daemon(
   private static final Duration RETRY_AFTER = Duration.ofSeconds(30);
   private static final int WRONG_CONFIGURATION = 2;
 
-  private static final Set<String> WITH_VALUE =
-      Set.of("--config", "--site", "--instance", "--listen-peer-address");
-  private static final Set<String> ALONE = Set.of("--bootstrap", "--join", "--observe");
-
-  /**
-   * The daemon that these words start, if they say no more than that. A wish for help, a check or a
-   * mistake is left to {@link NodeCommand}: the parser of the command line takes longer than
-   * anything else in the start of a node.
-   */
-  static Optional<Daemon> plain(String... args) {
-    Map<String, String> values = new HashMap<>();
-    Set<String> switches = new HashSet<>();
-    Iterator<String> words = List.of(args).iterator();
-    if (!words.hasNext() || !words.next().equals("node")) {
-      return Optional.empty();
-    }
-    while (words.hasNext()) {
-      String word = words.next();
-      int is = word.indexOf('=');
-      String name = is < 0 ? word : word.substring(0, is);
-      if (WITH_VALUE.contains(name) && (is >= 0 || words.hasNext())) {
-        String value = is < 0 ? words.next() : word.substring(is + 1);
-        boolean plain = !value.isEmpty() && "-@\"'".indexOf(value.charAt(0)) < 0;
-        if (!plain || values.put(name, value) != null) {
-          return Optional.empty();
-        }
-      } else if (!ALONE.contains(word) || !switches.add(word)) {
-        return Optional.empty();
-      }
-    }
-    if (!values.containsKey("--config") || switches.containsAll(Set.of("--bootstrap", "--join"))) {
-      return Optional.empty();
-    }
-    try {
-      return Optional.of(
-          new Daemon(
-              Path.of(values.get("--config")),
-              Optional.ofNullable(values.get("--site")),
-              Optional.ofNullable(values.get("--instance")),
-              Optional.ofNullable(values.get("--listen-peer-address")),
-              start(switches.contains("--bootstrap"), switches.contains("--join")),
-              switches.contains("--observe")));
-    } catch (InvalidPathException notOfThisLocale) {
-      return Optional.empty();
-    }
-  }
-
   static Start start(boolean bootstrap, boolean join) {
     return bootstrap ? Start.BOOTSTRAP : join ? Start.JOIN : Start.KNOWN;
   }
@@ -129,11 +78,12 @@ record Daemon(
    */
   int run(MySqlServers.Opener servers) throws InterruptedException {
     onTermination(() -> {}); // nothing is held yet
-    NonBlockingLog.begin(); // the role that a restart keeps does not wait for a log that is stuck
+    Logging
+        .startNonBlocking(); // the role that a restart keeps does not wait for a log that is stuck
     try {
       return start(servers);
     } finally {
-      NonBlockingLog.end();
+      Logging.flushAndStop();
     }
   }
 
@@ -254,7 +204,7 @@ record Daemon(
   }
 
   private static void complain(String what) {
-    System.err.println("mpp node: " + PlainText.line(what));
+    System.err.println("mpp node: " + LogSanitizer.sanitize(what));
   }
 
   /** Names servers that anybody could stand in for. A witness logs in nowhere. */
@@ -281,7 +231,7 @@ record Daemon(
     Runnable shutdown =
         () -> {
           process.close();
-          NonBlockingLog.end();
+          Logging.flushAndStop();
           ended.countDown();
         };
     Runtime.getRuntime().addShutdownHook(new Thread(shutdown, "shutdown"));
@@ -293,9 +243,13 @@ record Daemon(
       process.start(start, listenPeerAddress);
     } catch (Exception e) {
       if (!process.closing()) {
-        LOG.debug("start failed", e);
+        if (isExplainedByMessage(e)) {
+          LOG.debug("start failed", e);
+        } else {
+          LOG.error("start failed", e);
+        }
         process.close();
-        NonBlockingLog.end();
+        Logging.flushAndStop();
         complain(Objects.requireNonNullElse(e.getMessage(), e.toString()));
         if (e instanceof LedgerStartException l && l.needsPerson() && SystemdNotice.expected()) {
           Thread.sleep(RETRY_AFTER); // the disk may be mounted late; each start costs seconds
@@ -305,6 +259,13 @@ record Daemon(
     }
     ended.await();
     return 0;
+  }
+
+  /** Whether the failure is an expected problem of the host, which needs no stack trace. */
+  private static boolean isExplainedByMessage(Exception failure) {
+    return !(failure instanceof RuntimeException)
+        || failure instanceof UncheckedIOException
+        || failure instanceof LedgerStartException;
   }
 
   /**
@@ -345,7 +306,7 @@ record Daemon(
     LOG.error("ending: {}", why);
     try {
       process.abandon();
-      NonBlockingLog.end();
+      Logging.flushAndStop();
     } finally {
       Runtime.getRuntime().halt(FAILED);
     }

@@ -42,8 +42,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * All that is asked by HTTP: checks of load balancers, health, metrics, and the API with the
- * dashboard where they are on. It starts on a thread of its own: that costs most of a second, and
- * waits for nothing else.
+ * dashboard where they are on. The server starts on its own thread, so that a restarted node renews
+ * its lease without waiting for Micronaut.
  */
 @SuppressWarnings("try") // it throws what the server's close() throws
 final class HttpWiring implements AutoCloseable {

@@ -3,7 +3,6 @@ package dev.mpp.node;
 import dev.mpp.cli.Commands;
 import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.node.mysql.server.MySqlServers;
-import java.util.Optional;
 import picocli.CommandLine;
 
 /** {@code mpp}: the daemon ({@code mpp node}) and the operator's commands. */
@@ -25,16 +24,8 @@ public final class Main {
    */
   public static int run(String[] args, MySqlServers.Opener servers) {
     enoughCarriers();
-    Optional<Daemon> daemon = Daemon.plain(args);
-    if (daemon.isEmpty()) {
-      return commandLine(Terminal.system(), args).execute(args);
-    }
-    try {
-      return daemon.get().run(servers);
-    } catch (InterruptedException | RuntimeException e) {
-      System.err.println("mpp: " + e.getMessage());
-      return 1;
-    }
+    return Commands.commandLine(Terminal.system(), () -> new NodeCommand(servers), args)
+        .execute(args);
   }
 
   /**
@@ -49,11 +40,8 @@ public final class Main {
     }
   }
 
-  /**
-   * Every command there is; with words only those that the words name ({@link
-   * Commands#commandLine}).
-   */
+  /** Builds the parser with all commands; see {@link Commands#commandLine}. */
   public static CommandLine commandLine(Terminal terminal, String... words) {
-    return Commands.commandLine(terminal, NodeCommand::new, words);
+    return Commands.commandLine(terminal, () -> new NodeCommand(MySqlServers::open), words);
   }
 }

@@ -94,6 +94,12 @@ final class NodeCommand implements Callable<Integer> {
   @Option(names = "--check", description = "Only check the configuration and print what it says.")
   private boolean check;
 
+  private final MySqlServers.Opener servers;
+
+  NodeCommand(MySqlServers.Opener servers) {
+    this.servers = servers;
+  }
+
   @Override
   public Integer call() throws InterruptedException {
     Path from = file == null && check ? ConfigFile.usual() : file;
@@ -106,8 +112,7 @@ final class NodeCommand implements Callable<Integer> {
       throw new ParameterException(
           spec.commandLine(), "--bootstrap founds a new deployment, --join enters one: not both");
     }
-    Daemon daemon =
-        new Daemon(from, site, instance, listenPeerAddress, Daemon.start(bootstrap, join), observe);
-    return check ? daemon.check() : daemon.run(MySqlServers::open);
+    Daemon daemon = new Daemon(from, site, instance, listenPeerAddress, Daemon.start(bootstrap, join), observe);
+    return check ? daemon.check() : daemon.run(servers);
   }
 }

@@ -16,7 +16,6 @@ import dev.mpp.node.api.OperatorServer;
 import dev.mpp.node.config.MppConfig;
 import dev.mpp.node.config.SiteConfig;
 import dev.mpp.node.hook.RoleHooks;
-import dev.mpp.node.http.FirstVisit;
 import dev.mpp.node.http.Samples;
 import dev.mpp.node.http.connection.TlsListener;
 import dev.mpp.node.ledger.Agreement;
@@ -331,12 +330,6 @@ final class NodeProcess implements AutoCloseable {
     notifier.start(exchange::publish);
     http.join();
     open(http); // Closed first: load balancers are to notice before anything else ends.
-    if (config.dashboard()) {
-      open(new FirstVisit(config.self().socket(config.self().ports().http())));
-    }
-    if (witness) {
-      open(new HeapTrim()).start();
-    }
     open(SystemdNotice.of(System.getenv()).ready(node::snapshot, time::nanos));
     String runs = "site {} of deployment {} runs, incarnation {}, configuration {}";
     LOG.info(runs, config.site(), config.deployment(), incarnation, config.configHash());
@@ -533,7 +526,7 @@ final class NodeProcess implements AutoCloseable {
     try {
       part.close();
     } catch (Exception e) {
-      LOG.warn("closing {}: {}", part.getClass().getSimpleName(), e.toString());
+      LOG.warn("closing {} failed", part.getClass().getSimpleName(), e);
     }
   }
 

@@ -11,63 +11,9 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which starts of a node do without the parser of the command line, and what a check prints. */
+/** The output of {@code mpp node --check}. */
 final class DaemonTest {
-  private static Optional<Daemon> plain(String words) {
-    return Daemon.plain(words.split(" "));
-  }
-
-  private static Daemon daemon(NodeProcess.Start start, boolean observe) {
-    return new Daemon(
-        Path.of("mpp.yml"),
-        Optional.of("site1"),
-        Optional.of("b"),
-        Optional.empty(),
-        start,
-        observe);
-  }
-
-  @Test
-  void everyOptionOfADaemonIsUnderstoodInBothForms() {
-    Optional<String> none = Optional.empty();
-    assertEquals(
-        Optional.of(daemon(NodeProcess.Start.BOOTSTRAP, false)),
-        plain("node --config mpp.yml --site site1 --instance b --bootstrap"));
-    assertEquals(
-        Optional.of(daemon(NodeProcess.Start.JOIN, true)),
-        plain("node --observe --join --instance=b --site=site1 --config=mpp.yml"));
-    assertEquals(
-        Optional.of(
-            new Daemon(Path.of("mpp.yml"), none, none, none, NodeProcess.Start.KNOWN, false)),
-        plain("node --config mpp.yml"));
-  }
-
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "status",
-        "node",
-        "node restart --config mpp.yml",
-        "node --config",
-        "node --config=",
-        "node --config --site site1",
-        "node --config mpp.yml --config other.yml",
-        "node --config mpp.yml --bootstrap --bootstrap",
-        "node --config mpp.yml --bootstrap --join",
-        "node --config mpp.yml --check",
-        "node --config mpp.yml --help",
-        "node --config mpp.yml --boot",
-        "node --config @words",
-        "node --config mpp\0.yml",
-        "@words --config mpp.yml",
-      })
-  void allElseIsForTheParserWhichExplainsIt(String words) {
-    assertEquals(Optional.empty(), plain(words));
-  }
-
   /** One run tells of both: what is odd in the file, and what is wrong with what it names. */
   @Test
   void aCheckPrintsItsWarningsBeforeItFails(@TempDir Path dir) throws Exception {
@@ -91,7 +37,10 @@ final class DaemonTest {
     System.setOut(new PrintStream(both, true, StandardCharsets.UTF_8));
     System.setErr(System.out);
     try {
-      assertEquals(2, plain("node --config " + file).orElseThrow().check());
+      assertEquals(
+          2,
+          new Daemon(file, Optional.empty(), Optional.empty(), Optional.empty(), NodeProcess.Start.KNOWN, false)
+              .check());
     } finally {
       System.setOut(out);
       System.setErr(err);

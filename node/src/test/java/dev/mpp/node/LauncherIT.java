@@ -8,6 +8,8 @@ import dev.mpp.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -41,8 +43,13 @@ final class LauncherIT {
   }
 
   private String start(int status, Path home, Map<String, String> environment) throws Exception {
-    ProcessBuilder mpp =
-        new ProcessBuilder("bash", home.resolve("bin/mpp").toString(), "status", "--all");
+    return launch(status, home, environment, "status", "--all");
+  }
+
+  private String launch(int status, Path home, Map<String, String> environment, String... arguments)
+      throws Exception {
+    ProcessBuilder mpp = new ProcessBuilder("bash", home.resolve("bin/mpp").toString());
+    mpp.command().addAll(List.of(arguments));
     mpp.environment().keySet().removeIf(name -> !name.equals("PATH"));
     mpp.environment().put("JAVA_HOME", folder.resolve("java").toString());
     mpp.environment().putAll(environment);
@@ -71,12 +78,40 @@ final class LauncherIT {
   void aHomeThatIsMissingOrTheRootGetsNoFolder() throws Exception {
     Path home = unpacked("mpp");
     Path missing = folder.resolve("nonexistent");
-    assertFalse(start(0, home, Map.of("HOME", missing.toString())).contains("ClassList"));
+    assertFalse(start(0, home, Map.of("HOME", missing.toString())).contains("SharedArchive"));
     assertFalse(Files.exists(missing));
-    assertFalse(start(0, home, Map.of("HOME", "/")).contains("ClassList"));
+    assertFalse(start(0, home, Map.of("HOME", "/")).contains("SharedArchive"));
     Path there = Files.createDirectory(folder.resolve("there"));
     assertTrue(
         start(0, home, Map.of("HOME", there.toString()))
-            .contains("-XX:DumpLoadedClassList=" + there + "/.cache/mpp/status-"));
+            .contains("-XX:SharedArchiveFile=" + there + "/.cache/mpp/cli.jsa"));
+  }
+
+  @Test
+  void writesTheCdsArchiveOnlyForStatus() throws Exception {
+    Path home = unpacked("mpp");
+    var environment = Map.of("MPP_CACHE", folder.resolve("cache").toString());
+    assertTrue(launch(0, home, environment, "status").contains("AutoCreateSharedArchive"));
+    Files.createFile(folder.resolve("cache/cli.jsa"));
+    String client = launch(0, home, environment, "is-active");
+    assertTrue(client.contains("SharedArchiveFile"), client);
+    assertFalse(client.contains("AutoCreateSharedArchive"), client);
+    assertFalse(launch(0, home, environment, "node", "--config=x").contains("SharedArchive"));
+  }
+
+  @Test
+  void ignoresACacheThatOtherUsersCanWrite() throws Exception {
+    Path cache = Files.createDirectory(folder.resolve("cache"));
+    Files.setPosixFilePermissions(cache, PosixFilePermissions.fromString("rwxrwxrwx"));
+    assertFalse(
+        start(0, unpacked("mpp"), Map.of("MPP_CACHE", cache.toString())).contains("SharedArchive"));
+  }
+
+  /** A translated "connection refused" would not be recognized, which delays a failover. */
+  @Test
+  void overridesTheLocaleOfTheHost() throws Exception {
+    Programs.script(folder.resolve("java/bin/java"), "printenv LC_ALL LANGUAGE\n");
+    assertEquals(
+        "C.UTF-8\nC\n", start(0, unpacked("mpp"), Map.of("LANGUAGE", "de", "MPP_CACHE", "")));
   }
 }

@@ -28,18 +28,10 @@ public final class NamesCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    return print(kind);
-  }
-
-  /**
-   * @param wanted as {@link #kind}
-   * @return the exit status
-   */
-  public int print(String wanted) {
     StatusReply reply = cli.nodes().status();
     Stream<SiteView> sites = SiteSection.of(reply).stream().map(SiteSection::view);
     Stream<String> names =
-        switch (wanted) {
+        switch (kind) {
           case "SERVICE" -> reply.getServicesList().stream().map(ServiceStatus::getService);
           case "SITE" -> sites.map(SiteView::getSite);
           case "POOL" -> sites.flatMap(s -> s.getPoolsList().stream()).map(p -> p.getName());

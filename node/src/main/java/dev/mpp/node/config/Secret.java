@@ -1,6 +1,7 @@
 package dev.mpp.node.config;
 
 import dev.mpp.access.PasswordSource;
+import dev.mpp.logging.LogSanitizer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -225,6 +226,7 @@ public final class Secret implements PasswordSource {
       // Before the value: a change in between is found the next time.
       Object stamp = source.stamp();
       String text = source.read();
+      LogSanitizer.registerSecret(this, text);
       value = new Value(text, stamp);
       problem = "";
       return text;

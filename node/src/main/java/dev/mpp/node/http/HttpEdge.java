@@ -15,8 +15,6 @@ import io.micronaut.http.server.exceptions.response.ErrorResponseProcessor;
 import io.micronaut.http.server.netty.NettyEmbeddedServer;
 import io.micronaut.http.server.netty.configuration.NettyHttpServerConfiguration;
 import io.micronaut.http.server.netty.configuration.NettyHttpServerConfiguration.NettyListenerConfiguration;
-import io.micronaut.inject.qualifiers.Qualifiers;
-import io.micronaut.scheduling.TaskExecutors;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.HashMap;
@@ -73,7 +71,7 @@ public final class HttpEdge implements AutoCloseable {
     properties.put("micronaut.server.idle-timeout", "30s");
     properties.put("micronaut.netty.event-loops.default.num-threads", 2);
     context =
-        SmallContext.builder()
+        ApplicationContext.builder()
             .banner(false)
             .deduceEnvironment(false)
             .deduceCloudEnvironment(false)
@@ -84,8 +82,6 @@ public final class HttpEdge implements AutoCloseable {
             .singletons(beans)
             .singletons(new ProblemResponse())
             .build();
-    context.registerSingleton(
-        ExecutorService.class, threads, Qualifiers.byName(TaskExecutors.BLOCKING));
     try {
       context.start();
       if (tls.isPresent()) {

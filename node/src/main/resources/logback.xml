@@ -1,0 +1,5 @@
+<!-- MPP's default logging. To replace this file, see "Logging" in docs/monitoring.md. -->
+<configuration>
+  <include resource="dev/mpp/logging/defaults.xml"/>
+  <include resource="dev/mpp/logging/stderr-${MPP_LOG_FORMAT:-text}.xml"/>
+</configuration>

@@ -1002,6 +1002,10 @@ GRANT EXECUTE ON PROCEDURE mpp.adopt TO '${manager.user}'@'${manager.host}';;
 -- Lets go of this server: the dead-man does nothing any more. Who can write stays as it is; on MySQL
 -- super_read_only, under which nothing can be noted, goes for the moment, while no event runs;
 -- read_only stays.
+-- A run of the dead-man event may already be in progress. That run reads mpp.armed again after it has taken
+-- mpp_lease, and this procedure waits (up to a minute) for a run that holds the lock. So the run either finishes its
+-- fence before this procedure returns, or does not fence. The procedure takes the lock itself only on a read-only
+-- server: on a writable server, a blocked call must not suspend the dead-man switch.
 /*!80000 DROP PROCEDURE IF EXISTS mpp.disarm*/;;
 CREATE/*M! OR REPLACE*/ DEFINER = 'mppfence'@'localhost' PROCEDURE mpp.disarm()
 MODIFIES SQL DATA
@@ -1010,25 +1014,46 @@ COMMENT 'MPP: this server needs no manager any more'
 BEGIN
   DECLARE logged INT DEFAULT @@SESSION.sql_log_bin;
   DECLARE was VARCHAR(255) DEFAULT NULL;
-  /*!80000 DECLARE closed INT DEFAULT @@GLOBAL.super_read_only;
-  DECLARE asleep INT DEFAULT closed AND @@GLOBAL.event_scheduler = 'ON'; */
+  DECLARE attempts, deleted, polls INT DEFAULT 0;
+  /*!80000 DECLARE closed, asleep, has_prepare_lock, has_lease_lock INT DEFAULT 0; */
   DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN
     SET SESSION sql_log_bin = logged;
     /*!80000 IF closed AND @@GLOBAL.read_only THEN SET GLOBAL super_read_only = 1; END IF;
-    IF asleep THEN SET GLOBAL event_scheduler = ON; END IF; */
+    IF asleep THEN SET GLOBAL event_scheduler = ON; END IF;
+    DO IF(has_lease_lock, RELEASE_LOCK('mpp_lease'), 0), IF(has_prepare_lock, RELEASE_LOCK('mpp_prepare'), 0); */
     RESIGNAL;
   END;
   SET was = (SELECT MAX(semi_sync) FROM mpp.armed);
   IF was IS NOT NULL THEN
-    /*!80000 IF asleep THEN SET GLOBAL event_scheduler = OFF; END IF;
-    IF closed THEN SET GLOBAL super_read_only = 0; END IF; */
     SET SESSION sql_log_bin = 0;
-    DELETE FROM mpp.armed;
-    DELETE FROM mpp.left_open;
+    REPEAT BEGIN
+      -- Error 1290: a concurrent fence has set super_read_only.
+      DECLARE EXIT HANDLER FOR 1290 IF attempts >= 5 THEN RESIGNAL; END IF;
+      SET attempts = attempts + 1;
+      /*!80000 IF @@GLOBAL.super_read_only THEN
+        SET closed = 1;
+        IF @@GLOBAL.read_only AND NOT has_prepare_lock THEN SET has_prepare_lock = GET_LOCK('mpp_prepare', 0); END IF;
+        -- The first attempt does not wait: the manager may hold the lock, which also keeps the event from fencing.
+        IF @@GLOBAL.read_only AND NOT has_lease_lock THEN SET has_lease_lock = GET_LOCK('mpp_lease', IF(attempts > 1, 1, 0)); END IF;
+        IF @@GLOBAL.event_scheduler = 'ON' THEN
+          SET asleep = 1;
+          SET GLOBAL event_scheduler = OFF;
+        END IF;
+        SET GLOBAL super_read_only = 0;
+      END IF; */
+      DELETE FROM mpp.armed;
+      DELETE FROM mpp.left_open;
+      SET deleted = 1;
+    END; UNTIL deleted END REPEAT;
     SET SESSION sql_log_bin = logged;
     /*!80000 IF closed AND @@GLOBAL.read_only THEN SET GLOBAL super_read_only = 1; END IF;
-    IF asleep THEN SET GLOBAL event_scheduler = ON; END IF; */
+    IF asleep THEN SET GLOBAL event_scheduler = ON; END IF;
+    DO IF(has_lease_lock, RELEASE_LOCK('mpp_lease'), 0), IF(has_prepare_lock, RELEASE_LOCK('mpp_prepare'), 0); */
   END IF;
+  WHILE polls < 1200 AND EXISTS (SELECT 1 FROM information_schema.PROCESSLIST
+      WHERE ID = IS_USED_LOCK('mpp_lease') AND ID <> CONNECTION_ID() AND USER = 'mppfence') DO
+    SET polls = polls + 1 + SLEEP(0.05);
+  END WHILE;
   SELECT was IS NOT NULL AS was_armed, COALESCE(was, '') AS semi_sync;
 END;;
 GRANT EXECUTE ON PROCEDURE mpp.disarm TO '${manager.user}'@'${manager.host}';;
@@ -1545,8 +1570,14 @@ DO BEGIN
   END IF; */
   IF armed = 1 AND excused = 0 /*!80000 AND prepared = 0*/ AND NOT held
       AND (@@GLOBAL.read_only = 0 /*!80000 OR @@GLOBAL.super_read_only = 0*/) THEN
-    IF GET_LOCK('mpp_lease', 0) = 1 OR intruder = 1 THEN
-      /*M! SET SESSION lock_wait_timeout = 0; SET GLOBAL read_only = 1; */
+    IF GET_LOCK('mpp_lease', 0) = 1 OR intruder = 1 THEN fence: BEGIN
+      /*M! SET SESSION lock_wait_timeout = 0; */
+      -- The server may have been disarmed since this run began. If this read fails, armed stays 1.
+      SELECT COUNT(*) INTO armed FROM mpp.armed;
+      IF armed = 0 THEN
+        LEAVE fence;
+      END IF;
+      /*M! SET GLOBAL read_only = 1; */
       /*!80000 IF @@GLOBAL.read_only = 1 THEN SET GLOBAL super_read_only = 1; SET swept = 1;
       ELSEIF @@GLOBAL.super_read_only THEN SET GLOBAL super_read_only = 0; END IF; */
       WHILE (@@GLOBAL.read_only = 0 /*!80000 OR NOT (@@GLOBAL.super_read_only AND swept)*/) AND rounds < 30 DO
@@ -1568,10 +1599,15 @@ DO BEGIN
         /*M! SET SESSION lock_wait_timeout = 1; */
         /*M! SET GLOBAL read_only = 1; *//*!80000 SET GLOBAL super_read_only = 1; */
       END WHILE;
-      DO RELEASE_LOCK('mpp_lease');
-      /*M! CALL mpp.switch_events(0); */
-    END IF;
+    END fence; END IF;
+    DO RELEASE_LOCK('mpp_lease');
   END IF;
+  /*M! -- In every run, because ALTER EVENT can fail on a lock, and a crash leaves the events enabled.
+  IF armed = 1 AND NOT held AND @@GLOBAL.read_only = 1 THEN
+    IF EXISTS (SELECT 1 FROM mysql.event WHERE db <> 'mpp' AND status = 'ENABLED') THEN
+      CALL mpp.switch_events(0);
+    END IF;
+  END IF; */
   /*!80000 SET more = 0;
   IF (armed = 1 OR stands_in) AND @@GLOBAL.read_only = 0 THEN
     SET SESSION long_query_time = 31536000;
@@ -1587,7 +1623,7 @@ DO BEGIN
 END;;
 DELIMITER ;
 
-REPLACE INTO mpp.version (id, version) VALUES (1, 18);
+REPLACE INTO mpp.version (id, version) VALUES (1, 19);
 
 /*!80000 SET GLOBAL super_read_only = IF(@mpp_locked AND @mpp_closed, 1, @@GLOBAL.super_read_only)*/;
 /*!80000 SET GLOBAL event_scheduler = IF(@mpp_locked AND @mpp_events, 'ON', @@GLOBAL.event_scheduler)*/;

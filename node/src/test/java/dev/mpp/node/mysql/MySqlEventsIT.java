@@ -34,12 +34,7 @@ class MySqlEventsIT extends EventsContract {
   @Order(5)
   void norWhileItsDeadManIsDisarmed() throws Exception {
     second.locally("REPLACE INTO mpp.armed (id) VALUES (1)");
-    try (Connection c = second.root()) {
-      // A run of the dead-man that has just begun would close the server, and the call would fail.
-      String call =
-          "DO GET_LOCK('mpp_prepare', 9), GET_LOCK('mpp_lease', 9); CALL mpp.disarm(); DO RELEASE_ALL_LOCKS()";
-      assertEventsRest("mpp.armed", () -> Rows.query(c, call));
-    }
+    assertEventsRest("mpp.armed", () -> second.ask("CALL mpp.disarm()"));
   }
 
   @Test

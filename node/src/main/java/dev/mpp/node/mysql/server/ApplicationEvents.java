@@ -12,6 +12,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,6 +27,8 @@ import org.slf4j.LoggerFactory;
 final class ApplicationEvents {
   private static final Logger log = LoggerFactory.getLogger(ApplicationEvents.class);
   private static final Duration EVERY = Duration.ofSeconds(10);
+  private static final Duration FIRST_RETRY = Duration.ofMillis(250);
+  private static final int MAX_EARLY_RETRIES = 6;
   private static final int NAMED = 20;
   private static final Duration BUDGET = Duration.ofSeconds(10);
 
@@ -36,20 +40,24 @@ final class ApplicationEvents {
   private final ServerLinks s;
   private final Runnable wake;
   private volatile boolean opened;
-  private volatile boolean due;
+  private final AtomicBoolean due = new AtomicBoolean();
+
+  /** Consecutive rounds that were skipped or failed. */
+  private final AtomicInteger incompleteRounds = new AtomicInteger();
 
   private volatile String problem = "";
   private volatile List<String> outlook = List.of();
 
   ApplicationEvents(ServerLinks s) {
     this.s = s;
-    this.wake = s.routine(s.virtual("events"), () -> EVERY, this::pursue);
+    this.wake = s.routine(s.virtual("events"), this::delayBeforeNextRound, this::pursue);
   }
 
   /** The server was made writable, or fenced. */
   void changed(boolean open) {
     opened = open;
-    due = true;
+    incompleteRounds.set(0);
+    due.set(true);
     wake.run();
   }
 
@@ -91,19 +99,48 @@ final class ApplicationEvents {
     }
   }
 
+  /**
+   * Retries an incomplete round with exponential backoff. Other periodic tasks share the admin
+   * session, so a retry after the full period would tend to collide with the same task again.
+   */
+  private Duration delayBeforeNextRound() {
+    int retries = incompleteRounds.get();
+    return retries == 0 || retries > MAX_EARLY_RETRIES
+        ? EVERY
+        : FIRST_RETRY.multipliedBy(1L << (retries - 1));
+  }
+
   private void pursue() {
+    if (reconcileEvents() || !s.up) {
+      incompleteRounds.set(0);
+    } else {
+      incompleteRounds.incrementAndGet();
+    }
+  }
+
+  /** Returns false if the admin session was busy or an event could not be switched. */
+  private boolean reconcileEvents() {
     boolean standsBy = s.up && s.standsBy();
     boolean active = s.lock.id() != 0 && !standsBy;
+    boolean roleChanged = due.getAndSet(false);
     try {
-      if (due) {
-        boolean open = opened;
-        change(open);
-        due = open != opened;
-      } else if (s.admin.idle() && (active || standsBy)) {
+      if (roleChanged) {
+        change(opened);
+        return problem.isEmpty();
+      }
+      if (active || standsBy) {
+        if (!s.admin.idle()) {
+          return false;
+        }
         look(active);
       }
+      return true;
     } catch (LinkException e) {
+      if (roleChanged) {
+        due.set(true);
+      }
       log.debug("{}: events: {}", s.options.address(), e.getMessage());
+      return false;
     }
   }
 

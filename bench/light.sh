@@ -50,22 +50,17 @@ until_true() {
   done
 }
 
-# start [COMMAND…]: milliseconds of processor time until a site's node answers operators; its servers are not there. It
-# ends after the command.
+# start: milliseconds of CPU time until a node without database servers accepts operator connections.
 start() {
   local node
   rm -rf "$work/node/data"
-  MPP_CACHE=$work/cache ./mpp node --config "$work/node/mpp.yml" --bootstrap >"$work/node/log" 2>&1 &
+  ./mpp node --config "$work/node/mpp.yml" --bootstrap >"$work/node/log" 2>&1 &
   node=$!
   until_true 60 answers 127.0.77.1:7402
   used "$node"
-  "${@:-true}"
   kill "$node"
   wait "$node" || true
 }
-
-archived() { compgen -G "$1-*.jsa" >/dev/null; }
-linked() { archived "$1" && ! compgen -G "$1-*.classes" >/dev/null && ! compgen -G "$1-*.linked" >/dev/null; }
 
 mkdir -p "$work/node"
 (umask 077 && echo none >"$work/node/secret")
@@ -87,15 +82,10 @@ echo "starting the demo" >&2
 children+=($!)
 active() { grep -q ACTIVE < <(./mpp status 2>/dev/null); }
 until_true 300 active
-asked() { ./mpp status >/dev/null && archived chaos-tests/target/classes-of-commands/quick; }
-until_true 300 asked || true
 
 line "" "now" "peer" "peer"
 line "mpp status, processor ms" "$(median ./mpp status)" "$(median "$JAVA_HOME/bin/java" -version)" "java -version"
-first=$(start until_true 300 archived "$work/cache/node")
-start until_true 300 linked "$work/cache/node" >/dev/null
-line "a node until it answers, processor ms" "$(for i in 1 2 3; do start; done | sort -n | sed -n 2p)" "$first" \
-  "its first start, without the archive of classes"
+line "a node until it answers, processor ms" "$(for i in 1 2 3; do start; done | sort -n | sed -n 2p)" "" ""
 
 sleep 30
 declare -A before

@@ -67,6 +67,10 @@ public final class HttpEdge implements AutoCloseable {
     properties.put("micronaut.server.max-request-size", "64KB");
     // The limit counts what is sent: a body that inflates would keep both event loops busy.
     properties.put("micronaut.server.netty.request-decompression-enabled", false);
+    // Admission checks Host and Origin itself. Micronaut's check for loopback addresses would
+    // reject
+    // requests from a local reverse proxy. CORS stays disabled.
+    properties.put("micronaut.server.cors.localhost-pass-through", true);
     properties.put("micronaut.server.date-header", false);
     properties.put("micronaut.server.idle-timeout", "30s");
     properties.put("micronaut.netty.event-loops.default.num-threads", 2);

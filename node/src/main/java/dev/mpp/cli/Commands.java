@@ -34,7 +34,9 @@ import dev.mpp.cli.terminal.Terminal;
 import dev.mpp.cli.terminal.Text;
 import dev.mpp.cli.token.TokenCommands;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -238,14 +240,18 @@ public final class Commands {
    * The command with its subcommands.
    *
    * @param daemon makes the command that runs a node
-   * @param words the arguments; if they ask for help, subcommands hide the connection options
+   * @param words the command line, so that only what it names is made: each command costs
+   *     milliseconds. Every command is made for help, for what names none, and without any words
    */
   public static CommandLine commandLine(
       Terminal terminal, Supplier<Object> daemon, String... words) {
     Cli cli = new Cli(terminal);
 
     CommandLine all = new CommandLine(cli);
-    NAMES.forEach(name -> all.addSubcommand(name, command(name, cli, daemon)));
+    Set<String> named = named(List.of(words));
+    NAMES.stream()
+        .filter(name -> named.isEmpty() || named.contains(name))
+        .forEach(name -> all.addSubcommand(name, command(name, cli, daemon)));
     widen(all);
     UsageMessageSpec help = all.getCommandSpec().usageMessage();
     help.abbreviateSynopsis(true);
@@ -335,6 +341,18 @@ public final class Commands {
     var usage = command.getCommandSpec().usageMessage();
     usage.width(Math.max(Page.COLUMNS, usage.width()));
     command.getSubcommands().values().forEach(Commands::widen);
+  }
+
+  /**
+   * The commands whose names are among the words, wherever: one may be the value of an option. All
+   * of them when there is none, or the words ask for the help of {@code mpp} itself.
+   */
+  private static Set<String> named(List<String> words) {
+    Set<String> names = new HashSet<>(NAMES);
+    names.retainAll(words);
+    boolean help =
+        words.stream().takeWhile(w -> w.equals("help") || !names.contains(w)).anyMatch(HELP);
+    return help ? Set.of() : names;
   }
 
   private static int execute(ParseResult parsed) {

@@ -40,7 +40,7 @@ public final class Main {
     }
   }
 
-  /** Builds the parser with all commands; see {@link Commands#commandLine}. */
+  /** Builds the parser for these arguments; see {@link Commands#commandLine}. */
   public static CommandLine commandLine(Terminal terminal, String... words) {
     return Commands.commandLine(terminal, () -> new NodeCommand(MySqlServers::open), words);
   }

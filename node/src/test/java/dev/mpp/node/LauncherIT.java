@@ -84,19 +84,23 @@ final class LauncherIT {
     Path there = Files.createDirectory(folder.resolve("there"));
     assertTrue(
         start(0, home, Map.of("HOME", there.toString()))
-            .contains("-XX:SharedArchiveFile=" + there + "/.cache/mpp/cli.jsa"));
+            .contains("-XX:SharedArchiveFile=" + there + "/.cache/mpp/cli-"));
   }
 
   @Test
   void writesTheCdsArchiveOnlyForStatus() throws Exception {
     Path home = unpacked("mpp");
     var environment = Map.of("MPP_CACHE", folder.resolve("cache").toString());
-    assertTrue(launch(0, home, environment, "status").contains("AutoCreateSharedArchive"));
-    Files.createFile(folder.resolve("cache/cli.jsa"));
+    String status = launch(0, home, environment, "status");
+    assertTrue(status.contains("AutoCreateSharedArchive"), status);
+    Files.createFile(Path.of(status.replaceFirst("(?s).*SharedArchiveFile=([^\n]+).*", "$1")));
     String client = launch(0, home, environment, "is-active");
     assertTrue(client.contains("SharedArchiveFile"), client);
     assertFalse(client.contains("AutoCreateSharedArchive"), client);
     assertFalse(launch(0, home, environment, "node", "--config=x").contains("SharedArchive"));
+
+    Files.writeString(home.resolve("lib/mpp-node-1.jar"), "upgraded");
+    assertFalse(launch(0, home, environment, "is-active").contains("SharedArchive"));
   }
 
   @Test

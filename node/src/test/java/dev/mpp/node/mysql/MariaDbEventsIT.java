@@ -1,7 +1,6 @@
 package dev.mpp.node.mysql;
 
 import dev.mpp.node.mysql.sql.ServerProcess;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 class MariaDbEventsIT extends EventsContract {

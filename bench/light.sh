@@ -54,7 +54,7 @@ until_true() {
 start() {
   local node
   rm -rf "$work/node/data"
-  ./mpp node --config "$work/node/mpp.yml" --bootstrap >"$work/node/log" 2>&1 &
+  MPP_CACHE=$work/cache ./mpp node --config "$work/node/mpp.yml" --bootstrap >"$work/node/log" 2>&1 &
   node=$!
   until_true 60 answers 127.0.77.1:7402
   used "$node"
@@ -85,7 +85,10 @@ until_true 300 active
 
 line "" "now" "peer" "peer"
 line "mpp status, processor ms" "$(median ./mpp status)" "$(median "$JAVA_HOME/bin/java" -version)" "java -version"
-line "a node until it answers, processor ms" "$(for i in 1 2 3; do start; done | sort -n | sed -n 2p)" "" ""
+first=$(start)
+MPP_CACHE=$work/cache chaos-tests/target/run/lib/create-aot-cache.sh >&2
+line "a node until it answers, processor ms" "$(for i in 1 2 3; do start; done | sort -n | sed -n 2p)" "$first" \
+  "the same without the AOT cache"
 
 sleep 30
 declare -A before

@@ -50,6 +50,7 @@ keep_build() {
   chmod 755 "$next"
   mkdir "$next"/{bin,lib,lab}
   install -m 755 "$home"/deploy/dist/{mpp,mpp-lab} "$next/bin"
+  install -m 755 "$home/deploy/dist/create-aot-cache.sh" "$next/lib"
   install -m 644 "$home/deploy/dist/java-options.sh" "$home/.mvn/wrapper/find-jdk.sh" "$next/lib"
   mv "$target"/mpp-chaos-tests-*.jar "$next/lab"
   for jar in "$target"/lib/*.jar; do

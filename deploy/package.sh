@@ -49,7 +49,7 @@ home=$out/mpp-$version
 mkdir -p "$home"/{bin,lib,conf,docs,man,completion}
 install -m 755 "$parts/mpp" "$home/bin/mpp"
 install -m 644 "$jar" "$libraries"/*.jar .mvn/wrapper/find-jdk.sh "$parts/java-options.sh" "$home/lib"
-install -m 755 "$parts/after-install.sh" "$home/lib"
+install -m 755 "$parts"/{after-install.sh,create-aot-cache.sh} "$home/lib"
 install -m 644 "$parts"/{mpp.example.yml,mpp.service,mpp.default} "$home/conf"
 install -D -m 644 -t "$home/integrations" deploy/integrations/*.*
 install -m 755 deploy/integrations/mpp-check "$home/integrations"

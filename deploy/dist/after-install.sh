@@ -9,6 +9,9 @@ install -d -o root -g mpp -m 0750 /etc/mpp
 
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload
+# Before the restart, which it shortens. MPP also works without the cache.
+systemd-run --quiet --wait --pipe --collect -p User=mpp -p EnvironmentFile=-/etc/default/mpp \
+  -p PrivateNetwork=yes -p RuntimeMaxSec=10min /usr/lib/mpp/lib/create-aot-cache.sh || true
 if [ "${1:-}" = upgrade ] && systemctl -q is-active mpp.service; then
   # A restart keeps the role, if the next process comes.
   if systemd-run --quiet --wait --pipe --collect -p User=mpp -p EnvironmentFile=-/etc/default/mpp \

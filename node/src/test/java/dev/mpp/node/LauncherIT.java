@@ -84,7 +84,7 @@ final class LauncherIT {
     Path there = Files.createDirectory(folder.resolve("there"));
     assertTrue(
         start(0, home, Map.of("HOME", there.toString()))
-            .contains("-XX:SharedArchiveFile=" + there + "/.cache/mpp/cli-"));
+            .contains("-XX:SharedArchiveFile=" + there + "/.cache/mpp/build-"));
   }
 
   @Test

@@ -112,7 +112,8 @@ final class NodeCommand implements Callable<Integer> {
       throw new ParameterException(
           spec.commandLine(), "--bootstrap founds a new deployment, --join enters one: not both");
     }
-    Daemon daemon = new Daemon(from, site, instance, listenPeerAddress, Daemon.start(bootstrap, join), observe);
+    Daemon daemon =
+        new Daemon(from, site, instance, listenPeerAddress, Daemon.start(bootstrap, join), observe);
     return check ? daemon.check() : daemon.run(servers);
   }
 }

@@ -39,7 +39,13 @@ final class DaemonTest {
     try {
       assertEquals(
           2,
-          new Daemon(file, Optional.empty(), Optional.empty(), Optional.empty(), NodeProcess.Start.KNOWN, false)
+          new Daemon(
+                  file,
+                  Optional.empty(),
+                  Optional.empty(),
+                  Optional.empty(),
+                  NodeProcess.Start.KNOWN,
+                  false)
               .check());
     } finally {
       System.setOut(out);

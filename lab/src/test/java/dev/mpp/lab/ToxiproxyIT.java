@@ -25,7 +25,6 @@ class ToxiproxyIT {
     JavaProgram.Result result = JavaProgram.run(home, LabMain.class, "links", "silence", "--json");
 
     assertEquals(0, result.status(), result::toString);
-    System.out.println(result.output());
     JsonNode run = new ObjectMapper().readTree(result.output()).path("runs").path(0);
     assertEquals(0, run.path("dualWritableMs").asInt(-1), result::toString);
     assertEquals(0, run.path("ackedRowsLost").asInt(-1), result::toString);

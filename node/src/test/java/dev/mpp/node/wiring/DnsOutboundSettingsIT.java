@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code dns.secondaries} and {@code dns.push} from the file to what is told to whom. */
-final class DnsOutboundSettingsTest {
+final class DnsOutboundSettingsIT {
   private static final String SECRET = "c2VjcmV0IG9mIGEgdGVzdCwgMzIgb2N0ZXRzIGxvbmc=";
 
   @TempDir private Path dir;

@@ -89,6 +89,7 @@ require_demo_server() {
     require_cached_mysql
   elif ! has_program mysqld; then # MariaDB's packages would replace an installed MySQL
     require_mariadb
+    require_program dig bind9-dnsutils bind-utils # for the commands that the demo suggests
   fi
 }
 

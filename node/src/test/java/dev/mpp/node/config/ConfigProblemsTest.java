@@ -353,16 +353,6 @@ class ConfigProblemsTest {
   }
 
   @Test
-  void aPasswordCommand() throws Exception {
-    String text = edit(minimal(), "password-env: PATH", "password-command: [cat, secrets/mpp]");
-    ConfigFixtures.secret(dir, "first", "rw-------");
-    Secret secret = ConfigFixtures.config(dir, text).services().getFirst().mysql().password();
-    assertEquals("first", secret.reveal());
-    ConfigFixtures.secret(dir, "second", "rw-------");
-    assertEquals("first", secret.reveal());
-  }
-
-  @Test
   void brokenYamlDoesNotQuoteTheLine() throws Exception {
     for (String text : List.of("a: \"hunter2", "\ta: hunter2", "x: 1\n  y: hunter2: z", "", "[]")) {
       Path file = ConfigFixtures.write(dir, text);

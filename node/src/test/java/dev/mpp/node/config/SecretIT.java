@@ -133,4 +133,16 @@ final class SecretIT {
     assertEquals(List.of("old"), secret.older());
     assertEquals("present", secret.reveal());
   }
+
+  @Test
+  void cachesTheOutputOfAConfiguredPasswordCommand(@TempDir Path directory) throws Exception {
+    String text =
+        ConfigFixtures.minimal()
+            .replace("password-env: PATH", "password-command: [cat, secrets/mpp]");
+    ConfigFixtures.secret(directory, "first", "rw-------");
+    Secret secret = ConfigFixtures.config(directory, text).services().getFirst().mysql().password();
+    assertEquals("first", secret.reveal());
+    ConfigFixtures.secret(directory, "second", "rw-------");
+    assertEquals("first", secret.reveal());
+  }
 }
